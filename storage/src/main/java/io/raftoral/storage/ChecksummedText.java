@@ -35,7 +35,10 @@ public final class ChecksummedText {
     Path temporary = target.resolveSibling(target.getFileName() + ".new");
     try (FileChannel out =
         FileChannel.open(
-            temporary, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE)) {
+            temporary,
+            StandardOpenOption.CREATE,
+            StandardOpenOption.TRUNCATE_EXISTING,
+            StandardOpenOption.WRITE)) {
       ByteBuffer bytes = ByteBuffer.wrap(sealed(body));
       while (bytes.hasRemaining()) {
         out.write(bytes);
@@ -48,7 +51,9 @@ public final class ChecksummedText {
 
   /** Returns the unverified content, or an empty string if the file is too large. */
   static String readRaw(Path file) throws IOException {
-    return Files.size(file) > MAX_BYTES ? "" : new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+    return Files.size(file) > MAX_BYTES
+        ? ""
+        : new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
   }
 
   /** Returns {@code body}, which must end with a newline, followed by its checksum line. */
@@ -59,7 +64,9 @@ public final class ChecksummedText {
   /** Returns the lines before the checksum, or an empty string if the checksum does not match. */
   public static String body(String text) {
     int end = text.lastIndexOf(CHECKSUM);
-    return end >= 0 && text.substring(end).equals(checksum(text.substring(0, end))) ? text.substring(0, end) : "";
+    return end >= 0 && text.substring(end).equals(checksum(text.substring(0, end)))
+        ? text.substring(0, end)
+        : "";
   }
 
   /** Reads the lines before the checksum. Returns an empty string if the file is corrupt. */

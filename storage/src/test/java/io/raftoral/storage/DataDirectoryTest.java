@@ -57,7 +57,7 @@ class DataDirectoryTest {
   }
 
   @Test
-  void keepsNamesThatNeedCare() {
+  void preservesNamesWithSpacesAndUnicode() {
     Identity odd =
         new Identity("Laden Süd 二", "n 1", 7, new TreeMap<>(Map.of("n 1", 7L, "crc32c 9", 8L)));
     DataDirectory.open(directory, odd).close();
@@ -121,7 +121,7 @@ class DataDirectoryTest {
   }
 
   @Test
-  void isFilledOnceAndRemembersWhereTheDataCameFrom() {
+  void restoresOnlyOnceAndRecordsTheOrigin() {
     Identity restored = N1.withOrigin("4f0c2a91");
     DataDirectory.fill(directory, restored, data -> assertThat(data.path()).isEqualTo(directory));
     try (DataDirectory data = DataDirectory.open(directory, N1)) {
@@ -132,7 +132,7 @@ class DataDirectoryTest {
   }
 
   @Test
-  void afterAFillingThatWasCutShortItIsRefusedUntilItIsFilledAgain() {
+  void rejectsAnInterruptedRestoreUntilItIsRepeated() {
     assertThatThrownBy(
             () ->
                 DataDirectory.fill(
@@ -153,7 +153,7 @@ class DataDirectoryTest {
   }
 
   @Test
-  void aFileInItsPlaceIsRefused() throws IOException {
+  void rejectsAPathThatIsAFile() throws IOException {
     Files.createDirectories(directory.getParent());
     Files.writeString(directory, "no directory");
     assertRefused(Kind.IO, directory, () -> DataDirectory.open(directory, N1));
@@ -170,7 +170,7 @@ class DataDirectoryTest {
   }
 
   @Test
-  void aFirstStartThatWasCutShortIsRepeated() throws IOException {
+  void recoversFromAnInterruptedFirstStart() throws IOException {
     Files.createDirectories(directory);
     Files.writeString(directory.resolve("lock"), "");
     Files.writeString(directory.resolve("identity.new"), "raftoral-ident");
@@ -194,7 +194,7 @@ class DataDirectoryTest {
   }
 
   @Test
-  void everyFlippedBitAndEveryCutOfTheIdentityIsNoticed() throws IOException {
+  void detectsBitFlipsAndTruncationInTheIdentityFile() throws IOException {
     DataDirectory.open(directory, N1).close();
     Path file = directory.resolve("identity");
     byte[] good = Files.readAllBytes(file);
@@ -233,7 +233,7 @@ class DataDirectoryTest {
   }
 
   @Test
-  void noticesThatTheLogIsGoneWhileTheStateIsThere() throws IOException {
+  void detectsAMissingLogWhenTheStateExists() throws IOException {
     DataDirectory.open(directory, N1).close();
     Files.createFile(directory.resolve("log.created"));
     Files.createFile(directory.resolve("state.created"));

@@ -70,7 +70,8 @@ public final class LogModel {
       return append(random);
     } else if (dice < 30) {
       commit += random.nextLong(last() - commit + 1);
-      return new Operation.Write(new LogWrite(group, hardState(), null, List.of(), random.nextBoolean()));
+      return new Operation.Write(
+          new LogWrite(group, hardState(), null, List.of(), random.nextBoolean()));
     }
     return append(random);
   }
@@ -100,7 +101,8 @@ public final class LogModel {
     startTerm = term;
     commit = index;
     Operation.Write tail = (Operation.Write) append(random);
-    SnapshotMetadata metadata = new SnapshotMetadata(index, term, ConfState.ofVoters(List.of(1L, 2L, 3L)));
+    SnapshotMetadata metadata =
+        new SnapshotMetadata(index, term, ConfState.ofVoters(List.of(1L, 2L, 3L)));
     return new Operation.Write(
         new LogWrite(group, tail.write().hardState(), metadata, tail.write().entries(), true));
   }
@@ -128,6 +130,13 @@ public final class LogModel {
 
   @Override
   public String toString() {
-    return "after " + operations + " operations: entries " + (startIndex + 1) + " to " + last() + ", " + hardState();
+    return "after "
+        + operations
+        + " operations: entries "
+        + (startIndex + 1)
+        + " to "
+        + last()
+        + ", "
+        + hardState();
   }
 }

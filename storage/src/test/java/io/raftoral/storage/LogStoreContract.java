@@ -114,20 +114,22 @@ public abstract class LogStoreContract {
       write(append(GROUP, 1, 1, 3));
       write(append(GROUP, 2, 4, 5));
       assertThat(log.lastIndex()).isEqualTo(5);
-      assertThat(log.entries(2, 5, Long.MAX_VALUE)).containsExactly(entry(1, 2), entry(1, 3), entry(2, 4));
+      assertThat(log.entries(2, 5, Long.MAX_VALUE))
+          .containsExactly(entry(1, 2), entry(1, 3), entry(2, 4));
       assertThat(log.term(3)).isEqualTo(1);
       assertThat(log.term(4)).isEqualTo(2);
     }
 
     @Test
-    void whatIsWrittenIsInvisibleUntilTheLoopLearnsOfIt() {
+    void writesAreInvisibleUntilMarkedPersisted() {
       Answer answer = new Answer();
       LogWrite write = append(GROUP, 1, 1, 2);
       store.write(List.of(write), answer);
       answer.await();
       assertThat(log.lastIndex()).isZero();
       assertThat(log.hardState()).isEqualTo(HardState.EMPTY);
-      assertThatThrownBy(() -> log.entries(1, 2, 100)).isInstanceOf(IndexOutOfBoundsException.class);
+      assertThatThrownBy(() -> log.entries(1, 2, 100))
+          .isInstanceOf(IndexOutOfBoundsException.class);
       log.persisted(write);
       assertThat(all(log)).isEqualTo(entries(1, 1, 2));
     }
@@ -170,7 +172,7 @@ public abstract class LogStoreContract {
     }
 
     @Test
-    void callsAreAnsweredInTheOrderTheyWereMade() {
+    void writesCompleteInSubmissionOrder() {
       List<Integer> order = Collections.synchronizedList(new ArrayList<>());
       List<Answer> answers = new ArrayList<>();
       for (int i = 1; i <= 200; i++) {
@@ -178,7 +180,8 @@ public abstract class LogStoreContract {
         Answer answer = new Answer();
         answers.add(answer);
         store.write(
-            List.of(new LogWrite(GROUP, new HardState(1, 0, 0), null, entries(1, i, i), i % 3 == 0)),
+            List.of(
+                new LogWrite(GROUP, new HardState(1, 0, 0), null, entries(1, i, i), i % 3 == 0)),
             new LogStore.Completion() {
               @Override
               public void written() {
@@ -197,7 +200,7 @@ public abstract class LogStoreContract {
     }
 
     @Test
-    void entriesThatDoNotFitToTheLogAreRefused() {
+    void rejectsNonContiguousEntries() {
       write(append(GROUP, 1, 1, 3));
       assertThatThrownBy(() -> store.write(List.of(append(GROUP, 1, 5, 6)), new Answer()))
           .isInstanceOf(IllegalArgumentException.class)
@@ -221,11 +224,12 @@ public abstract class LogStoreContract {
       harness.abandon();
       GroupLog again = harness.open().open(GROUP);
       assertThat(again.lastIndex()).isEqualTo(5);
-      assertThat(again.entries(3, 6, Long.MAX_VALUE)).containsExactly(entry(1, 3), entry(2, 4), entry(2, 5));
+      assertThat(again.entries(3, 6, Long.MAX_VALUE))
+          .containsExactly(entry(1, 3), entry(2, 4), entry(2, 5));
     }
 
     @Test
-    void aLongTailIsReplacedAsWell() {
+    void replacesALongConflictingTail() {
       write(append(GROUP, 1, 1, 5_000));
       write(append(GROUP, 2, 2, 3));
       write(append(GROUP, 2, 4, 100));
@@ -244,7 +248,8 @@ public abstract class LogStoreContract {
       store.write(List.of(first, second, third), answer);
       answer.await();
       List.of(first, second, third).forEach(log::persisted);
-      List<Entry> expected = List.of(entry(1, 1), entry(1, 2), entry(2, 3), entry(3, 4), entry(3, 5));
+      List<Entry> expected =
+          List.of(entry(1, 1), entry(1, 2), entry(2, 3), entry(3, 4), entry(3, 5));
       assertThat(all(log)).isEqualTo(expected);
       harness.abandon();
       assertThat(all(harness.open().open(GROUP))).isEqualTo(expected);
@@ -263,14 +268,14 @@ public abstract class LogStoreContract {
     }
 
     @Test
-    void staysWhenAWriteHasNone() {
+    void isUnchangedByAWriteWithoutHardState() {
       write(hardState(GROUP, 1, 2, 0));
       write(new LogWrite(GROUP, null, null, entries(1, 1, 1), true));
       assertThat(log.hardState()).isEqualTo(new HardState(1, 2, 0));
     }
 
     @Test
-    void saysToWhichFoundingTheLogGoesBack() {
+    void preservesTheBootstrapId() {
       HardState first = new HardState(1, 2, 0, 77);
       HardState second = new HardState(2, 1, 0, 77);
       write(new LogWrite(GROUP, first, null, entries(1, 1, 1), true));
@@ -292,7 +297,7 @@ public abstract class LogStoreContract {
     }
 
     @Test
-    void goesToTheDiskForWhatIsNoLongerInMemory() {
+    void readsEvictedEntriesFromDisk() {
       reopenWithCache(5L * entry(1, 1).sizeBytes());
       write(append(GROUP, 1, 1, 20));
       write(append(GROUP, 2, 21, 60));
@@ -325,7 +330,8 @@ public abstract class LogStoreContract {
       assertThat(log.firstIndex()).isEqualTo(8);
       assertThat(log.term(7)).isEqualTo(2);
       assertThatThrownBy(() -> log.term(6)).isInstanceOf(LogStorage.CompactedException.class);
-      assertThatThrownBy(() -> log.entries(7, 9, 100)).isInstanceOf(LogStorage.CompactedException.class);
+      assertThatThrownBy(() -> log.entries(7, 9, 100))
+          .isInstanceOf(LogStorage.CompactedException.class);
       assertThat(all(log)).isEqualTo(entries(2, 8, 10));
       harness.close();
       GroupLog again = harness.open().open(GROUP);
@@ -335,7 +341,7 @@ public abstract class LogStoreContract {
     }
 
     @Test
-    void mayEmptyTheLogAndGoOn() {
+    void allowsAppendsAfterCompactingTheWholeLog() {
       write(append(GROUP, 1, 1, 5));
       store.compact(GROUP, 5);
       assertThat(log.lastIndex()).isEqualTo(5);
@@ -346,7 +352,7 @@ public abstract class LogStoreContract {
     }
 
     @Test
-    void aSecondTimeUpToTheSameEntryDoesNothing() {
+    void ignoresAlreadyCompactedIndexes() {
       write(append(GROUP, 1, 1, 5));
       store.compact(GROUP, 3);
       store.compact(GROUP, 3);
@@ -357,11 +363,12 @@ public abstract class LogStoreContract {
     @Test
     void neverGoesBeyondWhatIsDurable() {
       write(append(GROUP, 1, 1, 5));
-      assertThatThrownBy(() -> store.compact(GROUP, 6)).isInstanceOf(IllegalArgumentException.class);
+      assertThatThrownBy(() -> store.compact(GROUP, 6))
+          .isInstanceOf(IllegalArgumentException.class);
     }
 
     @Test
-    void manyTimesLeavesTheTailReadable() {
+    void repeatedCompactionLeavesTheTailReadable() {
       for (int round = 0; round < 20; round++) {
         write(append(GROUP, 1, round * 500L + 1, round * 500L + 500));
         store.compact(GROUP, round * 500L + 400);
@@ -431,11 +438,13 @@ public abstract class LogStoreContract {
       harness.close();
       Answer answer = new Answer();
       store.write(List.of(append(GROUP, 1, 1, 1)), answer);
-      assertThat(answer.awaitFailure()).isInstanceOf(StorageException.class).hasMessageContaining("closed");
+      assertThat(answer.awaitFailure())
+          .isInstanceOf(StorageException.class)
+          .hasMessageContaining("closed");
     }
 
     @Test
-    void closingCompletesWhatWaits() {
+    void closeCompletesQueuedWrites() {
       List<Answer> answers = new ArrayList<>();
       for (int i = 1; i <= 50; i++) {
         answers.add(new Answer());
@@ -448,7 +457,7 @@ public abstract class LogStoreContract {
     }
 
     @Test
-    void nothingIsAnsweredAfterBeingKilled() {
+    void noWriteCompletesAfterAKill() {
       write(append(GROUP, 1, 1, 1));
       harness.abandon();
       Answer answer = new Answer();
@@ -459,7 +468,7 @@ public abstract class LogStoreContract {
     }
 
     @Test
-    void whatWasAnsweredBeforeBeingKilledIsThere() {
+    void acknowledgedWritesSurviveAKill() {
       List<Answer> answers = new ArrayList<>();
       for (int i = 1; i <= 300; i++) {
         answers.add(new Answer());

@@ -18,7 +18,8 @@ public final class LogWrites {
 
   /** Returns an entry with a payload unique to its term and index. */
   public static Entry entry(long term, long index) {
-    return new Entry.Normal(term, index, ("entry " + index + " of term " + term).getBytes(StandardCharsets.UTF_8));
+    return new Entry.Normal(
+        term, index, ("entry " + index + " of term " + term).getBytes(StandardCharsets.UTF_8));
   }
 
   /** Entries {@code from} to {@code to}, both included. */

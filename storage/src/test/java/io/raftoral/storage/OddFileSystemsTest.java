@@ -53,7 +53,11 @@ class OddFileSystemsTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "", "Operation not permitted", "Permission denied", "Too many links", "Invalid cross-device link",
+        "",
+        "Operation not permitted",
+        "Permission denied",
+        "Too many links",
+        "Invalid cross-device link",
         "Operation not supported"
       })
   void aReceivedStateIsInstalledWithoutHardLinks(String reason) {
@@ -75,7 +79,8 @@ class OddFileSystemsTest {
   private static OddFileSystem withoutOpenDirectories() {
     return new OddFileSystem() {
       @Override
-      public FileChannel newFileChannel(Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes)
+      public FileChannel newFileChannel(
+          Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes)
           throws IOException {
         if (Files.isDirectory(path)) {
           throw new AccessDeniedException(path.toString());
@@ -101,18 +106,20 @@ class OddFileSystemsTest {
   /** A disk with free space can still run out of inodes or quota. */
   @ParameterizedTest
   @ValueSource(strings = {"No space left on device", "Disk quota exceeded"})
-  void aDiskThatTakesNothingMoreIsFullWhateverItLacks(String reason) {
+  void reportsSpaceAndQuotaErrorsAsAFullDisk(String reason) {
     OddFileSystem full =
         new OddFileSystem() {
           @Override
-          public FileChannel newFileChannel(Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes)
+          public FileChannel newFileChannel(
+              Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes)
               throws IOException {
             throw new FileSystemException(path.toString(), null, reason);
           }
         };
     Identity identity = new Identity("c", "n1", 1, new TreeMap<>(Map.of("n1", 1L)));
 
-    assertThatThrownBy(() -> DataDirectory.open(full.at(directory.resolve("data")), identity).close())
+    assertThatThrownBy(
+            () -> DataDirectory.open(full.at(directory.resolve("data")), identity).close())
         .isInstanceOfSatisfying(
             StorageException.class, e -> assertThat(e.kind()).isEqualTo(StorageException.Kind.FULL))
         .hasMessageContaining("df -i");
@@ -121,13 +128,14 @@ class OddFileSystemsTest {
   /** The {@code /proc} file system rejects a sync with EINVAL. */
   @Test
   @EnabledOnOs(OS.LINUX)
-  void aFileSystemThatCallsASyncAnInvalidArgumentIsLeftAlone() {
+  void ignoresEinvalFromADirectorySync() {
     assertThatCode(() -> Directories.sync(Path.of("/proc"))).doesNotThrowAnyException();
   }
 
   @Test
-  void aDirectoryThatIsMissingOrFailsIsNoOddity() {
-    assertThatThrownBy(() -> Directories.sync(directory.resolve("missing"))).isInstanceOf(IOException.class);
+  void syncingAMissingDirectoryFails() {
+    assertThatThrownBy(() -> Directories.sync(directory.resolve("missing")))
+        .isInstanceOf(IOException.class);
     Path denied = withoutOpenDirectories().at(directory.resolve("missing"));
     assertThatThrownBy(() -> Directories.sync(denied)).isInstanceOf(IOException.class);
   }

@@ -74,7 +74,7 @@ public abstract class StateStoreContract {
   @Nested
   class Writing {
     @Test
-    void whatWasPutIsRead() {
+    void getReturnsTheLatestValue() {
       put("a", "1");
       assertThat(get("a")).isEqualTo("1");
       assertThat(get("b")).isNull();
@@ -166,7 +166,7 @@ public abstract class StateStoreContract {
     }
 
     @Test
-    void goesOverTheRangeBothWays() {
+    void scansARangeInBothDirections() {
       for (String key : List.of("a", "b", "ba", "c", "d")) {
         put(key, "");
       }
@@ -178,7 +178,7 @@ public abstract class StateStoreContract {
     }
 
     @Test
-    void aRangeThatWasEmptyHasWhatIsWrittenThere() {
+    void scanSeesWritesToAPreviouslyEmptyRange() {
       put("a", "");
       put("g", "");
       for (String key : List.of("b", "f", "d")) {
@@ -197,7 +197,7 @@ public abstract class StateStoreContract {
     }
 
     @Test
-    void stopsWhenTheVisitorHasEnough() {
+    void stopsWhenTheVisitorReturnsFalse() {
       for (String key : List.of("a", "b", "c")) {
         put(key, "");
       }
@@ -216,7 +216,7 @@ public abstract class StateStoreContract {
     }
 
     @Test
-    void leapsOverKeysThatNobodyWantsToSee() {
+    void skipScanSeeksToTheRequestedKeys() {
       for (String key : List.of("a", "a1", "a2", "b", "b1", "d", "e")) {
         put(key, key);
       }
@@ -243,7 +243,7 @@ public abstract class StateStoreContract {
     }
 
     @Test
-    void seesTheStateAsItWasWhenTheWalkBegan() {
+    void scanReadsAConsistentSnapshot() {
       for (String key : List.of("a", "b", "c")) {
         put(key, "old");
       }
@@ -279,7 +279,7 @@ public abstract class StateStoreContract {
   @Nested
   class Durability {
     @Test
-    void whatWasFlushedSurvivesBeingKilled() {
+    void flushedWritesSurviveAKill() {
       put("a", "1");
       store.flush();
       harness.abandon();
@@ -297,7 +297,7 @@ public abstract class StateStoreContract {
     }
 
     @Test
-    void aKilledStoreAnswersNothing() {
+    void aKilledStoreRejectsReadsAndWrites() {
       put("a", "1");
       harness.abandon();
       assertThatThrownBy(() -> get("a"))
@@ -420,7 +420,7 @@ public abstract class StateStoreContract {
     }
 
     @Test
-    void nothingIsSeenBeforeItIsInstalledAndEverythingAfterwards() {
+    void aReplacementBecomesVisibleOnInstall() {
       try (StateStore.Replacement replacement = begin()) {
         replacement.put(bytes("m0"), bytes("new"));
         replacement.put(bytes("m2"), bytes("new"));
@@ -433,7 +433,7 @@ public abstract class StateStoreContract {
     }
 
     @Test
-    void whatIsInstalledIsDurable() {
+    void anInstalledReplacementIsDurable() {
       try (StateStore.Replacement replacement = begin()) {
         replacement.put(bytes("m0"), bytes("new"));
         replacement.install();
@@ -446,7 +446,7 @@ public abstract class StateStoreContract {
     }
 
     @Test
-    void whatIsNotInstalledLeavesNoTrace() {
+    void anUninstalledReplacementIsDiscarded() {
       StateStore.Replacement replacement = begin();
       replacement.put(bytes("m0"), bytes("new"));
       replacement.close();

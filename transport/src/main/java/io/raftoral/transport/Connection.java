@@ -113,8 +113,6 @@ abstract class Connection extends ByteToMessageDecoder {
   /** Called once, when the channel has closed. */
   abstract void closed(End how);
 
-  
-
   @Override
   public void channelActive(ChannelHandlerContext ctx) {
     lastHeardNs = System.nanoTime();
@@ -316,8 +314,6 @@ abstract class Connection extends ByteToMessageDecoder {
       closed(end);
     }
   }
-
-  
 
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object bytes) throws Exception {

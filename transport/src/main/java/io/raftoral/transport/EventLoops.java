@@ -17,7 +17,9 @@ final class EventLoops {
   private EventLoops() {}
 
   static EventLoop create(String name) {
-    return new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory(name, true), NioIoHandler.newFactory()).next();
+    return new MultiThreadIoEventLoopGroup(
+            1, new DefaultThreadFactory(name, true), NioIoHandler.newFactory())
+        .next();
   }
 
   /** Acquires the reference-counted loop shared by all client channels in this process. */

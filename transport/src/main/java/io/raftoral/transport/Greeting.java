@@ -35,7 +35,9 @@ public final class Greeting {
       return new Greeting(head, "");
     }
     byte[] body = in.readNBytes(bodyBytes);
-    return new Greeting(ByteBuffer.allocate(headBytes + body.length).put(head).put(body).array(), Hello.parseFrom(body).getNodeName());
+    return new Greeting(
+        ByteBuffer.allocate(headBytes + body.length).put(head).put(body).array(),
+        Hello.parseFrom(body).getNodeName());
   }
 
   /** The size of the Hello that follows {@code head}; negative if none does. */

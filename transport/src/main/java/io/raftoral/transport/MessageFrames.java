@@ -51,8 +51,6 @@ final class MessageFrames {
     this.consumer = consumer;
   }
 
-  
-
   static int envelopeBytes(SendQueues.Queued queued) {
     int content = contentBytes(queued);
     return CodedOutputStream.computeTagSize(ENVELOPES)
@@ -144,8 +142,6 @@ final class MessageFrames {
       throw ProtocolException.malformed("a batch with a field of the wrong type");
     }
   }
-
-  
 
   /** An outgoing message that is sent in fragments. */
   static final class Large {

@@ -247,8 +247,6 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
     }
   }
 
-  
-
   @Override
   boolean isOver() {
     return closed.get();
@@ -352,8 +350,6 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
             reason, (reason == Reason.REFUSED ? "refused by " : "no connection to ") + why, false));
   }
 
-  
-
   private void sweepLater() {
     if (!sweeping && !(waiting.isEmpty() && sent.isEmpty())) {
       sweeping = true;
@@ -425,8 +421,6 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
     return new RequestFailedException(
         Reason.TOO_LARGE, "a request of " + bytes + " bytes; the limit is " + limit, false);
   }
-
-  
 
   /**
    * Returns when the connection is closed, and with it the sockets and threads that are not shared.

@@ -26,7 +26,9 @@ public record NodeCondition(long freeDiskBytes, boolean diskLow) {
 
   static NodeCondition decode(Condition condition) {
     return new NodeCondition(
-        condition.hasFreeDiskBytes() && condition.getFreeDiskBytes() >= 0 ? condition.getFreeDiskBytes() : UNKNOWN,
+        condition.hasFreeDiskBytes() && condition.getFreeDiskBytes() >= 0
+            ? condition.getFreeDiskBytes()
+            : UNKNOWN,
         condition.getDiskLow());
   }
 }

@@ -86,7 +86,10 @@ final class PeerAddressResolver {
     }
   }
 
-  /** Where the node was found when it last answered, if the configuration is wrong about it; null otherwise. */
+  /**
+   * Where the node was found when it last answered, if the configuration is wrong about it; null
+   * otherwise.
+   */
   @Nullable String correction() {
     return correction;
   }
@@ -111,7 +114,8 @@ final class PeerAddressResolver {
     correction = misplaced ? LogText.address(address) : null;
     if (!misplaced && !named.contains(address.getAddress())) {
       // The name resolves elsewhere or not at all, which is expected until the DNS cache expires.
-      CompletableFuture.delayedExecutor(LOOK_AGAIN_MS, TimeUnit.MILLISECONDS, Thread::startVirtualThread)
+      CompletableFuture.delayedExecutor(
+              LOOK_AGAIN_MS, TimeUnit.MILLISECONDS, Thread::startVirtualThread)
           .execute(() -> compareName(address));
     }
   }
@@ -244,7 +248,9 @@ final class PeerAddressResolver {
   /** Whether the host is a loopback name or address, without resolving it. */
   static boolean isLoopback(String host) {
     InetAddress literal = NetUtil.createInetAddressFromIpAddressString(host);
-    return literal == null ? host.equals("localhost") || host.endsWith(".localhost") : literal.isLoopbackAddress();
+    return literal == null
+        ? host.equals("localhost") || host.endsWith(".localhost")
+        : literal.isLoopbackAddress();
   }
 
   @Override

@@ -141,8 +141,6 @@ final class PeerLink extends DialedLink {
     return queues.queuedBytes();
   }
 
-  
-
   /** Queues a message. Nothing leaves before {@link #flush}. */
   void send(long group, Message message) {
     boolean connected = ready;
@@ -191,8 +189,6 @@ final class PeerLink extends DialedLink {
       }
     }
   }
-
-  
 
   void start() {
     loop.execute(this::dial);

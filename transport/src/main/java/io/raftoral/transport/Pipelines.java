@@ -61,7 +61,9 @@ final class Pipelines {
   static void accepted(Channel channel, Security security, InboundConnection connection) {
     channel.pipeline().addLast(new Closing(true));
     if (security instanceof Security.Tls tls) {
-      channel.pipeline().addLast(new TlsGuard(connection), sslHandler(tls.context().serverEngine()));
+      channel
+          .pipeline()
+          .addLast(new TlsGuard(connection), sslHandler(tls.context().serverEngine()));
     }
     channel.pipeline().addLast(connection);
   }
@@ -90,7 +92,8 @@ final class Pipelines {
     try {
       channel.config().setOption(ChannelOption.SO_LINGER, 0);
     } catch (ChannelException e) {
-      // The socket is closed already, or is one that only listens: closing it is all there is to do.
+      // The socket is closed already, or is one that only listens: closing it is all there is to
+      // do.
     }
     channel.unsafe().close(channel.unsafe().voidPromise());
   }
@@ -141,13 +144,24 @@ final class Pipelines {
       socket.config().setAutoRead(true);
       socket.closeFuture().addListener(closed -> promise.trySuccess());
       if (endStreamAtOnce) {
-        socket.shutdownOutput().addListener(shut -> {
-              if (!shut.isSuccess()) {
-                var ignored = ctx.close();
-              }
-            });
+        socket
+            .shutdownOutput()
+            .addListener(
+                shut -> {
+                  if (!shut.isSuccess()) {
+                    var ignored = ctx.close();
+                  }
+                });
       }
-      var unusedTimer = socket.eventLoop().schedule(() -> { var ignored = ctx.close(); }, LINGER_MS, TimeUnit.MILLISECONDS);
+      var unusedTimer =
+          socket
+              .eventLoop()
+              .schedule(
+                  () -> {
+                    var ignored = ctx.close();
+                  },
+                  LINGER_MS,
+                  TimeUnit.MILLISECONDS);
     }
   }
 

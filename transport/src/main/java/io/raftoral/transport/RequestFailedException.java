@@ -6,14 +6,19 @@ public final class RequestFailedException extends RuntimeException {
 
   /** Why the request failed. */
   public enum Reason {
-    /** No connection could be made: the connection is refused, the name does not resolve, the handshake timed out. */
+    /**
+     * No connection could be made: the connection is refused, the name does not resolve, the
+     * handshake timed out.
+     */
     UNREACHABLE,
     /**
      * The node rejected the connection: wrong cluster or protocol version, bad certificate, or no
      * capacity.
      */
     REFUSED,
-    /** The node, or this channel, has too many requests outstanding. Try again later or elsewhere. */
+    /**
+     * The node, or this channel, has too many requests outstanding. Try again later or elsewhere.
+     */
     OVERLOADED,
     /** The request exceeds the node's size limit. Retrying cannot help. */
     TOO_LARGE,
@@ -44,7 +49,9 @@ public final class RequestFailedException extends RuntimeException {
     return reason;
   }
 
-  /** False if the request surely was not executed, so that sending it elsewhere cannot run it twice. */
+  /**
+   * False if the request surely was not executed, so that sending it elsewhere cannot run it twice.
+   */
   public boolean maybeExecuted() {
     return maybeExecuted;
   }

@@ -6,7 +6,8 @@ import io.raftoral.transport.tls.TlsContext;
 public sealed interface Security {
 
   /**
-   * No protection: any program that reaches the port can claim to be any member, and read everything.
+   * No protection: any program that reaches the port can claim to be any member, and read
+   * everything.
    *
    * @param beyondLoopback allowed to leave this machine
    */

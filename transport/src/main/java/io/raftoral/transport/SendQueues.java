@@ -189,8 +189,8 @@ final class SendQueues {
   }
 
   /**
-   * Moves messages of one lane to {@code batch}, as many as fit into {@code maxBytes} encoded. If not even the first one does,
-   * it is taken alone, to travel in fragments.
+   * Moves messages of one lane to {@code batch}, as many as fit into {@code maxBytes} encoded. If
+   * not even the first one does, it is taken alone, to travel in fragments.
    */
   private void take(Waiting waiting, int maxBytes) {
     lock.lock();

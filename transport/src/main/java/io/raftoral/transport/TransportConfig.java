@@ -38,13 +38,19 @@ public record TransportConfig(
     require(!cluster.isBlank(), "the cluster has no name");
     require(!node.isBlank(), "the node has no name");
     require(nodeId > 0, "node id " + nodeId + " of " + node + " is not positive");
-    require(listenPort >= 0 && listenPort <= 65535, "listen port " + listenPort + " is not within 0 to 65535");
+    require(
+        listenPort >= 0 && listenPort <= 65535,
+        "listen port " + listenPort + " is not within 0 to 65535");
     PeerAddress self = peers.get(nodeId);
     if (self != null) {
-      require(self.name().equals(node), "id " + nodeId + " is " + self.name() + " among the peers, not " + node);
+      require(
+          self.name().equals(node),
+          "id " + nodeId + " is " + self.name() + " among the peers, not " + node);
     }
     for (var peer : peers.entrySet()) {
-      require(peer.getKey() > 0, "peer " + peer.getValue() + " has id " + peer.getKey() + ", which is not positive");
+      require(
+          peer.getKey() > 0,
+          "peer " + peer.getValue() + " has id " + peer.getKey() + ", which is not positive");
     }
     long names = peers.values().stream().map(PeerAddress::name).distinct().count();
     require(names == peers.size(), "two peers have the same name: " + peers);
@@ -74,25 +80,61 @@ public record TransportConfig(
   /** Replaces the protection of connections. */
   public TransportConfig withSecurity(Security newSecurity) {
     return new TransportConfig(
-        cluster, node, nodeId, incarnation, listenHost, listenPort, peers, newSecurity, limits, origin);
+        cluster,
+        node,
+        nodeId,
+        incarnation,
+        listenHost,
+        listenPort,
+        peers,
+        newSecurity,
+        limits,
+        origin);
   }
 
   /** Replaces the backup that the cluster was restored from, {@code origin}. */
   public TransportConfig withOrigin(String newOrigin) {
     return new TransportConfig(
-        cluster, node, nodeId, incarnation, listenHost, listenPort, peers, security, limits, newOrigin);
+        cluster,
+        node,
+        nodeId,
+        incarnation,
+        listenHost,
+        listenPort,
+        peers,
+        security,
+        limits,
+        newOrigin);
   }
 
   /** Returns a copy with the given process generation. */
   public TransportConfig withIncarnation(long newIncarnation) {
     return new TransportConfig(
-        cluster, node, nodeId, newIncarnation, listenHost, listenPort, peers, security, limits, origin);
+        cluster,
+        node,
+        nodeId,
+        newIncarnation,
+        listenHost,
+        listenPort,
+        peers,
+        security,
+        limits,
+        origin);
   }
 
   /** Replaces the bounds on frames, queues and connections. */
   public TransportConfig withLimits(TransportLimits newLimits) {
     return new TransportConfig(
-        cluster, node, nodeId, incarnation, listenHost, listenPort, peers, security, newLimits, origin);
+        cluster,
+        node,
+        nodeId,
+        incarnation,
+        listenHost,
+        listenPort,
+        peers,
+        security,
+        newLimits,
+        origin);
   }
 
   private static void require(boolean ok, String message) {

@@ -1,6 +1,9 @@
 package io.raftoral.transport;
 
-/** The transport cannot start, or was asked for something impossible. The message names the address or peer. */
+/**
+ * The transport cannot start, or was asked for something impossible. The message names the address
+ * or peer.
+ */
 public final class TransportException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

@@ -1,8 +1,8 @@
 package io.raftoral.transport;
 
 /**
- * Every bound of the transport. Sizes in bytes, times in milliseconds. {@link #defaults()} suits a small service; a
- * limit that is reached is counted in {@link TransportStats}.
+ * Every bound of the transport. Sizes in bytes, times in milliseconds. {@link #defaults()} suits a
+ * small service; a limit that is reached is counted in {@link TransportStats}.
  *
  * @param link bounds of what this node sends to its peers and accepts from them
  * @param admission bounds on connections and on their start
@@ -64,7 +64,8 @@ public record TransportLimits(Link link, Admission admission, Requests requests)
    * @param memoryBytes the total size of bodies being received or served
    * @param replyQueueBytes the size of unread responses at which a slow client is disconnected
    */
-  public record Requests(int maxBodyBytes, int maxPerConnection, int maxTotal, int memoryBytes, int replyQueueBytes) {}
+  public record Requests(
+      int maxBodyBytes, int maxPerConnection, int maxTotal, int memoryBytes, int replyQueueBytes) {}
 
   /** The default client limit, chosen to exceed the instance count of a typical service. */
   public static final int MAX_CLIENTS = 5_000;
@@ -78,9 +79,11 @@ public record TransportLimits(Link link, Admission admission, Requests requests)
   /** The limits a node has unless it is told otherwise. */
   public static TransportLimits defaults() {
     return new TransportLimits(
-        new Link(128 * KIB, 32 * MIB, 4 * MIB, 32 * MIB, 8 * MIB, 64 * KIB, 256 * KIB, 512 * KIB),
-        new Admission(3_000, MIN_PENDING_HANDSHAKES, MAX_CLIENTS, 2_000, 20, 1_000, 1_000, 5_000),
-        new Requests(4 * MIB, 1_024, 8_192, 64 * MIB, 16 * MIB))
+            new Link(
+                128 * KIB, 32 * MIB, 4 * MIB, 32 * MIB, 8 * MIB, 64 * KIB, 256 * KIB, 512 * KIB),
+            new Admission(
+                3_000, MIN_PENDING_HANDSHAKES, MAX_CLIENTS, 2_000, 20, 1_000, 1_000, 5_000),
+            new Requests(4 * MIB, 1_024, 8_192, 64 * MIB, 16 * MIB))
         .withMaxClients(MAX_CLIENTS);
   }
 

@@ -10,13 +10,19 @@ class BackoffTest {
   private final PeerLink.Backoff backoff = new PeerLink.Backoff(10, 40, never);
 
   @Test
-  void pausesDoubleUpToTheLongest() {
-    assertThat(new long[] {backoff.nextDelayMs(), backoff.nextDelayMs(), backoff.nextDelayMs(), backoff.nextDelayMs()})
+  void delaysDoubleUpToTheMaximum() {
+    assertThat(
+            new long[] {
+              backoff.nextDelayMs(),
+              backoff.nextDelayMs(),
+              backoff.nextDelayMs(),
+              backoff.nextDelayMs()
+            })
         .containsExactly(10, 20, 40, 40);
   }
 
   @Test
-  void whoeverIsNoMemberPausesLongerEachTimeUntilItIsWelcome() {
+  void nonMemberBackoffExceedsTheUsualMaximumUntilReset() {
     long last = 0;
     for (int refusal = 0; refusal < 5; refusal++) {
       last = backoff.nextDelayMs();

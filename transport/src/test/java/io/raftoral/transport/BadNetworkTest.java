@@ -91,7 +91,7 @@ class BadNetworkTest {
   }
 
   @Test
-  void aPeerThatReadsSlowlyIsCalledCongestedUntilLittleWaits() {
+  void aSlowPeerIsCongestedUntilItsQueueDrains() {
     proxy.forward(Faults.rate(4 << 20));
     one().send(appendsOf6MiB());
     assertThat(one().congestion).containsExactly(true);
@@ -104,7 +104,7 @@ class BadNetworkTest {
   }
 
   @Test
-  void aWayThatBreaksIsCongestedNoMore() {
+  void aDisconnectClearsCongestion() {
     proxy.forward(Faults.rate(200_000));
     one().send(appendsOf6MiB());
     assertThat(one().congestion).containsExactly(true);
@@ -115,7 +115,7 @@ class BadNetworkTest {
   }
 
   @Test
-  void appendsAndHeartbeatsPassWhileASnapshotIsUnderWay() {
+  void appendsAndHeartbeatsOvertakeASnapshot() {
     proxy.forward(Faults.rate(4 << 20));
     Message snapshot =
         new Message.InstallSnapshot(
@@ -148,7 +148,7 @@ class BadNetworkTest {
   }
 
   @Test
-  void aConnectionCutInOneDirectionIsFoundToo() {
+  void detectsAOneWayPartition() {
     restart(TestNode.limits(1_500, 2_000));
     proxy.backward(Faults.SWALLOW);
     await().until(() -> one().unreachable.contains(2L));
@@ -157,7 +157,7 @@ class BadNetworkTest {
   }
 
   @Test
-  void aResetConnectionIsMadeAnewAndItsSnapshotReportedLost() {
+  void reconnectsAfterAResetAndReportsTheLostSnapshot() {
     proxy.forward(Faults.rate(200_000));
     one()
         .send(

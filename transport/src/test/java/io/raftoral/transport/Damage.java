@@ -30,7 +30,8 @@ sealed interface Damage {
       }
       case Overwrite over -> {
         byte[] damaged = bytes.clone();
-        System.arraycopy(over.with(), 0, damaged, at, Math.min(over.with().length, damaged.length - at));
+        System.arraycopy(
+            over.with(), 0, damaged, at, Math.min(over.with().length, damaged.length - at));
         yield damaged;
       }
       case Insert insert ->

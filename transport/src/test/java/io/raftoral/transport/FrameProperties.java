@@ -49,7 +49,8 @@ class FrameProperties {
     byte[] encode() {
       byte[] body = body();
       return RawConnection.bytes(
-          Frames.of(UnpooledByteBufAllocator.DEFAULT, type, body.length, out -> out.writeRawBytes(body)));
+          Frames.of(
+              UnpooledByteBufAllocator.DEFAULT, type, body.length, out -> out.writeRawBytes(body)));
     }
 
     /** The memory reserved while this frame is incomplete. */
@@ -60,22 +61,25 @@ class FrameProperties {
 
   /** Leaked buffers are detected when they are garbage-collected. */
   @AfterContainer
-  static void allBuffersWereGivenBack() {
+  static void noBuffersLeaked() {
     LeakWatch.lookForLeaks();
     assertThat(LeakWatch.forgetLeaks()).isFalse();
   }
 
   @Property(tries = 300, edgeCases = EdgeCasesMode.NONE)
-  void eachFrameComesOutWithItsLastByteWhereverTheStreamIsCut(
+  void decodesEachFrameAsSoonAsItIsCompleteForAnySplit(
       @ForAll("frames") List<Frame> sent, @ForAll("cuts") List<Double> cuts) {
     Semaphore budget = new Semaphore(MAX_FRAME_BYTES);
     List<Frame> received = new ArrayList<>();
     byte[] stream = stream(sent);
     try (Wire wire =
-        new Wire(MAX_FRAME_BYTES, budget, (type, body) -> {
-          assertThat(ByteBufUtil.getBytes(body)).isEqualTo(sent.get(received.size()).body());
-          received.add(new Frame(type, body.readableBytes()));
-        })) {
+        new Wire(
+            MAX_FRAME_BYTES,
+            budget,
+            (type, body) -> {
+              assertThat(ByteBufUtil.getBytes(body)).isEqualTo(sent.get(received.size()).body());
+              received.add(new Frame(type, body.readableBytes()));
+            })) {
       int from = 0;
       for (int to : Wire.places(stream.length, cuts)) {
         wire.arrive(stream, from, to);
@@ -83,7 +87,8 @@ class FrameProperties {
 
         int whole = 0;
         int start = Frames.magicBytes();
-        while (whole < sent.size() && start + Frames.HEADER_BYTES + sent.get(whole).bodyBytes() <= to) {
+        while (whole < sent.size()
+            && start + Frames.HEADER_BYTES + sent.get(whole).bodyBytes() <= to) {
           start += Frames.HEADER_BYTES + sent.get(whole++).bodyBytes();
         }
         assertThat(received).isEqualTo(sent.subList(0, whole));
@@ -96,18 +101,23 @@ class FrameProperties {
   }
 
   @Property(tries = 500, edgeCases = EdgeCasesMode.NONE)
-  void damageNeverMakesAFrameThatWasNotSent(
-      @ForAll("frames") List<Frame> sent, @ForAll("damages") List<Damage> damages, @ForAll("cuts") List<Double> cuts) {
+  void corruptionNeverProducesAnUnsentFrame(
+      @ForAll("frames") List<Frame> sent,
+      @ForAll("damages") List<Damage> damages,
+      @ForAll("cuts") List<Double> cuts) {
     Semaphore budget = new Semaphore(MAX_FRAME_BYTES);
     byte[] stream = Damage.toAll(damages, stream(sent));
     int[] received = {0};
     try (Wire wire =
-        new Wire(MAX_FRAME_BYTES, budget, (type, body) -> {
-          assertThat(received[0]).as("frames that were sent").isLessThan(sent.size());
-          Frame next = sent.get(received[0]++);
-          assertThat(type).isEqualTo(next.type());
-          assertThat(ByteBufUtil.getBytes(body)).isEqualTo(next.body());
-        })) {
+        new Wire(
+            MAX_FRAME_BYTES,
+            budget,
+            (type, body) -> {
+              assertThat(received[0]).as("frames that were sent").isLessThan(sent.size());
+              Frame next = sent.get(received[0]++);
+              assertThat(type).isEqualTo(next.type());
+              assertThat(ByteBufUtil.getBytes(body)).isEqualTo(next.body());
+            })) {
       wire.arrive(stream, cuts);
       if (wire.violationCode() != null) {
         assertThat(budget.availablePermits()).isEqualTo(MAX_FRAME_BYTES);
@@ -119,7 +129,7 @@ class FrameProperties {
   }
 
   @Property(tries = 300, edgeCases = EdgeCasesMode.NONE)
-  void connectionsShareTheirMemoryAndWhatDoesNotFitIsRefused(@ForAll("lengths") List<Integer> lengths) {
+  void rejectsFramesBeyondTheSharedMemoryBudget(@ForAll("lengths") List<Integer> lengths) {
     int limit = 2 * MAX_FRAME_BYTES;
     Semaphore budget = new Semaphore(limit);
     List<Wire> wires = new ArrayList<>();
@@ -137,7 +147,10 @@ class FrameProperties {
         expected += fits ? needed : 0;
         assertThat(limit - budget.availablePermits()).isEqualTo(expected);
         assertThat(wire.violationCode())
-            .isEqualTo(!valid ? CloseCode.CLOSE_CODE_MALFORMED : fits ? null : CloseCode.CLOSE_CODE_OVERLOADED);
+            .isEqualTo(
+                !valid
+                    ? CloseCode.CLOSE_CODE_MALFORMED
+                    : fits ? null : CloseCode.CLOSE_CODE_OVERLOADED);
       }
     } finally {
       wires.forEach(Wire::close);

@@ -65,7 +65,7 @@ class HandshakeTest {
   }
 
   @Test
-  void aMemberIsWelcome() throws IOException {
+  void acceptsAMember() throws IOException {
     try (RawConnection connection = new RawConnection(node.port())) {
       connection.hello(peer().build());
       assertThat(connection.read().type()).isEqualTo(FrameType.FRAME_TYPE_WELCOME);
@@ -94,7 +94,7 @@ class HandshakeTest {
   }
 
   @Test
-  void aNodeOfAnotherPastIsRefused() throws IOException {
+  void rejectsANodeWithADifferentBackupOrigin() throws IOException {
     assertRefused(
         peer().setOrigin("4f0c2a91"),
         CloseCode.CLOSE_CODE_WRONG_CLUSTER,
@@ -102,7 +102,7 @@ class HandshakeTest {
   }
 
   @Test
-  void aStrangerIsRefused() throws IOException {
+  void rejectsANonMember() throws IOException {
     assertRefused(
         peer().setNodeId(9).setNodeName("n9"), CloseCode.CLOSE_CODE_UNKNOWN_NODE, "n9 (id 9)");
     assertRefused(peer().setNodeId(0), CloseCode.CLOSE_CODE_UNKNOWN_NODE, "(id 0)");
@@ -145,7 +145,7 @@ class HandshakeTest {
   }
 
   @Test
-  void theEarlierRunOfANodeIsRefusedWhileTheLaterOneIsConnected() throws IOException {
+  void rejectsAnOlderProcessWhileANewerOneIsConnected() throws IOException {
     try (RawConnection later = new RawConnection(node.port())) {
       later.hello(peer().setIncarnation(8).build());
       later.read();
@@ -163,7 +163,7 @@ class HandshakeTest {
   }
 
   @Test
-  void whoeverStaysSilentIsClosed() throws IOException {
+  void closesAConnectionThatSendsNoHello() throws IOException {
     try (TestNode strict =
             TestNode.start(
                 1, config -> config.withLimits(TestNode.limits(200, TestNode.NEVER_MS)));
@@ -174,7 +174,7 @@ class HandshakeTest {
   }
 
   @Test
-  void tooManySilentConnectionsCloseTheOldest() throws IOException {
+  void evictsTheOldestPendingHandshakeAtTheLimit() throws IOException {
     List<RawConnection> all = new ArrayList<>();
     try {
       for (int i = 0; i < TestNode.limits().admission().maxPendingHandshakes() + 1; i++) {
@@ -193,7 +193,7 @@ class HandshakeTest {
   }
 
   @Test
-  void nothingButAHelloMayComeFirstAndOnlyOnce() throws IOException {
+  void requiresExactlyOneHelloAsTheFirstFrame() throws IOException {
     try (RawConnection connection = new RawConnection(node.port())) {
       connection.send(
           RawConnection.magic(),
@@ -208,7 +208,7 @@ class HandshakeTest {
   }
 
   @Test
-  void aMessageInAnothersNameEndsTheConnection() throws IOException {
+  void aForgedSenderClosesTheConnection() throws IOException {
     try (RawConnection connection = new RawConnection(node.port())) {
       connection.hello(peer().build());
       connection.read();

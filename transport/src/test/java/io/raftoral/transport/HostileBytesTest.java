@@ -97,14 +97,14 @@ class HostileBytesTest {
   }
 
   @Test
-  void aFlippedBitIsSeen() throws IOException {
+  void rejectsAFrameWithAFlippedBit() throws IOException {
     byte[] hello = RawConnection.frame(FrameType.FRAME_TYPE_HELLO, client());
     hello[hello.length - 1] ^= 1;
     assertMalformed("wrong checksum", RawConnection.magic(), hello);
   }
 
   @Test
-  void namesThatWouldForgeTheLogAreRefused() throws IOException {
+  void rejectsNamesWithControlCharacters() throws IOException {
     Hello forging = client().toBuilder().setNodeName("n2\nERROR everything is lost").build();
     assertMalformed(
         "control characters",
@@ -113,7 +113,7 @@ class HostileBytesTest {
   }
 
   @Test
-  void whoeverSendsByteByByteIsClosedWhenTheHandshakeIsOverdue() throws IOException {
+  void aTricklingClientHitsTheHandshakeTimeout() throws IOException {
     byte[] hello = RawConnection.frame(FrameType.FRAME_TYPE_HELLO, client());
     try (TestNode strict =
             TestNode.start(

@@ -141,7 +141,7 @@ class HostilePeerTest {
   }
 
   @Test
-  void nonsenseInSoundFramesCostsOnlyItsOwnConnection() throws IOException {
+  void malformedBodiesCloseOnlyTheirOwnConnection() throws IOException {
     Random random = new Random(20_261_217);
     List<Map.Entry<FrameType, byte[]>> corpus = corpus();
     for (int round = 1; round <= ROUNDS; round++) {
@@ -177,7 +177,7 @@ class HostilePeerTest {
   }
 
   @Test
-  void strangersInGreatNumbersGetNoMoreMemoryThanTheyMay() throws IOException {
+  void aHandshakeFloodUsesBoundedMemory() throws IOException {
     int most = TestNode.limits().admission().maxPendingHandshakes();
     long before = usedBytes();
     byte[] half = new byte[50_000];

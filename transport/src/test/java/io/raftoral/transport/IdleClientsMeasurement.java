@@ -24,11 +24,16 @@ public final class IdleClientsMeasurement {
 
   private IdleClientsMeasurement() {}
 
-  /** Measures with as many clients as the first argument says, first in plaintext and then with TLS. */
+  /**
+   * Measures with as many clients as the first argument says, first in plaintext and then with TLS.
+   */
   public static void main(String[] args) throws Exception {
     int count = Integer.parseInt(args[0]);
     if (args.length > 1) {
-      connect(count, Integer.parseInt(args[1]), args[2].isEmpty() ? Security.loopbackOnly() : tls(Path.of(args[2]), "client"));
+      connect(
+          count,
+          Integer.parseInt(args[1]),
+          args[2].isEmpty() ? Security.loopbackOnly() : tls(Path.of(args[2]), "client"));
       return;
     }
     Path directory = Files.createTempDirectory("idle-clients");
@@ -45,13 +50,19 @@ public final class IdleClientsMeasurement {
 
   private static void measure(int count, String certificates, Security security) throws Exception {
     TransportLimits limits = TransportLimits.defaults().withMaxClients(count);
-    try (TestNode node = TestNode.start(1, config -> config.withSecurity(security).withLimits(limits))) {
+    try (TestNode node =
+        TestNode.start(1, config -> config.withSecurity(security).withLimits(limits))) {
       long before = usedBytes();
       long began = System.nanoTime();
       Process clients =
           new ProcessBuilder(
-                  ProcessHandle.current().info().command().orElse("java"), "-cp", System.getProperty("java.class.path"),
-                  IdleClientsMeasurement.class.getName(), "" + count, "" + node.port(), certificates)
+                  ProcessHandle.current().info().command().orElse("java"),
+                  "-cp",
+                  System.getProperty("java.class.path"),
+                  IdleClientsMeasurement.class.getName(),
+                  "" + count,
+                  "" + node.port(),
+                  certificates)
               .inheritIO()
               .redirectOutput(ProcessBuilder.Redirect.PIPE)
               .start();
@@ -63,7 +74,10 @@ public final class IdleClientsMeasurement {
         }
         System.out.printf(
             "%s: %d clients, %d bytes each, all connected %d ms after their process was started, refused %s%n",
-            certificates.isEmpty() ? "plaintext" : "TLS", node.transport.stats().clients(), (usedBytes() - before) / count, tookMs,
+            certificates.isEmpty() ? "plaintext" : "TLS",
+            node.transport.stats().clients(),
+            (usedBytes() - before) / count,
+            tookMs,
             node.transport.stats().connectionsRefused());
       } finally {
         clients.destroyForcibly();
@@ -77,11 +91,14 @@ public final class IdleClientsMeasurement {
       Thread.sleep(200);
     }
     Runtime runtime = Runtime.getRuntime();
-    return runtime.totalMemory() - runtime.freeMemory() + PooledByteBufAllocator.DEFAULT.metric().usedDirectMemory();
+    return runtime.totalMemory()
+        - runtime.freeMemory()
+        + PooledByteBufAllocator.DEFAULT.metric().usedDirectMemory();
   }
 
   /** Connects clients, says so, and stays. */
-  private static void connect(int count, int port, Security security) throws IOException, InterruptedException {
+  private static void connect(int count, int port, Security security)
+      throws IOException, InterruptedException {
     List<NettyRequestChannel> waiting = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       waiting.add(NettyRequestChannel.connect("127.0.0.1", port, TestNode.CLUSTER, security));
@@ -89,7 +106,11 @@ public final class IdleClientsMeasurement {
     while (!waiting.isEmpty()) {
       List<CompletableFuture<Boolean>> failures =
           waiting.stream()
-              .map(channel -> channel.request(new byte[1], Duration.ofMinutes(1)).handle((_, failure) -> failure != null))
+              .map(
+                  channel ->
+                      channel
+                          .request(new byte[1], Duration.ofMinutes(1))
+                          .handle((_, failure) -> failure != null))
               .toList();
       List<NettyRequestChannel> refused = new ArrayList<>();
       for (int i = 0; i < failures.size(); i++) {
@@ -97,7 +118,8 @@ public final class IdleClientsMeasurement {
           refused.add(waiting.get(i));
         }
       }
-      System.err.println(refused.size() + " of " + waiting.size() + " clients were not let in, and try again");
+      System.err.println(
+          refused.size() + " of " + waiting.size() + " clients were not let in, and try again");
       waiting = refused;
     }
     System.out.write('.');

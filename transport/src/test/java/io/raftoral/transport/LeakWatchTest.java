@@ -11,7 +11,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 class LeakWatchTest {
 
   @Test
-  void aBufferThatNobodyGivesBackIsFound() {
+  void detectsAnUnreleasedBuffer() {
     ByteBufAllocator.DEFAULT.buffer(16).writeByte(1);
     await()
         .until(

@@ -31,7 +31,9 @@ import net.jqwik.api.lifecycle.AfterContainer;
 
 /** Properties of message delivery, from the send queue to the receiver. */
 class MessageProperties {
-  /** Smaller than many of the messages, which then travel in fragments; larger than any urgent one. */
+  /**
+   * Smaller than many of the messages, which then travel in fragments; larger than any urgent one.
+   */
   private static final int MIN_FRAME_BYTES = 512;
 
   private static final int MAX_MESSAGE_BYTES = 1 << 20;
@@ -48,20 +50,21 @@ class MessageProperties {
     private final Map<SendQueues.Lane, List<String>> lanes = new EnumMap<>(SendQueues.Lane.class);
 
     void add(long group, Message message) {
-      lanes.computeIfAbsent(SendQueues.Lane.of(MessageKind.of(message)), lane -> new ArrayList<>())
+      lanes
+          .computeIfAbsent(SendQueues.Lane.of(MessageKind.of(message)), lane -> new ArrayList<>())
           .add(group + ": " + HexFormat.of().formatHex(RaftCodec.encode(message)));
     }
   }
 
   /** Leaked buffers are detected when they are garbage-collected. */
   @AfterContainer
-  static void allBuffersWereGivenBack() {
+  static void noBuffersLeaked() {
     LeakWatch.lookForLeaks();
     assertThat(LeakWatch.forgetLeaks()).isFalse();
   }
 
   @Property(tries = 300, edgeCases = EdgeCasesMode.NONE)
-  void everyMessageComesBackEqualAndInTheOrderOfItsLane(
+  void messagesRoundTripInLaneOrder(
       @ForAll("letters") List<Letter> letters,
       @ForAll @IntRange(min = MIN_FRAME_BYTES, max = 4_000) int maxFrameBytes,
       @ForAll("cuts") List<Double> cuts) {
@@ -79,24 +82,32 @@ class MessageProperties {
 
   /** The checksums are valid, so that the corruption reaches the parsers. */
   @Property(tries = 500, edgeCases = EdgeCasesMode.NONE)
-  void aBodyThatMakesNoSenseIsRefusedAndDoesNothingElse(
+  void corruptBodiesCauseOnlyProtocolErrors(
       @ForAll("letters") List<Letter> letters, @ForAll("damages") List<Damage> damages) {
     List<ByteBuf> stream = new ArrayList<>(List.of(Frames.magic()));
     for (Frame frame : frames(letters)) {
       byte[] body = Damage.toAll(damages, frame.body());
       stream.add(
-          Frames.of(UnpooledByteBufAllocator.DEFAULT, frame.type(), body.length, out -> out.writeRawBytes(body)));
+          Frames.of(
+              UnpooledByteBufAllocator.DEFAULT,
+              frame.type(),
+              body.length,
+              out -> out.writeRawBytes(body)));
     }
-    MessageFrames reader = new MessageFrames(MAX_MESSAGE_BYTES, (group, message) -> assertThat(group).isPositive());
+    MessageFrames reader =
+        new MessageFrames(MAX_MESSAGE_BYTES, (group, message) -> assertThat(group).isPositive());
     try (Wire wire =
-        new Wire(Frames.MAX_CONTROL_BYTES, new Semaphore(0), (type, body) -> {
-          switch (type) {
-            case FRAME_TYPE_MESSAGES, FRAME_TYPE_FRAGMENT -> reader.read(type, body);
-            case FRAME_TYPE_REQUEST -> assertThat(Frames.parseRequest(body).id()).isPositive();
-            case FRAME_TYPE_REPLY -> Frames.parseReply(body);
-            default -> throw new AssertionError("a frame " + type);
-          }
-        })) {
+        new Wire(
+            Frames.MAX_CONTROL_BYTES,
+            new Semaphore(0),
+            (type, body) -> {
+              switch (type) {
+                case FRAME_TYPE_MESSAGES, FRAME_TYPE_FRAGMENT -> reader.read(type, body);
+                case FRAME_TYPE_REQUEST -> assertThat(Frames.parseRequest(body).id()).isPositive();
+                case FRAME_TYPE_REPLY -> Frames.parseReply(body);
+                default -> throw new AssertionError("a frame " + type);
+              }
+            })) {
       // Any exception other than ProtocolException fails the test.
       wire.arrive(Wire.bytes(stream), List.of());
     }
@@ -109,12 +120,18 @@ class MessageProperties {
   private static List<Frame> frames(List<Letter> letters) {
     List<Frame> frames = new ArrayList<>();
     try (Wire wire =
-        new Wire(MIN_FRAME_BYTES, new Semaphore(0), (type, body) ->
-            frames.add(new Frame(type, ByteBufUtil.getBytes(body))))) {
+        new Wire(
+            MIN_FRAME_BYTES,
+            new Semaphore(0),
+            (type, body) -> frames.add(new Frame(type, ByteBufUtil.getBytes(body))))) {
       wire.arrive(encode(letters, MIN_FRAME_BYTES), List.of());
       byte[] content = new byte[letters.size()];
-      wire.arrive(RawConnection.bytes(Frames.request(UnpooledByteBufAllocator.DEFAULT, 7, 1_000, content)), List.of());
-      wire.arrive(RawConnection.bytes(Frames.reply(UnpooledByteBufAllocator.DEFAULT, 7, content)), List.of());
+      wire.arrive(
+          RawConnection.bytes(Frames.request(UnpooledByteBufAllocator.DEFAULT, 7, 1_000, content)),
+          List.of());
+      wire.arrive(
+          RawConnection.bytes(Frames.reply(UnpooledByteBufAllocator.DEFAULT, 7, content)),
+          List.of());
     }
     Collections.shuffle(frames, new Random(letters.size()));
     return frames;
@@ -123,7 +140,8 @@ class MessageProperties {
   /** All that a link writes for these messages. */
   private static byte[] encode(List<Letter> letters, int maxFrameBytes) {
     SendQueues lanes =
-        new SendQueues(TransportLimits.defaults().link(), new TransportStats(() -> 0), congested -> {});
+        new SendQueues(
+            TransportLimits.defaults().link(), new TransportStats(() -> 0), congested -> {});
     letters.forEach(letter -> assertThat(lanes.offer(letter.group(), letter.message())).isTrue());
     EmbeddedChannel channel = new EmbeddedChannel();
     List<ByteBuf> written = new ArrayList<>(List.of(Frames.magic()));
@@ -142,7 +160,9 @@ class MessageProperties {
   @Provide
   Arbitrary<List<Letter>> letters() {
     return Combinators.combine(
-            Arbitraries.longs().between(1, Long.MAX_VALUE), Arbitraries.of(MessageKind.class), Arbitraries.longs())
+            Arbitraries.longs().between(1, Long.MAX_VALUE),
+            Arbitraries.of(MessageKind.class),
+            Arbitraries.longs())
         .as(Letter::new)
         .list()
         .ofMaxSize(20);

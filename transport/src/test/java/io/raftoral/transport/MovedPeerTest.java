@@ -82,7 +82,7 @@ class MovedPeerTest {
   }
 
   @Test
-  void isCalledBackWhereItCameFrom() {
+  void dialsAMovedPeerAtItsSourceAddress() {
     oneLooksForTwoAtItsOldAddress(two.port());
     await().until(() -> !one.unreachable.isEmpty());
     twoConnects();
@@ -90,7 +90,7 @@ class MovedPeerTest {
   }
 
   @Test
-  void isCalledBackWhileSomebodyAtItsOldAddressKeepsSilent() throws IOException {
+  void reachesAMovedPeerWhileItsOldAddressIsUnresponsive() throws IOException {
     try (ServerSocket silent = new ServerSocket(two.port(), 10, oldAddress)) {
       oneLooksForTwoAtItsOldAddress(two.port());
       try (Socket _ = silent.accept()) {
@@ -101,7 +101,7 @@ class MovedPeerTest {
   }
 
   @Test
-  void isCalledBackThoughTheConnectionToItsLastRunHangs() {
+  void reachesARestartedPeerWhileTheOldConnectionHangs() {
     try (FaultProxy machine = FaultProxy.inFrontOf(two.port(), 1, oldAddress)) {
       oneLooksForTwoAtItsOldAddress(machine.port());
       twoConnects();

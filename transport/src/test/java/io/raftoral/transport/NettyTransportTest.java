@@ -50,7 +50,7 @@ class NettyTransportTest {
   }
 
   @Test
-  void messagesReachTheNodesTheyName() {
+  void routesMessagesToTheirRecipients() {
     cluster(3);
     nodes
         .get(0)
@@ -69,7 +69,7 @@ class NettyTransportTest {
   }
 
   @Test
-  void nodesTellEachOtherHowTheyAre() {
+  void nodesReportTheirDiskConditionToPeers() {
     cluster(2);
     assertThat(nodes.get(0).transport.condition(2)).isEqualTo(NodeCondition.SILENT);
 
@@ -134,7 +134,7 @@ class NettyTransportTest {
   }
 
   @Test
-  void messagesToStrangersAndToUnreachableNodesAreDroppedAndCounted() {
+  void dropsAndCountsMessagesToUnknownOrUnreachableNodes() {
     TestNode one = start(1, UnaryOperator.identity());
     TestNode two = start(2, UnaryOperator.identity());
     PeerAddress gone = two.address();
@@ -164,7 +164,7 @@ class NettyTransportTest {
   }
 
   @Test
-  void aNodeThatComesBackIsFoundAgain() {
+  void reconnectsToARestartedNode() {
     cluster(2);
     TestNode one = nodes.get(0);
     TestNode two = nodes.get(1);
@@ -229,7 +229,7 @@ class NettyTransportTest {
   }
 
   @Test
-  void aPortInUseIsNamed() {
+  void reportsThePortThatIsInUse() {
     TestNode one = start(1, UnaryOperator.identity());
     int port = one.port();
     TransportConfig same = TransportConfig.of("test", "n2", 2, "127.0.0.1", port, new TreeMap<>());
@@ -242,7 +242,7 @@ class NettyTransportTest {
   }
 
   @Test
-  void anAddressOfAnotherMachineIsNamed() {
+  void reportsANonLocalListenAddress() {
     TransportConfig foreign =
         TransportConfig.of("test", "n1", 1, "192.0.2.1", 7001, new TreeMap<>());
     TestNode node = new TestNode(foreign.withSecurity(Security.insecure()));
@@ -254,7 +254,7 @@ class NettyTransportTest {
   }
 
   @Test
-  void plaintextBeyondLoopbackMustBeAskedForByName() {
+  void nonLoopbackPlaintextRequiresAnExplicitOptIn() {
     TestNode listensEverywhere =
         new TestNode(TransportConfig.of("test", "n1", 1, "0.0.0.0", 0, new TreeMap<>()));
     assertThatThrownBy(
@@ -279,7 +279,7 @@ class NettyTransportTest {
   }
 
   @Test
-  void aMemberThatIsRemovedIsCutOff() {
+  void disconnectsARemovedMember() {
     cluster(3);
     nodes.get(0).transport.updatePeers(TestNode.peers(nodes.subList(0, 2)));
 

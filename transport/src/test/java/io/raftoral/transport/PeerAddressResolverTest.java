@@ -12,22 +12,25 @@ class PeerAddressResolverTest {
   private static final InetAddress HERE = InetAddress.getLoopbackAddress();
 
   private static List<String> attempts(PeerAddressResolver of, int count) {
-    return IntStream.range(0, count).mapToObj(i -> LogText.address(of.next(i, true).join().address())).toList();
+    return IntStream.range(0, count)
+        .mapToObj(i -> LogText.address(of.next(i, true).join().address()))
+        .toList();
   }
 
   @Test
-  void theConfiguredAddressComesFirstThenWhereTheNodeWasSeenThenWhatOthersSay() {
+  void triesConfiguredThenLastSeenThenReportedAddresses() {
     PeerAddressResolver node = new PeerAddressResolver("127.0.0.9", 1);
     assertThat(attempts(node, 2)).containsExactly("127.0.0.9:1", "127.0.0.9:1");
     node.cameFrom(HERE, 2);
     node.toldAt("127.0.0.9", 1);
     node.toldAt("127.0.0.8", 3);
     node.toldAt("127.0.0.8", 3);
-    assertThat(attempts(node, 5)).containsExactly("127.0.0.9:1", "127.0.0.1:1", "127.0.0.1:2", "127.0.0.8:3", "127.0.0.9:1");
+    assertThat(attempts(node, 5))
+        .containsExactly("127.0.0.9:1", "127.0.0.1:1", "127.0.0.1:2", "127.0.0.8:3", "127.0.0.9:1");
   }
 
   @Test
-  void anAddressThatHasAnsweredOnceIsRight() {
+  void ignoresReportedAddressesOnceTheConfiguredOneHasResponded() {
     PeerAddressResolver node = new PeerAddressResolver("127.0.0.1", 1);
     node.toldAt("127.0.0.8", 3);
     node.reachedAt(new InetSocketAddress(HERE, 1));
@@ -36,7 +39,7 @@ class PeerAddressResolverTest {
   }
 
   @Test
-  void aNodeThatAnswersElsewhereIsTriedOnceMoreWhereItIsConfigured() {
+  void retriesTheConfiguredAddressOnceBeforeAcceptingAnother() {
     PeerAddressResolver node = new PeerAddressResolver("127.0.0.1", 1);
     InetSocketAddress other = new InetSocketAddress(HERE, 2);
     assertThat(node.staysAt(other)).isFalse();
@@ -46,14 +49,21 @@ class PeerAddressResolverTest {
   }
 
   @Test
-  void aBoundedNumberOfRumoursIsRemembered() {
+  void limitsTheNumberOfReportedAddresses() {
     PeerAddressResolver node = new PeerAddressResolver("127.0.0.9", 1);
     IntStream.range(10, 100).forEach(port -> node.toldAt("127.0.0.1", port));
-    assertThat(attempts(node, 6)).containsExactly("127.0.0.9:1", "127.0.0.1:96", "127.0.0.1:97", "127.0.0.1:98", "127.0.0.1:99", "127.0.0.9:1");
+    assertThat(attempts(node, 6))
+        .containsExactly(
+            "127.0.0.9:1",
+            "127.0.0.1:96",
+            "127.0.0.1:97",
+            "127.0.0.1:98",
+            "127.0.0.1:99",
+            "127.0.0.9:1");
   }
 
   @Test
-  void aWrongPortOrNumberIsToldAndARightOneIsNot() {
+  void reportsACorrectionOnlyForAWrongPortOrIpAddress() {
     PeerAddressResolver node = new PeerAddressResolver("127.0.0.1", 1);
     node.reachedAt(new InetSocketAddress(HERE, 2));
     assertThat(node.correction()).isEqualTo("127.0.0.1:2");
@@ -64,9 +74,11 @@ class PeerAddressResolverTest {
     assertThat(other.correction()).isEqualTo("127.0.0.1:1");
   }
 
-  /** The name of a node that was started again at another address leads to the old one for a while. */
+  /**
+   * The name of a node that was started again at another address leads to the old one for a while.
+   */
   @Test
-  void aNameIsWrongIfItDoesNotLeadThereLaterEither() {
+  void reportsAWrongHostNameOnlyAfterASecondLookup() {
     InetSocketAddress found = new InetSocketAddress(HERE, 1);
     PeerAddressResolver misspelt = new PeerAddressResolver("no-such-host.invalid", 1);
     misspelt.reachedAt(found);

@@ -95,7 +95,7 @@ class RequestTest {
   }
 
   @Test
-  void manyThreadsAskAtOnceAndEachGetsItsOwnAnswer() throws InterruptedException {
+  void concurrentRequestsReceiveTheirOwnResponses() throws InterruptedException {
     NettyRequestChannel channel = channel(echo());
     List<CompletableFuture<byte[]>> answers = new ArrayList<>();
     try (ExecutorService threads = Executors.newFixedThreadPool(4)) {
@@ -144,7 +144,7 @@ class RequestTest {
   }
 
   @Test
-  void answersComeInAnyOrder() {
+  void responsesMayArriveOutOfOrder() {
     NettyRequestChannel channel = channel(node(UnaryOperator.identity(), silent));
     CompletableFuture<byte[]> first = channel.request("1".getBytes(UTF_8), LONG);
     CompletableFuture<byte[]> second = channel.request("2".getBytes(UTF_8), LONG);
@@ -165,7 +165,7 @@ class RequestTest {
   }
 
   @Test
-  void whereNobodyListensTheRequestSurelyWasNotExecuted() {
+  void aRefusedConnectionFailsTheRequestAsNotExecuted() {
     CompletableFuture<byte[]> answer = channel(FreePorts.next()).request(new byte[1], LONG);
     assertFailed(answer, Reason.UNREACHABLE, false);
   }
@@ -196,7 +196,7 @@ class RequestTest {
   }
 
   @Test
-  void aTimeoutBeforeTheConnectionStandsSurelyWasNotExecuted() throws Exception {
+  void aTimeoutDuringTheHandshakeFailsTheRequestAsNotExecuted() throws Exception {
     // Accepts by backlog alone, and never says Welcome.
     try (ServerSocket mute = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       NettyRequestChannel channel = channel(mute.getLocalPort());
@@ -205,7 +205,7 @@ class RequestTest {
   }
 
   @Test
-  void whoAsksAWebServerIsToldSo() throws Exception {
+  void reportsThatThePortSpeaksHttp() throws Exception {
     try (ServerSocket web = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       CompletableFuture<byte[]> answer = channel(web.getLocalPort()).request(new byte[1], LONG);
       try (Socket client = web.accept()) {
@@ -217,7 +217,7 @@ class RequestTest {
   }
 
   @Test
-  void aNodeThatDiesLeavesTheOutcomeOpenAndTheChannelUsable() {
+  void aNodeCrashLeavesTheOutcomeUnknownAndTheChannelUsable() {
     TestNode node = node(UnaryOperator.identity(), silent);
     int port = node.port();
     NettyRequestChannel channel = channel(node);
@@ -296,7 +296,7 @@ class RequestTest {
   }
 
   @Test
-  void bodiesAndAnswersThatAreTooLargeFail() {
+  void oversizedRequestsAndResponsesFail() {
     TestNode node =
         node(
             requests(new TransportLimits.Requests(10_000, 3, 4, 1 << 20, 1 << 20)),
@@ -324,7 +324,7 @@ class RequestTest {
   }
 
   @Test
-  void aHandlerThatForgetsARequestDoesNotHoldItsPlaceForEver() {
+  void anUnansweredRequestReleasesItsCapacityOnTimeout() {
     TestNode node =
         node(requests(new TransportLimits.Requests(1 << 20, 1, 1, 1 << 20, 1 << 20)), silent);
     NettyRequestChannel channel = channel(node);
@@ -351,7 +351,7 @@ class RequestTest {
   }
 
   @Test
-  void closingAChannelFailsWhatWaits() {
+  void closingAChannelFailsPendingRequests() {
     NettyRequestChannel channel = channel(node(UnaryOperator.identity(), silent));
     CompletableFuture<byte[]> answer = channel.request(new byte[1], LONG);
     await().until(() -> unanswered.size() == 1);
@@ -361,7 +361,7 @@ class RequestTest {
   }
 
   @Test
-  void nodesAskEachOtherOverTheSameKindOfChannel() {
+  void nodesSendRequestsToEachOther() {
     List<TestNode> nodes = TestNode.cluster(2, UnaryOperator.identity());
     open.addAll(nodes);
     assertThat(nodes.get(0).transport.requestChannel(2).request(new byte[9], LONG).join())
@@ -371,7 +371,7 @@ class RequestTest {
   }
 
   @Test
-  void aNodeThatConnectsAheadHasItsChannelsBeforeItAsks() {
+  void connectAheadOpensChannelsBeforeTheFirstRequest() {
     List<TestNode> nodes = TestNode.cluster(2, UnaryOperator.identity());
     open.addAll(nodes);
     TestNode asker = nodes.getFirst();
@@ -425,7 +425,7 @@ class RequestTest {
   }
 
   @Test
-  void aControlConnectionOfAStrangerCountsAsAClient() {
+  void aNonMemberControlConnectionCountsAsAClient() {
     TestNode server = echo();
     TestNode stranger = TestNode.start(2, UnaryOperator.identity());
     open.add(stranger);

@@ -175,7 +175,7 @@ class TlsTest {
   }
 
   @Test
-  void anExpiredCertificateIsRefusedByWhoeverSeesIt() throws Exception {
+  void rejectsAnExpiredCertificateOnHandshakeAndOnLoad() throws Exception {
     Instant now = Instant.now();
     TlsFiles files =
         authority.issue(
@@ -220,7 +220,7 @@ class TlsTest {
   }
 
   @Test
-  void aNodeThatAnswersInThePlaceOfAnotherIsRefused() throws Exception {
+  void rejectsADialedPeerWithAnotherNodesCertificate() throws Exception {
     TestNode first = secureNode(1);
     TestNode second = secureNode(2);
     // The address of n3 leads to n2.
@@ -238,7 +238,7 @@ class TlsTest {
   }
 
   @Test
-  void whoeverClaimsToBeANodeMustHaveItsCertificate() throws Exception {
+  void aPeerHelloMustMatchItsCertificate() throws Exception {
     TestNode node = secureNode(1);
     node.transport.updatePeers(
         new TreeMap<>(
@@ -278,7 +278,7 @@ class TlsTest {
   }
 
   @Test
-  void whoeverShowsNoCertificateIsRefused() throws Exception {
+  void rejectsAClientWithoutACertificate() throws Exception {
     TestNode node = secureNode(1);
     SSLContext anonymous = SSLContext.getInstance("TLSv1.3");
     anonymous.init(null, InsecureTrustManagerFactory.INSTANCE.getTrustManagers(), null);
@@ -334,7 +334,7 @@ class TlsTest {
   }
 
   @Test
-  void noiseInsteadOfAHandshakeOfTlsIsRefused() throws Exception {
+  void rejectsAMalformedTlsHandshake() throws Exception {
     // Only the handshake timeout ends the first record, which is incomplete.
     Security security = nodeCertificate("n1");
     TestNode node =
@@ -393,7 +393,7 @@ class TlsTest {
   }
 
   @Test
-  void certificatesThatCannotBeUsedChangeNothing() throws Exception {
+  void anInvalidReloadKeepsTheCurrentCertificates() throws Exception {
     TestNode node = secureNode(1);
     Security client = clientCertificate("ops");
     Files.writeString(directory.resolve("n1.pem"), "-----BEGIN CERTIFICATE-----\nhalf");
@@ -407,7 +407,7 @@ class TlsTest {
   }
 
   @Test
-  void plaintextBeyondLoopbackIsWarnedOf() {
+  void warnsAboutNonLoopbackPlaintext() {
     TestNode node = start(1, Security.insecure());
     assertThat(log.text()).doesNotContain("neither encrypted");
     node.transport.updatePeers(new TreeMap<>(Map.of(2L, new PeerAddress("n2", "192.0.2.1", 7101))));

@@ -46,7 +46,11 @@ final class Wire extends Connection implements AutoCloseable {
   }
 
   private Wire(int maxFrameBytes, Semaphore budget, Reader reader, Lingering lingering) {
-    super(new EmbeddedChannel(lingering), true, TransportLimits.defaults().admission(), new TransportStats(() -> 0));
+    super(
+        new EmbeddedChannel(lingering),
+        true,
+        TransportLimits.defaults().admission(),
+        new TransportStats(() -> 0));
     this.reader = reader;
     this.lingering = lingering;
     this.wire = (EmbeddedChannel) channel;

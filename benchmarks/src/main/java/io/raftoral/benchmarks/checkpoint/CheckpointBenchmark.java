@@ -27,18 +27,25 @@ import org.openjdk.jmh.infra.BenchmarkParams;
 import org.openjdk.jmh.infra.ThreadParams;
 
 /**
- * Checkpoint throughput and latency: {@code ReplicatedVar.set} in workflows on three nodes in this JVM, with the production
- * engine, transport and stores. An assignment counts when a majority has synced it and the active node has applied it.
+ * Checkpoint throughput and latency: {@code ReplicatedVar.set} in workflows on three nodes in this
+ * JVM, with the production engine, transport and stores. An assignment counts when a majority has
+ * synced it and the active node has applied it.
  *
- * <p>JMH's threads are virtual, like those of workflows: handing over between them takes microseconds.
+ * <p>JMH's threads are virtual, like those of workflows: handing over between them takes
+ * microseconds.
  */
 @Warmup(iterations = 8, time = 5)
 @Measurement(iterations = 5, time = 5)
 @Fork(
     value = 1,
     jvmArgsPrepend = {
-      "-Xms4g", "-Xmx4g", "-XX:+AlwaysPreTouch", "--enable-native-access=ALL-UNNAMED",
-      "--sun-misc-unsafe-memory-access=allow", "-Djdk.trackAllThreads=false", "-Djmh.executor=VIRTUAL",
+      "-Xms4g",
+      "-Xmx4g",
+      "-XX:+AlwaysPreTouch",
+      "--enable-native-access=ALL-UNNAMED",
+      "--sun-misc-unsafe-memory-access=allow",
+      "-Djdk.trackAllThreads=false",
+      "-Djmh.executor=VIRTUAL",
       "-Dslf4j.internal.verbosity=ERROR",
     })
 public class CheckpointBenchmark {
@@ -56,7 +63,10 @@ public class CheckpointBenchmark {
     @Param("256")
     public int valueBytes;
 
-    /** How the nodes keep their logs: {@code segments}, {@code rocksdb}, or segments in {@code memory}. */
+    /**
+     * How the nodes keep their logs: {@code segments}, {@code rocksdb}, or segments in {@code
+     * memory}.
+     */
     @Param("segments")
     public String store = "segments";
 
@@ -68,7 +78,10 @@ public class CheckpointBenchmark {
       LogStoreType log = inMemory ? LogStoreType.SEGMENTS : LogStoreType.named(store);
       Path created = inMemory ? ScratchDirectories.createInMemory() : ScratchDirectories.create();
       if (!inMemory && ScratchDirectories.isInMemory(created)) {
-        System.out.println("# Warning: " + created + " is in memory; -jvmArgsAppend -Draftoral.bench.dir=DIR names a disk");
+        System.out.println(
+            "# Warning: "
+                + created
+                + " is in memory; -jvmArgsAppend -Draftoral.bench.dir=DIR names a disk");
       }
       directory = created;
       try {
@@ -110,7 +123,9 @@ public class CheckpointBenchmark {
     }
   }
 
-  /** Workflows that wait for the commit of each assignment. Each of JMH's threads times one of them. */
+  /**
+   * Workflows that wait for the commit of each assignment. Each of JMH's threads times one of them.
+   */
   public static class Waiting extends Cluster {
     @Setup
     public void start(BenchmarkParams benchmark) throws IOException, InterruptedException {
@@ -149,7 +164,9 @@ public class CheckpointBenchmark {
     cluster.workflows().awaitBatch();
   }
 
-  /** One assignment from {@code set} until it is committed, while the other workflows do the same. */
+  /**
+   * One assignment from {@code set} until it is committed, while the other workflows do the same.
+   */
   @Benchmark
   @BenchmarkMode(Mode.SampleTime)
   @OutputTimeUnit(TimeUnit.MICROSECONDS)

@@ -45,7 +45,8 @@ public class CodecBenchmark {
 
   private final Message.AppendRequest append = append();
   private final byte[] encoded = RaftCodec.encode(append);
-  private final ByteBuffer encodedDirect = ByteBuffer.allocateDirect(encoded.length).put(encoded).flip();
+  private final ByteBuffer encodedDirect =
+      ByteBuffer.allocateDirect(encoded.length).put(encoded).flip();
   private final ByteBuffer target = ByteBuffer.allocateDirect(encoded.length);
 
   private static Message.AppendRequest append() {
@@ -120,7 +121,10 @@ public class CodecBenchmark {
     for (Entry entry : message.entries()) {
       ByteString data = UnsafeByteOperations.unsafeWrap(((Entry.Normal) entry).data());
       body.addEntries(
-          io.raftoral.proto.v1.Entry.newBuilder().setTerm(entry.term()).setIndex(entry.index()).setData(data));
+          io.raftoral.proto.v1.Entry.newBuilder()
+              .setTerm(entry.term())
+              .setIndex(entry.index())
+              .setData(data));
     }
     return RaftMessage.newBuilder()
         .setFrom(message.from())
@@ -134,7 +138,8 @@ public class CodecBenchmark {
     AppendRequest body = message.getAppendRequest();
     List<Entry> entries = new ArrayList<>(body.getEntriesCount());
     for (io.raftoral.proto.v1.Entry entry : body.getEntriesList()) {
-      entries.add(new Entry.Normal(entry.getTerm(), entry.getIndex(), entry.getData().toByteArray()));
+      entries.add(
+          new Entry.Normal(entry.getTerm(), entry.getIndex(), entry.getData().toByteArray()));
     }
     return new Message.AppendRequest(
         message.getFrom(),

@@ -86,7 +86,11 @@ public class LogAppendBenchmark {
   @TearDown(Level.Trial)
   public void close() throws IOException {
     Open parts = parts();
-    System.out.println(parts.store().stats() + ", sync p50 < " + parts.store().stats().syncMicros().quantile(0.5) + " us");
+    System.out.println(
+        parts.store().stats()
+            + ", sync p50 < "
+            + parts.store().stats().syncMicros().quantile(0.5)
+            + " us");
     parts.store().close();
     ScratchDirectories.delete(directory);
   }

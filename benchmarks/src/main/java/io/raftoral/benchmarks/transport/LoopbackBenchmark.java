@@ -80,7 +80,8 @@ public class LoopbackBenchmark {
     follower = new NettyTransport(config(2));
     List<Message> answer = List.of(new Message.AppendAccepted(2, 1, 7, 5));
     leader.start(new Sink(window::release), (body, timeoutMs, reply) -> reply.send(body));
-    follower.start(new Sink(() -> follower.send(1, answer)), (body, timeoutMs, reply) -> reply.send(body));
+    follower.start(
+        new Sink(() -> follower.send(1, answer)), (body, timeoutMs, reply) -> reply.send(body));
     SortedMap<Long, PeerAddress> peers = new TreeMap<>();
     peers.put(1L, new PeerAddress("n1", "127.0.0.1", leader.localAddress().getPort()));
     peers.put(2L, new PeerAddress("n2", "127.0.0.1", follower.localAddress().getPort()));

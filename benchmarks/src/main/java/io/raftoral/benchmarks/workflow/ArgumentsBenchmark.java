@@ -62,7 +62,9 @@ public class ArgumentsBenchmark {
         "order-4711",
         "Ann Example",
         Instant.ofEpochSecond(1_700_000_000),
-        IntStream.range(0, lines).mapToObj(i -> new Line("article-" + i, i, BigDecimal.valueOf(i, 2))).toList());
+        IntStream.range(0, lines)
+            .mapToObj(i -> new Line("article-" + i, i, BigDecimal.valueOf(i, 2)))
+            .toList());
   }
 
   /** Makes the order. */

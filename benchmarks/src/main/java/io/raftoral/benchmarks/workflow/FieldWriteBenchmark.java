@@ -17,7 +17,9 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** What weaving adds to {@code count++} on a replicated field; the checkpoint itself is left out. */
+/**
+ * What weaving adds to {@code count++} on a replicated field; the checkpoint itself is left out.
+ */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -28,6 +30,7 @@ public class FieldWriteBenchmark implements Journaled {
   private final IntSupplier plain = new CountingWorkflow();
   private final IntSupplier wovenOutsideRun = woven();
   private final IntSupplier wovenInRun = woven();
+
   /** Prevents the JIT compiler from eliminating the assignment. */
   public @Nullable Object last;
 
@@ -46,7 +49,8 @@ public class FieldWriteBenchmark implements Journaled {
   }
 
   @Override
-  public void assign(String variable, Class<?> type, @Nullable Object present, @Nullable Object assigned) {
+  public void assign(
+      String variable, Class<?> type, @Nullable Object present, @Nullable Object assigned) {
     last = assigned;
   }
 

@@ -20,12 +20,16 @@ import net.jqwik.api.lifecycle.AddLifecycleHook;
 @AddLifecycleHook(Tries.class)
 class ElectionProperties {
   @Property(edgeCases = EdgeCasesMode.NONE)
-  void aLostLeaderIsSoonReplacedByOneAloneThatHoldsAllThatIsCommitted(@ForAll("lostLeaders") SimPlan plan) {
+  void electsOneLeaderPerTermWithAllCommittedEntries(@ForAll("lostLeaders") SimPlan plan) {
     Onlooker run = Onlooker.of(plan);
     Assume.that(run.leadersLost() > 0);
 
-    assertThat(run.leaders().values()).as("leaders of each term").allSatisfy(nodes -> assertThat(nodes).hasSize(1));
-    assertThat(run.longestSearch()).as("election time-outs without a leader").isLessThan(Plans.patience(plan));
+    assertThat(run.leaders().values())
+        .as("leaders of each term")
+        .allSatisfy(nodes -> assertThat(nodes).hasSize(1));
+    assertThat(run.longestSearch())
+        .as("election time-outs without a leader")
+        .isLessThan(Plans.patience(plan));
     assertThat(run.missingInLeaders()).as("committed entries that a leader lacked").isZero();
   }
 
@@ -34,7 +38,7 @@ class ElectionProperties {
    * timeouts.
    */
   @Property(edgeCases = EdgeCasesMode.NONE)
-  void aLeaderThatDiesIsReplacedAfterLittleMoreThanAnElectionTimeout(@ForAll("deadLeaders") SimPlan plan) {
+  void replacesACrashedLeaderInAboutOneElectionTimeout(@ForAll("deadLeaders") SimPlan plan) {
     Onlooker run = Onlooker.of(plan);
     Assume.that(run.leadersLost() > 0);
 
@@ -53,6 +57,7 @@ class ElectionProperties {
 
   @Provide
   Arbitrary<SimPlan> lostLeaders() {
-    return Plans.of(Arbitraries.oneOf(Plans.crash(), Plans.pause(), Plans.transfer(), Plans.overthrow()));
+    return Plans.of(
+        Arbitraries.oneOf(Plans.crash(), Plans.pause(), Plans.transfer(), Plans.overthrow()));
   }
 }

@@ -19,7 +19,7 @@ import net.jqwik.api.lifecycle.AddLifecycleHook;
 @AddLifecycleHook(Tries.class)
 class FailoverProperties {
   @Property(edgeCases = EdgeCasesMode.NONE)
-  void whoTakesOverHasAllThatWasCommittedAndGoesOn(@ForAll("deaths") SimPlan plan) {
+  void failoverKeepsCommittedEntriesAndResumesProgress(@ForAll("deaths") SimPlan plan) {
     Onlooker run = Onlooker.of(plan);
     Assume.that(run.leadersLost() > 0);
 

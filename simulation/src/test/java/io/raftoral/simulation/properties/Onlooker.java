@@ -69,8 +69,6 @@ final class Onlooker implements Consumer<ClusterControl> {
     return "replay: ./raftoral simulate --plan simulation/" + file;
   }
 
-  
-
   /** The simulator's result. */
   RunResult result() {
     return result;
@@ -133,8 +131,6 @@ final class Onlooker implements Consumer<ClusterControl> {
     return nanos / 1e6 / plan.knobs().electionTimeoutMs();
   }
 
-  
-
   @Override
   public void accept(ClusterControl cluster) {
     if (agreed) {
@@ -167,7 +163,8 @@ final class Onlooker implements Consumer<ClusterControl> {
       if (term > 0) {
         led |= (majority & 1 << node) != 0;
         if (leaders.computeIfAbsent(term, any -> new TreeSet<>()).add(node)) {
-          missingInLeaders = Math.max(missingInLeaders, cluster.committed() - cluster.lastIndex(node));
+          missingInLeaders =
+              Math.max(missingInLeaders, cluster.committed() - cluster.lastIndex(node));
         }
       }
     }
@@ -272,7 +269,9 @@ final class Onlooker implements Consumer<ClusterControl> {
 
   private static boolean agree(ClusterControl cluster) {
     for (int node = 1; node <= cluster.nodes(); node++) {
-      boolean same = cluster.applied(node) == cluster.committed() && cluster.lastIndex(node) == cluster.committed();
+      boolean same =
+          cluster.applied(node) == cluster.committed()
+              && cluster.lastIndex(node) == cluster.committed();
       if (cluster.isUp(node) && !same) {
         return false;
       }

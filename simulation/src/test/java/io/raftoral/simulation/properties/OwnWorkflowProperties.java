@@ -57,7 +57,8 @@ class OwnWorkflowProperties {
       @ForAll @IntRange(min = 1, max = 12) int months, @ForAll @IntRange(max = 400) int day) {
     Bank bank = new Bank();
     try (VirtualCluster cluster = VirtualCluster.of(3).register(Instalments.class, bank).open()) {
-      SimulatedRun<Integer> run = cluster.start(Instalments::run, "order-42", 1_200 * months, months);
+      SimulatedRun<Integer> run =
+          cluster.start(Instalments::run, "order-42", 1_200 * months, months);
       cluster.advance(Duration.ofDays(day));
       cluster.killLeader();
       assertThat(run.result()).isEqualTo(1_200 * months);

@@ -20,7 +20,7 @@ import net.jqwik.api.lifecycle.AddLifecycleHook;
 @AddLifecycleHook(Tries.class)
 class PartitionProperties {
   @Property(edgeCases = EdgeCasesMode.NONE)
-  void aMinorityCommitsNothingAndTheMajorityGoesOn(@ForAll("overthrows") SimPlan plan) {
+  void onlyTheMajorityCommitsDuringAPartition(@ForAll("overthrows") SimPlan plan) {
     Onlooker run = Onlooker.of(plan);
     Assume.that(run.askedOfMinorities() > 0);
 
@@ -32,7 +32,7 @@ class PartitionProperties {
   }
 
   @Property(edgeCases = EdgeCasesMode.NONE)
-  void logsAgreeInTheEndWhateverLinksDid(@ForAll("badLinks") SimPlan plan) {
+  void logsConvergeAfterNetworkFaults(@ForAll("badLinks") SimPlan plan) {
     assertThat(Onlooker.of(plan).agreed()).isTrue();
   }
 

@@ -100,8 +100,6 @@ final class Plans {
     return plan.knobs().preVote() ? 10 : 40;
   }
 
-  
-
   /** When an episode begins. */
   static Arbitrary<Long> time() {
     return Arbitraries.longs().between(FIRST_FAULT_MS, FAULT_MS - 1);

@@ -16,7 +16,8 @@ final class Tries implements AroundPropertyHook {
   private static final int USUAL = 100;
 
   @Override
-  public PropertyExecutionResult aroundProperty(PropertyLifecycleContext property, PropertyExecutor execution) {
+  public PropertyExecutionResult aroundProperty(
+      PropertyLifecycleContext property, PropertyExecutor execution) {
     if (System.getProperty(TRIES) == null) {
       property.attributes().setSeed("1");
     }

@@ -84,7 +84,12 @@ class ValueProperties {
     record Drawing(List<Shape> parts, @Nullable Shape frame) implements Shape {}
   }
 
-  record Person(String name, @Nullable Integer age, Optional<String> mail, Room room, Map<Sign, Long> votes) {}
+  record Person(
+      String name,
+      @Nullable Integer age,
+      Optional<String> mail,
+      Room room,
+      Map<Sign, Long> votes) {}
 
   record Box<T extends @Nullable Object>(T content, List<T> more) {}
 
@@ -95,12 +100,18 @@ class ValueProperties {
   record Sample(Type type, Object value) {}
 
   @Property(tries = 60, edgeCases = EdgeCasesMode.NONE)
-  void whatGoesInComesOutEqual(@ForAll("samples") Sample sample) {
+  void valuesSurviveARoundTripThroughAWorkflow(@ForAll("samples") Sample sample) {
     TypeRef<Object> type = TypeRef.of(sample.type());
     Object sent = sample.value();
-    WorkflowType<Object, Object> part = WorkflowType.of("part", 1, type, type, (context, input) -> input);
+    WorkflowType<Object, Object> part =
+        WorkflowType.of("part", 1, type, type, (context, input) -> input);
     WorkflowType<Object, Object> whole =
-        WorkflowType.of("whole", 1, type, type, (context, input) -> through(context, part, type, input, sent))
+        WorkflowType.of(
+                "whole",
+                1,
+                type,
+                type,
+                (context, input) -> through(context, part, type, input, sent))
             .withQuery("echo", type, type, (run, argument) -> argument);
     try (SimulatedCluster cluster = SimulatedCluster.of(3).register(part, whole).build().open()) {
       WorkflowHandle<Object> run = cluster.client().start(whole, "w", sent);
@@ -118,7 +129,11 @@ class ValueProperties {
   }
 
   private static Object through(
-      WorkflowContext context, WorkflowType<Object, Object> part, TypeRef<Object> type, Object input, Object sent) {
+      WorkflowContext context,
+      WorkflowType<Object, Object> part,
+      TypeRef<Object> type,
+      Object input,
+      Object sent) {
     require("the input", input, sent);
     context.onUpdate("echo", type, type, argument -> {}, argument -> argument);
     var seen = context.replicated("seen", type, input);
@@ -164,7 +179,8 @@ class ValueProperties {
   }
 
   private static Arbitrary<Map<String, Object>> maps(Kind kind) {
-    return Combinators.combine(KEYS.list().ofSize(2).uniqueElements(), kind.values().list().ofSize(2))
+    return Combinators.combine(
+            KEYS.list().ofSize(2).uniqueElements(), kind.values().list().ofSize(2))
         .as(
             (keys, values) -> {
               Map<String, Object> map = new LinkedHashMap<>();
@@ -179,17 +195,28 @@ class ValueProperties {
   private static final Arbitrary<String> TEXTS =
       Arbitraries.oneOf(
           Arbitraries.strings().ofMaxLength(8),
-          Arbitraries.of("", "\"quoted\"", "\ud83d\ude00", "half \ud83d", "\u0000\u2028", "null", "1999", "{}"));
+          Arbitraries.of(
+              "",
+              "\"quoted\"",
+              "\ud83d\ude00",
+              "half \ud83d",
+              "\u0000\u2028",
+              "null",
+              "1999",
+              "{}"));
 
   /** Excludes unpaired surrogates: such a map key is rejected with an error that names it. */
-  private static final Arbitrary<String> KEYS = TEXTS.filter(text -> UTF_8.newEncoder().canEncode(text));
+  private static final Arbitrary<String> KEYS =
+      TEXTS.filter(text -> UTF_8.newEncoder().canEncode(text));
 
   private static final Arbitrary<BigDecimal> DECIMALS =
-      Combinators.combine(Arbitraries.bigIntegers(), Arbitraries.integers().between(-40, 40)).as(BigDecimal::new);
+      Combinators.combine(Arbitraries.bigIntegers(), Arbitraries.integers().between(-40, 40))
+          .as(BigDecimal::new);
 
   private static final Arbitrary<Instant> INSTANTS =
       Combinators.combine(
-              Arbitraries.longs().between(-10_000_000_000L, 250_000_000_000L), Arbitraries.integers().between(0, 999_999_999))
+              Arbitraries.longs().between(-10_000_000_000L, 250_000_000_000L),
+              Arbitraries.integers().between(0, 999_999_999))
           .as(Instant::ofEpochSecond);
 
   private static final Arbitrary<ZoneId> ZONES =
@@ -200,7 +227,8 @@ class ValueProperties {
           () -> Arbitraries.of(new Shape.Dot()),
           () -> Arbitraries.doubles().map(Shape.Circle::new),
           () ->
-              Combinators.combine(shapes().list().ofMaxSize(2), shapes().injectNull(0.5)).as(Shape.Drawing::new));
+              Combinators.combine(shapes().list().ofMaxSize(2), shapes().injectNull(0.5))
+                  .as(Shape.Drawing::new));
 
   private static Arbitrary<Shape> shapes() {
     return SHAPES;
@@ -226,9 +254,13 @@ class ValueProperties {
           kind(BigInteger.class, Arbitraries.bigIntegers().map(number -> number.pow(30))),
           kind(UUID.class, Arbitraries.create(UUID::randomUUID)),
           kind(Instant.class, INSTANTS),
-          kind(LocalDate.class, Arbitraries.longs().between(-900_000, 900_000).map(LocalDate::ofEpochDay)),
+          kind(
+              LocalDate.class,
+              Arbitraries.longs().between(-900_000, 900_000).map(LocalDate::ofEpochDay)),
           kind(Duration.class, Arbitraries.longs().map(Duration::ofNanos)),
-          kind(ZonedDateTime.class, Combinators.combine(INSTANTS, ZONES).as(ZonedDateTime::ofInstant)),
+          kind(
+              ZonedDateTime.class,
+              Combinators.combine(INSTANTS, ZONES).as(ZonedDateTime::ofInstant)),
           kind(
               OffsetDateTime.class,
               INSTANTS.map(instant -> instant.atZone(ZoneId.of("+05:45")).toOffsetDateTime())),

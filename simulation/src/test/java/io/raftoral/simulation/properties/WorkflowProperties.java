@@ -78,7 +78,7 @@ class WorkflowProperties {
   }
 
   @Property(tries = 25, edgeCases = EdgeCasesMode.NONE)
-  void aWorkflowGoesOnFromItsLastCheckpointAndEachEffectKeepsItsPromise(
+  void resumesFromTheLastCheckpointAndKeepsDeliveryGuarantees(
       @ForAll("faults") List<NodeFault> faults, @ForAll long seed) {
     List<Integer> world = new ArrayList<>();
     WorkflowType<Integer, int[]> type = steps(world);
@@ -113,7 +113,7 @@ class WorkflowProperties {
   }
 
   @Property(tries = 25, edgeCases = EdgeCasesMode.NONE)
-  void randomWorkflowsEndAsTheirJournalsSay(@ForAll("plans") SimPlan plan) {
+  void randomWorkflowResultsMatchTheirJournals(@ForAll("plans") SimPlan plan) {
     Onlooker run = Onlooker.of(plan);
     Assume.that(run.leadersLost() > 0);
 

@@ -40,12 +40,21 @@ public record LogReport(
     long[] bytes = new long[1];
     StoredGroupLog log =
         new StoredGroupLog(
-            stored, where, group, 0,
+            stored,
+            where,
+            group,
+            0,
             (value, index) -> {
               bytes[0] += value.length;
               progress.accept(index);
             });
     return new LogReport(
-        group, log.hardState(), log.replacedBy(), log.firstIndex(), log.lastIndex(), log.term(log.lastIndex()), bytes[0]);
+        group,
+        log.hardState(),
+        log.replacedBy(),
+        log.firstIndex(),
+        log.lastIndex(),
+        log.term(log.lastIndex()),
+        bytes[0]);
   }
 }

@@ -54,7 +54,14 @@ public record LogStats(
 
     LogStats read(int waiting) {
       return new LogStats(
-          calls.get(), batches.get(), syncs.get(), entries.get(), bytes.get(), waiting, batchCalls.read(), syncMicros.read());
+          calls.get(),
+          batches.get(),
+          syncs.get(),
+          entries.get(),
+          bytes.get(),
+          waiting,
+          batchCalls.read(),
+          syncMicros.read());
     }
   }
 
@@ -80,7 +87,8 @@ public record LogStats(
   /**
    * Counts by power of two.
    *
-   * @param counts element 0 counts zeros, element i the values from {@code 2^(i-1)} to {@code 2^i - 1}
+   * @param counts element 0 counts zeros, element i the values from {@code 2^(i-1)} to {@code 2^i -
+   *     1}
    */
   public record Histogram(long[] counts) {
     /** What was counted after {@code older} was taken. */

@@ -11,7 +11,6 @@ import java.util.BitSet;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A simulated directory with a page cache. A {@linkplain #cutPower() power loss} discards any
@@ -193,7 +192,8 @@ public final class MemoryFiles implements WalDirectory {
 
     /** Some pages are written, and none is dirty afterwards. */
     void failToWriteBack() {
-      int newPage = (stored.length + PAGE_SECTORS * SECTOR_BYTES - 1) / (PAGE_SECTORS * SECTOR_BYTES);
+      int newPage =
+          (stored.length + PAGE_SECTORS * SECTOR_BYTES - 1) / (PAGE_SECTORS * SECTOR_BYTES);
       int page = -1;
       boolean written = false;
       stored = Arrays.copyOf(stored, Math.max(stored.length, cached.length));
@@ -218,7 +218,8 @@ public final class MemoryFiles implements WalDirectory {
         int next = dirty.nextSetBit(sector);
         if ((next < 0 || next >= sector + PAGE_SECTORS) && random.nextBoolean()) {
           int at = sector * SECTOR_BYTES;
-          System.arraycopy(stored, at, cached, at, Math.min(PAGE_SECTORS * SECTOR_BYTES, cached.length - at));
+          System.arraycopy(
+              stored, at, cached, at, Math.min(PAGE_SECTORS * SECTOR_BYTES, cached.length - at));
         }
       }
     }

@@ -21,7 +21,11 @@ final class SortedTree {
   private final int size;
 
   private SortedTree(
-      byte[] key, byte[] value, int priority, @Nullable SortedTree left, @Nullable SortedTree right) {
+      byte[] key,
+      byte[] value,
+      int priority,
+      @Nullable SortedTree left,
+      @Nullable SortedTree right) {
     this.key = key;
     this.value = value;
     this.priority = priority;
@@ -84,12 +88,16 @@ final class SortedTree {
   }
 
   static @Nullable SortedTree remove(@Nullable SortedTree tree, byte[] key) {
-    return get(tree, key) == null ? tree : removeRange(tree, key, Arrays.copyOf(key, key.length + 1));
+    return get(tree, key) == null
+        ? tree
+        : removeRange(tree, key, Arrays.copyOf(key, key.length + 1));
   }
 
   /** Returns the tree without the keys in {@code [from, to)}. */
   static @Nullable SortedTree removeRange(@Nullable SortedTree tree, byte[] from, byte[] to) {
-    return Arrays.compareUnsigned(from, to) >= 0 ? tree : join(below(tree, from), atOrAbove(tree, to));
+    return Arrays.compareUnsigned(from, to) >= 0
+        ? tree
+        : join(below(tree, from), atOrAbove(tree, to));
   }
 
   private static @Nullable SortedTree below(@Nullable SortedTree tree, byte[] bound) {
@@ -160,9 +168,11 @@ final class SortedTree {
   static boolean isSound(@Nullable SortedTree tree) {
     return tree == null
         || (tree.left == null
-                || tree.left.priority <= tree.priority && Arrays.compareUnsigned(tree.left.key, tree.key) < 0)
+                || tree.left.priority <= tree.priority
+                    && Arrays.compareUnsigned(tree.left.key, tree.key) < 0)
             && (tree.right == null
-                || tree.right.priority <= tree.priority && Arrays.compareUnsigned(tree.key, tree.right.key) < 0)
+                || tree.right.priority <= tree.priority
+                    && Arrays.compareUnsigned(tree.key, tree.right.key) < 0)
             && isSound(tree.left)
             && isSound(tree.right);
   }

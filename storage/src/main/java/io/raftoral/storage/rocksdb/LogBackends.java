@@ -33,7 +33,8 @@ public final class LogBackends {
   /** If false, writes are reported durable without a sync. Only for benchmarks. */
   private final boolean syncing;
 
-  LogBackends(Path directory, String name, LogStoreOptions options, boolean created, boolean syncing) {
+  LogBackends(
+      Path directory, String name, LogStoreOptions options, boolean created, boolean syncing) {
     this.directory = directory;
     this.name = name;
     this.options = options;
@@ -49,7 +50,8 @@ public final class LogBackends {
    */
   public static LogBackends in(Path directory, LogStoreOptions options, boolean syncing) {
     String name = "log store " + directory;
-    return new LogBackends(directory, name, options, new RocksFiles(directory, name).created(), syncing);
+    return new LogBackends(
+        directory, name, options, new RocksFiles(directory, name).created(), syncing);
   }
 
   /** Whether there was a log before it was opened. */
@@ -94,7 +96,8 @@ public final class LogBackends {
 
   private LogBackend plain() {
     NewestWal newest = new NewestWal(directory, name);
-    RocksTable rocks = open(RocksTuning.forLog(options).writingAhead(newest, options.maxWalBytes()));
+    RocksTable rocks =
+        open(RocksTuning.forLog(options).writingAhead(newest, options.maxWalBytes()));
     try {
       TableBackend tables = new TableBackend(rocks);
       if (LogFormat.version(tables, name) != LogFormat.PLAIN) {
@@ -163,7 +166,8 @@ public final class LogBackends {
         name,
         tables,
         limits(),
-        Executors.newSingleThreadExecutor(Thread.ofPlatform().name("raftoral-log-mover").daemon().factory()),
+        Executors.newSingleThreadExecutor(
+            Thread.ofPlatform().name("raftoral-log-mover").daemon().factory()),
         created);
   }
 
@@ -181,7 +185,8 @@ public final class LogBackends {
   }
 
   private RocksTable open(RocksTuning tuning) {
-    return RocksTable.open(directory, name, tuning, created ? RocksTable.Mode.EXISTING : RocksTable.Mode.CREATE);
+    return RocksTable.open(
+        directory, name, tuning, created ? RocksTable.Mode.EXISTING : RocksTable.Mode.CREATE);
   }
 
   /** Returns a read-only view of a store that may be in use. */

@@ -11,7 +11,8 @@ package io.raftoral.storage.rocksdb;
  *     replication and applying
  * @param maxBatchBytes the most data written per sync (a single call's writes are never split)
  */
-public record LogStoreOptions(long writeBufferBytes, long maxWalBytes, long tailCacheBytes, int maxBatchBytes) {
+public record LogStoreOptions(
+    long writeBufferBytes, long maxWalBytes, long tailCacheBytes, int maxBatchBytes) {
 
   /** For a small service: at most 44 MiB outside the heap and 16 MiB on it for each group. */
   public static final LogStoreOptions DEFAULTS =

@@ -18,16 +18,19 @@ final class RocksErrors {
    */
   static StorageException translate(String store, String doing, RocksDBException e) {
     Kind kind = kind(e);
-    return new StorageException(kind, store + " " + doing + ": " + e.getMessage() + "; " + kind.remedy(), e);
+    return new StorageException(
+        kind, store + " " + doing + ": " + e.getMessage() + "; " + kind.remedy(), e);
   }
 
   private static Kind kind(RocksDBException e) {
     Status status = e.getStatus();
     String message = String.valueOf(e.getMessage()).toLowerCase(Locale.ROOT);
-    if (status != null && status.getSubCode() == Status.SubCode.NoSpace || StorageException.isFull(message)) {
+    if (status != null && status.getSubCode() == Status.SubCode.NoSpace
+        || StorageException.isFull(message)) {
       return Kind.FULL;
     }
-    if (message.contains("lock hold by current process") || message.contains("/lock: resource temporarily unavailable")) {
+    if (message.contains("lock hold by current process")
+        || message.contains("/lock: resource temporarily unavailable")) {
       return Kind.LOCKED;
     }
     if (message.contains("permission denied") || message.contains("read-only file system")) {

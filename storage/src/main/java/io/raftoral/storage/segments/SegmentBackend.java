@@ -136,7 +136,10 @@ public final class SegmentBackend implements LogBackend {
               Map.Entry<Long, byte[]> record = records.floorEntry(place);
               if (record != null) {
                 int at = (int) (place - record.getKey());
-                into.put(record.getValue(), at, Math.min(into.remaining(), record.getValue().length - at));
+                into.put(
+                    record.getValue(),
+                    at,
+                    Math.min(into.remaining(), record.getValue().length - at));
               }
             });
     try {
@@ -262,7 +265,9 @@ public final class SegmentBackend implements LogBackend {
       group.settle(moved);
       long next = Math.max(from, group.first);
       int entries = 0;
-      for (; next < group.end && group.place(next) < endPlace && moved.sizeBytes() < MOVED_BYTES; next++) {
+      for (;
+          next < group.end && group.place(next) < endPlace && moved.sizeBytes() < MOVED_BYTES;
+          next++) {
         if (group.place(next) != SegmentIndex.Group.NOWHERE) {
           LogRecords.putEntry(moved, group.number, next, index.read(group, next));
           group.stored(next);

@@ -55,9 +55,15 @@ public final class RawBatch {
   private int keyEnd;
   private int valueStart;
 
-  /** A key space of its own within a table; a column family of RocksDB. The numbers are part of the stored format. */
+  /**
+   * A key space of its own within a table; a column family of RocksDB. The numbers are part of the
+   * stored format.
+   */
   public enum Family {
-    /** The applied state. RocksDB insists on a family of this name, so the log's database has it too, empty. */
+    /**
+     * The applied state. RocksDB insists on a family of this name, so the log's database has it
+     * too, empty.
+     */
     STATE(0, "default"),
     /** The entries of the Raft log. */
     LOG(1, "log"),
@@ -124,7 +130,10 @@ public final class RawBatch {
     keyStart = size;
   }
 
-  /** After the key: starts its value, of exactly {@code valueLength} bytes, which the caller writes next. */
+  /**
+   * After the key: starts its value, of exactly {@code valueLength} bytes, which the caller writes
+   * next.
+   */
   public void beginValue(int valueLength) {
     keyEnd = size;
     writeVarint(valueLength);
@@ -263,7 +272,8 @@ public final class RawBatch {
     public boolean next() {
       if (left == 0) {
         if (at != end) {
-          throw new IllegalStateException("batch of " + end + " bytes was understood up to byte " + at);
+          throw new IllegalStateException(
+              "batch of " + end + " bytes was understood up to byte " + at);
         }
         return false;
       }
@@ -356,7 +366,8 @@ public final class RawBatch {
 
   private void ensure(int more) {
     if (bytes.length - size < more) {
-      long wanted = Math.max((long) size + more, Math.min(2L * bytes.length, Integer.MAX_VALUE - 16));
+      long wanted =
+          Math.max((long) size + more, Math.min(2L * bytes.length, Integer.MAX_VALUE - 16));
       bytes = Arrays.copyOf(bytes, Math.toIntExact(wanted));
     }
   }

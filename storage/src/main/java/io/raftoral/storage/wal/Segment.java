@@ -175,7 +175,14 @@ final class Segment implements AutoCloseable {
   }
 
   /** Lays out a record, which is a seal if {@code length} is 0. */
-  static void put(ByteBuffer to, CRC32C crc, long segment, long sequence, long durable, byte[] payload, int length) {
+  static void put(
+      ByteBuffer to,
+      CRC32C crc,
+      long segment,
+      long sequence,
+      long durable,
+      byte[] payload,
+      int length) {
     int start = to.position();
     to.putInt(0).putInt(length).putLong(sequence).putLong(durable).put(payload, 0, length);
     for (int end = start + paddedBytes(length); to.position() < end; ) {
@@ -285,7 +292,10 @@ final class Segment implements AutoCloseable {
       for (int next = at; next <= bytes.length - PREFIX_BYTES; next += ALIGNMENT) {
         // Verify the checksum last: the cheaper comparisons rule out nearly every offset.
         long durable = durable(next);
-        if (durable >= sequence && sequence(next) > durable && sequence(next) - sequence < bytes.length && isRecord(next)) {
+        if (durable >= sequence
+            && sequence(next) > durable
+            && sequence(next) - sequence < bytes.length
+            && isRecord(next)) {
           return true;
         }
       }

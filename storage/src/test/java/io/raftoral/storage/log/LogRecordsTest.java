@@ -18,16 +18,29 @@ class LogRecordsTest {
     return switch (change) {
       case Change.Written entry -> {
         ByteBuffer key = ByteBuffer.wrap(stored).position((int) (entry.place() - place));
-        yield "entry " + entry.group() + "/" + entry.index() + " at the key " + key.getLong() + "/" + key.getLong();
+        yield "entry "
+            + entry.group()
+            + "/"
+            + entry.index()
+            + " at the key "
+            + key.getLong()
+            + "/"
+            + key.getLong();
       }
       case Change.Cut cut -> "cut " + cut.group() + "/" + cut.from() + " to " + cut.to();
       case Change.Other record ->
-          "record " + record.group() + "/" + record.kind() + " of " + record.value().length + " bytes";
+          "record "
+              + record.group()
+              + "/"
+              + record.kind()
+              + " of "
+              + record.value().length
+              + " bytes";
     };
   }
 
   @Test
-  void aBatchTellsWhereItsEntriesLieAndWhatElseItChanges() {
+  void decodesEntryPositionsDeletionsAndMetadata() {
     RawBatch batch = new RawBatch();
     LogRecords.cut(batch, GROUP, 5, 6);
     LogRecords.putEntry(batch, GROUP, new Entry.Normal(2, 3, new byte[300]));
@@ -41,7 +54,10 @@ class LogRecordsTest {
 
     assertThat(changes.stream().map(change -> describe(change, stored, 10_000)))
         .containsExactly(
-            "cut 7/5 to 6", "entry 7/3 at the key 7/3", "entry 7/4 at the key 7/4", "cut 7/1000 to 2000",
+            "cut 7/5 to 6",
+            "entry 7/3 at the key 7/3",
+            "entry 7/4 at the key 7/4",
+            "cut 7/1000 to 2000",
             "record 7/1 of 29 bytes");
   }
 }

@@ -16,11 +16,14 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Crashes of a simulated disk, between any two steps of its work and with any part of the un-synced writes kept. */
+/**
+ * Crashes of a simulated disk, between any two steps of its work and with any part of the un-synced
+ * writes kept.
+ */
 class MemoryCrashTest {
 
   @Test
-  void whatWasAcknowledgedIsThereAfterEveryCrash() {
+  void acknowledgedWritesSurviveEveryCrash() {
     int crashes = 0;
     int lost = 0;
     for (long seed = 1; seed <= 30; seed++) {
@@ -71,7 +74,9 @@ class MemoryCrashTest {
       while (!found.matches(recovered) && found.operations() < issued.operations()) {
         found.next();
       }
-      assertThat(found.matches(recovered)).as("seed %d, acknowledged %d, issued %s", seed, acknowledged[0], issued).isTrue();
+      assertThat(found.matches(recovered))
+          .as("seed %d, acknowledged %d, issued %s", seed, acknowledged[0], issued)
+          .isTrue();
       assertThat(found.operations()).isGreaterThanOrEqualTo(durable.operations());
       durable = found;
       return (int) (issued.operations() - found.operations());
@@ -126,7 +131,7 @@ class MemoryCrashTest {
   }
 
   @Test
-  void theSameTasksGiveTheSameWrites() {
+  void writesAreDeterministicForASeed() {
     assertThat(trace(5)).isEqualTo(trace(5)).isNotEqualTo(trace(6));
   }
 
@@ -158,7 +163,13 @@ class MemoryCrashTest {
       }
       if (random.nextBoolean() && !tasks.isEmpty()) {
         tasks.removeFirst().run();
-        trace.add(disk.writes() + " writes, " + disk.syncs() + " syncs, " + disk.unsynced() + " unsynced");
+        trace.add(
+            disk.writes()
+                + " writes, "
+                + disk.syncs()
+                + " syncs, "
+                + disk.unsynced()
+                + " unsynced");
       }
     }
     return trace;
@@ -197,7 +208,7 @@ class MemoryCrashTest {
   }
 
   @Test
-  void aDiskThatFailsToSyncKeepsWhatItHadAndAcknowledgesNothing() {
+  void aFailedSyncPersistsAndAcknowledgesNothing() {
     MemoryDisk disk = new MemoryDisk();
     MemoryLogStore store = new MemoryLogStore(disk, Runnable::run);
     store.open(1);

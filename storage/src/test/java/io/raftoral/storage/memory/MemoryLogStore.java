@@ -50,7 +50,8 @@ final class MemoryLogStore implements LogStore, AutoCloseable {
   public MemoryLogStore(MemoryDisk disk, Executor worker, int maxBatchBytes, long tailCacheBytes) {
     this.backend = new TableBackend(disk.attach());
     this.worker = worker;
-    this.log = new GroupCommitLog(backend, "in memory", true, maxBatchBytes, tailCacheBytes, this::wake);
+    this.log =
+        new GroupCommitLog(backend, "in memory", true, maxBatchBytes, tailCacheBytes, this::wake);
   }
 
   @Override
@@ -84,7 +85,10 @@ final class MemoryLogStore implements LogStore, AutoCloseable {
     backend.close();
   }
 
-  /** As if the process had been killed: nothing more is written or answered. The disk keeps what was written. */
+  /**
+   * As if the process had been killed: nothing more is written or answered. The disk keeps what was
+   * written.
+   */
   public void abandon() {
     log.silence();
     backend.close();

@@ -17,12 +17,13 @@ class SortedTreeTest {
 
   private static List<Integer> keys(@Nullable SortedTree tree, int from, int to) {
     List<Integer> keys = new ArrayList<>();
-    SortedTree.walk(tree, key(from), key(to), (key, value) -> keys.add(ByteBuffer.wrap(key).getInt()));
+    SortedTree.walk(
+        tree, key(from), key(to), (key, value) -> keys.add(ByteBuffer.wrap(key).getInt()));
     return keys;
   }
 
   @Test
-  void isATreeMapWhoseShapeStaysSound() {
+  void matchesATreeMapAndKeepsTreapInvariants() {
     Random random = new Random(42);
     TreeMap<Integer, byte[]> model = new TreeMap<>();
     SortedTree tree = null;
@@ -49,7 +50,8 @@ class SortedTreeTest {
       assertThat(SortedTree.size(tree)).isEqualTo(model.size());
       if (step % 500 == 0) {
         assertThat(SortedTree.isSound(tree)).isTrue();
-        assertThat(keys(tree, a, Math.max(a, b))).isEqualTo(List.copyOf(model.subMap(a, Math.max(a, b)).keySet()));
+        assertThat(keys(tree, a, Math.max(a, b)))
+            .isEqualTo(List.copyOf(model.subMap(a, Math.max(a, b)).keySet()));
         assertThat(SortedTree.get(tree, key(a))).isEqualTo(model.get(a));
       }
     }

@@ -20,16 +20,21 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 
 /**
- * The victim of {@link ProcessCrashTest}: a process that writes until it is killed, and says what was acknowledged.
+ * The victim of {@link ProcessCrashTest}: a process that writes until it is killed, and says what
+ * was acknowledged.
  *
- * <p>Prints {@code A n} when operation n on the log was acknowledged, {@code F n} when n state batches were flushed.
+ * <p>Prints {@code A n} when operation n on the log was acknowledged, {@code F n} when n state
+ * batches were flushed.
  */
 final class CrashWriter {
   static final int MAX_OUTSTANDING = 32;
   static final int BATCHES_BETWEEN_FLUSHES = 20;
   static final Identity IDENTITY = new Identity("crash", "n1", 1, new TreeMap<>(Map.of("n1", 1L)));
   static final LogStoreOptions LOG_OPTIONS =
-      LogStoreOptions.DEFAULTS.withWriteBufferBytes(256 << 10).withMaxWalBytes(128 << 10).withTailCacheBytes(50_000);
+      LogStoreOptions.DEFAULTS
+          .withWriteBufferBytes(256 << 10)
+          .withMaxWalBytes(128 << 10)
+          .withTailCacheBytes(50_000);
   static final long STATE_BUFFER_BYTES = 256 << 10;
   static final byte[] APPLIED = {0};
 
@@ -45,7 +50,8 @@ final class CrashWriter {
     }
     long batches = Long.parseLong(args[3]);
     DataDirectory directory = DataDirectory.open(Path.of(args[0]), IDENTITY);
-    DiskLogStore store = DiskLogStore.open(directory.logPath(), LogLayout.valueOf(args[4]), LOG_OPTIONS);
+    DiskLogStore store =
+        DiskLogStore.open(directory.logPath(), LogLayout.valueOf(args[4]), LOG_OPTIONS);
     RocksStateStore state = RocksStateStore.open(directory.statePath(), STATE_BUFFER_BYTES);
     GroupLog log = store.open(1);
     Semaphore outstanding = new Semaphore(MAX_OUTSTANDING);
@@ -63,7 +69,9 @@ final class CrashWriter {
         case LogModel.Operation.Write write -> {
           outstanding.acquire();
           drain(acknowledged, log);
-          store.write(List.of(write.write()), new Answering(write.write(), number, outstanding, acknowledged, out));
+          store.write(
+              List.of(write.write()),
+              new Answering(write.write(), number, outstanding, acknowledged, out));
         }
       }
       batches++;
@@ -96,12 +104,17 @@ final class CrashWriter {
   }
 
   private record Answering(
-      LogWrite write, long number, Semaphore outstanding, ConcurrentLinkedQueue<LogWrite> acknowledged, PrintStream out)
+      LogWrite write,
+      long number,
+      Semaphore outstanding,
+      ConcurrentLinkedQueue<LogWrite> acknowledged,
+      PrintStream out)
       implements LogStore.Completion {
     @Override
     public void written() {
       acknowledged.add(write);
-      // A commit index that was not synced may be lost with the process: nothing that is stored rests on it.
+      // A commit index that was not synced may be lost with the process: nothing that is stored
+      // rests on it.
       if (write.sync()) {
         out.println("A " + number);
       }

@@ -193,7 +193,7 @@ class DamagedFilesTest {
 
   @ParameterizedTest
   @EnumSource
-  void aLogThatIsCutOffInAnUnacknowledgedRecordOpensWithoutIt(LogLayout type) throws IOException {
+  void recoveryDropsATornUnacknowledgedRecord(LogLayout type) throws IOException {
     Path whole = writeLog(type);
     Image expected = readLog(copy(whole), type);
     Path torn = copy(whole);
@@ -273,7 +273,7 @@ class DamagedFilesTest {
 
   @ParameterizedTest
   @EnumSource
-  void aLogStoreThatIsGoneIsNotTakenForANewOne(LogLayout type) throws IOException {
+  void aDeletedLogStoreIsNotTreatedAsNew(LogLayout type) throws IOException {
     Path copy = copy(writeLog(type));
     for (Path file : files(copy)) {
       Files.delete(file);
@@ -325,7 +325,7 @@ class DamagedFilesTest {
   }
 
   @Test
-  void aStateThatHasLostValuesDoesNotOpen() throws IOException {
+  void rejectsAStateStoreWithAMissingBlobFile() throws IOException {
     Path whole = writeState(new ArrayList<>());
     // An interrupted compaction may have left unreferenced blob files.
     List<String> needed = new ArrayList<>();
@@ -377,7 +377,7 @@ class DamagedFilesTest {
   }
 
   @Test
-  void aManifestThatRocksDbWouldReadForEverIsRefused() throws IOException {
+  void rejectsAManifestThatWouldHangRocksDb() throws IOException {
     List<byte[]> values = new ArrayList<>();
     Path state = writeState(values);
     Path manifest =
@@ -398,7 +398,7 @@ class DamagedFilesTest {
   }
 
   @Test
-  void aStateThatLosesWhatWasNotFlushedOpensAtAPrefixThatHoldsWhatWas() throws IOException {
+  void stateRecoversToTheLastFlush() throws IOException {
     Path whole = temporary.resolve("whole/state");
     List<byte[]> values = new ArrayList<>();
     for (int flushed = 0; flushed < 60; flushed += 20) {
@@ -452,7 +452,7 @@ class DamagedFilesTest {
 
   @ParameterizedTest
   @EnumSource
-  void aRecordThatIsMissingFromTheLogIsNoticedWhereverItWas(LogLayout type) throws IOException {
+  void detectsAMissingEntryAtAnyPosition(LogLayout type) throws IOException {
     Path whole = writeLog(type);
     for (long index : new long[] {301, 777, 1_400}) {
       Path damaged = copy(whole);

@@ -16,7 +16,7 @@ class DirectIoTest {
   @TempDir private Path directory;
 
   @Test
-  void leavesNothingBehindWhereverItIsTried() {
+  void theProbeLeavesNoFiles() {
     // The result depends on the file system. Other tests check that a store opens either way.
     boolean first = RocksTuning.directIoIsPossible(directory);
 
@@ -37,12 +37,13 @@ class DirectIoTest {
   /** With a file size limit of zero, a process can open files but not write to them. */
   @Test
   @EnabledOnOs(OS.LINUX)
-  void isNotPossibleWhereOnlyOpeningGoesWell() throws IOException, InterruptedException {
+  void isUnsupportedWhenOpenSucceedsButWritesFail() throws IOException, InterruptedException {
     Victims processes = new Victims(directory.resolve("victims"));
     List<String> command = new ArrayList<>(List.of("sh", "-c", "ulimit -f 0; exec \"$@\"", "sh"));
     command.addAll(processes.command(Attempt.class, directory));
     command.add(5, "-XX:-UsePerfData");
-    Process limited = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+    Process limited =
+        new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
     try (BufferedReader said = Life.lines(limited)) {
       assertThat(said.readLine()).isEqualTo("false");
     } finally {
@@ -51,7 +52,7 @@ class DirectIoTest {
   }
 
   @Test
-  void isNotPossibleWhereNothingCanBeWritten() {
+  void isUnsupportedInAMissingDirectory() {
     assertThat(RocksTuning.directIoIsPossible(directory.resolve("missing"))).isFalse();
   }
 }

@@ -81,7 +81,7 @@ class DiskLogStoreTest {
   }
 
   @Test
-  void everyAnsweredWriteWasSyncedAndUnsyncedOnesAreNot() {
+  void syncsOnlyWritesThatRequestIt() {
     DiskLogStore opened = open();
     opened.open(GROUP);
     for (int i = 1; i <= 10; i++) {
@@ -170,7 +170,7 @@ class DiskLogStoreTest {
   }
 
   @Test
-  void whatWaitsBehindAFailureFailsToo() throws InterruptedException {
+  void queuedWritesFailAfterASyncFailure() throws InterruptedException {
     DiskLogStore opened = open();
     opened.open(GROUP);
     CountDownLatch release = new CountDownLatch(1);
@@ -190,7 +190,7 @@ class DiskLogStoreTest {
   }
 
   @Test
-  void aReceiverThatThrowsStopsTheStore() {
+  void aThrowingCompletionCallbackFailsTheStore() {
     DiskLogStore opened = open();
     opened.open(GROUP);
     opened.write(
@@ -211,7 +211,7 @@ class DiskLogStoreTest {
   }
 
   @Test
-  void mayBeAbandonedFromAnAnswer() {
+  void canBeAbandonedFromACompletionCallback() {
     DiskLogStore opened = open();
     opened.open(GROUP);
     Answer first = new Answer();
@@ -325,7 +325,7 @@ class DiskLogStoreTest {
   }
 
   @Test
-  void whatIsCompactedBeforeTheWriteAheadLogIsFullIsWrittenOnce() throws IOException {
+  void entriesCompactedBeforeSegmentReuseAreWrittenOnce() throws IOException {
     Path directory = temporary.resolve("log");
     DiskLogStore opened = write(directory, 4 << 20, 300, 4_000);
     // 40 MiB went through.
@@ -336,7 +336,7 @@ class DiskLogStoreTest {
   }
 
   @Test
-  void anEntryIsReadThatWasWrittenAfterItsNeighbourWasRead() {
+  void appendsInvalidateTheReadAheadBuffer() {
     DiskLogStore opened =
         DiskLogStore.open(
             temporary.resolve("log"),
@@ -354,7 +354,7 @@ class DiskLogStoreTest {
   }
 
   @Test
-  void aLogThatIsLargerThanItsWriteAheadLogIsReadFromTablesAndFromThere() throws IOException {
+  void readsALogThatSpansTablesAndSegments() throws IOException {
     Path directory = temporary.resolve("log");
     DiskLogStore written = write(directory, 1 << 20, 20, 10_000);
     written.compact(GROUP, 2_000);
@@ -395,7 +395,7 @@ class DiskLogStoreTest {
    */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
-  void entriesAreReadAsTheyWereWrittenWhereverTheyWereMoved(long seed) {
+  void entriesSurviveMovesToTablesAndLayoutMigrations(long seed) {
     LogStoreOptions small =
         LogStoreOptions.DEFAULTS.withMaxWalBytes(48 << 10).withTailCacheBytes(0);
     List<LogModel> models =

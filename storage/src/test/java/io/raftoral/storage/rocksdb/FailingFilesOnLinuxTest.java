@@ -116,26 +116,30 @@ class FailingFilesOnLinuxTest {
   private static LogWrite write(long index) {
     byte[] data = new byte[10_000];
     new Random(index).nextBytes(data);
-    return new LogWrite(GROUP, new HardState(1, 0, 0), null, List.of(new Entry.Normal(1, index, data)), true);
+    return new LogWrite(
+        GROUP, new HardState(1, 0, 0), null, List.of(new Entry.Normal(1, index, data)), true);
   }
 
   @ParameterizedTest
   @EnumSource
-  void theLogAcknowledgesNothingMoreAndLosesNothingWhenItsTablesCannotBeWritten(Refusal refusal) throws IOException {
+  void theLogAcknowledgesNothingMoreAndLosesNothingWhenItsTablesCannotBeWritten(Refusal refusal)
+      throws IOException {
     acknowledgesNothingMoreAndLosesNothing(refusal, LogLayout.SEGMENTS, refusal::plant);
   }
 
   @ParameterizedTest
   @EnumSource
-  void aPlainLogAcknowledgesNothingMoreAndLosesNothingWhenItsNextFilesCannotBeWritten(Refusal refusal) throws IOException {
+  void aPlainLogAcknowledgesNothingMoreAndLosesNothingWhenItsNextFilesCannotBeWritten(
+      Refusal refusal) throws IOException {
     acknowledgesNothingMoreAndLosesNothing(refusal, LogLayout.ROCKSDB, refusal::plant);
   }
 
   @ParameterizedTest
   @EnumSource
-  void theLogAcknowledgesNothingMoreAndLosesNothingWhenItsWriteAheadLogCannotBeWritten(Refusal refusal)
-      throws IOException {
-    acknowledgesNothingMoreAndLosesNothing(refusal, LogLayout.SEGMENTS, directory -> List.of(refusal.plantWal(directory)));
+  void theLogAcknowledgesNothingMoreAndLosesNothingWhenItsWriteAheadLogCannotBeWritten(
+      Refusal refusal) throws IOException {
+    acknowledgesNothingMoreAndLosesNothing(
+        refusal, LogLayout.SEGMENTS, directory -> List.of(refusal.plantWal(directory)));
   }
 
   /** Puts files that cannot be written where the next ones of a store will be. */
@@ -143,9 +147,10 @@ class FailingFilesOnLinuxTest {
     List<Path> plant(Path directory) throws IOException;
   }
 
-  private void acknowledgesNothingMoreAndLosesNothing(Refusal refusal, LogLayout type, Planting planting)
-      throws IOException {
-    LogStoreOptions options = LogStoreOptions.DEFAULTS.withWriteBufferBytes(256 << 10).withMaxWalBytes(1 << 20);
+  private void acknowledgesNothingMoreAndLosesNothing(
+      Refusal refusal, LogLayout type, Planting planting) throws IOException {
+    LogStoreOptions options =
+        LogStoreOptions.DEFAULTS.withWriteBufferBytes(256 << 10).withMaxWalBytes(1 << 20);
     Path directory = buffered(temporary.resolve("log"));
     DiskLogStore store = DiskLogStore.open(directory, type, options);
     store.open(GROUP);
@@ -188,7 +193,8 @@ class FailingFilesOnLinuxTest {
 
   @ParameterizedTest
   @EnumSource
-  void theStateTakesNothingMoreAndKeepsWhatWasFlushed(Refusal refusal) throws IOException {
+  void stateStoreRejectsWritesAndKeepsFlushedDataAfterAnIoError(Refusal refusal)
+      throws IOException {
     Path directory = buffered(temporary.resolve("state"));
     RocksStateStore store = RocksStateStore.open(directory);
     put(store, "flushed");
@@ -216,7 +222,7 @@ class FailingFilesOnLinuxTest {
   }
 
   @Test
-  void aDirectoryThatNobodyMayWriteToIsRefused() {
+  void rejectsAReadOnlySystemDirectory() {
     Identity identity = new Identity("c", "n1", 1, new TreeMap<>(Map.of("n1", 1L)));
     // Not even root creates files there.
     Path directory = Path.of("/sys/kernel");

@@ -43,7 +43,8 @@ final class FaultyBackend implements LogBackend {
 
   private static void fail(AtomicInteger times, String what) {
     if (times.getAndUpdate(n -> Math.max(0, n - 1)) > 0) {
-      throw new StorageException(StorageException.Kind.IO, "injected: " + what + ": Input/output error");
+      throw new StorageException(
+          StorageException.Kind.IO, "injected: " + what + ": Input/output error");
     }
   }
 

@@ -67,7 +67,7 @@ class InspectorTest {
 
   @ParameterizedTest
   @EnumSource
-  void showsWhatARunningNodeHasOnDiskAndTouchesNothing(LogLayout type) throws IOException {
+  void inspectsARunningNodeWithoutModifyingFiles(LogLayout type) throws IOException {
     try (DataDirectory data = DataDirectory.open(directory, N1);
         DiskLogStore store = DiskLogStore.open(data.logPath(), type, LogStoreOptions.DEFAULTS);
         RocksStateStore state = RocksStateStore.open(data.statePath())) {
@@ -87,13 +87,16 @@ class InspectorTest {
         assertThat(inspector.groups()).containsExactly(1L, 7L);
         LogReport report = inspector.group(1);
         assertThat(report.hardState()).isEqualTo(new HardState(3, 2, 9));
-        assertThat(List.of(report.firstIndex(), report.lastIndex(), report.lastTerm())).containsExactly(5L, 10L, 2L);
+        assertThat(List.of(report.firstIndex(), report.lastIndex(), report.lastTerm()))
+            .containsExactly(5L, 10L, 2L);
         assertThat(report.bytes()).isPositive();
         assertThat(inspector.group(7).snapshot().index()).isEqualTo(50);
         assertThat(inspector.group(7).lastTerm()).isEqualTo(6);
         assertThat(inspector.state().get("applied".getBytes(UTF_8))).isEqualTo("9".getBytes(UTF_8));
         List<String> keys = new ArrayList<>();
-        inspector.state().scan(new byte[0], new byte[] {'z'}, (key, value) -> keys.add(new String(key, UTF_8)));
+        inspector
+            .state()
+            .scan(new byte[0], new byte[] {'z'}, (key, value) -> keys.add(new String(key, UTF_8)));
         assertThat(keys).containsExactly("applied");
       }
       assertThat(files(directory)).isEqualTo(before);
@@ -103,7 +106,8 @@ class InspectorTest {
   @Test
   void verifiesEveryRecordAndReportsProgress() {
     try (DataDirectory data = DataDirectory.open(directory, N1);
-        DiskLogStore store = DiskLogStore.open(data.logPath(), LogLayout.SEGMENTS, LogStoreOptions.DEFAULTS);
+        DiskLogStore store =
+            DiskLogStore.open(data.logPath(), LogLayout.SEGMENTS, LogStoreOptions.DEFAULTS);
         RocksStateStore state = RocksStateStore.open(data.statePath())) {
       write(store, store.open(1), append(1, 1, 1, 25_000));
       state.flush();
@@ -118,13 +122,15 @@ class InspectorTest {
             "log of group 1: entries 20000",
             "log of group 1: entries 25000",
             "log: table files 1",
-            "state: table files 1", "state: records 0");
+            "state: table files 1",
+            "state: records 0");
   }
 
   @Test
   void findsAFlippedBitInATableFileOfTheState() throws IOException {
     DataDirectory.open(directory, N1).close();
-    DiskLogStore.open(directory.resolve("log"), LogLayout.SEGMENTS, LogStoreOptions.DEFAULTS).close();
+    DiskLogStore.open(directory.resolve("log"), LogLayout.SEGMENTS, LogStoreOptions.DEFAULTS)
+        .close();
     RocksTable table =
         RocksTable.open(
             Files.createDirectories(directory.resolve("state")),
@@ -156,15 +162,17 @@ class InspectorTest {
     try (Inspector inspector = Inspector.open(directory)) {
       assertThatThrownBy(() -> inspector.verify((what, done) -> {}))
           .isInstanceOfSatisfying(
-              StorageException.class, e -> assertThat(e.kind()).isEqualTo(StorageException.Kind.DAMAGED))
+              StorageException.class,
+              e -> assertThat(e.kind()).isEqualTo(StorageException.Kind.DAMAGED))
           .hasMessageContaining("state store");
     }
   }
 
   @Test
-  void looksAgainWhenTheNodeHasRemovedAFileMeanwhile() throws IOException {
+  void retriesWhenTheNodeDeletesAFileConcurrently() throws IOException {
     DataDirectory.open(directory, N1).close();
-    DiskLogStore.open(directory.resolve("log"), LogLayout.SEGMENTS, LogStoreOptions.DEFAULTS).close();
+    DiskLogStore.open(directory.resolve("log"), LogLayout.SEGMENTS, LogStoreOptions.DEFAULTS)
+        .close();
     int[] looks = new int[1];
     try (RocksStateStore state = RocksStateStore.open(directory.resolve("state"))) {
       Batch batch = state.newBatch();
@@ -176,13 +184,19 @@ class InspectorTest {
               directory,
               inspector -> {
                 if (looks[0]++ == 0) {
-                  try (StateStore.Replacement replacement = state.replace(new byte[0], new byte[] {'z'})) {
+                  try (StateStore.Replacement replacement =
+                      state.replace(new byte[0], new byte[] {'z'})) {
                     replacement.put("new".getBytes(UTF_8), new byte[10_000]);
                     replacement.install();
                   }
                 }
                 List<String> keys = new ArrayList<>();
-                inspector.state().scan(new byte[0], new byte[] {'z'}, (key, value) -> keys.add(new String(key, UTF_8)));
+                inspector
+                    .state()
+                    .scan(
+                        new byte[0],
+                        new byte[] {'z'},
+                        (key, value) -> keys.add(new String(key, UTF_8)));
                 return keys;
               });
       assertThat(found).containsExactly("new");
@@ -191,9 +205,10 @@ class InspectorTest {
   }
 
   @Test
-  void findsDamageAtTheSecondLook() throws IOException {
+  void reportsCorruptionThatRecursOnRetry() throws IOException {
     DataDirectory.open(directory, N1).close();
-    DiskLogStore.open(directory.resolve("log"), LogLayout.SEGMENTS, LogStoreOptions.DEFAULTS).close();
+    DiskLogStore.open(directory.resolve("log"), LogLayout.SEGMENTS, LogStoreOptions.DEFAULTS)
+        .close();
     RocksStateStore.open(directory.resolve("state")).close();
     int[] looks = new int[1];
     assertThatThrownBy(
@@ -209,10 +224,11 @@ class InspectorTest {
   }
 
   @Test
-  void refusesADirectoryThatIsNotANodes() throws IOException {
+  void rejectsADirectoryWithoutNodeData() throws IOException {
     Files.createDirectories(directory);
     assertThatThrownBy(() -> Inspector.open(directory)).isInstanceOf(StorageException.class);
-    assertThatThrownBy(() -> Inspector.open(directory.resolve("nowhere"))).isInstanceOf(StorageException.class);
+    assertThatThrownBy(() -> Inspector.open(directory.resolve("nowhere")))
+        .isInstanceOf(StorageException.class);
     DataDirectory.open(directory, N1).close();
     assertThatThrownBy(() -> Inspector.open(directory))
         .isInstanceOf(StorageException.class)

@@ -86,7 +86,7 @@ class LogBackendsTest {
   }
 
   @Test
-  void eachTypeGoesOnWhereTheOtherStopped() {
+  void migratesBetweenLayoutsWithoutLosingData() {
     for (long term = 1; term <= 6; term++) {
       LogLayout type = term % 2 == 0 ? LogLayout.SEGMENTS : LogLayout.ROCKSDB;
       write(type, term, 100 * term - 99, 100 * term);
@@ -96,7 +96,7 @@ class LogBackendsTest {
 
   /** Release 0.1.0 opens the format of segments alone, and would read all others wrongly. */
   @Test
-  void theStampSaysWhereTheNewestRecordsAreBeforeAnyIsWritten() throws IOException {
+  void recordsTheLayoutBeforeTheFirstWrite() throws IOException {
     DiskLogStore.open(directory, LogLayout.ROCKSDB, OPTIONS).abandon();
     assertThat(stamp()).isEqualTo(LogFormat.PLAIN);
     DiskLogStore.open(directory, LogLayout.SEGMENTS, OPTIONS).abandon();
@@ -127,7 +127,7 @@ class LogBackendsTest {
    * without an error.
    */
   @Test
-  void whatRocksDbFindsInItsLogIsInTableFilesBeforeAnybodyReliesOnIt() {
+  void rocksDbFlushesRecoveredWalRecordsOnOpen() {
     write(LogLayout.ROCKSDB, 1, 1, 100);
     RocksTuning tuning =
         RocksTuning.forLog(OPTIONS)
@@ -143,7 +143,7 @@ class LogBackendsTest {
 
   @ParameterizedTest
   @EnumSource
-  void segmentsThatWereTakenOverButNotRemovedCountForNothing(LogLayout next) throws IOException {
+  void ignoresSegmentsLeftOverFromAMigration(LogLayout next) throws IOException {
     write(LogLayout.SEGMENTS, 1, 1, 100);
     copy(temporary.resolve("log.wal"), temporary.resolve("kept"));
     write(LogLayout.ROCKSDB, 2, 51, 70);
@@ -153,7 +153,7 @@ class LogBackendsTest {
 
   @ParameterizedTest
   @EnumSource
-  void aTakeoverThatWasCutShortBeforeTheStampIsBegunAnew(LogLayout next) {
+  void recoversFromAnInterruptedMigration(LogLayout next) {
     write(LogLayout.SEGMENTS, 3, 1, 100);
     RocksTable rocks =
         RocksTable.open(directory, "log", RocksTuning.forLog(OPTIONS), RocksTable.Mode.EXISTING);

@@ -57,7 +57,10 @@ class LoneWriteTest {
       DriverThread host = new DriverThread("n1", config, 1, cause -> {});
       RaftDriver driver = new RaftDriver(config, log, this::sent, host);
       Group group =
-          driver.open(1, GroupConfig.of(RaftConfig.defaults(1).withTicks(ELECTION_TICKS, 3), members, new Random(1))
+          driver.open(
+              1,
+              GroupConfig.of(
+                      RaftConfig.defaults(1).withTicks(ELECTION_TICKS, 3), members, new Random(1))
                   .withMayHaveLostData(false),
               new Nothing());
       host.start(driver);
@@ -76,7 +79,7 @@ class LoneWriteTest {
   }
 
   @Test
-  void aFollowersEntryIsWrittenAndAcknowledgedByTheThreadThatBringsIt() throws Exception {
+  void aFollowerWritesAndAcknowledgesOnTheReceivingThread() throws Exception {
     withNode(
         List.of(1L, LEADER, 3L),
         (driver, group) -> {
@@ -89,7 +92,10 @@ class LoneWriteTest {
                 Entry entry = new Entry.Normal(1, next, new byte[0]);
                 int before = acknowledging.size();
                 LentThread.current().lend();
-                driver.received(1, new Message.AppendRequest(LEADER, 1, 1, next - 1, next == 1 ? 0 : 1, 0, List.of(entry)));
+                driver.received(
+                    1,
+                    new Message.AppendRequest(
+                        LEADER, 1, 1, next - 1, next == 1 ? 0 : 1, 0, List.of(entry)));
                 LentThread.current().giveBack();
                 boolean here = acknowledging.contains(Thread.currentThread());
                 await(() -> acknowledging.size() > before);
@@ -99,7 +105,7 @@ class LoneWriteTest {
   }
 
   @Test
-  void aLeaderGoesOnHearingOthersWhileItsDiskWorks() throws Exception {
+  void aLeaderWritesOnlyOnTheLogThread() throws Exception {
     withNode(
         List.of(1L),
         (driver, group) -> {

@@ -27,7 +27,7 @@ class PowerCutWhereLoopMountsAreAllowedTest {
   @TempDir private Path temporary;
 
   @Test
-  void whatWasAcknowledgedSurvivesEveryPowerCut() throws Exception {
+  void acknowledgedWritesSurviveEveryPowerLoss() throws Exception {
     try (LoopDisk disk = LoopDisk.create(temporary.resolve("disk"), temporary.resolve("mounted"))) {
       Life life =
           new Life(

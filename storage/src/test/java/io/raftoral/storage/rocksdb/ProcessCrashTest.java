@@ -22,11 +22,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Kills real processes with SIGKILL while they write, and compares what is left with what they had acknowledged.
+ * Kills real processes with SIGKILL while they write, and compares what is left with what they had
+ * acknowledged.
  *
- * <p>{@code -Draftoral.storage.kills=N} sets how often, and builds with {@code -Dall} do it 60 times; {@code
- * -Draftoral.storage.seed=N} sets what they write and when they die. A kill loses nothing that the process gave to the operating system; what a power cut does is for {@link
- * PowerCutWhereLoopMountsAreAllowedTest}, and for {@link DamagedFilesTest}, which cuts the files where they were not synced.
+ * <p>{@code -Draftoral.storage.kills=N} sets how often, and builds with {@code -Dall} do it 60
+ * times; {@code -Draftoral.storage.seed=N} sets what they write and when they die. A kill loses
+ * nothing that the process gave to the operating system; what a power cut does is for {@link
+ * PowerCutWhereLoopMountsAreAllowedTest}, and for {@link DamagedFilesTest}, which cuts the files
+ * where they were not synced.
  */
 @Order(1)
 class ProcessCrashTest {
@@ -51,7 +54,7 @@ class ProcessCrashTest {
   @TempDir private Path temporary;
 
   @Test
-  void whatWasAcknowledgedSurvivesEveryKill() throws Exception {
+  void acknowledgedWritesSurviveEveryKill() throws Exception {
     Victims victims = new Victims(temporary);
     AtomicInteger begun = new AtomicInteger();
     AtomicInteger killed = new AtomicInteger();
@@ -65,8 +68,12 @@ class ProcessCrashTest {
             () -> {
               for (int i = begun.getAndIncrement(); i < directories; i = begun.getAndIncrement()) {
                 List<LogLayout> types = TYPES.get(i % TYPES.size());
-                Life life = new Life(victims, temporary.resolve("data" + i), SEED + i, types, Life.Ending.KILL);
-                for (int kill = 1; kill <= Math.min(KILLS_PER_DIRECTORY, KILLS - i * KILLS_PER_DIRECTORY); kill++) {
+                Life life =
+                    new Life(
+                        victims, temporary.resolve("data" + i), SEED + i, types, Life.Ending.KILL);
+                for (int kill = 1;
+                    kill <= Math.min(KILLS_PER_DIRECTORY, KILLS - i * KILLS_PER_DIRECTORY);
+                    kill++) {
                   life.endOnce(kill);
                   if (killed.incrementAndGet() % 500 == 0) {
                     System.out.println(killed.get() + " of " + KILLS + " kills");
@@ -84,7 +91,11 @@ class ProcessCrashTest {
       }
     }
     System.out.println(
-        killed.get() + " kills: " + survived.sum() + " log operations survived; " + atRisk.sum()
+        killed.get()
+            + " kills: "
+            + survived.sum()
+            + " log operations survived; "
+            + atRisk.sum()
             + " of them were on disk but not yet acknowledged when the process died");
     assertThat(killed).hasValue(KILLS);
     assertThat(survived.sum()).isGreaterThan(KILLS);
@@ -93,16 +104,22 @@ class ProcessCrashTest {
   @Test
   void aSecondProcessIsRefusedWhileTheFirstRuns() throws Exception {
     Path directory = temporary.resolve("data");
-    Process first = new Victims(temporary).start(CrashWriter.class, directory, SEED, 0, 0, LogLayout.SEGMENTS);
+    Process first =
+        new Victims(temporary).start(CrashWriter.class, directory, SEED, 0, 0, LogLayout.SEGMENTS);
     try (BufferedReader lines = Life.lines(first)) {
       assertThat(lines.readLine()).startsWith("A ");
       assertThatThrownBy(() -> DataDirectory.open(directory, CrashWriter.IDENTITY))
           .isInstanceOfSatisfying(
-              StorageException.class, e -> assertThat(e.kind()).isEqualTo(StorageException.Kind.LOCKED))
+              StorageException.class,
+              e -> assertThat(e.kind()).isEqualTo(StorageException.Kind.LOCKED))
           .hasMessageContaining("another process");
-      assertThatThrownBy(() -> DiskLogStore.open(directory.resolve("log"), LogLayout.SEGMENTS, CrashWriter.LOG_OPTIONS))
+      assertThatThrownBy(
+              () ->
+                  DiskLogStore.open(
+                      directory.resolve("log"), LogLayout.SEGMENTS, CrashWriter.LOG_OPTIONS))
           .isInstanceOfSatisfying(
-              StorageException.class, e -> assertThat(e.kind()).isEqualTo(StorageException.Kind.LOCKED));
+              StorageException.class,
+              e -> assertThat(e.kind()).isEqualTo(StorageException.Kind.LOCKED));
     } finally {
       Life.kill(first);
     }

@@ -82,7 +82,7 @@ class ReplacementCrashTest {
   }
 
   @Test
-  void itIsInstalledWhereNumbersHaveOtherDigits() throws IOException {
+  void installsInALocaleWithNonAsciiDigits() throws IOException {
     Locale before = Locale.getDefault(Locale.Category.FORMAT);
     Locale.setDefault(Locale.Category.FORMAT, Locale.forLanguageTag("ar-EG-u-nu-arab"));
     try (RocksStateStore store = open()) {
@@ -94,7 +94,7 @@ class ReplacementCrashTest {
   }
 
   @Test
-  void beforeItIsDecidedTheOldContentStays() {
+  void aCrashBeforeTheCommitKeepsTheOldContent() {
     RocksStateStore store = open();
     gather(store);
     store.abandon();
@@ -103,7 +103,7 @@ class ReplacementCrashTest {
   }
 
   @Test
-  void onceItIsDecidedTheNewContentCounts() throws IOException {
+  void aCrashAfterTheCommitInstallsTheNewContent() throws IOException {
     RocksStateStore store = open();
     FileReplacement replacement = gather(store);
     replacement.complete();
@@ -113,7 +113,7 @@ class ReplacementCrashTest {
   }
 
   @Test
-  void anInstallationThatWasDoneAndNotTidiedUpIsDoneAgain() throws IOException {
+  void aCrashBeforeCleanupRepeatsTheInstallation() throws IOException {
     RocksStateStore store = open();
     FileReplacement replacement = gather(store);
     IncomingRange range = replacement.complete();
@@ -135,7 +135,7 @@ class ReplacementCrashTest {
   }
 
   @Test
-  void contentThatChangedAfterItWasWrittenIsNotInstalled() throws IOException {
+  void aCorruptStagedFileIsNotInstalled() throws IOException {
     RocksStateStore store = open();
     FileReplacement replacement = gather(store);
     replacement.finishFile();
@@ -154,7 +154,7 @@ class ReplacementCrashTest {
   }
 
   @Test
-  void aNoteThatIsDamagedKeepsTheStoreFromOpening() throws IOException {
+  void aCorruptMarkerOrMissingStagedFilePreventsOpening() throws IOException {
     RocksStateStore store = open();
     gather(store).complete();
     store.abandon();
@@ -166,6 +166,8 @@ class ReplacementCrashTest {
         .hasMessageContaining("checksum");
     Files.delete(incoming().resolve("000001.sst"));
     Files.writeString(note, Files.readString(note).replaceFirst("to 03", "to 02"));
-    assertThatThrownBy(this::open).hasMessageContaining("000001.sst").hasMessageContaining("missing");
+    assertThatThrownBy(this::open)
+        .hasMessageContaining("000001.sst")
+        .hasMessageContaining("missing");
   }
 }

@@ -26,7 +26,8 @@ class RocksLibraryTest {
     public static void main(String[] args) throws IOException {
       DataDirectory data = DataDirectory.open(Path.of(args[0]), CrashWriter.IDENTITY);
       try (DiskLogStore log =
-              DiskLogStore.open(data.logPath(), LogLayout.valueOf(args[1]), LogStoreOptions.DEFAULTS);
+              DiskLogStore.open(
+                  data.logPath(), LogLayout.valueOf(args[1]), LogStoreOptions.DEFAULTS);
           RocksStateStore state = RocksStateStore.open(data.statePath())) {
         state.flush();
         System.out.println("open " + log.open(1).lastIndex());
@@ -51,13 +52,16 @@ class RocksLibraryTest {
 
   /** As in a container whose root file system is read-only. */
   @Test
-  void whereItCannotBeUnpackedTheMessageSaysWhatToDo() throws IOException, InterruptedException {
+  void anExtractionFailureExplainsTheRemedy() throws IOException, InterruptedException {
     Path missing = directory.resolve("missing");
     Process process = node(LogLayout.SEGMENTS, missing).redirectErrorStream(true).start();
     try (BufferedReader lines = Life.lines(process)) {
       assertThat(lines.lines().filter(line -> line.startsWith("Exception in thread")))
           .singleElement(STRING)
-          .contains("StorageException: RocksDB's native library cannot be loaded", missing.toString(), "-Djava.io.tmpdir=DIR");
+          .contains(
+              "StorageException: RocksDB's native library cannot be loaded",
+              missing.toString(),
+              "-Djava.io.tmpdir=DIR");
     } finally {
       Life.kill(process);
     }
@@ -68,7 +72,8 @@ class RocksLibraryTest {
   void theNativeLibraryIsNotLeftBehind() throws IOException, InterruptedException {
     for (LogLayout type : LogLayout.values()) {
       Path temporary = Files.createDirectories(directory.resolve("tmp-" + type));
-      Process process = node(type, temporary).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+      Process process =
+          node(type, temporary).redirectError(ProcessBuilder.Redirect.INHERIT).start();
       try (BufferedReader lines = Life.lines(process)) {
         assertThat(lines.readLine()).isEqualTo("open 0");
         assertThat(temporary).isEmptyDirectory();

@@ -38,7 +38,7 @@ class StateStoreFaultsTest {
   }
 
   @Test
-  void afterAFailedFlushNothingMoreIsTaken() {
+  void rejectsWritesAfterAFailedFlush() {
     boolean[] syncsFail = {false};
     RocksStateStore store =
         RocksStateStore.open(
@@ -101,7 +101,7 @@ class StateStoreFaultsTest {
   }
 
   @Test
-  void cannotBeClosedByAVisitorThatWalksOverIt() {
+  void cannotBeClosedFromWithinAScan() {
     RocksStateStore store = RocksStateStore.open(temporary.resolve("state"));
     put(store, "a", new byte[1]);
     assertThatThrownBy(
@@ -140,7 +140,7 @@ class StateStoreFaultsTest {
    * system of its own, such as a tmpfs of 8 MiB; without it this test is skipped.
    */
   @Test
-  void aFullDiskIsReportedAndWhatWasFlushedIsThereOnceThereIsSpace() throws IOException {
+  void aFullDiskIsReportedAndFlushedDataSurvives() throws IOException {
     String small = System.getProperty("raftoral.storage.smallDisk");
     assumeTrue(small != null, "no small disk was given");
     Path directory = Files.createTempDirectory(Path.of(small), "full").resolve("state");

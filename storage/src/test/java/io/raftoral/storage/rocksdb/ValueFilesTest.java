@@ -21,9 +21,8 @@ class ValueFilesTest {
   @TempDir private Path directory;
 
   @Test
-  void collectsGarbageOnlyWhileThereIsMuch() {
-    RocksStateStore store =
-        RocksStateStore.open(directory.resolve("state"), 64 << 10);
+  void collectsBlobGarbageOnlyWhileTheRatioIsHigh() {
+    RocksStateStore store = RocksStateStore.open(directory.resolve("state"), 64 << 10);
     int round = 0;
     for (; round < 20; round++) {
       write(store, round, false);

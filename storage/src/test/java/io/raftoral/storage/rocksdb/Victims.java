@@ -22,14 +22,19 @@ final class Victims {
     String name = Environment.getJniLibraryFileName("rocksdb");
     try (InputStream library = RocksDB.class.getClassLoader().getResourceAsStream(name)) {
       if (library != null) {
-        // Under the name by which RocksDB looks for an installed library, before it unpacks its own.
-        Files.copy(library, libraries.resolve(System.mapLibraryName(Environment.getSharedLibraryName("rocksdb"))));
+        // Under the name by which RocksDB looks for an installed library, before it unpacks its
+        // own.
+        Files.copy(
+            library,
+            libraries.resolve(System.mapLibraryName(Environment.getSharedLibraryName("rocksdb"))));
       }
     }
   }
 
   Process start(Class<?> main, Object... arguments) throws IOException {
-    return new ProcessBuilder(command(main, arguments)).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+    return new ProcessBuilder(command(main, arguments))
+        .redirectError(ProcessBuilder.Redirect.INHERIT)
+        .start();
   }
 
   /** What starts such a process. */

@@ -47,10 +47,12 @@ public abstract class OddFileSystem extends FileSystemProvider {
               case "toString", "hashCode", "toFile", "toUri" -> method.invoke(real);
               default -> call(real, method, arguments == null ? new Object[0] : arguments);
             };
-    return (Path) Proxy.newProxyInstance(Path.class.getClassLoader(), new Class<?>[] {Path.class}, calls);
+    return (Path)
+        Proxy.newProxyInstance(Path.class.getClassLoader(), new Class<?>[] {Path.class}, calls);
   }
 
-  private @Nullable Object call(Path real, Method method, @Nullable Object[] arguments) throws Throwable {
+  private @Nullable Object call(Path real, Method method, @Nullable Object[] arguments)
+      throws Throwable {
     @Nullable Object[] given = arguments.clone();
     for (int i = 0; i < given.length; i++) {
       given[i] = given[i] instanceof Path path ? real(path) : given[i];
@@ -78,20 +80,22 @@ public abstract class OddFileSystem extends FileSystemProvider {
   }
 
   @Override
-  public FileChannel newFileChannel(Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes)
+  public FileChannel newFileChannel(
+      Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes)
       throws IOException {
     return machine().newFileChannel(real(path), options, attributes);
   }
 
   @Override
   public SeekableByteChannel newByteChannel(
-      Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes) throws IOException {
+      Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes)
+      throws IOException {
     return machine().newByteChannel(real(path), options, attributes);
   }
 
   @Override
-  public DirectoryStream<Path> newDirectoryStream(Path directory, DirectoryStream.Filter<? super Path> filter)
-      throws IOException {
+  public DirectoryStream<Path> newDirectoryStream(
+      Path directory, DirectoryStream.Filter<? super Path> filter) throws IOException {
     List<Path> found = new ArrayList<>();
     try (DirectoryStream<Path> real = machine().newDirectoryStream(real(directory), filter)) {
       real.forEach(path -> found.add(at(path)));
@@ -148,23 +152,26 @@ public abstract class OddFileSystem extends FileSystemProvider {
   }
 
   @Override
-  public <V extends FileAttributeView> V getFileAttributeView(Path path, Class<V> type, LinkOption... options) {
+  public <V extends FileAttributeView> V getFileAttributeView(
+      Path path, Class<V> type, LinkOption... options) {
     return machine().getFileAttributeView(real(path), type, options);
   }
 
   @Override
-  public <A extends BasicFileAttributes> A readAttributes(Path path, Class<A> type, LinkOption... options)
-      throws IOException {
+  public <A extends BasicFileAttributes> A readAttributes(
+      Path path, Class<A> type, LinkOption... options) throws IOException {
     return machine().readAttributes(real(path), type, options);
   }
 
   @Override
-  public Map<String, Object> readAttributes(Path path, String names, LinkOption... options) throws IOException {
+  public Map<String, Object> readAttributes(Path path, String names, LinkOption... options)
+      throws IOException {
     return machine().readAttributes(real(path), names, options);
   }
 
   @Override
-  public void setAttribute(Path path, String name, Object value, LinkOption... options) throws IOException {
+  public void setAttribute(Path path, String name, Object value, LinkOption... options)
+      throws IOException {
     machine().setAttribute(real(path), name, value, options);
   }
 

@@ -34,13 +34,18 @@ class WriteAheadLogTest {
 
   private static List<String> read(Path directory, long after) throws IOException {
     List<String> records = new ArrayList<>();
-    WriteAheadLog.read(WalDirectory.of(directory), "store", after, (sequence, place, payload) -> records.add(new String(payload, UTF_8)));
+    WriteAheadLog.read(
+        WalDirectory.of(directory),
+        "store",
+        after,
+        (sequence, place, payload) -> records.add(new String(payload, UTF_8)));
     return records;
   }
 
   private Path written(String... records) throws IOException {
     Path directory = temporary.resolve("wal");
-    try (WriteAheadLog log = WriteAheadLog.create(WalDirectory.of(directory), "store", LIMITS, () -> {})) {
+    try (WriteAheadLog log =
+        WriteAheadLog.create(WalDirectory.of(directory), "store", LIMITS, () -> {})) {
       for (String record : records) {
         append(log, record);
         log.sync();
@@ -51,7 +56,7 @@ class WriteAheadLogTest {
   }
 
   @Test
-  void recordsAreReadBackInTheirOrderFromTheFirstThatIsNeeded() throws IOException {
+  void replaysRecordsInOrderAfterTheGivenSequence() throws IOException {
     Path directory = written("a", "b".repeat(20_000), "c", "d");
     assertThat(read(directory, 0)).containsExactly("a", "b".repeat(20_000), "c", "d");
     assertThat(read(directory, 2)).containsExactly("c", "d");
@@ -59,12 +64,13 @@ class WriteAheadLogTest {
   }
 
   @Test
-  void filesAreWrittenOverOnceTheirRecordsAreStoredElsewhere() throws IOException {
+  void reusesReleasedSegments() throws IOException {
     Path directory = temporary.resolve("wal");
     List<Long> ended = new ArrayList<>();
     WriteAheadLog[] self = new WriteAheadLog[1];
     try (WriteAheadLog log =
-        WriteAheadLog.create(WalDirectory.of(directory), "store", LIMITS, () -> ended.add(self[0].last()))) {
+        WriteAheadLog.create(
+            WalDirectory.of(directory), "store", LIMITS, () -> ended.add(self[0].last()))) {
       self[0] = log;
       for (int i = 1; i <= 1_000; i++) {
         append(log, "record %04d ".formatted(i).repeat(40));
@@ -84,10 +90,11 @@ class WriteAheadLogTest {
   }
 
   @Test
-  void whoNeedsAFileWaitsUntilOneIsReleasedOrStoringFails() throws Exception {
+  void appendWaitsForAFreeSegmentOrAFailure() throws Exception {
     CountDownLatch ended = new CountDownLatch(3);
     Path directory = temporary.resolve("wal");
-    try (WriteAheadLog log = WriteAheadLog.create(WalDirectory.of(directory), "store", LIMITS, ended::countDown)) {
+    try (WriteAheadLog log =
+        WriteAheadLog.create(WalDirectory.of(directory), "store", LIMITS, ended::countDown)) {
       for (int i = 0; i < 4; i++) {
         append(log, "x".repeat(16 << 10));
       }
@@ -95,7 +102,8 @@ class WriteAheadLogTest {
       append(log, "released");
       release.join();
       append(log, "y".repeat(16 << 10));
-      Thread failing = Thread.ofPlatform().start(() -> log.fail(new IllegalStateException("no space")));
+      Thread failing =
+          Thread.ofPlatform().start(() -> log.fail(new IllegalStateException("no space")));
       assertThatThrownBy(() -> append(log, "z")).hasMessage("no space");
       failing.join();
       assertThat(ended.getCount()).isZero();
@@ -103,7 +111,7 @@ class WriteAheadLogTest {
   }
 
   @Test
-  void everyFlippedBitOfWhatIsNeededIsNoticed() throws IOException {
+  void detectsBitFlipsOutsidePadding() throws IOException {
     Path directory = written("first", "second", "third");
     Path file = directory.resolve("segment-0");
     byte[] whole = Files.readAllBytes(file);
@@ -127,7 +135,7 @@ class WriteAheadLogTest {
   }
 
   @Test
-  void aMissingFileIsNoticedWhateverWasInIt() throws IOException {
+  void detectsAnyMissingFile() throws IOException {
     Path directory = written("a".repeat(16 << 10), "b".repeat(16 << 10), "c");
     for (String name : List.of("segment-0", "segment-1", "segment-2", "segments")) {
       Path file = directory.resolve(name);
@@ -147,7 +155,7 @@ class WriteAheadLogTest {
    * survive. Any further records must be a prefix of those written afterwards.
    */
   @Test
-  void whatWasSyncedOrFoundOnceIsNeverLostWhateverEndsALife() throws IOException {
+  void syncedAndRecoveredRecordsSurviveCrashesAndDiskFaults() throws IOException {
     for (int seed = 0; seed < 300; seed++) {
       Random random = new Random(seed);
       MemoryFiles disk = new MemoryFiles(random);
@@ -202,7 +210,11 @@ class WriteAheadLogTest {
       try {
         log =
             WriteAheadLog.open(
-                disk, "store", LIMITS, () -> {}, stored,
+                disk,
+                "store",
+                LIMITS,
+                () -> {},
+                stored,
                 (sequence, place, payload) -> {
                   assertThat(sequence).as(name).isEqualTo(found.size() + 1);
                   found.add(new String(payload, UTF_8));
@@ -250,7 +262,9 @@ class WriteAheadLogTest {
     void requireFinal(IOException failure) {
       WriteAheadLog open = log;
       if (open != null) {
-        assertThatThrownBy(open::sync).as(name + ", after " + failure).isInstanceOf(IOException.class);
+        assertThatThrownBy(open::sync)
+            .as(name + ", after " + failure)
+            .isInstanceOf(IOException.class);
         assertThatThrownBy(() -> append(open, "more")).as(name).isInstanceOf(IOException.class);
       }
     }

@@ -49,7 +49,8 @@ final class BodyLimit extends ChannelInboundHandlerAdapter {
     if (message instanceof HttpRequest request) {
       bytes = 0;
       told = false;
-      if (HttpUtil.is100ContinueExpected(request) && HttpUtil.getContentLength(request, 0L) > maxBytes) {
+      if (HttpUtil.is100ContinueExpected(request)
+          && HttpUtil.getContentLength(request, 0L) > maxBytes) {
         // The client is waiting for 100 Continue, so it will not send the body.
         request.headers().remove(HttpHeaderNames.EXPECT);
         request.headers().set(HttpHeaderNames.CONNECTION, "close");

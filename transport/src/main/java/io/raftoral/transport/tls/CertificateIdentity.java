@@ -44,7 +44,11 @@ public record CertificateIdentity(String cluster, Role role, String name) {
   public CertificateIdentity {
     if (!FORM.matcher(PREFIX + cluster + ":" + role.word() + ":" + name).matches()) {
       throw new IllegalArgumentException(
-          "cluster '" + cluster + "', name '" + name + "': 1 to 128 letters, digits, '.', '_' or '-' each");
+          "cluster '"
+              + cluster
+              + "', name '"
+              + name
+              + "': 1 to 128 letters, digits, '.', '_' or '-' each");
     }
   }
 
@@ -63,7 +67,8 @@ public record CertificateIdentity(String cluster, Role role, String name) {
    *
    * @throws CertificateProblemException if it has none, or more than one
    */
-  public static CertificateIdentity of(X509Certificate certificate) throws CertificateProblemException {
+  public static CertificateIdentity of(X509Certificate certificate)
+      throws CertificateProblemException {
     String who = certificate.getSubjectX500Principal().getName();
     @Nullable CertificateIdentity found = null;
     for (String uri : uris(certificate, who)) {
@@ -72,29 +77,40 @@ public record CertificateIdentity(String cluster, Role role, String name) {
       }
       Matcher matcher = FORM.matcher(uri);
       if (!matcher.matches()) {
-        throw new CertificateProblemException("the certificate of " + who + " has an identity of unknown form: " + uri);
+        throw new CertificateProblemException(
+            "the certificate of " + who + " has an identity of unknown form: " + uri);
       }
       if (found != null) {
-        throw new CertificateProblemException("the certificate of " + who + " has more than one identity");
+        throw new CertificateProblemException(
+            "the certificate of " + who + " has more than one identity");
       }
       found =
           new CertificateIdentity(
-              matcher.group(1), matcher.group(2).equals("node") ? Role.NODE : Role.CLIENT, matcher.group(3));
+              matcher.group(1),
+              matcher.group(2).equals("node") ? Role.NODE : Role.CLIENT,
+              matcher.group(3));
     }
     if (found == null) {
       throw new CertificateProblemException(
-          "the certificate of " + who + " has no identity: it needs a subject alternative name of type URI, " + PREFIX
-              + "CLUSTER:node:NAME or " + PREFIX + "CLUSTER:client:NAME");
+          "the certificate of "
+              + who
+              + " has no identity: it needs a subject alternative name of type URI, "
+              + PREFIX
+              + "CLUSTER:node:NAME or "
+              + PREFIX
+              + "CLUSTER:client:NAME");
     }
     return found;
   }
 
-  private static List<String> uris(X509Certificate certificate, String who) throws CertificateProblemException {
+  private static List<String> uris(X509Certificate certificate, String who)
+      throws CertificateProblemException {
     @Nullable Collection<List<?>> names;
     try {
       names = certificate.getSubjectAlternativeNames();
     } catch (CertificateParsingException e) {
-      throw new CertificateProblemException("the alternative names in the certificate of " + who + " are malformed", e);
+      throw new CertificateProblemException(
+          "the alternative names in the certificate of " + who + " are malformed", e);
     }
     return names == null
         ? List.of()

@@ -1,6 +1,9 @@
 package io.raftoral.transport.tls;
 
-/** A certificate, key or authority cannot be used. The message names the file or the certificate, and what to do. */
+/**
+ * A certificate, key or authority cannot be used. The message names the file or the certificate,
+ * and what to do.
+ */
 public final class CertificateProblemException extends Exception {
   private static final long serialVersionUID = 1L;
 

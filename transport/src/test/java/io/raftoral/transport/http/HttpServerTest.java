@@ -94,7 +94,7 @@ class HttpServerTest {
   }
 
   @Test
-  void requestsFollowOneAnotherOnAConnectionHoweverTheyAreCut() throws IOException {
+  void handlesSplitAndPipelinedRequestsInOrder() throws IOException {
     try (Client client = new Client()) {
       for (int i = 0; i < 3; i++) {
         client.send("POST /a HTTP/1.1\r\nHost: x\r\nContent-Le");
@@ -115,7 +115,7 @@ class HttpServerTest {
   }
 
   @Test
-  void whatIsTooLongOrMalformedIsRefused() throws IOException {
+  void rejectsOversizedHeadersAndMalformedRequests() throws IOException {
     serve(limits(NEVER, NEVER), request -> text("fine"));
     Map<String, String> refusals =
         Map.of(
@@ -136,7 +136,7 @@ class HttpServerTest {
   }
 
   @Test
-  void aConnectionThatAsksForNothingIsClosed() throws IOException {
+  void anIncompleteRequestTimesOut() throws IOException {
     serve(limits(SHORT, NEVER), request -> text("fine"));
     try (Client client = new Client()) {
       client.send("GET / HTTP/1.1\r\nHost:");
@@ -145,7 +145,7 @@ class HttpServerTest {
   }
 
   @Test
-  void oneConnectionTooManyIsToldToComeBack() throws IOException {
+  void respondsWith503BeyondTheConnectionLimit() throws IOException {
     serve(new HttpServer.Limits(1, 1_000, 2_000, 10_000, NEVER, NEVER), request -> text("fine"));
     try (Client first = new Client()) {
       first.send("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
@@ -157,7 +157,7 @@ class HttpServerTest {
   }
 
   @Test
-  void aSlowClientHoldsUpTheWriterAndNobodyElse() throws IOException, InterruptedException {
+  void aSlowClientBlocksOnlyItsOwnWriter() throws IOException, InterruptedException {
     AtomicLong written = new AtomicLong();
     CountDownLatch cut = new CountDownLatch(1);
     serve(
@@ -193,7 +193,7 @@ class HttpServerTest {
   }
 
   @Test
-  void anAnswerWhoseClientIsGoneIsInterrupted() throws IOException, InterruptedException {
+  void closingTheServerInterruptsRunningHandlers() throws IOException, InterruptedException {
     CountDownLatch begun = new CountDownLatch(1);
     CountDownLatch interrupted = new CountDownLatch(1);
     serve(
@@ -232,8 +232,7 @@ class HttpServerTest {
   }
 
   @Test
-  void aClientThatLeavesIsNoticedWhileItsAnswerSaysNothing()
-      throws IOException, InterruptedException {
+  void aClientDisconnectInterruptsAnIdleStream() throws IOException, InterruptedException {
     CountDownLatch begun = new CountDownLatch(1);
     CountDownLatch gone = new CountDownLatch(1);
     serve(HttpServer.Limits.DEFAULTS, request -> silent(begun, gone));
@@ -245,7 +244,7 @@ class HttpServerTest {
   }
 
   @Test
-  void whoAsksForTheHeadOfAStreamHoldsNothing() throws IOException {
+  void aHeadRequestDoesNotStartTheStream() throws IOException {
     CountDownLatch begun = new CountDownLatch(1);
     serve(
         HttpServer.Limits.DEFAULTS,
@@ -262,7 +261,7 @@ class HttpServerTest {
 
   /** By default, nginx uses HTTP/1.0, and forwards a normally closed response as complete. */
   @Test
-  void halfOfAnAnswerDoesNotLookWholeToWhoKnowsNoChunks() throws IOException {
+  void aTruncatedHttp10ResponseResetsTheConnection() throws IOException {
     serve(
         HttpServer.Limits.DEFAULTS,
         request ->
@@ -289,8 +288,7 @@ class HttpServerTest {
   }
 
   @Test
-  void aRequestThatComesWhileAnotherIsAnsweredWaitsForItsTurn()
-      throws IOException, InterruptedException {
+  void aPipelinedRequestWaitsForThePreviousResponse() throws IOException, InterruptedException {
     CountDownLatch begun = new CountDownLatch(1);
     CountDownLatch sent = new CountDownLatch(1);
     serve(
@@ -318,7 +316,7 @@ class HttpServerTest {
   }
 
   @Test
-  void whoSendsTooMuchIsHeardOutAndThenToldSo() throws IOException {
+  void drainsAnOversizedBodyBeforeResponding() throws IOException {
     serve(
         new HttpServer.Limits(3, 1_000, 2_000, 10_000, NEVER, NEVER),
         request -> text(request.isTooLarge() ? "too large" : "fine " + request.body().length));
@@ -354,7 +352,7 @@ class HttpServerTest {
   }
 
   @Test
-  void aPortThatIsTakenIsNamed() {
+  void aBindFailureReportsTheAddress() {
     assertThatThrownBy(
             () ->
                 new HttpServer(

@@ -6,7 +6,8 @@ package io.raftoral.transport.testing;
  * @param delayMs each chunk arrives so much later; the order is kept
  * @param jitterMs a further delay, at random up to this
  * @param bytesPerSecond the most that passes, 0 for no limit
- * @param swallow bytes are read and thrown away: the sender sees a healthy connection, the receiver silence
+ * @param swallow bytes are read and thrown away: the sender sees a healthy connection, the receiver
+ *     silence
  */
 public record Faults(int delayMs, int jitterMs, long bytesPerSecond, boolean swallow) {
   /** Everything passes at once. */

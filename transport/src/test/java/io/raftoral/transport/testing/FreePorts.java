@@ -20,7 +20,8 @@ public final class FreePorts {
   private static final int FIRST = 20_000;
 
   /** Starts at a random offset, so that concurrent test processes rarely collide. */
-  private static final AtomicInteger TAKEN = new AtomicInteger(ThreadLocalRandom.current().nextInt(END - FIRST));
+  private static final AtomicInteger TAKEN =
+      new AtomicInteger(ThreadLocalRandom.current().nextInt(END - FIRST));
 
   private FreePorts() {}
 
@@ -37,7 +38,8 @@ public final class FreePorts {
         return port;
       }
     }
-    throw new IllegalStateException("no port from " + FIRST + " to " + (END - 1) + " is free on loopback");
+    throw new IllegalStateException(
+        "no port from " + FIRST + " to " + (END - 1) + " is free on loopback");
   }
 
   private static boolean isFree(int port) {

@@ -10,7 +10,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 
-/** Issues certificates to nodes, clients and servers of tests, as files beside its own {@code ca.pem} and {@code ca.key}. */
+/**
+ * Issues certificates to nodes, clients and servers of tests, as files beside its own {@code
+ * ca.pem} and {@code ca.key}.
+ */
 public final class TestAuthority {
   private final Path directory;
   private final X509Bundle own;
@@ -59,7 +62,12 @@ public final class TestAuthority {
   }
 
   private TlsFiles issue(String name, CertificateBuilder certificate) throws Exception {
-    write(name, certificate.subject("CN=" + name).setKeyUsage(true, KeyUsage.digitalSignature).buildIssuedBy(own));
+    write(
+        name,
+        certificate
+            .subject("CN=" + name)
+            .setKeyUsage(true, KeyUsage.digitalSignature)
+            .buildIssuedBy(own));
     return TlsFiles.in(directory, name);
   }
 

@@ -54,7 +54,7 @@ class CertificatesTest {
   }
 
   @Test
-  void filesThatDoNotFitTogetherAreRefusedByName(@TempDir Path elsewhere) throws Exception {
+  void rejectsMismatchedFilesAndNamesThem(@TempDir Path elsewhere) throws Exception {
     TestAuthority authority = authority();
     TlsFiles one = authority.issue(NODE, YEAR);
     TlsFiles two = authority.issue(CertificateIdentity.node("test", "n2"), YEAR);
@@ -102,7 +102,7 @@ class CertificatesTest {
   }
 
   @Test
-  void keyStoresAreCheckedAndLookedAtAgainLikeFiles() throws Exception {
+  void validatesAndReloadsKeyStores() throws Exception {
     TestAuthority authority = authority();
     KeyStore trusted = KeyStore.getInstance("PKCS12");
     trusted.load(null, null);
@@ -139,7 +139,7 @@ class CertificatesTest {
   }
 
   @Test
-  void anotherIdentityIsNotTakenOverByAReload(@TempDir Path elsewhere) throws Exception {
+  void aReloadCannotChangeTheIdentity(@TempDir Path elsewhere) throws Exception {
     TestAuthority authority = authority();
     TlsFiles files = authority.issue(NODE, YEAR);
     TlsContext context = TlsContext.load(files);

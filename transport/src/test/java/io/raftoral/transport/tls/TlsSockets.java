@@ -12,7 +12,8 @@ public final class TlsSockets {
   public static Socket connect(int port, TlsFiles files) throws IOException {
     try {
       TlsCredentials credentials = TlsCredentials.of(files.read(), false, null);
-      SSLSocket socket = (SSLSocket) credentials.context().getSocketFactory().createSocket("127.0.0.1", port);
+      SSLSocket socket =
+          (SSLSocket) credentials.context().getSocketFactory().createSocket("127.0.0.1", port);
       socket.startHandshake();
       return socket;
     } catch (CertificateProblemException e) {
