@@ -5,6 +5,7 @@ import java.lang.reflect.Type;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -179,14 +180,22 @@ public final class DecodingLoss {
                   .toList();
           if (!candidates.isEmpty()) {
             problem =
-                "the JSON has \"%1$s\", but %2$s has %3$s instead. If it was renamed, annotate it with @JsonProperty(\"%1$s\") or @JsonAlias(\"%1$s\"); if it was removed, annotate the class with @JsonIgnoreProperties(\"%1$s\")"
-                    .formatted(name, bean.getSimpleName(), candidates);
+                String.format(
+                    Locale.ROOT,
+                    "the JSON has \"%1$s\", but %2$s has %3$s instead. If it was renamed, annotate it with @JsonProperty(\"%1$s\") or @JsonAlias(\"%1$s\"); if it was removed, annotate the class with @JsonIgnoreProperties(\"%1$s\")",
+                    name,
+                    bean.getSimpleName(),
+                    candidates);
           } else if (problem == null
               && !absent.isEmpty()
               && wasDeclared.test(new Replacement(BeanProperties.nameOf(bean), stored.keySet()))) {
             problem =
-                "the JSON was written from another class: it has \"%s\", but %s has %s instead. Restore the type, or register a new version"
-                    .formatted(name, bean.getSimpleName(), absent);
+                String.format(
+                    Locale.ROOT,
+                    "the JSON was written from another class: it has \"%s\", but %s has %s instead. Restore the type, or register a new version",
+                    name,
+                    bean.getSimpleName(),
+                    absent);
           }
         });
   }
