@@ -323,10 +323,10 @@ class ChildCancellationTest {
   }
 
   @Test
-  void failedParentCancelsTheChildrenOfItsBranchesAndTerminatesItsOwn() {
+  void failedParentCancelsItsOwnChildrenAndThoseOfItsBranches() {
     parentCode =
         (context, _) -> {
-          context.startChild(child, "own", "ignoring");
+          context.startChild(child, "own", "saga");
           return context
               .<String>all(
                   List.of(
@@ -339,8 +339,18 @@ class ChildCancellationTest {
         };
     var _ = cluster.start(parent, "p", "");
     cluster.advance(MINUTE.multipliedBy(3));
+    assertThat(calls.values())
+        .containsExactlyInAnyOrder("reserve own", "reserve pc", "release own", "release pc");
+    assertThat(status("own")).isEqualTo(RunStatus.CANCELLED);
+  }
+
+  @Test
+  void timedOutParentWithoutASagaCancelsItsChild() {
+    parentCode = (context, _) -> context.startChild(child, "pc", "saga").result();
+    var _ = cluster.client().start(parent, "p", "", StartOptions.DEFAULT.withTimeout(MINUTE));
+    cluster.advance(MINUTE.multipliedBy(3));
+    assertThat(status("p")).isEqualTo(RunStatus.TIMED_OUT);
     assertThat(calls.values()).containsExactly("reserve pc", "release pc");
-    assertThat(status("own")).isEqualTo(RunStatus.TERMINATED);
   }
 
   @Test

@@ -306,7 +306,8 @@ public interface WorkflowContext {
   /**
    * Starts a child workflow without waiting for it to finish. Cancelling this run also cancels the
    * child, which can then compensate; see {@link ChildWorkflow#result}. If this run ends first, a
-   * child that has not been cancelled is terminated, or cancelled if a parallel branch started it.
+   * child that has not been cancelled is terminated, but cancelled if this run failed or timed out,
+   * or if a parallel branch started the child.
    *
    * @param type the child's type; if a member lacks this version, the newest version that all
    *     members have is used

@@ -390,7 +390,9 @@ public final class Signals {
       case CANCEL_WITH_PARENT -> {
         boolean mayBeCompensating =
             parent.asks().cancelReason() != null || child.asks().cancelReason() != null;
-        if (parent.isTerminated() || !mayBeCompensating) {
+        if (!mayBeCompensating && parent.hasFailedOrTimedOut()) {
+          requestCancel(child, reason);
+        } else if (parent.isTerminated() || !mayBeCompensating) {
           endAndCloseChildren(child, RunStatus.TERMINATED, reason);
         }
       }

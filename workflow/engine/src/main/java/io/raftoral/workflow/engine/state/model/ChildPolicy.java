@@ -10,8 +10,9 @@ public enum ChildPolicy {
   REQUEST_CANCEL,
   ABANDON,
   /**
-   * The default since format 5. The child is cancelled together with its parent. The parent's end
-   * terminates it, unless it has been cancelled and may be compensating.
+   * The default since format 5. The child is cancelled together with its parent, and when the
+   * parent fails or times out. Any other end terminates it, unless it has been cancelled and may be
+   * compensating.
    */
   CANCEL_WITH_PARENT,
   /**
