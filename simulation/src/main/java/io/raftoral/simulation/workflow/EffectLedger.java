@@ -195,6 +195,11 @@ final class EffectLedger {
         .count();
   }
 
+  /** Whether the program that was started last uses the cooperative scheduler. */
+  boolean isNewestProgramCooperative() {
+    return journals.isNewestProgramCooperative();
+  }
+
   /** How many effects have begun. */
   long calls() {
     return calls;

@@ -48,6 +48,7 @@ final class JournalChecks {
 
   private final Set<Long> cooperativeRuns = new HashSet<>();
   private long positions;
+  private long newestProgram;
 
   /**
    * Of a cluster without journals.
@@ -76,11 +77,19 @@ final class JournalChecks {
     return cooperativeRuns;
   }
 
+  boolean isNewestProgramCooperative() {
+    return cooperativeRuns.contains(newestProgram);
+  }
+
   /** A node has written the record of a run. */
   void runWritten(long run, byte[] info) {
     try {
-      if (WorkflowProto.RunInfo.parseFrom(info).getCooperative()) {
+      WorkflowProto.RunInfo parsed = WorkflowProto.RunInfo.parseFrom(info);
+      if (parsed.getCooperative()) {
         cooperativeRuns.add(run);
+      }
+      if (parsed.getType().equals(Program.TYPE) && parsed.getRestartOf() == 0) {
+        newestProgram = Math.max(newestProgram, run);
       }
     } catch (InvalidProtocolBufferException malformed) {
       throw new IllegalStateException("the record of a run cannot be read", malformed);

@@ -516,7 +516,7 @@ public final class RandomWorkflows implements EngineSetup {
       types.add(type.name().equals(Program.TYPE) ? type.withScheduling(scheduling) : type);
     }
     if (deployments == null) {
-      types.add(sharedState.type(node, runtime));
+      types.addAll(sharedState.types(node, runtime));
     }
     return types;
   }

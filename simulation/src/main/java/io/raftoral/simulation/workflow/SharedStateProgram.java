@@ -32,8 +32,6 @@ final class SharedStateProgram {
   /** The handler that must not be interleaved with other code; empty if there is none. */
   private String exclusive = "";
 
-  private boolean hasBurst;
-
   /** What a process offers to the program. */
   interface Environment {
     /** The concurrency limit in this process's configuration. */
@@ -60,6 +58,10 @@ final class SharedStateProgram {
         Long.class,
         (Long _) -> {},
         (Long number) -> handle("update " + number));
+    if (draw("", 3) == 0) {
+      // The second branch is ready while the first waits for capacity.
+      context.all(List.<Callable<Long>>of(() -> keepTurn(BURST), () -> step("", 0)));
+    }
     for (int round = 0; round < 4; round++) {
       fork("", 1);
     }
@@ -119,24 +121,24 @@ final class SharedStateProgram {
           environment.violated("a condition to hold when its branch resumes");
         }
       }
-      case 5 -> keepTurn(handler);
+      case 5 -> keepTurn(1);
       default -> fork(handler, depth - 1);
     }
     published.set(record(handler, identity));
     return hash;
   }
 
-  private void keepTurn(String handler) {
-    int assignments = !hasBurst && draw(handler, 6) == 0 ? BURST : 1;
-    hasBurst |= assignments == BURST;
+  private long keepTurn(int assignments) {
     long before = hash;
     for (int i = 0; i < assignments; i++) {
-      published.set(before + i);
+      // Short values keep a full batch within the command size of simulated clusters.
+      published.set(i % 10L);
     }
     context.commit();
     if (hash != before) {
       environment.violated("backpressure and commit() to keep the turn");
     }
+    return hash;
   }
 
   private void fork(String handler, int depth) {

@@ -9,6 +9,7 @@ import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.Scheduling;
+import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.wire.Format;
@@ -16,6 +17,7 @@ import io.raftoral.workflow.wire.Request;
 import java.net.ConnectException;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -34,9 +36,10 @@ final class SharedStateWorkload {
   private final WorkflowCluster cluster;
   private final SimRandom random;
   private final long seed;
+  private final boolean restarts;
 
   /** The operation key of each call that the program has made. */
-  private final Map<Long, String> keys = new HashMap<>();
+  private final Map<String, String> keys = new HashMap<>();
 
   private int sent;
   private boolean started;
@@ -49,18 +52,21 @@ final class SharedStateWorkload {
     cluster = scene.cluster();
     random = world.random("shared state");
     seed = random.between(0, Integer.MAX_VALUE);
+    restarts = random.chance(0.5);
   }
 
-  /** Returns the workflow type for a new process. */
-  WorkflowType<Long, Long> type(int node, SimRuntime runtime) {
+  /**
+   * Returns the workflow types for a new process. Only restarts use version 2, and must keep their
+   * scheduler.
+   */
+  List<WorkflowType<?, ?>> types(int node, SimRuntime runtime) {
     SharedStateProgram.Environment environment = new NodeEnvironment(node, runtime);
-    return WorkflowType.of(
-            TYPE,
-            1,
-            Long.class,
-            Long.class,
-            (context, input) -> new SharedStateProgram(context, environment, input).run())
-        .withScheduling(Scheduling.COOPERATIVE);
+    WorkflowCode<Long, Long> code =
+        (context, input) -> new SharedStateProgram(context, environment, input).run();
+    return List.of(
+        WorkflowType.of(TYPE, 1, Long.class, Long.class, code)
+            .withScheduling(Scheduling.COOPERATIVE),
+        WorkflowType.of(TYPE, 2, Long.class, Long.class, code).withScheduling(Scheduling.THREADS));
   }
 
   void start(long withinMs) {
@@ -102,6 +108,9 @@ final class SharedStateWorkload {
                 .execute(
                     new Request.Start(TYPE, 1, ID, json(seed), Request.Start.NO_TIMEOUT, Map.of()));
       }
+    } else if (restarts && run.previous() == 0) {
+      // The first position is a fork. The request is refused until that exists.
+      var _ = engine.requests().execute(new Request.Restart(ID, 1, 2, "restart"));
     } else if (run.summary().status().ended()) {
       finished = true;
       RunStatus status = run.summary().status();
@@ -154,14 +163,16 @@ final class SharedStateWorkload {
     @Override
     public long call(EffectContext effect, long identity, boolean atMostOnce) throws Exception {
       String key = effect.operationKey();
-      String before = keys.get(identity);
+      // The key's prefix names the run.
+      String call = key.substring(0, key.lastIndexOf('/') + 1) + identity;
+      String before = keys.get(call);
       if (before == null ? keys.containsValue(key) : !before.equals(key)) {
         violated("each call to keep its own key, unlike " + key);
       }
       if (before != null && atMostOnce) {
         violated("at-most-once effect " + key + " to run once");
       }
-      keys.put(identity, key);
+      keys.put(call, key);
       runtime.sleep(random.exponential(EFFECT_NANOS));
       if (random.chance(0.2)) {
         throw new ConnectException("refused");

@@ -301,16 +301,12 @@ final class WorkflowClient {
    * Whether an operator may restart the workflow, once. One that was told to end has its end in its
    * journal, and children have parents of their own to look after them.
    */
-  private boolean mayRestart(WorkflowRequests asked) {
+  private boolean mayRestart(WorkflowRequests asked, double chance) {
     boolean plain =
         program.chars().noneMatch(c -> "+*~".indexOf(c) >= 0)
             && !asked.cancels()
             && !asked.terminates();
-    return plain
-        && !healed
-        && !lives.origin().exists()
-        && timeoutMs == 0
-        && random.chance(RESTART_CHANCE);
+    return plain && !healed && !lives.origin().exists() && timeoutMs == 0 && random.chance(chance);
   }
 
   /** Now and then an operator has a workflow that runs begin again. */
@@ -339,7 +335,9 @@ final class WorkflowClient {
             .map(HistoryEntry::kind)
             .filter(kind -> kind.startsWith("fork") || kind.equals("join"))
             .reduce("join", (before, after) -> after);
-    if (!cooperative && lastOfBranches.startsWith("fork") || !mayRestart(asked)) {
+    // Few runs outlive a change of scheduler, so all of those are restarted.
+    double chance = cooperative == scene.ledger().isNewestProgramCooperative() ? RESTART_CHANCE : 1;
+    if (!cooperative && lastOfBranches.startsWith("fork") || !mayRestart(asked, chance)) {
       return false;
     }
     lives.restart(run.summary().run(), position);
@@ -459,7 +457,7 @@ final class WorkflowClient {
       WorkflowRequests asked = requests;
       if (asked != null) {
         asked.start(run.run());
-        if (mayRestart(asked)) {
+        if (mayRestart(asked, RESTART_CHANCE)) {
           restartSoon(run);
         }
       }

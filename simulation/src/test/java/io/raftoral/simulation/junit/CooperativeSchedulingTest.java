@@ -740,4 +740,17 @@ class CooperativeSchedulingTest {
     assertThat(cluster.client().restartPoint("w"))
         .isEqualTo(cluster.describe("w").summary().checkpoints() - 1);
   }
+
+  @Test
+  void restartOfARunWithThreadsDoesNotBecomeCooperative() {
+    cluster.deploy(plain.withScheduling(Scheduling.THREADS));
+    start((context, _) -> context.all(List.of("a", "b"), item -> effect(item).call()).toString())
+        .result();
+    cluster.deploy(plain);
+    cluster.client().restart("w", 2);
+    cluster.advance(MINUTE);
+    assertThat(scheduling()).isEqualTo(Scheduling.THREADS);
+    assertThat(cluster.describe("w").result()).isEqualTo("\"[a, b]\"");
+    assertThat(calls).hasSize(2);
+  }
 }

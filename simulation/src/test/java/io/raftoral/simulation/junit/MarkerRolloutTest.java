@@ -7,6 +7,7 @@ import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RunFilter;
+import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowCode;
@@ -334,12 +335,27 @@ class MarkerRolloutTest {
   @ParameterizedTest
   @MethodSource("owners")
   void branchesThatWereForkedBeforeTheRolloutKeepTheOldPath(Owners owners) {
-    WorkflowType<String, String> before = order((context, id) -> shipInBranches(context, () -> 0));
+    assertThat(shipAcrossRollout(owners, Scheduling.THREADS)).isEqualTo("a0, b0");
+    assertThat(effects).containsExactly("fee young", "fee young");
+  }
+
+  @ParameterizedTest
+  @MethodSource("owners")
+  void cooperativeItemThatStartsAfterTheRolloutTakesTheNewPath(Owners owners) {
+    assertThat(shipAcrossRollout(owners, Scheduling.COOPERATIVE)).isEqualTo("a0, b1");
+    assertThat(effects).containsExactlyInAnyOrder("fee old", "fee young", "fee young");
+  }
+
+  /** Returns the result of the run that forked before the rollout. */
+  private String shipAcrossRollout(Owners owners, Scheduling scheduling) {
+    WorkflowType<String, String> before =
+        order((context, id) -> shipInBranches(context, () -> 0)).withScheduling(scheduling);
     try (SimulatedCluster cluster = open(owners, before)) {
       SimulatedRun<String> old = cluster.start(before, "old", "");
       cluster.advance(MOMENT);
       cluster.deploy(
-          order((context, id) -> shipInBranches(context, () -> context.version("fee", 1))));
+          order((context, id) -> shipInBranches(context, () -> context.version("fee", 1)))
+              .withScheduling(scheduling));
       SimulatedRun<String> young = cluster.start(before, "young", "");
       for (String parcel : List.of("a", "b")) {
         old.signal("paid " + parcel, parcel);
@@ -347,9 +363,8 @@ class MarkerRolloutTest {
         cluster.killLeader();
         cluster.restartAll();
       }
-      assertThat(old.result()).isEqualTo("a0, b0");
       assertThat(young.result()).isEqualTo("a1, b1");
-      assertThat(effects).containsExactly("fee young", "fee young");
+      return old.result();
     }
   }
 
