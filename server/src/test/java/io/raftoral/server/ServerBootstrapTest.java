@@ -7,7 +7,9 @@ import static io.raftoral.server.TestServers.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftoral.proto.Roster;
 import io.raftoral.raft.BootstrapPolicy;
+import io.raftoral.raft.driver.Group;
 import io.raftoral.server.NotAppliedException.Reason;
 import io.raftoral.storage.DataDirectory;
 import java.io.IOException;
@@ -170,6 +172,36 @@ class ServerBootstrapTest {
         }
       }
       assertThat(DataDirectory.readIdentity(root.resolve("n3")).nodeId()).isEqualTo(4);
+    }
+  }
+
+  @Test
+  void repeatedRemovalDropsAVoterThatTheRosterListsAsRemoved() {
+    try (TestServers servers = new TestServers(root, 2)) {
+      grow(servers, "n3");
+      servers.get("n3").close();
+      RaftServer first = servers.get("n1");
+      contents(first);
+      // In release 0.4.0, a promotion that raced with the removal could leave this state.
+      Roster roster = first.process.replica.state.roster();
+      Roster removed =
+          roster.with(roster.member("n3").orElseThrow().withStanding(Roster.Standing.REMOVED));
+      eventually()
+          .until(
+              () -> {
+                ServerReplica leader = servers.get(servers.leader()).process.replica;
+                leader.group.propose(LogCommand.encode(removed), Group.ProposalListener.IGNORE);
+                return first.process.replica.state.roster().equals(removed);
+              });
+      assertThat(first.status().voters()).containsExactly("n1", "n2", "n3");
+
+      first.removeMember("n3").join();
+
+      first.submit(bytes("b")).join();
+      for (String name : List.of("n1", "n2")) {
+        assertThat(contents(servers.get(name))).isEqualTo("a,b");
+        assertThat(servers.get(name).status().voters()).containsExactly("n1", "n2");
+      }
     }
   }
 
