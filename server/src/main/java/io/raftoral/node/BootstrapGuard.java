@@ -28,14 +28,20 @@ import org.slf4j.Logger;
 public final class BootstrapGuard implements BootstrapControl, HandshakeObserver {
   private static final Logger log = QueuedLog.of(BootstrapGuard.class);
   private static final long REMINDER_MS = 15_000;
+  private static final long HANDSHAKE_POLL_MS = 100;
+
+  /** Bounds the delay that unauthenticated connections can cause. */
+  private static final long MAX_EXTENSION_MS = 10_000;
 
   private final Identity identity;
   private final MemberTable members;
   private final Settings settings;
   private final Map<Long, String> initialMembers = new TreeMap<>();
   private final AtomicBoolean evidence = new AtomicBoolean();
+  private final AtomicBoolean handshakeFailed = new AtomicBoolean();
   private final CountDownLatch listened;
   private volatile boolean empty = true;
+  private volatile boolean handshakePending;
   private volatile @Nullable ClusterLocator locator;
 
   /**
@@ -79,8 +85,36 @@ public final class BootstrapGuard implements BootstrapControl, HandshakeObserver
 
   /** Starts the initial wait. Must be called after the port has been bound. */
   public void listening(NodeTimer timer) {
-    timer.schedule(settings.initialWait().toMillis(), listened::countDown);
+    timer.schedule(settings.initialWait().toMillis(), () -> endWaitAfterHandshakes(timer, 0, 0));
     timer.schedule(settings.initialWait().toMillis() + REMINDER_MS, () -> remind(timer));
+  }
+
+  /**
+   * A pending handshake may carry evidence, and TLS can take seconds in a cold JVM. One that times
+   * out is retried, so the wait continues until its sender has had time to redial.
+   */
+  private void endWaitAfterHandshakes(NodeTimer timer, long extendedMs, long plannedMs) {
+    boolean pending = handshakePending;
+    // TCP health checks also fail the handshake, so failures alone do not start an extension.
+    boolean awaitRedial = handshakeFailed.getAndSet(false) && extendedMs > 0;
+    long untilMs = awaitRedial ? extendedMs + Settings.DEFAULT_WAIT_MS : plannedMs;
+    if (extendedMs >= MAX_EXTENSION_MS || (!pending && extendedMs >= untilMs)) {
+      listened.countDown();
+    } else {
+      timer.schedule(
+          HANDSHAKE_POLL_MS,
+          () -> endWaitAfterHandshakes(timer, extendedMs + HANDSHAKE_POLL_MS, untilMs));
+    }
+  }
+
+  @Override
+  public void pendingHandshakesChanged(int count) {
+    handshakePending = count > 0;
+  }
+
+  @Override
+  public void handshakeFailed() {
+    handshakeFailed.set(true);
   }
 
   /**
@@ -93,7 +127,7 @@ public final class BootstrapGuard implements BootstrapControl, HandshakeObserver
         && !hasEvidence()
         && settings.policy() != BootstrapPolicy.NEVER) {
       try {
-        var ignored = listened.await(settings.initialWait().toMillis(), TimeUnit.MILLISECONDS);
+        var ignored = listened.await(settings.initialWait().toMillis() + MAX_EXTENSION_MS, TimeUnit.MILLISECONDS);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }

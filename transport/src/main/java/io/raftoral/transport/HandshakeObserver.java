@@ -32,6 +32,15 @@ public interface HandshakeObserver {
    */
   default void helloReceived(PeerHello hello) {}
 
+  /**
+   * Reports the number of inbound connections that are neither admitted nor closed. Their senders
+   * may be unauthenticated.
+   */
+  default void pendingHandshakesChanged(int count) {}
+
+  /** An inbound connection has closed without being admitted. Called before the count changes. */
+  default void handshakeFailed() {}
+
   /** A peer has refused this node because it is not a member. */
   default void refusedAsUnknown(PeerAddress peer) {}
 

@@ -201,6 +201,13 @@ final class NodeContext {
             }
           });
     }
+    observer.pendingHandshakesChanged(strangers.size());
+  }
+
+  private void handshakeEnded(InboundConnection connection) {
+    if (strangers.remove(connection)) {
+      observer.pendingHandshakesChanged(strangers.size());
+    }
   }
 
   /** Processes that claimed lately to be a node that runs elsewhere, in words for an operator. */
@@ -248,7 +255,7 @@ final class NodeContext {
       impostors.put(id, found);
       throw new ProtocolException(CloseCode.CLOSE_CODE_DUPLICATE_NODE, found.text());
     }
-    strangers.remove(connection);
+    handshakeEnded(connection);
     inboundPeers.put(id, connection);
     stats.inboundPeers.set(inboundPeers.size());
     if (previous != null) {
@@ -304,7 +311,7 @@ final class NodeContext {
                 || identity.equals(CertificateIdentity.node(config.cluster(), name)))
             && controlConnections.size() < CONTROL_CONNECTIONS_PER_MEMBER * peers.size();
     if (admitted) {
-      strangers.remove(connection);
+      handshakeEnded(connection);
       controlConnections.add(connection);
     }
     return admitted;
@@ -321,13 +328,16 @@ final class NodeContext {
               + " clients, which is the limit: raise NodeBuilder.maxClients"
               + " (raftoral.limits.clients), or let each process share one client");
     }
-    strangers.remove(connection);
+    handshakeEnded(connection);
     stats.clients.incrementAndGet();
   }
 
   /** A connection has ended. */
   void left(InboundConnection connection) {
-    strangers.remove(connection);
+    if (strangers.contains(connection)) {
+      observer.handshakeFailed();
+    }
+    handshakeEnded(connection);
     if (controlConnections.remove(connection)) {
       return;
     }
