@@ -127,7 +127,9 @@ public final class BootstrapGuard implements BootstrapControl, HandshakeObserver
         && !hasEvidence()
         && settings.policy() != BootstrapPolicy.NEVER) {
       try {
-        var ignored = listened.await(settings.initialWait().toMillis() + MAX_EXTENSION_MS, TimeUnit.MILLISECONDS);
+        var ignored =
+            listened.await(
+                settings.initialWait().toMillis() + MAX_EXTENSION_MS, TimeUnit.MILLISECONDS);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }

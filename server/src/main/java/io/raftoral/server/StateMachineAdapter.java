@@ -248,6 +248,11 @@ final class StateMachineAdapter implements StateMachine {
   }
 
   @Override
+  public long previouslyAppliedIndex() {
+    return CommandApplier.indexOf(appliedSequence);
+  }
+
+  @Override
   public void founded(ConfState members) {
     applied = new SnapshotMetadata(0, 0, members);
   }

@@ -28,12 +28,17 @@ class BootstrapGuardTest {
   private record ScheduledTask(long atMs, Runnable task) {}
 
   private final int port = FreePorts.next();
-  private final Map<String, NetworkAddress> peers = Map.of("n1", new NetworkAddress("127.0.0.1", port));
+  private final Map<String, NetworkAddress> peers =
+      Map.of("n1", new NetworkAddress("127.0.0.1", port));
   private final NodeIdentity self = NodeIdentity.ofInitialMember("raft", "n1", peers);
   private final MemberTable members = new MemberTable("raft", "", 1, peers, self.roster().get());
   private final BootstrapGuard guard =
-      new BootstrapGuard(self.identity(), members, new BootstrapGuard.Settings(BootstrapPolicy.MAJORITY, Duration.ofSeconds(2)));
-  private final PriorityQueue<ScheduledTask> tasks = new PriorityQueue<>(Comparator.comparingLong(ScheduledTask::atMs));
+      new BootstrapGuard(
+          self.identity(),
+          members,
+          new BootstrapGuard.Settings(BootstrapPolicy.MAJORITY, Duration.ofSeconds(2)));
+  private final PriorityQueue<ScheduledTask> tasks =
+      new PriorityQueue<>(Comparator.comparingLong(ScheduledTask::atMs));
   private long nowMs;
 
   @BeforeEach
@@ -88,22 +93,26 @@ class BootstrapGuardTest {
   void transportReportsAConnectionWithoutAHello() throws IOException {
     List<String> events = new CopyOnWriteArrayList<>();
     try (NettyTransport transport =
-        new NettyTransport(TransportConfig.of("raft", "n1", 1, "127.0.0.1", port, members.peers()))) {
+        new NettyTransport(
+            TransportConfig.of("raft", "n1", 1, "127.0.0.1", port, members.peers()))) {
       transport.observeHandshakes(
           new HandshakeObserver() {
             @Override
             public void pendingHandshakesChanged(int count) {
               events.add(count + " pending");
- }
+            }
 
-@Override
-public void handshakeFailed() {
-events.add("failed");
-}
+            @Override
+            public void handshakeFailed() {
+              events.add("failed");
+            }
           });
       transport.start(new IgnoringReceiver(), (body, timeoutMs, reply) -> {});
       new Socket(InetAddress.getLoopbackAddress(), port).close();
-      await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> assertThat(events).containsExactly("1 pending", "failed", "0 pending"));
+      await()
+          .atMost(Duration.ofSeconds(60))
+          .untilAsserted(
+              () -> assertThat(events).containsExactly("1 pending", "failed", "0 pending"));
     }
   }
 

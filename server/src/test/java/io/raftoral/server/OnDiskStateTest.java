@@ -8,6 +8,12 @@ import static io.raftoral.server.TestServers.text;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftoral.node.NodeAssembly;
+import io.raftoral.raft.driver.LogStore;
+import io.raftoral.raft.message.HardState;
+import io.raftoral.storage.DataDirectory;
+import io.raftoral.storage.LogLayout;
+import io.raftoral.storage.disk.DiskLogStore;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -16,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -113,6 +120,56 @@ class OnDiskStateTest {
       assertThat(text(server.submit("in log", bytes("c")))).isEqualTo("3");
       assertThat(contents(server)).isEqualTo("3");
       assertThat(second.calls).containsExactly("apply");
+    }
+  }
+
+  @Test
+  void survivorWhoseStateIsAheadOfItsCommitIndexIsBackedUpWithoutAQuorum() throws IOException {
+    Path backup = root.resolve("backup");
+    try (TestServers servers = new TestServers(root, 2)) {
+      FileCounter machine = counter("n1");
+      RaftServer server = start(servers, "n1", machine);
+      start(servers, "n2", counter("n2"));
+      server.submit(bytes("a")).join();
+      long storedCommit = server.status().appliedIndex();
+      server.submit("last", bytes("b")).join();
+      servers.get("n2").close();
+      server.close();
+      machine.flush();
+      rewindCommitIndex(root.resolve("n1"), storedCommit);
+
+      start(servers, "n1", counter("n1")).backup(backup);
+    }
+    try (TestServers servers = new TestServers(root.resolve("restored"), 1)) {
+      servers.builder("n1").restore(backup);
+      RaftServer server = start(servers, "n1", counter("restored"));
+      assertThat(failure(server.submit("last", bytes("b"))))
+          .isInstanceOfSatisfying(
+              UnknownOutcomeException.class, e -> assertThat(e.isResultLost()).isTrue());
+      assertThat(contents(server)).isEqualTo("2");
+    }
+  }
+
+  /** The commit index is written lazily, so a crash under load leaves an earlier one. */
+  private static void rewindCommitIndex(Path dataDir, long commit) {
+    try (DataDirectory data = DataDirectory.open(dataDir, DataDirectory.readIdentity(dataDir));
+        DiskLogStore store = DiskLogStore.open(data.logPath(), LogLayout.ROCKSDB)) {
+      HardState earlier = store.open(NodeAssembly.GROUP).hardState().withCommit(commit);
+      CompletableFuture<Boolean> written = new CompletableFuture<>();
+      store.write(
+          List.of(new LogStore.LogWrite(NodeAssembly.GROUP, earlier, null, List.of(), true)),
+          new LogStore.Completion() {
+            @Override
+            public void written() {
+              written.complete(true);
+            }
+
+            @Override
+            public void failed(Throwable cause) {
+              written.completeExceptionally(cause);
+            }
+          });
+      written.join();
     }
   }
 

@@ -95,6 +95,7 @@ final class GroupLoop {
             id,
             log,
             applied,
+            machine.previouslyAppliedIndex(),
             founders,
             config.mayHaveLostData(),
             driver.host.nowMs(),

@@ -98,6 +98,7 @@ final class Persistence implements LogStorage {
    * Reconciles the log and state of a group that is being opened.
    *
    * @param applied the state machine's position
+   * @param previouslyApplied see {@link StateMachine#previouslyAppliedIndex}
    * @param founders the initial members
    * @param mayHaveLostData see {@link GroupConfig}
    * @param nowMs the wall-clock time
@@ -109,6 +110,7 @@ final class Persistence implements LogStorage {
       long group,
       GroupLog log,
       SnapshotMetadata applied,
+      long previouslyApplied,
       ConfState founders,
       boolean mayHaveLostData,
       long nowMs,
@@ -140,7 +142,9 @@ final class Persistence implements LogStorage {
         new HardState(
             Math.max(stored.term(), applied.term()),
             applied.term() > stored.term() ? Message.NOBODY : stored.vote(),
-            Math.max(stored.commit(), applied.index()),
+            Math.max(
+                Math.max(stored.commit(), applied.index()),
+                fits ? indexIfInLog(log, previouslyApplied) : 0),
             mayHaveLostData && stored.founding() == 0
                 ? HardState.foundedBy(nowMs)
                 : stored.founding());
@@ -152,6 +156,13 @@ final class Persistence implements LogStorage {
     long founding = log.lastIndex() == 0 ? hardState.founding() : stored.founding();
     this.written = hardState.withCommit(log.hardState().commit()).withFounding(founding);
     this.newest = hardState;
+  }
+
+  /**
+   * Entries are durable before they are applied, so an index beyond the log is from another log.
+   */
+  private static long indexIfInLog(GroupLog log, long index) {
+    return index <= log.lastIndex() ? index : 0;
   }
 
   @Override

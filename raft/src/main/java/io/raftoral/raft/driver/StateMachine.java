@@ -26,6 +26,16 @@ public interface StateMachine {
   SnapshotMetadata applied();
 
   /**
+   * Returns the index of an entry that this node applied before it restarted, or 0. Override it if
+   * part of the durable state can be ahead of {@link #applied()}. The driver then replays the log
+   * up to that index without waiting for a leader, even if a crash lost the latest commit index. It
+   * is called once, before the loop starts.
+   */
+  default long previouslyAppliedIndex() {
+    return 0;
+  }
+
+  /**
    * Initializes the empty state of a new group with its initial configuration. No log entry
    * contains that configuration, so {@link #applied()} and every snapshot must report it from now
    * on. It is called before the loop starts, and again at the next start if nothing has been

@@ -28,7 +28,7 @@ class PersistenceTest {
     DriverConfig config =
         DriverConfig.defaults(1).withLimits(DriverLimits.DEFAULTS.withWrites(2, 10_000));
     return new Persistence(
-        config, 1, log, SnapshotMetadata.EMPTY, ConfState.EMPTY, false, 0, () -> null);
+        config, 1, log, SnapshotMetadata.EMPTY, 0, ConfState.EMPTY, false, 0, () -> null);
   }
 
   @Test

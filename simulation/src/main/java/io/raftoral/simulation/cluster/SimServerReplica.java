@@ -262,6 +262,11 @@ final class SimServerReplica implements ReplicaHost {
     }
 
     @Override
+    public long previouslyAppliedIndex() {
+      return adapter.previouslyAppliedIndex();
+    }
+
+    @Override
     public void apply(List<Committed> batch) {
       cluster.configs().applying(node.id, batch);
       adapter.apply(batch);
