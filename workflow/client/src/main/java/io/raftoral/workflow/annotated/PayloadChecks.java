@@ -103,7 +103,7 @@ final class PayloadChecks {
               + problem;
       if (FIRST.roundTrip(type).isEmpty()) {
         // A service that ran with an older release starts with this one.
-        LOG.warn("{}", shown);
+        LintWarnings.warn(LOG, shown);
       } else {
         problems.add(shown);
       }

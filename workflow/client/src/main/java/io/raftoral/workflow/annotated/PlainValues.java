@@ -111,7 +111,7 @@ final class PlainValues {
       } else if (severity == Severity.WARNING
           && SAID.size() < MAX_SAID
           && SAID.add(each.plainMessage())) {
-        LOG.warn("{}: {}", workflow, each.plainMessage());
+        LintWarnings.warn(LOG, workflow + ": " + each.plainMessage());
       }
     }
     if (!errors.isEmpty()) {
@@ -135,7 +135,7 @@ final class PlainValues {
     }
     for (String each : lost) {
       if (SAID.size() < MAX_SAID && SAID.add(each)) {
-        LOG.warn("{}: {}", workflow, each);
+        LintWarnings.warn(LOG, workflow + ": " + each);
       }
     }
   }

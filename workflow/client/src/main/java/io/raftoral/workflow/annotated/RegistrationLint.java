@@ -75,7 +75,7 @@ final class RegistrationLint {
     List<Finding> findings = state.withoutSafeSharing(scanned.findings());
     for (Finding finding : findings) {
       if (policy.atRegistration(finding.rule(), finding.isWarnOnly()) == Severity.WARNING) {
-        LOG.warn("workflow class {}: {}", type.getName(), finding.message());
+        LintWarnings.warn(LOG, "workflow class " + type.getName() + ": " + finding.message());
       }
     }
     List<String> others = new ArrayList<>();
@@ -90,7 +90,8 @@ final class RegistrationLint {
               + " uses unsupported features:\n"
               + others.stream().map(each -> "  - " + each).collect(Collectors.joining("\n")));
     }
-    others.forEach(each -> LOG.warn("workflow class {}: {}", type.getName(), each));
+    others.forEach(
+        each -> LintWarnings.warn(LOG, "workflow class " + type.getName() + ": " + each));
     List<Finding> errors =
         findings.stream()
             .filter(each -> policy.atRegistration(each.rule(), each.isWarnOnly()) == Severity.ERROR)
@@ -118,7 +119,7 @@ final class RegistrationLint {
     for (StateLint.Advisory each : advisories) {
       switch (each.severity(policy)) {
         case ERROR -> errors.append("\n  - ").append(each.message());
-        case WARNING -> LOG.warn("{}: {}", workflow, each.message());
+        case WARNING -> LintWarnings.warn(LOG, workflow + ": " + each.message());
         case OFF -> {}
       }
     }

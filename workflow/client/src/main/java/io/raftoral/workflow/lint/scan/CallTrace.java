@@ -66,14 +66,7 @@ record CallTrace(
         trace.index.resolve(
             isVirtual() && trace.isWorkflow(owner) ? trace.workflow : owner, name, descriptor);
     if (declared != null && Annotated.has(declared.method(), "SideEffect")) {
-      at.emit(Kind.EFFECT, Target.NONE, shown());
-      MethodTrace body = at.in(at.context().as(Role.BODY));
-      use(body, Aliases.union(arguments()));
-      for (int i = 0; i < arguments().size(); i++) {
-        body.shareIfCollection(
-            declared.method().methodTypeSymbol().parameterType(i), arguments().get(i));
-      }
-      trace.visit(declared, operands, body.context(), body.frame());
+      trace.firstStep.traceEffect(Aliases.union(arguments()), () -> callSideEffect(declared));
       return at.newObject();
     }
     List<Aliases> results = new ArrayList<>();
@@ -103,6 +96,17 @@ record CallTrace(
       at.frame().addToSame(receiver(), given.copy().or(results.isEmpty() ? Aliases.NONE : wrapped));
     }
     return result;
+  }
+
+  private void callSideEffect(Declared declared) {
+    at.emit(Kind.EFFECT, Target.NONE, shown());
+    MethodTrace body = at.in(at.context().as(Role.BODY));
+    use(body, Aliases.union(arguments()));
+    for (int i = 0; i < arguments().size(); i++) {
+      body.shareIfCollection(
+          declared.method().methodTypeSymbol().parameterType(i), arguments().get(i));
+    }
+    trace.visit(declared, operands, body.context(), body.frame());
   }
 
   private List<Declared> implementations(@Nullable Declared declared) {
@@ -173,7 +177,11 @@ record CallTrace(
       }
       case "all", "any", "race" -> {
         at.emit(Kind.FORK, Target.NONE, shown());
+        int start = trace.events.size();
         callFunctions(context, arguments().getFirst().elements());
+        if (context.role() != Role.BRANCH) {
+          trace.endFork(start);
+        }
       }
       case "await" -> {
         at.emit(Kind.WAIT, Target.NONE, shown());
@@ -181,7 +189,10 @@ record CallTrace(
       }
       case "sleep", "sleepUntil", "receive", "ChildWorkflow.result", "Completion.await" ->
           at.emit(Kind.WAIT, Target.NONE, shown());
-      case "Effect.call", "startChild" -> at.emit(Kind.EFFECT, Target.NONE, shown());
+      case "Effect.call", "startChild" -> {
+        trace.firstStep.use(Aliases.union(arguments()));
+        at.emit(Kind.EFFECT, Target.NONE, shown());
+      }
       case "compute" -> {
         at.emit(Kind.COMPUTE, Target.NONE, shown());
         callFunctions(context.as(Role.BODY), Aliases.NONE);
@@ -215,6 +226,7 @@ record CallTrace(
 
   private Aliases callLibrary() {
     traceThreads();
+    trace.firstStep.onLibraryCall(owner, name);
     Aliases receiver = receiver();
     Aliases given = Aliases.union(arguments());
     Aliases computed = callFunctions(at.context(), receiver.elements());
@@ -276,9 +288,13 @@ record CallTrace(
    * Traces the functions among the arguments, which the callee may call, and returns their results.
    */
   private Aliases callFunctions(Context context, Aliases parameter) {
+    boolean beforeFirstStep = trace.firstStep.isPending();
     Aliases results = callFunctions(Aliases.union(arguments()), context, parameter);
     // A stream may map its elements to branches, and collect them in a list that is not tracked.
     callFunctions(results, context, Aliases.NONE);
+    if (beforeFirstStep) {
+      trace.firstStep.discard();
+    }
     return results;
   }
 

@@ -42,8 +42,10 @@ import java.lang.constant.DirectMethodHandleDesc;
 import java.lang.reflect.AccessFlag;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -62,6 +64,7 @@ final class MethodTrace {
   private final Context context;
   private final Map<Label, AliasFrame> jumps = new HashMap<>();
   private final List<ExceptionCatch> catches = new ArrayList<>();
+  private final Set<Label> labelsBeforeFirstStep = new HashSet<>();
   private final AliasFrame exit = new AliasFrame();
   private AliasFrame frame = new AliasFrame();
   private Aliases result = Aliases.NONE;
@@ -169,6 +172,9 @@ final class MethodTrace {
   }
 
   private void arrive(Label label) {
+    if (trace.firstStep.isPending()) {
+      labelsBeforeFirstStep.add(label);
+    }
     AliasFrame jumped = jumps.remove(label);
     if (jumped != null) {
       frame = reachable ? frame.merge(jumped) : jumped;
@@ -187,19 +193,23 @@ final class MethodTrace {
     String name = branch.opcode().name();
     reachable = !name.startsWith("GOTO");
     if (reachable) {
-      frame.shuffle(name.startsWith("IF_") ? Opcode.POP2 : Opcode.POP);
+      trace.firstStep.onCondition(
+          name.startsWith("IF_") ? frame.pop().or(frame.pop()) : frame.pop());
     }
     jump(branch.target());
   }
 
   private void choose(List<SwitchCase> cases, Label otherwise) {
-    frame.pop();
+    trace.firstStep.onCondition(frame.pop());
     cases.forEach(each -> jump(each.target()));
     jump(otherwise);
     reachable = false;
   }
 
   private void jump(Label target) {
+    if (labelsBeforeFirstStep.contains(target)) {
+      trace.firstStep.discard();
+    }
     jumps.merge(target, frame.copy(), AliasFrame::merge);
   }
 
@@ -269,6 +279,10 @@ final class MethodTrace {
                           : new Aliases.Part(target))
                   .or(read(target));
           if (context.role() == Role.BODY) {
+            // A flag is usually a condition, such as a request to stop.
+            if (TypeKind.from(field.typeSymbol()) != TypeKind.BOOLEAN) {
+              trace.firstStep.onReadInBody(trace.events.getLast());
+            }
             shareIfCollection(field.typeSymbol(), value);
           }
         } else {
@@ -461,6 +475,7 @@ final class MethodTrace {
   void emit(Kind kind, Target target, String what) {
     StateEvent event = new StateEvent(kind, target, context, method, line, what);
     trace.events.add(event);
+    trace.firstStep.onEvent(event);
     frame.hasAssigned |= event.assigns();
     if (kind == Kind.MUTATE && target.isReplicated()) {
       frame.unrecorded.add(event);

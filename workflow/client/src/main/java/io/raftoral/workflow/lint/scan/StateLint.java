@@ -92,6 +92,7 @@ public final class StateLint {
   /** Returns the findings that are not suppressed. */
   public List<Advisory> advisories() {
     checkState();
+    checkFirstStep();
     checkLostUpdates();
     checkCollectionsOfSideEffects();
     if (cooperative) {
@@ -128,6 +129,16 @@ public final class StateLint {
                 each -> each.is(Kind.READ, Role.QUERY) && changedByBodies.contains(each.target())),
         each -> "a query reads field " + each.target().name() + ", which a side effect changes,",
         "side effects are not replayed, so the query misses the change; return the value, and assign it in workflow code");
+  }
+
+  private void checkFirstStep() {
+    report(
+        Rule.WAIT,
+        rules.readsBeforeHandlers(),
+        each -> each.target().name() + " is used before any handler has run",
+        "only handlers change it, and even a signal or update sent with the start is not handled until the entry method's"
+            + " first wait or side effect; first wait for the message with Workflow.await(() -> …),"
+            + " or assign the initial value in the entry method");
   }
 
   private void checkLostUpdates() {
@@ -222,15 +233,9 @@ public final class StateLint {
         rules.select(each -> each.context().isHandler() && each.yields()),
         each -> "a handler calls " + each.what(),
         "that throws under the THREADS scheduler; " + declare);
-    Set<Target> ownedByBranches = rules.targets(each -> each.is(Kind.DECLARE, Role.BRANCH));
     report(
         Rule.THREAD,
-        rules.select(
-            each ->
-                rules.isInBranch(each)
-                    && each.assigns()
-                    && each.target().isReplicated()
-                    && !ownedByBranches.contains(each.target())),
+        rules.assignmentsInBranches(),
         each -> "a branch assigns variable " + each.target().name(),
         "that throws under the THREADS scheduler; " + declare);
   }

@@ -97,8 +97,10 @@ final class StateRules {
             .collect(Collectors.toSet());
     Set<Target> current = targets(each -> each.assigns() && handlers.contains(each.context()));
     current.remove(Target.UNNAMED);
+    Set<StateEvent> failing = eventsOfAssigningForks();
     return Stream.concat(
         snapshotReads()
+            .filter(each -> !failing.contains(each))
             .filter(each -> !each.context().inCondition() && !current.contains(each.target())),
         others);
   }
@@ -125,6 +127,50 @@ final class StateRules {
                 && (concurrent.contains(each.target())
                     || concurrent.contains(Target.UNNAMED)
                     || each.target().equals(Target.UNNAMED) && !concurrent.isEmpty()));
+  }
+
+  /** Returns the assignments that throw if branches have their own threads. */
+  Stream<StateEvent> assignmentsInBranches() {
+    Set<Target> ownedByBranches = targets(each -> each.is(Kind.DECLARE, Role.BRANCH));
+    return select(
+        each ->
+            isInBranch(each)
+                && each.assigns()
+                && each.target().isReplicated()
+                && !ownedByBranches.contains(each.target()));
+  }
+
+  /** Returns the events that occur only in forks that throw if branches have their own threads. */
+  private Set<StateEvent> eventsOfAssigningForks() {
+    List<StateEvent> assignments =
+        assignmentsInBranches().filter(each -> !each.target().equals(Target.UNNAMED)).toList();
+    Set<StateEvent> failing = new HashSet<>();
+    Set<StateEvent> working = new HashSet<>();
+    for (Set<StateEvent> fork : trace.forks) {
+      (assignments.stream().anyMatch(fork::contains) ? failing : working).addAll(fork);
+    }
+    failing.removeAll(working);
+    return failing;
+  }
+
+  /** Returns the reads of state that only handlers change, if it is used before any has run. */
+  Stream<StateEvent> readsBeforeHandlers() {
+    Set<Target> state =
+        targets(
+            each ->
+                each.context().isHandler()
+                    && each.changes()
+                    && (each.assigns()
+                        || each.target().isReplicated()
+                        || trace.mutableFields.contains(each.target())));
+    state.removeAll(
+        targets(
+            each ->
+                each.changes()
+                    && !each.context().isHandler()
+                    && each.context().role() != Role.CONSTRUCTOR));
+    state.remove(Target.UNNAMED);
+    return trace.isComplete() ? trace.firstStep.unguardedReads(state) : Stream.empty();
   }
 
   boolean any(Kind kind) {

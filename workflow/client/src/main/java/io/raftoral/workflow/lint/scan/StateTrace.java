@@ -63,6 +63,11 @@ final class StateTrace {
    */
   final Set<Target> objectsOfMainCode = new HashSet<>();
 
+  final FirstStep firstStep = new FirstStep();
+
+  /** The events in the branches of each outermost fork. */
+  final List<Set<StateEvent>> forks = new ArrayList<>();
+
   boolean hasHandlers;
 
   /** What ended the trace early, or null. */
@@ -75,6 +80,7 @@ final class StateTrace {
   final Set<String> entryClasses = new HashSet<>();
   private final Set<String> traced = new HashSet<>();
   private int visits;
+  private int endOfLastFork;
   private boolean complete = true;
 
   private record Call(
@@ -138,6 +144,8 @@ final class StateTrace {
     try {
       for (int i = 0; i < PASSES; i++) {
         events.clear();
+        forks.clear();
+        endOfLastFork = 0;
         callsWithoutEvents.clear();
         pass.run();
       }
@@ -154,7 +162,7 @@ final class StateTrace {
         enter(new Declared(model, method), Role.CONSTRUCTOR, "");
       }
     }
-    enter(resolve(shape.entry()), Role.MAIN, "");
+    firstStep.traceEntry(() -> enter(resolve(shape.entry()), Role.MAIN, ""));
     for (ClassModel each : index.lineage(model)) {
       each.methods().stream()
           .filter(Annotated::isTool)
@@ -199,7 +207,7 @@ final class StateTrace {
     visits = 0;
     entryClasses.add(ClassIndex.name(method.owner()));
     AliasFrame frame = new AliasFrame();
-    visit(method, arguments, new Context(role, entry, false), frame);
+    firstStep.use(visit(method, arguments, new Context(role, entry, false), frame));
     unrecordedOnSomePath.addAll(frame.unrecorded);
   }
 
@@ -225,6 +233,14 @@ final class StateTrace {
       callsWithoutEvents.put(call, result);
     }
     return result;
+  }
+
+  /** Records a fork whose branches were traced from the event with index {@code start}. */
+  void endFork(int start) {
+    // Branches that are added to a list one by one are traced there, before the fork.
+    int from = start < events.size() ? start : endOfLastFork;
+    endOfLastFork = events.size();
+    forks.add(Set.copyOf(events.subList(from, endOfLastFork)));
   }
 
   /** Whether all reachable code was traced. */
