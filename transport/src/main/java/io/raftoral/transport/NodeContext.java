@@ -27,11 +27,10 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the connections of one node share between start and close, and who is connected: bounds the
- * connections that have not introduced themselves and those of clients, and sees to it that each
- * peer has one connection.
+ * State shared by a running node's connections. Also handles admission: limits pending handshakes
+ * and clients, and keeps one inbound connection per peer.
  *
- * <p>All connections of a node have one event loop. What is private here is touched on it alone.
+ * <p>All of a node's connections use one event loop, which alone modifies the private fields.
  */
 final class NodeContext {
   /**
@@ -40,7 +39,10 @@ final class NodeContext {
    */
   private static final int REFUSALS_PER_SECOND = 10;
 
-  /** An impostor tries again every second; one that has not for so long is gone. */
+  /**
+   * A duplicate process retries every second, so it is presumed stopped after this long without an
+   * attempt.
+   */
   private static final long IMPOSTOR_NS = TimeUnit.SECONDS.toNanos(5);
 
   /**
@@ -62,18 +64,17 @@ final class NodeContext {
   final TransportStats stats;
   final EventLoop loop;
 
-  /** All that are open, with the one that listens. */
+  /** All open channels, including the server channel. */
   final ChannelGroup channels = new DefaultChannelGroup(ImmediateEventExecutor.INSTANCE, true);
 
   final Transport.Receiver receiver;
   final RequestHandler requests;
 
-  /** What the others are told that it shows, in milliseconds since 1970. */
+  /** The clock reported to peers, in epoch milliseconds. */
   final LongSupplier wallClock;
 
   /**
-   * Bytes for the bodies of requests, while they arrive and while they are served. What does not
-   * fit is refused.
+   * The byte budget for request bodies being received or served. Requests beyond it are rejected.
    */
   final Semaphore requestMemory;
 
@@ -83,15 +84,15 @@ final class NodeContext {
   /** The members. Replaced as a whole when the membership changes. */
   volatile SortedMap<Long, PeerAddress> peers;
 
-  /** The ways to the members. Replaced as a whole, so that senders need no lock. */
+  /** The outbound links to members. Copy-on-write, so that senders need no lock. */
   volatile SortedMap<Long, PeerLink> links = new TreeMap<>();
 
   final Map<Lane, NettyRequestChannel> requestChannels = new ConcurrentHashMap<>();
 
-  /** Whether these are connected before they are used. */
+  /** Whether request channels connect eagerly. */
   volatile boolean connectsAhead;
 
-  /** What the others are told about this node. */
+  /** The condition reported to peers. */
   volatile NodeCondition condition = NodeCondition.SILENT;
 
   /** Set before the node listens. */
@@ -107,7 +108,7 @@ final class NodeContext {
   private final Map<Long, InboundConnection> inboundPeers = new ConcurrentHashMap<>();
   private final Set<InboundConnection> controlConnections = new HashSet<>();
 
-  /** By the node that they claim to be. */
+  /** Keyed by the claimed node ID. */
   private final Map<Long, Impostor> impostors = new ConcurrentHashMap<>();
 
   private long refusalSecond;
@@ -132,7 +133,7 @@ final class NodeContext {
     this.controlMemory = new Semaphore(config.limits().requests().memoryBytes());
   }
 
-  /** The channel by which this node asks a member; null if there is no such member. */
+  /** Returns a request channel to a member, or null if there is no such member. */
   @Nullable NettyRequestChannel requestChannel(Lane lane) {
     long id = lane.node();
     PeerAddress peer = peers.get(id);
@@ -182,16 +183,13 @@ final class NodeContext {
     return List.of(new Lane(id, true), new Lane(id, false));
   }
 
-  /**
-   * A connection was accepted. If too many have not said who they are, the one that was silent
-   * longest must go.
-   */
+  /** Registers an accepted connection. If too many handshakes are pending, evicts the oldest. */
   void arrived(InboundConnection connection) {
     int most = config.limits().admission().maxPendingHandshakes();
     strangers.add(connection);
     if (strangers.size() > most) {
       InboundConnection oldest = strangers.removeFirst();
-      // Not at once: its Hello may be there, to be read in this very turn of the loop.
+      // Defer the eviction: the Hello may be read in this iteration of the event loop.
       loop.execute(
           () -> {
             if (!oldest.isAdmitted()) {
@@ -210,7 +208,7 @@ final class NodeContext {
     }
   }
 
-  /** Processes that claimed lately to be a node that runs elsewhere, in words for an operator. */
+  /** Describes, for operators, the processes that recently claimed a running member's identity. */
   List<String> impostors() {
     long nowNs = System.nanoTime();
     return impostors.values().stream()
@@ -220,12 +218,13 @@ final class NodeContext {
   }
 
   /**
-   * Lets a peer in, in place of its last connection. It is alive, so it can be called back where it
-   * came from.
+   * Admits a peer, replacing its previous connection, and records its source address for dialing
+   * back.
    *
-   * <p>If another process of the same node is there, and heard of, that one stays: a copy of its
-   * directory, started by mistake, would lock it out otherwise. A node whose machine was lost has
-   * to wait until nothing was heard of its last process for a while.
+   * <p>If another process of the same node is connected and responsive, the new one is rejected.
+   * Otherwise a process started by mistake on a copied directory would displace the real node.
+   * After a machine failure, the replacement must therefore wait until the old connection is
+   * unresponsive.
    */
   void admitPeer(InboundConnection connection, Hello hello) throws ProtocolException {
     long id = hello.getNodeId();
@@ -278,7 +277,7 @@ final class NodeContext {
     }
   }
 
-  /** Remembers where the others have each other, in case this node's own list is wrong. */
+  /** Records the member addresses that the peer reports, in case this node's own list is wrong. */
   private void compareAddresses(Hello hello) {
     for (Member member : hello.getMembersList()) {
       PeerLink link = links.get(member.getId());
@@ -290,7 +289,7 @@ final class NodeContext {
     }
   }
 
-  /** Whether peers may be called at an address that is not a configured one. */
+  /** Whether the security settings allow dialing a discovered address. */
   private boolean mayCall(boolean loopback) {
     return !(config.security() instanceof Security.Plaintext(boolean beyondLoopback))
         || beyondLoopback
@@ -353,7 +352,7 @@ final class NodeContext {
     return inboundPeers.containsKey(peer);
   }
 
-  /** Cuts the connections of peers that are members no more. */
+  /** Closes the connections of peers that are no longer members. */
   void dropFormerMembers() {
     inboundPeers.forEach(
         (id, connection) -> {
@@ -364,7 +363,7 @@ final class NodeContext {
         });
   }
 
-  /** Says good-bye to all who have connected. */
+  /** Closes all inbound connections gracefully. */
   void dismissAll() {
     for (Channel channel : channels) {
       InboundConnection inbound = channel.pipeline().get(InboundConnection.class);
