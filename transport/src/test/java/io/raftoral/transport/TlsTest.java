@@ -410,7 +410,8 @@ class TlsTest {
   void warnsAboutNonLoopbackPlaintext() {
     TestNode node = start(1, Security.insecure());
     assertThat(log.text()).doesNotContain("neither encrypted");
-    node.transport.updatePeers(new TreeMap<>(Map.of(2L, new PeerAddress("n2", "192.0.2.1", 7101))));
+    // A node never dials its own address, so nothing leaves the machine.
+    node.transport.updatePeers(new TreeMap<>(Map.of(1L, new PeerAddress("n1", "192.0.2.1", 7101))));
     assertThat(log.text())
         .contains("connections are neither encrypted nor authenticated (insecure)");
   }
