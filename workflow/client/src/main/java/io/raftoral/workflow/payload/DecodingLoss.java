@@ -9,6 +9,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonPointer;
@@ -90,6 +91,31 @@ public final class DecodingLoss {
       // A class that can only be decoded does not reveal what it has kept.
       return null;
     }
+  }
+
+  /** Whether a stored boolean, at any depth, was decoded as the string "true" or "false". */
+  public static boolean readsBooleanAsString(TypedValue decoded, byte[] stored) {
+    try {
+      byte[] kept = decoded.payloads().encode("a value", decoded.type(), decoded.value());
+      return !Arrays.equals(kept, stored)
+          && isQuotedBoolean(JsonTrees.parse(stored), JsonTrees.parse(kept));
+    } catch (PayloadException | JacksonException readOnly) {
+      return false;
+    }
+  }
+
+  private static boolean isQuotedBoolean(Object stored, @Nullable Object kept) {
+    if (stored instanceof Map<?, ?> before && kept instanceof Map<?, ?> after) {
+      return before.entrySet().stream()
+          .anyMatch(each -> isQuotedBoolean(each.getValue(), after.get(each.getKey())));
+    }
+    if (stored instanceof List<?> before && kept instanceof List<?> after) {
+      return IntStream.range(0, Math.min(before.size(), after.size()))
+          .anyMatch(i -> isQuotedBoolean(before.get(i), after.get(i)));
+    }
+    return kept instanceof String text
+        && (text.equals("true") || text.equals("false"))
+        && stored.equals(JsonTrees.parse(Payloads.bytes(text)));
   }
 
   private void compare(JsonPointer at, Object stored, @Nullable Object kept) {

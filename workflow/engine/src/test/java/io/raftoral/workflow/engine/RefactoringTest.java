@@ -171,4 +171,15 @@ class RefactoringTest {
 
     assertThat(scenario.finish()).containsOnlyOnce("open-2 pay seller");
   }
+
+  @Test
+  void aPendingSignalStopsABuildWhoseHandlerGainsAParameter() {
+    RefactoringScenario scenario = with(Stored.QUEUED);
+    scenario.cluster.signal("queued", "advance", "null");
+    GeneratedCheckout changed =
+        new GeneratedCheckout(original.code().source().replace("advance()", "advance(String by)"));
+
+    assertThat(scenario.rollOut(changed.compile(directory), ReplayCheck.ENFORCE))
+        .contains("had no parameter");
+  }
 }

@@ -15,6 +15,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -465,5 +466,47 @@ class ReplayGateTest {
 
     assertOpen(3);
     assertThat(build(3).checkedRuns()).isEqualTo(RUNS + 100);
+  }
+
+  record Price(@Nullable Long cents) {}
+
+  record RenamedPrice(@Nullable Long amount) {}
+
+  /** A parent that waits for a signal before it reads its child's result. */
+  private <T> WorkflowType<?, ?>[] withChild(Class<T> type, T result) {
+    WorkflowType<String, T> child =
+        WorkflowType.of("child", 1, String.class, type, (_, _) -> result);
+    WorkflowType<String, String> parent =
+        WorkflowType.of(
+            "parent",
+            1,
+            String.class,
+            String.class,
+            (context, _) -> {
+              var started = context.startChild(child, "child", "");
+              return context.receive("go", String.class) + started.result();
+            });
+    return new WorkflowType<?, ?>[] {old, parent, child};
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aChangedResultThatTheParentHasNotReadIsARegression(boolean renamed) {
+    startWithSleepingOrders(false);
+    var before = renamed ? withChild(Price.class, new Price(5L)) : withChild(Boolean.class, true);
+    IntStream.rangeClosed(1, 3).forEach(node -> deploy(node, ReplayCheck.OFF, before));
+    cluster.submit("parent", "parent", "\"\"");
+    cluster.advance(100);
+
+    deploy(
+        3,
+        ReplayCheck.ENFORCE,
+        renamed
+            ? withChild(RenamedPrice.class, new RenamedPrice(5L))
+            : withChild(String.class, "yes"));
+
+    assertThat(isReady(3)).isFalse();
+    assertThat(cluster.engine(3).replayGate().problem())
+        .contains("the result of child", renamed ? "cents" : "boolean");
   }
 }

@@ -198,6 +198,22 @@ public final class SchemaChanges {
         .orElse(null);
   }
 
+  /** Checks whether a message has no argument only because the deployed handler takes none. */
+  public @Nullable String checkNullArgument(String handler) {
+    return history.reversed().stream()
+        .filter(period -> period.version == version)
+        .findFirst()
+        .map(deployed -> deployed.schema.parameterTypes().get(handler))
+        .filter(
+            before ->
+                before.isEmpty()
+                    && !local.parameterTypes().getOrDefault(handler, List.of()).isEmpty())
+        .map(
+            _ ->
+                "its handler had no parameter, and would now receive null. Keep that handler, and add one with a new name")
+        .orElse(null);
+  }
+
   /** Whether {@link #checkMessageName} rejects any name. */
   public boolean hasRetiredMessages() {
     return !retiredMessages.isEmpty();

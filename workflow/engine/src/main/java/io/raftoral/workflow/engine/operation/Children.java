@@ -82,7 +82,7 @@ final class Children {
                   : RefusedException.Code.UNKNOWN_TYPE,
           why.message());
     }
-    return new Child<>(id, type.resultType());
+    return handleFor(id, type.resultType());
   }
 
   /**
@@ -90,6 +90,7 @@ final class Children {
    */
   <O extends @Nullable Object> ChildWorkflow<O> handleFor(String id, Type resultType) {
     RunInfo.checkId(id);
+    new StoredValues(context).checkChildResult(id, resultType);
     return new Child<>(id, resultType);
   }
 

@@ -1,14 +1,18 @@
 package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.cluster.SchemaChanges;
 import io.raftoral.workflow.engine.cluster.SchemaRegistry;
 import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.DecodingLoss;
 import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Result;
 import java.lang.reflect.Type;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +53,11 @@ record StoredValues(RunContext context) {
     if (fromWorker) {
       return findLoss(type, value, json);
     }
+    if (isCheck()
+        && DecodingLoss.readsBooleanAsString(
+            new TypedValue(context.payloads(), type, value), json)) {
+      return "a recorded boolean would be read as a string. Restore its type, or register a new version";
+    }
     return context.format() >= Format.FIFTH || changes().hasHistory()
         ? DecodingLoss.find(
             new TypedValue(context.payloads(), type, value), json, DecodingLoss.ALL_DECLARED)
@@ -62,6 +71,30 @@ record StoredValues(RunContext context) {
   void checkNullResult(String effect) {
     if (isCheck()) {
       blockIfPresent("the result of effect " + effect, changes().checkNullResult(effect));
+    }
+  }
+
+  /**
+   * In the replay check, reads the result of a finished child, which the code may not have awaited
+   * yet.
+   */
+  void checkChildResult(String id, Type type) {
+    StateReader reader = context.services().reader();
+    RunInfo child = isCheck() ? reader.info(id) : null;
+    if (child == null || !ChildWait.isChildOf(context.info(), child)) {
+      return;
+    }
+    RunHead head = reader.headOrNull(child.slot(), child.run());
+    if (head != null
+        && head.status() == RunStatus.COMPLETED
+        && reader.result(child, head) instanceof Result.Value stored) {
+      byte[] json = context.decrypt("the result of child " + id, stored.json());
+      try {
+        Object value = context.payloads().decodeResult(() -> "its value", type, json);
+        blockIfPresent("the result of child " + id, findLossInResult(type, value, json, false));
+      } catch (PayloadException unreadable) {
+        blockIfPresent("the result of child " + id, unreadable.getMessage());
+      }
     }
   }
 
@@ -84,7 +117,11 @@ record StoredValues(RunContext context) {
       }
       byte[] json = context.decrypt(describe(message), message.value());
       try {
-        checkMessage(message, type, context.payloads().decode("its value", type, json), json);
+        Object value = context.payloads().decode("its value", type, json);
+        checkMessage(message, type, value, json);
+        if (value == null) {
+          blockIfPresent(describe(message), changes().checkNullArgument(message.name()));
+        }
       } catch (PayloadException unreadable) {
         if (!message.update()) {
           blockIfPresent(describe(message), unreadable.getMessage());
