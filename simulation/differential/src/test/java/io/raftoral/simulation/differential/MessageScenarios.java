@@ -56,11 +56,7 @@ final class MessageScenarios {
                 "the first step reads what a start signal assigns",
                 (f, _) -> f.call("ship " + f.state()))
             .annotatedAs(AnnotatedWorkflows.Batch.class)
-            .signalWithStart("append", "a")
-            .differs(
-                "Messages sent with the start",
-                "[] [ship a] [main=ship a]",
-                "[] [ship ] [main=ship ]"),
+            .signalWithStart("append", "a"),
         started(
                 "a failing signal handler fails the run",
                 (f, _) -> {

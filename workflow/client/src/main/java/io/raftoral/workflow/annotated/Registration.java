@@ -167,6 +167,9 @@ public final class Registration {
       run.setWorkflowObject(object);
     }
     workflow.handlers().forEach(each -> listen(context, object, each));
+    if (context instanceof RunOfFormat run) {
+      run.beforeEntryMethod();
+    }
     return Invocation.call(() -> entry.invoke(object, arguments));
   }
 

@@ -27,4 +27,9 @@ public interface RunOfFormat extends WorkflowContext {
 
   /** Called when an exception enters a {@code finally} block of a woven class. Must not throw. */
   default void onFinallyEntered(Throwable thrown) {}
+
+  /**
+   * Called when an annotated workflow has registered its handlers, just before its entry method.
+   */
+  default void beforeEntryMethod() {}
 }

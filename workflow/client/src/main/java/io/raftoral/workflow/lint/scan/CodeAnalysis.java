@@ -37,6 +37,7 @@ public final class CodeAnalysis {
 
   private final @Nullable String threadsReason;
   private final boolean annotated;
+  private final boolean handlesMessagesFirst;
   private final boolean complete;
   private final Set<Target> mutatedInPlace;
   private final Set<String> replayedQueries;
@@ -45,6 +46,7 @@ public final class CodeAnalysis {
   private CodeAnalysis(StateTrace trace) {
     StateRules rules = new StateRules(trace);
     threadsReason = rules.threadsReason();
+    handlesMessagesFirst = rules.handlesMessagesFirst();
     annotated = !trace.workflow.isEmpty();
     complete = trace.isComplete();
     if (!complete) {
@@ -136,5 +138,13 @@ public final class CodeAnalysis {
   /** Whether a query handler may change the workflow object, which then cannot be used again. */
   public boolean queryMutates(String query) {
     return !complete || mutatingQueries.contains(query);
+  }
+
+  /**
+   * Whether a message sent with the start is handled before the entry method. It is not if that
+   * method starts with a wait, or initializes state that a handler uses.
+   */
+  public boolean handlesMessagesFirst() {
+    return handlesMessagesFirst;
   }
 }

@@ -132,6 +132,9 @@ public final class StateLint {
   }
 
   private void checkFirstStep() {
+    if (cooperative && rules.handlesMessagesFirst()) {
+      return;
+    }
     report(
         Rule.WAIT,
         rules.readsBeforeHandlers(),

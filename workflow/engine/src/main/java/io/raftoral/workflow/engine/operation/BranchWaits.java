@@ -76,6 +76,24 @@ final class BranchWaits {
             () -> false);
   }
 
+  /** Handles the messages in the inbox, which precede a due timer. A cancellation stays pending. */
+  void handlePendingMessages() {
+    var _ =
+        await(
+            timedWait(Operation.Purpose.TIMER, "", 0, null),
+            new Branch.AwaitedEvent() {
+              @Override
+              public Outcome poll() {
+                return new Outcome.TimerFired(context.services().clock().nowMs());
+              }
+
+              @Override
+              public boolean defersCancel() {
+                return true;
+              }
+            });
+  }
+
   private static OperationFactory timedWait(
       Operation.Purpose purpose,
       String name,

@@ -31,6 +31,7 @@ import io.raftoral.workflow.engine.replica.YieldPoint;
 import io.raftoral.workflow.engine.state.model.ChildPolicy;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.lint.scan.CodeAnalysis;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.TypedValue;
@@ -613,6 +614,23 @@ public final class RunContext implements RunOfFormat {
     if (branch != null) {
       suspension().checkFinally(branch, thrown);
     }
+  }
+
+  /**
+   * The choice is recorded, so that neither a failover nor a deployment changes an effect's key.
+   */
+  @Override
+  public void beforeEntryMethod() {
+    if (info.hasStartMessage()
+        && this.<Boolean>compute(
+            "handle messages first", Boolean.class, this::handlesMessagesFirst)) {
+      waits.handlePendingMessages();
+    }
+  }
+
+  private boolean handlesMessagesFirst() {
+    WorkflowType<?, ?> type = services.capabilities().types().find(info.type(), info.version());
+    return type != null && CodeAnalysis.of(type).handlesMessagesFirst();
   }
 
   Suspension suspension() {

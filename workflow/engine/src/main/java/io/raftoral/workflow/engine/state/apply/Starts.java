@@ -49,7 +49,7 @@ final class Starts {
   void start(Command.Start start) {
     RunInfo found = withInput(writer.info(start.workflowId()));
     if (found == null) {
-      createRun(start, null);
+      createRun(start, null, false);
     } else {
       writer.events.add(new Applied.Started(found, false, writer.entryTerm));
     }
@@ -75,7 +75,7 @@ final class Starts {
                 queues.deduplicationKeyHolder(command.queue())));
         return;
       }
-      RunInfo begun = createRun(start, command.queue());
+      RunInfo begun = createRun(start, command.queue(), !command.signal().isEmpty());
       if (found != null) {
         // A retry of an older request refers to an earlier run and must still be deduplicated.
         signals.copyRecentRequests(found, begun);
@@ -96,7 +96,8 @@ final class Starts {
     return found == null ? null : writer.withInput(found);
   }
 
-  private RunInfo createRun(Command.Start start, @Nullable QueueEntry queue) {
+  private RunInfo createRun(Command.Start start, @Nullable QueueEntry queue, boolean hasMessage) {
+    boolean cooperative = writer.isCooperative(start.type(), start.version());
     RunInfo.Origin origin =
         RunInfo.Origin.CLIENT
             .withHeaders(start.headers())
@@ -110,13 +111,25 @@ final class Starts {
               start.type(),
               start.version(),
               start.input(),
-              origin.withQueued(queued));
+              origin.withQueued(queued),
+              cooperative,
+              hasMessage);
       queues.enqueue(run, queued);
       return run.info;
     }
     origin = origin.withDeadlineMs(writer.deadlineMs(start.timeoutMs(), start.delayMs()));
-    return writer.startRun(start.workflowId(), start.type(), start.version(), start.input(), origin)
-        .info;
+    RunInfo info =
+        writer.createRun(
+                start.workflowId(),
+                start.type(),
+                start.version(),
+                start.input(),
+                origin,
+                cooperative,
+                hasMessage)
+            .info;
+    writer.events.add(new Applied.Started(info, true, writer.entryTerm));
+    return info;
   }
 
   private boolean isReplaceable(RunInfo found, IdReuse reuse) {
@@ -297,7 +310,8 @@ final class Starts {
             r.version(),
             input,
             origin,
-            isCooperative(r, source));
+            isCooperative(r, source),
+            source.hasStartMessage());
     for (Command.Restart.BranchPrefix part : r.prefixes()) {
       copyJournalPrefix(run, part);
     }

@@ -156,7 +156,8 @@ public final class RecordCodec {
             .setTypeVersion(info.version())
             .setInput(UnsafeByteOperations.unsafeWrap(info.input()))
             .setStartedMs(info.startedMs())
-            .setCooperative(info.cooperative());
+            .setCooperative(info.cooperative())
+            .setHasStartMessage(info.hasStartMessage());
     RunInfo.Origin origin = info.origin();
     if (origin.deadlineMs() != RunInfo.Origin.NO_DEADLINE) {
       builder.setDeadlineMs(origin.deadlineMs());
@@ -233,7 +234,8 @@ public final class RecordCodec {
             info.hasTimeoutMs() ? info.getTimeoutMs() : RunInfo.Origin.NO_DEADLINE),
         Math.max(info.getFormat(), Format.FIRST),
         info.getOwnerSlot() == 0 ? slot : info.getOwnerSlot(),
-        info.getCooperative());
+        info.getCooperative(),
+        info.getHasStartMessage());
   }
 
   /** Encodes effect counters in the map's iteration order. */

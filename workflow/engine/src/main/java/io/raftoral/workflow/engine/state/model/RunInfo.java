@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param ownerSlot the {@link OwnerTable} slot whose owner executes the run; equals {@code slot}
  *     unless the type had dedicated slots
  * @param cooperative whether its branches and handlers take turns and share the main journal
+ * @param hasStartMessage whether it is cooperative and its start carried a signal or update
  * @param omittedInputBytes the size of the input if this is a copy {@linkplain #withoutLargeInput
  *     without it}, otherwise {@link #COMPLETE}
  */
@@ -37,6 +38,7 @@ public record RunInfo(
     int format,
     int ownerSlot,
     boolean cooperative,
+    boolean hasStartMessage,
     int omittedInputBytes) {
   private static final int COMPLETE = -1;
 
@@ -366,7 +368,8 @@ public record RunInfo(
       Origin origin,
       int format,
       int ownerSlot,
-      boolean cooperative) {
+      boolean cooperative,
+      boolean hasStartMessage) {
     this(
         run,
         slot,
@@ -379,6 +382,7 @@ public record RunInfo(
         format,
         ownerSlot,
         cooperative,
+        hasStartMessage,
         COMPLETE);
   }
 
@@ -402,6 +406,7 @@ public record RunInfo(
         Origin.CLIENT,
         Format.FIRST,
         slot,
+        false,
         false);
   }
 
@@ -419,6 +424,7 @@ public record RunInfo(
         format,
         ownerSlot,
         cooperative,
+        hasStartMessage,
         omittedInputBytes);
   }
 
@@ -443,6 +449,7 @@ public record RunInfo(
         format,
         ownerSlot,
         cooperative,
+        hasStartMessage,
         input.length);
   }
 

@@ -556,7 +556,7 @@ public final class StateWriter extends StateReader {
   /** Creates a run without emitting its start event. */
   public OpenRun createRun(
       String workflowId, String type, int version, byte[] input, RunInfo.Origin origin) {
-    return createRun(workflowId, type, version, input, origin, isCooperative(type, version));
+    return createRun(workflowId, type, version, input, origin, isCooperative(type, version), false);
   }
 
   /** Creates a run with the given scheduler, without emitting its start event. */
@@ -566,7 +566,8 @@ public final class StateWriter extends StateReader {
       int version,
       byte[] input,
       RunInfo.Origin origin,
-      boolean cooperative) {
+      boolean cooperative,
+      boolean hasStartMessage) {
     int slot = KeyLayout.slot(workflowId);
     noteIdReused(slot, workflowId);
     RunInfo info =
@@ -581,7 +582,8 @@ public final class StateWriter extends StateReader {
             origin,
             meta.format(),
             owners.slot(workflowId, type, version),
-            cooperative);
+            cooperative,
+            cooperative && hasStartMessage);
     meta = meta.withRunStarted();
     OpenRun run = cache(new OpenRun(info));
     markDirty(run);
