@@ -93,6 +93,45 @@ class SimulatedWorkersTest {
     assertThat(cluster.start(Report::run, "w", "sales").result()).isEqualTo("sales.pdf");
   }
 
+  private static WorkflowCode<String, String> renderAndWait(String... titles) {
+    return (context, _) -> {
+      for (String title : titles) {
+        var _ = context.task(RENDER, title).call();
+      }
+      context.sleep(Duration.ofMinutes(2));
+      return context.task(RENDER, "index").call();
+    };
+  }
+
+  @Test
+  void taskInsertedBeforeARecordedOneBlocksInsteadOfRepeatingIt() {
+    TaskType<String, String> unhandled = TaskType.of("print", String.class, String.class).withRetry(RetryPolicy.NONE);
+    var before = open((context, _) -> context.task(RENDER, "invoice").call() + context.task(unhandled, "").call());
+    var _ = startWorker(Duration.ZERO);
+    var _ = cluster.start(before, "w", "");
+    cluster.advance(Duration.ofSeconds(5));
+
+    assertThatThrownBy(() -> {
+      cluster.deploy(type(renderAndWait("cover", "invoice")));
+      cluster.advance(Duration.ofSeconds(30));
+    }).hasMessageContaining("A call was inserted");
+    assertThatThrownBy(cluster::close).hasMessageContaining("A call was inserted");
+    assertThat(begun).containsExactly("invoice");
+  }
+
+  @Test
+  void changedInputOfARecordedTaskIsTolerated() {
+    var before = open(renderAndWait("invoice"));
+    var _ = startWorker(Duration.ZERO);
+    var run = cluster.start(before, "w", "");
+    cluster.advance(Duration.ofSeconds(5));
+
+    cluster.deploy(type(renderAndWait("receipt")));
+
+    assertThat(run.result()).isEqualTo("index1");
+    assertThat(begun).containsExactly("invoice", "index");
+  }
+
   @Test
   void waitingForAWorkerUsesNoAttemptAndNoTimeoutAndSurvivesFailovers() {
     var type =

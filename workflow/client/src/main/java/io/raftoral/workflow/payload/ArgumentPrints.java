@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
  * it, since other releases may well do something else; three bytes for each argument, zeros for one
  * that cannot be compared.
  *
- * @param site the method
+ * @param site the method, or null for a task
  * @param prints not to be changed
  */
-public record ArgumentPrints(Site site, byte[] prints) {
+public record ArgumentPrints(@Nullable Site site, byte[] prints) {
   /** In place of arguments that are not known. */
   public static final byte[] UNKNOWN = {};
 
@@ -59,17 +59,7 @@ public record ArgumentPrints(Site site, byte[] prints) {
      * @param code a hash of the code that calls it
      */
     public ArgumentPrints of(int code, @Nullable Object[] arguments) {
-      int count = Math.min(arguments.length, MAX_ARGUMENTS);
-      byte[] prints = new byte[HEAD + count * EACH];
-      prints[0] = (byte) (code >> Byte.SIZE);
-      prints[1] = (byte) code;
-      for (int i = 0; i < count; i++) {
-        int print = ValuePrint.of(arguments[i]);
-        for (int at = 0; at < EACH; at++) {
-          prints[HEAD + i * EACH + at] = (byte) (print >> at * Byte.SIZE);
-        }
-      }
-      return new ArgumentPrints(this, prints);
+return new ArgumentPrints(this, hash(code, arguments));
     }
 
     private String argument(int index) {
@@ -82,13 +72,31 @@ public record ArgumentPrints(Site site, byte[] prints) {
     }
   }
 
+  /** Hashes a task's input. It reveals shifted calls, but a mere difference is not reported. */
+  public static ArgumentPrints ofTask(@Nullable Object input) {
+    return new ArgumentPrints(null, hash(0, new @Nullable Object[] {input}));
+  }
+
+  private static byte[] hash(int code, @Nullable Object[] arguments) {
+      int count = Math.min(arguments.length, MAX_ARGUMENTS);
+      byte[] prints = new byte[HEAD + count * EACH];
+      prints[0] = (byte) (code >> Byte.SIZE);
+      prints[1] = (byte) code;
+      for (int i = 0; i < count; i++) {
+        int print = ValuePrint.of(arguments[i]);
+        for (int at = 0; at < EACH; at++) {
+          prints[HEAD + i * EACH + at] = (byte) (print >> at * Byte.SIZE);
+        }
+      }
+return prints;}
+
   /**
    * Which argument differs from those that were recorded, the first one; null if none does, as far
    * as they can be compared.
    */
   public @Nullable String difference(byte[] recorded) {
     int index = firstDifference(recorded);
-    return index >= 0 && Arrays.equals(recorded, 0, HEAD, prints, 0, HEAD)
+    return site != null && index >= 0 && Arrays.equals(recorded, 0, HEAD, prints, 0, HEAD)
         ? site.argument(index)
         : null;
   }

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.operation;
 
+import io.raftoral.workflow.payload.ArgumentPrints;
 import io.raftoral.workflow.ChildWorkflow;
 import io.raftoral.workflow.Completion;
 import io.raftoral.workflow.ContinueOptions;
@@ -178,7 +179,7 @@ public final class RunContext implements RunOfFormat {
   @Override
   public <I extends @Nullable Object, O extends @Nullable Object> Effect<O> task(
       TaskType<I, O> type, I input) {
-    return EffectCall.ofTask(this, new RemoteBody.Call(type, input));
+    return EffectCall.<O>ofTask(this, new RemoteBody.Call(type, input)).withArguments(_ -> ArgumentPrints.ofTask(input));
   }
 
   // ---------------------------------------------------------------------------------------------
