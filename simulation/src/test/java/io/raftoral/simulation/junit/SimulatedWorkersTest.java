@@ -105,16 +105,22 @@ class SimulatedWorkersTest {
 
   @Test
   void taskInsertedBeforeARecordedOneBlocksInsteadOfRepeatingIt() {
-    TaskType<String, String> unhandled = TaskType.of("print", String.class, String.class).withRetry(RetryPolicy.NONE);
-    var before = open((context, _) -> context.task(RENDER, "invoice").call() + context.task(unhandled, "").call());
+    TaskType<String, String> unhandled =
+        TaskType.of("print", String.class, String.class).withRetry(RetryPolicy.NONE);
+    var before =
+        open(
+            (context, _) ->
+                context.task(RENDER, "invoice").call() + context.task(unhandled, "").call());
     var _ = startWorker(Duration.ZERO);
     var _ = cluster.start(before, "w", "");
     cluster.advance(Duration.ofSeconds(5));
 
-    assertThatThrownBy(() -> {
-      cluster.deploy(type(renderAndWait("cover", "invoice")));
-      cluster.advance(Duration.ofSeconds(30));
-    }).hasMessageContaining("A call was inserted");
+    assertThatThrownBy(
+            () -> {
+              cluster.deploy(type(renderAndWait("cover", "invoice")));
+              cluster.advance(Duration.ofSeconds(30));
+            })
+        .hasMessageContaining("A call was inserted");
     assertThatThrownBy(cluster::close).hasMessageContaining("A call was inserted");
     assertThat(begun).containsExactly("invoice");
   }

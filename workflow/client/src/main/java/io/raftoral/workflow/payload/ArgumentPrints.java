@@ -59,7 +59,7 @@ public record ArgumentPrints(@Nullable Site site, byte[] prints) {
      * @param code a hash of the code that calls it
      */
     public ArgumentPrints of(int code, @Nullable Object[] arguments) {
-return new ArgumentPrints(this, hash(code, arguments));
+      return new ArgumentPrints(this, hash(code, arguments));
     }
 
     private String argument(int index) {
@@ -78,17 +78,18 @@ return new ArgumentPrints(this, hash(code, arguments));
   }
 
   private static byte[] hash(int code, @Nullable Object[] arguments) {
-      int count = Math.min(arguments.length, MAX_ARGUMENTS);
-      byte[] prints = new byte[HEAD + count * EACH];
-      prints[0] = (byte) (code >> Byte.SIZE);
-      prints[1] = (byte) code;
-      for (int i = 0; i < count; i++) {
-        int print = ValuePrint.of(arguments[i]);
-        for (int at = 0; at < EACH; at++) {
-          prints[HEAD + i * EACH + at] = (byte) (print >> at * Byte.SIZE);
-        }
+    int count = Math.min(arguments.length, MAX_ARGUMENTS);
+    byte[] prints = new byte[HEAD + count * EACH];
+    prints[0] = (byte) (code >> Byte.SIZE);
+    prints[1] = (byte) code;
+    for (int i = 0; i < count; i++) {
+      int print = ValuePrint.of(arguments[i]);
+      for (int at = 0; at < EACH; at++) {
+        prints[HEAD + i * EACH + at] = (byte) (print >> at * Byte.SIZE);
       }
-return prints;}
+    }
+    return prints;
+  }
 
   /**
    * Which argument differs from those that were recorded, the first one; null if none does, as far

@@ -70,7 +70,8 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
   }
 
   /** Creates the call of a task. */
-  static <T extends @Nullable Object> EffectCall<T> ofTask(RunContext context, RemoteBody.Call task) {
+  static <T extends @Nullable Object> EffectCall<T> ofTask(
+      RunContext context, RemoteBody.Call task) {
     EffectCall<T> call =
         new EffectCall<>(context, task.type().name(), task.type().resultType(), null);
     call.task = task;

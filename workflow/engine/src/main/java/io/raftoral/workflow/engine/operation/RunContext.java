@@ -1,6 +1,5 @@
 package io.raftoral.workflow.engine.operation;
 
-import io.raftoral.workflow.payload.ArgumentPrints;
 import io.raftoral.workflow.ChildWorkflow;
 import io.raftoral.workflow.Completion;
 import io.raftoral.workflow.ContinueOptions;
@@ -33,6 +32,7 @@ import io.raftoral.workflow.engine.state.model.ChildPolicy;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.lint.scan.CodeAnalysis;
+import io.raftoral.workflow.payload.ArgumentPrints;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.TypedValue;
@@ -179,7 +179,8 @@ public final class RunContext implements RunOfFormat {
   @Override
   public <I extends @Nullable Object, O extends @Nullable Object> Effect<O> task(
       TaskType<I, O> type, I input) {
-    return EffectCall.<O>ofTask(this, new RemoteBody.Call(type, input)).withArguments(_ -> ArgumentPrints.ofTask(input));
+    return EffectCall.<O>ofTask(this, new RemoteBody.Call(type, input))
+        .withArguments(_ -> ArgumentPrints.ofTask(input));
   }
 
   // ---------------------------------------------------------------------------------------------
