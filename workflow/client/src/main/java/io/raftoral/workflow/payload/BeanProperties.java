@@ -72,7 +72,7 @@ public record BeanProperties(
    * #nameOf}.
    */
   public static SortedMap<String, Set<String>> reachableFrom(Collection<Type> roots) {
-    return reachableFrom(roots, _ -> true);
+    return reachableFrom(roots, type -> true);
   }
 
   /** Like {@link #reachableFrom(Collection)}, for the properties whose type matches a filter. */
