@@ -19,7 +19,7 @@ public final class Application {
    */
   private static final Pattern LIBRARY =
       Pattern.compile(
-          "io/raftoral/(workflow|raft|proto|storage|transport)/.*"
+          "io/raftoral/(workflow|raft|proto|storage|transport|agents|langchain4j)/.*"
               + "|.*/(shaded|shadow|shade|relocated|repackaged|thirdparty)/.*");
 
   private static final String RAFTORAL = Workflow.class.getName().replace('.', '/');
