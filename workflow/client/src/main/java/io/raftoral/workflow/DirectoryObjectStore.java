@@ -1,0 +1,176 @@
+package io.raftoral.workflow;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.regex.Pattern;
+
+/** One file per object. It is written under a hidden name first, so nobody reads a part of it. */
+record DirectoryObjectStore(Path directory) implements ObjectStore {
+  private static final Pattern SEGMENT = Pattern.compile("[A-Za-z0-9_=-][A-Za-z0-9._=-]*");
+  private static final String PARTIAL = ".raftoral-partial-";
+  private static final Duration PARTIAL_LIFETIME = Duration.ofDays(1);
+
+  /** The JDK caches a native buffer per thread, as large as the thread's largest read or write. */
+  private static final int CHUNK_BYTES = 256 << 10;
+
+  /** Windows cannot open a directory to sync it. */
+  private static final boolean SYNCS_DIRECTORIES =
+      !System.getProperty("os.name", "").startsWith("Windows");
+
+  @Override
+  public void put(String name, byte[] content) throws IOException {
+    Path file = file(name);
+    checkDirectory();
+    Path parent = Objects.requireNonNull(file.getParent());
+    createDurably(parent);
+    Path partial = parent.resolve(PARTIAL + UUID.randomUUID());
+    try {
+      try (FileChannel out =
+          FileChannel.open(partial, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+        for (int at = 0; at < content.length; ) {
+          at += out.write(ByteBuffer.wrap(content, at, Math.min(CHUNK_BYTES, content.length - at)));
+        }
+        out.force(true);
+      }
+      Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
+    } finally {
+      Files.deleteIfExists(partial);
+    }
+    sync(parent);
+  }
+
+  private void createDurably(Path folder) throws IOException {
+    if (folder.equals(directory)) {
+      return;
+    }
+    Path parent = Objects.requireNonNull(folder.getParent());
+    createDurably(parent);
+    try {
+      Files.createDirectory(folder);
+    } catch (FileAlreadyExistsException exists) {
+      // Its creator may not have synced it yet.
+    }
+    sync(parent);
+  }
+
+  private static void sync(Path folder) throws IOException {
+    if (SYNCS_DIRECTORIES) {
+      try (FileChannel channel = FileChannel.open(folder, StandardOpenOption.READ)) {
+        channel.force(true);
+      }
+    }
+  }
+
+  @Override
+  public Optional<byte[]> get(String name) throws IOException {
+    Path file = file(name);
+    try (FileChannel channel = FileChannel.open(file);
+        InputStream in = Channels.newInputStream(channel)) {
+      byte[] content = new byte[Math.toIntExact(channel.size())];
+      for (int at = 0; at < content.length; ) {
+        int read = in.read(content, at, Math.min(CHUNK_BYTES, content.length - at));
+        if (read < 0) {
+          throw new IOException(file + " was truncated while it was read");
+        }
+        at += read;
+      }
+      return Optional.of(content);
+    } catch (NoSuchFileException missing) {
+      checkDirectory();
+      return Optional.empty();
+    }
+  }
+
+  @Override
+  public List<String> list(String prefix, String after, int limit) throws IOException {
+    checkDirectory();
+    TreeSet<String> first = new TreeSet<>();
+    collect("", prefix, after, limit, first);
+    return List.copyOf(first);
+  }
+
+  private void collect(String folder, String prefix, String after, int limit, TreeSet<String> first)
+      throws IOException {
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory.resolve(folder))) {
+      for (Path file : files) {
+        String segment = String.valueOf(file.getFileName());
+        String name = folder + segment;
+        if (segment.startsWith(PARTIAL)) {
+          deleteIfAbandoned(file);
+        } else if (SEGMENT.matcher(segment).matches()
+            && (name.startsWith(prefix) || prefix.startsWith(name + "/"))
+            && (name.compareTo(after) > 0 || after.startsWith(name))) {
+          if (Files.isDirectory(file)) {
+            collect(name + "/", prefix, after, limit, first);
+          } else if (name.startsWith(prefix) && name.compareTo(after) > 0) {
+            first.add(name);
+            if (first.size() > limit) {
+              first.pollLast();
+            }
+          }
+        }
+      }
+    }
+  }
+
+  /** Removes what a writer left behind when it was killed. */
+  private static void deleteIfAbandoned(Path partial) {
+    try {
+      Instant written = Files.getLastModifiedTime(partial).toInstant();
+      if (written.plus(PARTIAL_LIFETIME).isBefore(Instant.now())) {
+        Files.delete(partial);
+      }
+    } catch (IOException renamedOrReadOnly) {
+      // Neither affects the listing.
+    }
+  }
+
+  @Override
+  public void delete(String name) throws IOException {
+    if (!Files.deleteIfExists(file(name))) {
+      checkDirectory();
+    }
+  }
+
+  /** A missing directory is most likely a missing mount, so it must not be created. */
+  private void checkDirectory() throws IOException {
+    if (!Files.isDirectory(directory)) {
+      throw new IOException(
+          "there is no directory " + directory + " on this node: mount or create it");
+    }
+  }
+
+  private Path file(String name) {
+    for (String segment : name.split("/", -1)) {
+      if (!SEGMENT.matcher(segment).matches()) {
+        throw new IllegalArgumentException(
+            "\""
+                + name
+                + "\" is not a valid object name: each segment must consist of letters, digits and ._=-, and must not begin with a dot");
+      }
+    }
+    return directory.resolve(name);
+  }
+
+  @Override
+  public String toString() {
+    return "directory " + directory;
+  }
+}
