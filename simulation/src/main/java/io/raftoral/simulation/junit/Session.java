@@ -32,6 +32,7 @@ import io.raftoral.workflow.engine.runtime.EngineRuntime.EffectRun;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.payload.LargeValues;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
@@ -676,6 +677,7 @@ final class Session {
     if (problem.kind() == RunProblem.Kind.DIVERGED) {
       mistakes.diverged(node, workflowId, problem);
     } else if (!Envelopes.reportsCodecFailure(problem.message())
+        && !LargeValues.reportsFailure(problem.message())
         && !Suspension.isCauseOf(problem)) {
       // A replica that waits for the test's codec or for fixed code is no violation.
       cluster.violated(

@@ -5,6 +5,7 @@ import io.raftoral.workflow.ClientInterceptor;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.Owners;
+import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.Worker;
 import io.raftoral.workflow.WorkflowInterceptor;
@@ -76,6 +77,7 @@ public final class SimulatedCluster extends VirtualCluster
     final List<ClientInterceptor> clientInterceptors = new ArrayList<>();
     final List<Consumer<Worker.Builder>> workers = new ArrayList<>();
     @Nullable ValueCodec valueCodec;
+    @Nullable PayloadStore payloadStore;
     Runnable reset = () -> {};
     boolean failOnInPlaceMutation;
 
@@ -167,6 +169,15 @@ public final class SimulatedCluster extends VirtualCluster
      */
     public Builder valueCodec(ValueCodec codec) {
       valueCodec = codec;
+      return this;
+    }
+
+    /**
+     * Sets the payload store of all nodes, clients and workers, as {@code NodeBuilder.payloadStore}
+     * does.
+     */
+    public Builder payloadStore(PayloadStore store) {
+      payloadStore = store;
       return this;
     }
 

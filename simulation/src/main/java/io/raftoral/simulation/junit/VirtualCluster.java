@@ -88,7 +88,7 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   private Envelopes envelopes() {
-    return Envelopes.of(settings.valueCodec);
+    return Envelopes.of(settings.valueCodec).withStore(settings.payloadStore);
   }
 
   /** Returns a builder for a cluster with the given number of nodes, from 1 to 9. */
@@ -182,10 +182,11 @@ public class VirtualCluster implements AutoCloseable {
    */
   public RaftoralClient client() {
     return new ProtocolClient(
-        new SimulatedRequester(this),
-        SimulatedRequester.PATIENCE,
-        settings.clientInterceptors,
-        settings.valueCodec);
+            new SimulatedRequester(this),
+            SimulatedRequester.PATIENCE,
+            settings.clientInterceptors,
+            settings.valueCodec)
+        .withPayloadStore(settings.payloadStore);
   }
 
   /**

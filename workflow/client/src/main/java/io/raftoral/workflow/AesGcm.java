@@ -115,7 +115,10 @@ public final class AesGcm implements ValueCodec {
     if (id == null || key == null) {
       throw new PayloadException("there is no key to encrypt with, only " + present);
     }
-    byte[] deflated = compresses && value.length >= MIN_TO_COMPRESS ? deflate(value) : null;
+    byte[] deflated =
+        compresses && value.length >= MIN_TO_COMPRESS && value.length <= MAX_VALUE_BYTES
+            ? deflate(value)
+            : null;
     byte[] content = deflated == null ? value : deflated;
     byte[] head = new byte[HEAD_BYTES];
     RANDOM.nextBytes(head);

@@ -6,16 +6,25 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates clients on behalf of {@link RaftoralClient#connect(ClientOptions)}. This is a service provider interface, not
- * intended for applications.
+ * Creates clients on behalf of {@link RaftoralClient#connect(ClientOptions)}. This is a service
+ * provider interface, not intended for applications.
  */
 public interface ClientProvider {
   /** Creates a remote client; see {@link RaftoralClient#connect(ClientOptions)}. */
   RaftoralClient connect(ClientOptions options);
 
   /**
-   * Creates a client for a node in this process, which it obtains from the supplier on each request; see
-   * {@link NodeBuilder#client()}.
+   * Creates a client for a node in this process, which it obtains from the supplier on each
+   * request; see {@link NodeBuilder#client()}.
    */
-  RaftoralClient of(Supplier<RaftoralNode> node, Duration timeout, List<ClientInterceptor> interceptors, @Nullable ValueCodec codec);
+  RaftoralClient of(
+      Supplier<RaftoralNode> node,
+      Duration timeout,
+      List<ClientInterceptor> interceptors,
+      @Nullable ValueCodec codec);
+
+  /** Returns a client of this provider that uses a payload store. It replaces the given client. */
+  default RaftoralClient withPayloadStore(RaftoralClient client, PayloadStore store) {
+    throw new UnsupportedOperationException("this provider cannot use " + store);
+  }
 }

@@ -1,8 +1,8 @@
 package io.raftoral.workflow;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
@@ -36,6 +36,17 @@ record DirectoryObjectStore(Path directory) implements ObjectStore {
 
   @Override
   public void put(String name, byte[] content) throws IOException {
+    write(name, new ByteArrayInputStream(content));
+  }
+
+  @Override
+  public void putFile(String name, Path file) throws IOException {
+    try (InputStream content = Files.newInputStream(file)) {
+      write(name, content);
+    }
+  }
+
+  private void write(String name, InputStream content) throws IOException {
     Path file = file(name);
     checkDirectory();
     Path parent = Objects.requireNonNull(file.getParent());
@@ -44,9 +55,7 @@ record DirectoryObjectStore(Path directory) implements ObjectStore {
     try {
       try (FileChannel out =
           FileChannel.open(partial, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-        for (int at = 0; at < content.length; ) {
-          at += out.write(ByteBuffer.wrap(content, at, Math.min(CHUNK_BYTES, content.length - at)));
-        }
+        content.transferTo(Channels.newOutputStream(out));
         out.force(true);
       }
       Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);

@@ -63,6 +63,7 @@ public final class NodeBuilder {
   private @Nullable Function<Parameter, Object> dependencies;
   private @Nullable ConsoleOptions console;
   private @Nullable ValueCodec valueCodec;
+  private @Nullable PayloadStore payloadStore;
   private volatile @Nullable RaftoralNode started;
 
   NodeBuilder(String name) {
@@ -537,6 +538,16 @@ public final class NodeBuilder {
   }
 
   /**
+   * Keeps large values in an object store instead of the log. The store's size limit then replaces
+   * {@link #maxPayloadBytes}, except for progress reports and the inputs of schedules. All nodes
+   * need the same store. By default, there is none.
+   */
+  public NodeBuilder payloadStore(PayloadStore store) {
+    payloadStore = store;
+    return this;
+  }
+
+  /**
    * Adds an interceptor for calls made through {@link RaftoralNode#client()} and {@link #client()}.
    * The first one added is outermost.
    */
@@ -556,18 +567,22 @@ public final class NodeBuilder {
   }
 
   private RaftoralClient client(@Nullable ValueCodec codec) {
-    return Providers.clients()
-        .of(
-            () -> {
-              RaftoralNode node = started;
-              if (node == null) {
-                throw new NodeStoppedException("node " + name + " has not started yet");
-              }
-              return node;
-            },
-            clientTimeout,
-            clientInterceptors,
-            codec);
+    RaftoralClient client =
+        Providers.clients()
+            .of(
+                () -> {
+                  RaftoralNode node = started;
+                  if (node == null) {
+                    throw new NodeStoppedException("node " + name + " has not started yet");
+                  }
+                  return node;
+                },
+                clientTimeout,
+                clientInterceptors,
+                codec);
+    return payloadStore == null
+        ? client
+        : Providers.clients().withPayloadStore(client, payloadStore);
   }
 
   /**
@@ -670,6 +685,7 @@ public final class NodeBuilder {
                 interceptors,
                 clientInterceptors,
                 valueCodec,
+                payloadStore,
                 safeMode,
                 replayCheck,
                 bootstrap,

@@ -47,9 +47,23 @@ public interface NodeProvider {
       List<WorkflowType<?, ?>> types,
       List<WorkflowInterceptor> interceptors,
       @Nullable ValueCodec valueCodec,
+      @Nullable PayloadStore payloadStore,
       RunLimits limits,
       @Nullable String workflowId,
-      @Nullable Duration timeout) {}
+      @Nullable Duration timeout) {
+    /** Creates settings without a payload store. */
+    public Replay(
+        Path file,
+        boolean export,
+        List<WorkflowType<?, ?>> types,
+        List<WorkflowInterceptor> interceptors,
+        @Nullable ValueCodec valueCodec,
+        RunLimits limits,
+        @Nullable String workflowId,
+        @Nullable Duration timeout) {
+      this(file, export, types, interceptors, valueCodec, null, limits, workflowId, timeout);
+    }
+  }
 
   /** Replays the runs in a file; see {@link Replayer#replay()}. */
   default ReplayReport replay(Replay replay) {

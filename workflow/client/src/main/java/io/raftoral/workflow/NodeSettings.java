@@ -41,6 +41,7 @@ import org.jspecify.annotations.Nullable;
  * @param interceptors the interceptors for workflow code and side effects; the first is outermost
  * @param clientInterceptors the interceptors for the node's own clients
  * @param valueCodec encodes values for storage; null to store them unencoded
+ * @param payloadStore keeps large values; null if there is none
  * @param safeMode see {@code NodeBuilder.safeMode}
  * @param replayCheck see {@code NodeBuilder.replayCheck}
  * @param bootstrap see {@code NodeBuilder.bootstrap}
@@ -74,6 +75,7 @@ public record NodeSettings(
     List<WorkflowInterceptor> interceptors,
     List<ClientInterceptor> clientInterceptors,
     @Nullable ValueCodec valueCodec,
+    @Nullable PayloadStore payloadStore,
     boolean safeMode,
     ReplayCheck replayCheck,
     BootstrapPolicy bootstrap,

@@ -1,6 +1,7 @@
 package io.raftoral.workflow;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -20,6 +21,13 @@ import java.util.Optional;
 public interface ObjectStore {
   /** Creates or replaces an object atomically. It must be durable when this method returns. */
   void put(String name, byte[] content) throws IOException;
+
+  /**
+   * Like {@link #put}, with the content of a file. Override this to avoid loading it into memory.
+   */
+  default void putFile(String name, Path file) throws IOException {
+    put(name, Files.readAllBytes(file));
+  }
 
   /** Returns the content of an object, or empty if the store is available and does not have it. */
   Optional<byte[]> get(String name) throws IOException;

@@ -54,6 +54,14 @@ public interface RaftoralClient extends AutoCloseable {
   }
 
   /**
+   * Like {@link #connect(ClientOptions)}, for a client that exchanges large values through the
+   * cluster's payload store, as do its workers.
+   */
+  static RaftoralClient connect(ClientOptions options, PayloadStore store) {
+    return Providers.clients().withPayloadStore(connect(options), store);
+  }
+
+  /**
    * Starts a run, or returns the existing run with this workflow ID. When this method returns, the
    * start is committed and survives the failure of any minority of nodes.
    *

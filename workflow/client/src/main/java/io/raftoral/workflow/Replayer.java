@@ -27,6 +27,7 @@ public final class Replayer {
   private final List<WorkflowInterceptor> interceptors = new ArrayList<>();
   private final Set<String> excluded = new HashSet<>();
   private @Nullable ValueCodec valueCodec;
+  private @Nullable PayloadStore payloadStore;
   private RunLimits limits = RunLimits.DEFAULT;
   private @Nullable String workflowId;
   private @Nullable Duration timeout;
@@ -86,6 +87,12 @@ public final class Replayer {
     return this;
   }
 
+  /** Sets the cluster's payload store, which is only read. Runs with large values need it. */
+  public Replayer payloadStore(PayloadStore store) {
+    payloadStore = store;
+    return this;
+  }
+
   /** Sets the limits on payloads and journals. Needed if the nodes do not use the defaults. */
   public Replayer limits(RunLimits limits) {
     this.limits = limits;
@@ -133,6 +140,7 @@ public final class Replayer {
                 List.copyOf(types),
                 List.copyOf(interceptors),
                 valueCodec,
+                payloadStore,
                 limits,
                 workflowId,
                 timeout),

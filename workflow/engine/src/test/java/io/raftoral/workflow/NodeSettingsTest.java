@@ -153,6 +153,7 @@ class NodeSettingsTest {
         List.of(),
         List.of(),
         null,
+        null,
         false,
         ReplayCheck.REPORT,
         BootstrapPolicy.MAJORITY,

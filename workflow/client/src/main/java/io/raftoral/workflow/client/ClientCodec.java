@@ -34,8 +34,14 @@ public final class ClientCodec {
    * @param forwarded whether a node sent it on: it is not forwarded again
    * @param relayed whether a node sent it to the leader because it cannot reach the workflow's
    *     owner
+   * @param knowsReferences whether the sender recognizes references to the payload store
    */
-  public record Call(Request request, boolean forwarded, boolean relayed) {
+  public record Call(Request request, boolean forwarded, boolean relayed, boolean knowsReferences) {
+    /** A request from this release. */
+    public Call(Request request, boolean forwarded, boolean relayed) {
+      this(request, forwarded, relayed, true);
+    }
+
     /** A request that is not relayed. */
     public Call(Request request, boolean forwarded) {
       this(request, forwarded, false);
@@ -53,7 +59,10 @@ public final class ClientCodec {
   /** Bytes of a request. */
   public static byte[] encode(Call call) {
     ClientProto.Request.Builder out =
-        ClientProto.Request.newBuilder().setForwarded(call.forwarded()).setRelayed(call.relayed());
+        ClientProto.Request.newBuilder()
+            .setForwarded(call.forwarded())
+            .setRelayed(call.relayed())
+            .setKnowsReferences(call.knowsReferences());
     out.setStrict(call.request() instanceof Request.Strict);
     switch (call.request().plain()) {
       case Request.Strict twice ->
@@ -410,7 +419,10 @@ public final class ClientCodec {
                   "the request needs a newer release: upgrade this node, or use another one");
         };
     return new Call(
-        in.getStrict() ? new Request.Strict(request) : request, in.getForwarded(), in.getRelayed());
+        in.getStrict() ? new Request.Strict(request) : request,
+        in.getForwarded(),
+        in.getRelayed(),
+        in.getKnowsReferences());
   }
 
   /** Bytes of an answer. */

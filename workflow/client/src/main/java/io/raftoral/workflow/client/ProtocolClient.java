@@ -10,6 +10,7 @@ import io.raftoral.workflow.HostPort;
 import io.raftoral.workflow.LaterSignals;
 import io.raftoral.workflow.Names;
 import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.Queues;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
@@ -122,6 +123,19 @@ public final class ProtocolClient implements RaftoralClient {
     if (codec != null) {
       Discreet.tell(interceptors);
     }
+  }
+
+  /** Returns a client with the same connections that uses a payload store; null for none. */
+  public ProtocolClient withPayloadStore(@Nullable PayloadStore store) {
+    return new ProtocolClient(
+        new SealingRequester(requester(), envelopes().withStore(store)),
+        timeout,
+        options,
+        strict,
+        run,
+        by,
+        interceptors,
+        async);
   }
 
   /** Where its requests go, without a codec. */

@@ -312,7 +312,8 @@ final class ProtocolTasks implements Tasks {
   @Override
   public Receipt complete(String execution, String resultJson) {
     byte[] json = ProtocolClient.bytes(resultJson);
-    byte[] sealed = envelopes.seal(json);
+    byte[] sealed =
+        envelopes.seal(json.length <= envelopes.maxValueBytes(0) ? envelopes.offload(json) : json);
     if (sealed.length <= TaskProtocol.MAX_BATCH_BYTES) {
       return report(TaskReport.of(execution, new Result.Value(sealed)));
     }

@@ -8,6 +8,7 @@ import io.raftoral.workflow.ClientOptions;
 import io.raftoral.workflow.ClientProvider;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.HostPort;
+import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.ValueCodec;
@@ -42,6 +43,11 @@ public final class RemoteClient implements ClientProvider {
         address ->
             NettyRequestChannel.connect(
                 address.host(), address.port(), options.cluster(), security));
+  }
+
+  @Override
+  public RaftoralClient withPayloadStore(RaftoralClient client, PayloadStore store) {
+    return ((ProtocolClient) client).withPayloadStore(store);
   }
 
   /** Asks nodes without a client's semantics: for a node that wants to join. */

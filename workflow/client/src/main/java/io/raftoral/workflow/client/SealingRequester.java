@@ -2,6 +2,11 @@ package io.raftoral.workflow.client;
 
 import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.HistoryPage;
+import io.raftoral.workflow.LimitExceededException;
+import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.RaftoralException;
+import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.RequestOutcomeUnknownException;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.RunDivergence;
@@ -11,7 +16,9 @@ import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.payload.LargeValues;
 import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Result;
@@ -19,6 +26,10 @@ import io.raftoral.workflow.wire.Schedule;
 import io.raftoral.workflow.wire.SealedResults;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +41,52 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
 
   @Override
   public Answer ask(Request request, Deadline deadline) {
-    return opened(next.ask(envelopes.seal() ? sealed(request) : request, deadline));
+    boolean seals = envelopes.seal() || envelopes.largeValues() != null;
+    Answer answer =
+        next.ask(
+            seals
+                ? retrying(
+                    deadline,
+                    () -> sealed(request),
+                    why -> new RefusedException(RefusedException.Code.UNAVAILABLE, why))
+                : request,
+            deadline);
+    // An update has been executed by now, so this is no refusal.
+    return retrying(deadline, () -> opened(answer), RequestOutcomeUnknownException::new);
+  }
+
+  /** Retries until the deadline while the payload store is unavailable. */
+  private <T> T retrying(
+      Deadline deadline, Supplier<T> work, Function<String, RaftoralException> timeout) {
+    for (int retries = 0; ; retries++) {
+      try {
+        return work.get();
+      } catch (PayloadException failed) {
+        if (!LargeValues.isOutage(failed)) {
+          throw failed;
+        }
+        if (deadline.isOver()
+            || next.needsCallerThread()
+            || next.isClosed()
+            || Thread.currentThread().isInterrupted()) {
+          throw timeout.apply(String.valueOf(failed.getMessage()));
+        }
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(deadline.pauseLeftMs(retries)));
+      }
+    }
+  }
+
+  private byte[] sealed(byte[] json) {
+    int max = envelopes.maxValueBytes(Integer.MAX_VALUE);
+    if (json.length > max) {
+      throw new LimitExceededException(
+          "the value has "
+              + json.length
+              + " bytes, which exceeds the payload store's limit of "
+              + max
+              + " bytes");
+    }
+    return envelopes.seal(envelopes.offload(json));
   }
 
   @Override
@@ -48,7 +104,7 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
               again.requestId(),
               again.reuse(),
               again.signal(),
-              again.signal().isEmpty() ? again.signalJson() : envelopes.seal(again.signalJson()),
+              again.signal().isEmpty() ? again.signalJson() : sealed(again.signalJson()),
               again.strict(),
               again.queue(),
               again.update());
@@ -57,13 +113,13 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
               signal.workflowId(),
               signal.requestId(),
               signal.name(),
-              envelopes.seal(signal.json()),
+              sealed(signal.json()),
               signal.update(),
               signal.run(),
               signal.strict(),
               signal.by());
       case Request.Query query ->
-          new Request.Query(query.workflowId(), query.name(), envelopes.seal(query.argumentJson()));
+          new Request.Query(query.workflowId(), query.name(), sealed(query.argumentJson()));
       case Request.CreateSchedule create -> {
         Schedule schedule = create.schedule();
         yield new Request.CreateSchedule(
@@ -91,7 +147,7 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
         start.type(),
         start.version(),
         start.workflowId(),
-        envelopes.seal(start.inputJson()),
+        sealed(start.inputJson()),
         start.timeoutMs(),
         start.headers(),
         start.delayMs());
@@ -145,7 +201,7 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
   }
 
   private boolean opens(byte[] stored) {
-    return envelopes.areSecret() && Envelopes.isSealed(stored);
+    return envelopes.areSecret() && Envelopes.isSealed(stored) || ValueReference.is(stored);
   }
 
   private Schedule shown(Schedule schedule) {

@@ -1,7 +1,9 @@
 package io.raftoral.workflow.payload;
 
 import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.NodeSettings;
 import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.ValueCodec.Encoded;
 import java.nio.charset.StandardCharsets;
@@ -20,11 +22,13 @@ import org.jspecify.annotations.Nullable;
  * says by itself whether it is in an envelope. It is text, since values stand in texts too, such as
  * what a run's history has of an exception.
  *
- * <p><em>Sealing</em> puts a value into an envelope, <em>opening</em> takes it out.
+ * <p><em>Sealing</em> puts a value into an envelope, <em>opening</em> takes it out. A large value
+ * is <em>offloaded</em> to the payload store instead. Its {@link ValueReference} counts as sealed,
+ * and opening it blocks for the download.
  */
 public final class Envelopes {
   /** Without a codec: values stay as they are, and those in envelopes cannot be read. */
-  public static final Envelopes NONE = new Envelopes(null);
+  public static final Envelopes NONE = new Envelopes(null, null);
 
   private static final String CANNOT_ENCRYPT = " cannot be encrypted: ";
   private static final String CANNOT_DECRYPT = " cannot be decrypted: ";
@@ -42,17 +46,108 @@ public final class Envelopes {
   private static final Base64.Encoder ENCODER = Base64.getUrlEncoder().withoutPadding();
 
   private final @Nullable ValueCodec codec;
+  private final @Nullable LargeValues large;
 
   /** The parts of an envelope. */
   private record Parts(Encoded value, String digest) {}
 
-  private Envelopes(@Nullable ValueCodec codec) {
+  private Envelopes(@Nullable ValueCodec codec, @Nullable LargeValues large) {
+    this.large = large;
     this.codec = codec;
   }
 
   /** Of this codec, null for none. */
   public static Envelopes of(@Nullable ValueCodec codec) {
-    return codec == null ? NONE : new Envelopes(codec);
+    return codec == null ? NONE : new Envelopes(codec, null);
+  }
+
+  /** Returns a copy that uses a payload store as a client does; null for none. */
+  public Envelopes withStore(@Nullable PayloadStore store) {
+    return store == null ? of(codec) : with(LargeValues.of(store));
+  }
+
+  /** Returns a copy with the given access to a payload store. */
+  public Envelopes with(LargeValues changed) {
+    return new Envelopes(codec, changed);
+  }
+
+  /**
+   * Returns a copy for what a node sends to clients and workers. It offloads only what does not fit
+   * into a message, since the receiver may have no store.
+   */
+  public Envelopes forTransfer() {
+    return large == null
+        ? this
+        : with(
+            new LargeValues(
+                large.store().withThresholdBytes(NodeSettings.MAX_PAYLOAD_BYTES),
+                () -> LargeValues.TRANSFERS,
+                large.nowMs(),
+                large.random()));
+  }
+
+  /** Returns the access to the payload store, or null if there is none. */
+  public @Nullable LargeValues largeValues() {
+    return large;
+  }
+
+  /** Returns the size limit of values: the payload store's, if there is one. */
+  public int maxValueBytes(int withoutStore) {
+    return large == null ? withoutStore : large.store().maxValueBytes();
+  }
+
+  /** Whether {@link #offload} would write a value to the payload store. */
+  public boolean isLarge(byte[] json) {
+    return large != null && json.length > large.store().thresholdBytes() && !isSealed(json);
+  }
+
+  /**
+   * Writes a large value to the payload store, encrypted if values are, and returns its reference.
+   * Returns any other value unchanged.
+   *
+   * @throws PayloadException if the store or the codec fails
+   */
+  public byte[] offload(byte[] json) {
+    return isLarge(json) ? upload(json) : json;
+  }
+
+  private byte[] upload(byte[] json) {
+    TransferScope.admit(json.length);
+    LargeValues to = Objects.requireNonNull(large);
+    if (!seal()) {
+      return to.upload(json, json.length, "").encode();
+    }
+    Encoded encoded = encode(Objects.requireNonNull(codec), json);
+    return to.upload(encoded.bytes(), json.length, encoded.key()).encode();
+  }
+
+  /**
+   * Downloads and verifies an object, without decrypting it.
+   *
+   * @throws PayloadException if the store fails, or the object is missing or corrupt
+   */
+  public byte[] fetchObject(ValueReference reference) {
+    return download("a value", reference);
+  }
+
+  private byte[] download(String what, ValueReference reference) {
+    if (large == null) {
+      throw LargeValues.notConfigured(what, reference);
+    }
+    TransferScope.admit(reference.jsonBytes());
+    return large.download(what, reference);
+  }
+
+  /** Returns a value as it would be stored without a payload store: as JSON, or in an envelope. */
+  public byte[] inline(String what, byte[] stored) {
+    ValueReference reference = ValueReference.of(stored);
+    if (reference == null) {
+      return stored;
+    }
+    byte[] content = download(what, reference);
+    return reference.keyId().isEmpty()
+        ? content
+        : Payloads.bytes(BEGIN + reference.keyId() + ":" + ENCODER.encodeToString(content) + ")");
   }
 
   /**
@@ -91,11 +186,13 @@ public final class Envelopes {
   }
 
   /**
-   * Whether {@link #open} failed because the codec is broken, and not because a working codec
-   * rejected the value.
+   * Whether {@link #open} failed because the codec or the payload store is down, and not because a
+   * working codec rejected the value.
    */
   public static boolean isCodecOutage(PayloadException failure) {
-    return failure.getCause() != null && !(failure.getCause() instanceof PayloadException);
+    return LargeValues.isFailure(failure)
+        ? LargeValues.isOutage(failure)
+        : failure.getCause() != null && !(failure.getCause() instanceof PayloadException);
   }
 
   // ----------------------------------------------------------------------------------------------
@@ -124,11 +221,18 @@ public final class Envelopes {
         : Payloads.bytes(envelope(by, json, withDigest));
   }
 
+  private static Encoded encode(ValueCodec by, byte[] value) {
+    try {
+      return Objects.requireNonNull(by.encode(value), "the codec returned null");
+    } catch (RuntimeException failed) {
+      throw cannotEncrypt(failed);
+    }
+  }
+
   private static String envelope(ValueCodec by, byte[] value, boolean withDigest) {
-    Encoded encoded;
+    Encoded encoded = encode(by, value);
     byte[] digest;
     try {
-      encoded = Objects.requireNonNull(by.encode(value), "the codec returned null");
       digest = withDigest ? by.digest(value) : new byte[0];
     } catch (RuntimeException failed) {
       throw cannotEncrypt(failed);
@@ -171,6 +275,11 @@ public final class Envelopes {
     if (!seal()) {
       return stored;
     }
+    ValueReference reference = ValueReference.of(stored);
+    if (reference != null) {
+      String currentKey = keyId(seal(Payloads.bytes("null")));
+      return currentKey.equals(reference.keyId()) ? stored : upload(open("a stored value", stored));
+    }
     byte[] fresh = seal(open("a stored value", stored), withDigest);
     return !isSealed(fresh) || keyId(fresh).equals(keyId(stored)) ? stored : fresh;
   }
@@ -184,11 +293,12 @@ public final class Envelopes {
   // ----------------------------------------------------------------------------------------------
   // opening
 
-  /** Whether a value is in an envelope. */
+  /** Whether a value is in an envelope or in the payload store. */
   public static boolean isSealed(byte[] value) {
     return value.length > MARK.length
-        && value[0] == MARK[0]
-        && Arrays.equals(value, 0, MARK.length, MARK, 0, MARK.length);
+            && value[0] == MARK[0]
+            && Arrays.equals(value, 0, MARK.length, MARK, 0, MARK.length)
+        || ValueReference.is(value);
   }
 
   /** Whether a text is in an envelope, or begins with one. */
@@ -206,6 +316,10 @@ public final class Envelopes {
     if (!isSealed(stored)) {
       return stored;
     }
+    ValueReference reference = ValueReference.of(stored);
+    if (reference != null) {
+      return open(what, reference);
+    }
     Parts parts = parts(Payloads.text(stored));
     if (parts == null) {
       throw new PayloadException(what + " is neither JSON nor an encrypted value");
@@ -213,8 +327,22 @@ public final class Envelopes {
     if (codec == null) {
       throw unreadable(what, stored);
     }
+    return decode(codec, what, parts.value);
+  }
+
+  private byte[] open(String what, ValueReference reference) {
+    if (reference.keyId().isEmpty()) {
+      return download(what, reference);
+    }
+    if (codec == null) {
+      throw withoutCodec(what, notice(reference.keyId(), reference.jsonBytes() + " bytes"));
+    }
+    return decode(codec, what, new Encoded(reference.keyId(), download(what, reference)));
+  }
+
+  private static byte[] decode(ValueCodec by, String what, Encoded value) {
     try {
-      return Objects.requireNonNull(codec.decode(parts.value), "the codec returned null");
+      return Objects.requireNonNull(by.decode(value), "the codec returned null");
     } catch (RuntimeException failed) {
       throw new PayloadException(what + CANNOT_DECRYPT + failed.getMessage(), failed);
     }
@@ -222,10 +350,17 @@ public final class Envelopes {
 
   /** Says that a value is sealed where nobody has expected that. */
   static PayloadException unreadable(String what, byte[] stored) {
+    ValueReference reference = ValueReference.of(stored);
+    return reference == null
+        ? withoutCodec(what, NONE.showText(Payloads.text(stored)))
+        : LargeValues.notConfigured(what, reference);
+  }
+
+  private static PayloadException withoutCodec(String what, String shown) {
     return new PayloadException(
         what
             + " is "
-            + NONE.showText(Payloads.text(stored))
+            + shown
             + ", and no value codec is configured: configure the cluster's value codec on this node or client");
   }
 
@@ -281,6 +416,11 @@ public final class Envelopes {
     }
     if (!isSealed(one) && !isSealed(other)) {
       return Comparison.DIFFERENT;
+    }
+    ValueReference left = ValueReference.of(one);
+    ValueReference right = ValueReference.of(other);
+    if (left != null && right != null && left.keyId().isEmpty() && right.keyId().isEmpty()) {
+      return left.sha256().equals(right.sha256()) ? Comparison.SAME : Comparison.DIFFERENT;
     }
     Parts first = isSealed(one) ? parts(Payloads.text(one)) : null;
     Parts second = isSealed(other) ? parts(Payloads.text(other)) : null;

@@ -3,6 +3,7 @@ package io.raftoral.workflow.wire;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.Names;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -34,6 +35,14 @@ public final class TaskProtocol {
   private static final Duration MAX_LEASE = Duration.ofMinutes(10);
 
   private TaskProtocol() {}
+
+  /**
+   * Returns the progress report which says that the handler has returned, and that its result is on
+   * its way to the payload store. It is not JSON, so no handler can report it.
+   */
+  public static byte[] uploadingResult() {
+    return "uploading".getBytes(StandardCharsets.US_ASCII);
+  }
 
   /**
    * Returns a lease in milliseconds, or throws a {@link ConfigurationException} if it is out of

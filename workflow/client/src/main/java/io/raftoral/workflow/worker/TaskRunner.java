@@ -87,11 +87,19 @@ final class TaskRunner implements EffectProgress, EffectCounts {
       result = call(mayStart, stopped);
       // A handler may leave its thread's interrupt status set.
       boolean ignored = Thread.interrupted();
-      Result plain = result;
+      Result plain = result instanceof Result.Value value ? offload(value, stopped) : result;
       return plain == null ? null : withCodec(() -> SealedResults.seal(envelopes, plain), stopped);
     } catch (InterruptedException | PayloadException unsealed) {
       return result == null ? null : Result.UNKNOWN;
     }
+  }
+
+  private Result offload(Result.Value value, BooleanSupplier stopped) throws InterruptedException {
+    if (!envelopes.isLarge(value.json())) {
+      return value;
+    }
+    onProgress.accept(TaskProtocol.uploadingResult());
+    return new Result.Value(withCodec(() -> envelopes.offload(value.json()), stopped));
   }
 
   private @Nullable Result call(BooleanSupplier mayStart, BooleanSupplier stopped)
@@ -130,10 +138,10 @@ final class TaskRunner implements EffectProgress, EffectCounts {
     }
     try {
       byte[] json = PAYLOADS.encode("the result of " + type, type.resultType(), value);
-      return json.length <= execution.maxPayloadBytes()
+      int max = envelopes.maxValueBytes(execution.maxPayloadBytes());
+      return json.length <= max
           ? new Result.Value(json)
-          : logged(
-              TaskProtocol.oversized(type.toString(), json.length, execution.maxPayloadBytes()));
+          : logged(TaskProtocol.oversized(type.toString(), json.length, max));
     } catch (RuntimeException | Error unwritable) {
       return logged(TaskProtocol.unrecordable(Result.Failure.of(unwritable)));
     }
@@ -153,7 +161,7 @@ final class TaskRunner implements EffectProgress, EffectCounts {
         }
         if (first) {
           LOG.warn(
-              "{} of {} waits for the value codec: {}",
+              "{} of {} waits for the value codec or the payload store: {}",
               handler.type(),
               execution.effect().workflowId(),
               failed.getMessage());

@@ -360,14 +360,14 @@ final class Commands {
         existing == null || replacesExisting
             ? requireStartableType(start.type(), version)
             : requireLocalType(start.type(), version);
-    byte[] json = canonicalizeInput(type, start.inputJson());
+    byte[] json = canonicalizeInput(type, start.inputJson(), maxValueBytes());
     byte[] input =
         existing != null
                 && !replacesExisting
                 && existing.type().equals(type.name())
                 && isSameInput(type, existing.startInput(), json)
             ? existing.startInput()
-            : sealInput(json);
+            : sealInput(offload(json));
     return new Command.Start(
         clock.nowMs(),
         id,
@@ -566,9 +566,8 @@ final class Commands {
    * Returns the input to store. It is decoded and encoded again, so that equal inputs have equal
    * bytes, unless that would drop properties that another build may need.
    */
-  private byte[] canonicalizeInput(WorkflowType<?, ?> type, byte[] input) {
+  private byte[] canonicalizeInput(WorkflowType<?, ?> type, byte[] input, int max) {
     byte[] inputJson = decrypt("the input for workflow type " + type.name(), input);
-    int max = config.limits().maxPayloadBytes();
     if (inputJson.length > max) {
       throw new LimitExceededException(
           "the input has "
@@ -664,6 +663,20 @@ final class Commands {
     return RequestValues.open(config.envelopes(), what, json);
   }
 
+  private int maxValueBytes() {
+    return config.envelopes().maxValueBytes(config.limits().maxPayloadBytes());
+  }
+
+  /** Moves a large value to the payload store. Before format 5 it stays inline if it fits. */
+  private byte[] offload(byte[] json) {
+    if (json.length > config.limits().maxPayloadBytes()) {
+      requireFormatOrFailFast(Format.FIFTH, "a value of " + json.length + " bytes");
+    }
+    return capabilities.format() >= Format.FIFTH
+        ? RequestValues.seal(config.envelopes()::offload, json)
+        : json;
+  }
+
   /**
    * Returns an input in its stored form. If encryption is configured, a run never starts with a
    * plaintext input: the start is rejected until every member can read encrypted values.
@@ -682,7 +695,7 @@ final class Commands {
    */
   private byte[] sealSignal(byte[] json) {
     return capabilities.format() >= Format.THIRD
-        ? RequestValues.seal(config.envelopes()::seal, json)
+        ? RequestValues.seal(config.envelopes()::seal, offload(json))
         : json;
   }
 
@@ -758,7 +771,7 @@ final class Commands {
 
   private byte[] scheduleInput(
       WorkflowType<?, ?> type, Schedule wanted, @Nullable Schedule present, boolean replace) {
-    byte[] json = canonicalizeInput(type, wanted.input());
+    byte[] json = canonicalizeInput(type, wanted.input(), config.limits().maxPayloadBytes());
     return present == null || !present.type().equals(wanted.type())
         ? sealInput(json)
         : replace && capabilities.format() >= Format.THIRD
@@ -788,7 +801,7 @@ final class Commands {
 
   private boolean acceptsInput(WorkflowType<?, ?> type, byte[] input) {
     try {
-      var _ = canonicalizeInput(type, input);
+      var _ = canonicalizeInput(type, input, config.limits().maxPayloadBytes());
       return true;
     } catch (RefusedException unreadable) {
       return false;
@@ -825,7 +838,10 @@ final class Commands {
             && present.type().equals(wanted.type())
             && (type == null
                 ? Arrays.equals(decrypt(what, present.input()), json)
-                : isSameInput(type, present.input(), canonicalizeInput(type, json)));
+                : isSameInput(
+                    type,
+                    present.input(),
+                    canonicalizeInput(type, json, config.limits().maxPayloadBytes())));
     return present != null && unchanged ? present.input() : sealInput(json);
   }
 
@@ -920,7 +936,7 @@ final class Commands {
   // validation
 
   private void checkSize(String signal, byte[] json) {
-    int max = config.limits().maxPayloadBytes();
+    int max = maxValueBytes();
     if (json.length > max) {
       throw new LimitExceededException(
           "the value of signal "

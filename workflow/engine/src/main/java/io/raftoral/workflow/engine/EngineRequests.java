@@ -12,6 +12,7 @@ import io.raftoral.workflow.engine.cluster.Proposer;
 import io.raftoral.workflow.engine.cluster.WorkflowTypes;
 import io.raftoral.workflow.engine.lifecycle.Runs;
 import io.raftoral.workflow.engine.owners.Ownership;
+import io.raftoral.workflow.engine.replica.RunMemory;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Command;
@@ -20,6 +21,7 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.engine.task.TaskBoard;
 import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.payload.TransferScope;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
@@ -193,7 +195,12 @@ public final class EngineRequests {
       throw noLeader(request);
     }
     RunInfo found = commands.existingRun(request);
-    Command command = commands.toCommand(request, found, bound);
+    Command command;
+    // The node has few threads for such requests, so they need no admission.
+    try (RunMemory.Transfer memory = bound.memory().new Transfer();
+        TransferScope _ = TransferScope.open(memory::add)) {
+      command = commands.toCommand(request, found, bound);
+    }
     if (found != null && command instanceof Command.Start) {
       CompletableFuture<Answer> answer = new CompletableFuture<>();
       completeStart(answer, found, command, found);

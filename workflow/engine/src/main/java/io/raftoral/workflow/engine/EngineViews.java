@@ -30,6 +30,7 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Answer.Refusal;
 import io.raftoral.workflow.wire.Format;
@@ -454,7 +455,7 @@ public final class EngineViews {
         || info.format() == Format.FIRST) {
       return end;
     }
-    if (!Payloads.differsForClients(type.resultType())) {
+    if (!Payloads.differsForClients(type.resultType()) || ValueReference.is(value.json())) {
       return end;
     }
     Envelopes envelopes = config.envelopes();

@@ -1,5 +1,7 @@
 package io.raftoral.workflow.engine;
 
+import io.raftoral.workflow.LimitExceededException;
+import io.raftoral.workflow.NodeSettings;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
@@ -13,13 +15,16 @@ import io.raftoral.workflow.engine.cluster.WorkflowTypes;
 import io.raftoral.workflow.engine.lifecycle.Runs;
 import io.raftoral.workflow.engine.operation.Variable;
 import io.raftoral.workflow.engine.replica.QueryReplica;
+import io.raftoral.workflow.engine.replica.RunMemory;
 import io.raftoral.workflow.engine.replica.WorkflowLog;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.lint.scan.CodeAnalysis;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.payload.TransferScope;
 import io.raftoral.workflow.payload.TypedValue;
+import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.weave.ObjectQueries;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Result;
@@ -99,6 +104,26 @@ final class Queries {
    * @param replica has replayed the run up to that position; null to read the stored variables
    */
   byte[] execute(Request.Query request, long run, long position, @Nullable QueryReplica replica) {
+    Runs open = runs.get();
+    if (open == null) {
+      return evaluate(request, run, position, replica);
+    }
+    try (RunMemory.Transfer memory = open.memory().new Transfer();
+        TransferScope _ = TransferScope.open(bytes -> reserve(memory, bytes))) {
+      return evaluate(request, run, position, replica);
+    }
+  }
+
+  private static void reserve(RunMemory.Transfer memory, int bytes) {
+    if (!memory.tryAdd(bytes)) {
+      throw new RefusedException(
+          RefusedException.Code.OVERLOADED,
+          "the memory budget has no capacity for the query's large values; try again later");
+    }
+  }
+
+  private byte[] evaluate(
+      Request.Query request, long run, long position, @Nullable QueryReplica replica) {
     String id = request.workflowId();
     String name = request.name();
     RunInfo newest = reader.info(id);
@@ -137,6 +162,11 @@ final class Queries {
     byte[] variable = variables.get(name);
     if (variable == null && open != null) {
       variable = open.initialValue(info.run(), name);
+    }
+    if (variable != null
+        && ValueReference.sizeOf(variable) > NodeSettings.MAX_PAYLOAD_BYTES
+        && ValueReference.is(variable)) {
+      return variable;
     }
     if (variable != null) {
       return seal(
@@ -184,7 +214,17 @@ final class Queries {
   }
 
   private byte[] seal(byte[] json) {
-    return RequestValues.seal(envelopes::seal, json);
+    int max = envelopes.maxValueBytes(Integer.MAX_VALUE);
+    if (json.length > max) {
+      throw new LimitExceededException(
+          "the query's result has "
+              + json.length
+              + " bytes, which exceeds the payload store's limit of "
+              + max
+              + " bytes");
+    }
+    return RequestValues.seal(
+        plain -> envelopes.seal(envelopes.forTransfer().offload(plain)), json);
   }
 
   /** Decrypts a stored value. A missing key is retryable, because another node may have it. */

@@ -1,21 +1,38 @@
 package io.raftoral.workflow.engine;
 
+import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RefusedException.Code;
 import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.payload.ValueReference;
 import java.util.function.UnaryOperator;
 
 /** Encrypts and decrypts the values of client requests, and turns failures into refusals. */
 final class RequestValues {
   private RequestValues() {}
 
-  /** Decrypts what a client has sent. A codec outage is retryable; a value that a working codec cannot read is a bad request. */
+  /**
+   * Decrypts what a client has sent. A codec outage is retryable; a value that a working codec
+   * cannot read is a bad request.
+   */
   static byte[] open(Envelopes envelopes, String what, byte[] sent) {
+    int size = ValueReference.sizeOf(sent);
+    int max = envelopes.maxValueBytes(Integer.MAX_VALUE);
+    if (size > max && ValueReference.is(sent)) {
+      throw new LimitExceededException(
+          what
+              + " has "
+              + size
+              + " bytes, which exceeds the payload store's limit of "
+              + max
+              + " bytes");
+    }
     try {
       return envelopes.open(what, sent);
     } catch (PayloadException failure) {
-      throw refusal(Envelopes.isCodecOutage(failure) ? Code.UNAVAILABLE : Code.BAD_REQUEST, failure);
+      throw refusal(
+          Envelopes.isCodecOutage(failure) ? Code.UNAVAILABLE : Code.BAD_REQUEST, failure);
     }
   }
 
@@ -29,6 +46,7 @@ final class RequestValues {
   }
 
   private static RefusedException refusal(Code code, PayloadException failure) {
-    return new RefusedException(code, "the node cannot process the request: " + failure.getMessage());
+    return new RefusedException(
+        code, "the node cannot process the request: " + failure.getMessage());
   }
 }

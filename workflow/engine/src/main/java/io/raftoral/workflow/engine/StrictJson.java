@@ -11,6 +11,7 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Schedule;
 import java.lang.reflect.Type;
@@ -139,7 +140,9 @@ public final class StrictJson {
   }
 
   private void check(String what, Type type, byte[] stored) {
-    if (Envelopes.isSealed(stored) && !envelopes.areSecret()) {
+    if (ValueReference.is(stored)
+        ? envelopes.largeValues() == null
+        : Envelopes.isSealed(stored) && !envelopes.areSecret()) {
       // This node cannot decrypt it. The node that executes the request must be able to, or reports
       // the error.
       return;

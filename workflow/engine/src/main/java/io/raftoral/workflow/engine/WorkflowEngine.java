@@ -30,6 +30,7 @@ import io.raftoral.workflow.engine.deploy.ReplayGate;
 import io.raftoral.workflow.engine.index.RunIndex;
 import io.raftoral.workflow.engine.index.SearchableFields;
 import io.raftoral.workflow.engine.lifecycle.JournalReplays;
+import io.raftoral.workflow.engine.lifecycle.PayloadCollector;
 import io.raftoral.workflow.engine.lifecycle.Runs;
 import io.raftoral.workflow.engine.owners.LeaseTimes;
 import io.raftoral.workflow.engine.owners.Ownership;
@@ -50,6 +51,7 @@ import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateImage;
 import io.raftoral.workflow.engine.state.store.StateReader;
+import io.raftoral.workflow.payload.LargeValues;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
@@ -125,6 +127,7 @@ public final class WorkflowEngine implements StateMachine {
   private volatile PeerChannel peerChannel = PeerChannel.NONE;
 
   private volatile CrashGuard crashGuard;
+  private volatile @Nullable PayloadCollector payloadCollector;
   private volatile ReplayCheck replayCheck = ReplayCheck.OFF;
 
   /**
@@ -147,13 +150,13 @@ public final class WorkflowEngine implements StateMachine {
    * class files.
    */
   public WorkflowEngine(
-      EngineConfig config,
+      EngineConfig given,
       List<WorkflowType<?, ?>> types,
       StateStore store,
       EngineRuntime runtime,
       NodeListener listener,
       ToIntFunction<WorkflowType<?, ?>> fingerprints) {
-    this.config = config;
+    config = withOwnPayloadFolder(given, runtime);
     this.types = new WorkflowTypes(types);
     this.runtime = runtime;
     this.listener = listener;
@@ -210,6 +213,7 @@ public final class WorkflowEngine implements StateMachine {
     healthChecks.register("replay-check", NodeProblem.Severity.DEGRADED, gate::problem);
     runs.setBlockedObserver(gate::onReplicaBlocked);
     gate.start();
+    startPayloadCollector();
     runs.startReplicas(reader.awakeRuns());
     new CatchUpWatch(runtime, group, leadership, waits, crashGuard, runs::recovered).start();
     restoreQueueAlarms();
@@ -223,6 +227,34 @@ public final class WorkflowEngine implements StateMachine {
   public JournalReplays bindForReplay() {
     assemble(new DetachedGroup(config.group()));
     return components().runs.replays();
+  }
+
+  /** Clusters may share a payload store, and each must collect only its own objects. */
+  private EngineConfig withOwnPayloadFolder(EngineConfig given, EngineRuntime runtime) {
+    LargeValues large = given.envelopes().largeValues();
+    return large == null
+        ? given
+        : given.withEnvelopes(
+            given
+                .envelopes()
+                .with(
+                    new LargeValues(
+                        large.store(),
+                        () -> LargeValues.folderOf(clusterId),
+                        () -> clock().nowMs(),
+                        runtime::randomLong)));
+  }
+
+  private void startPayloadCollector() {
+    LargeValues large = config.envelopes().largeValues();
+    if (large != null) {
+      PayloadCollector collector =
+          new PayloadCollector(large, runtime, components().proposer::isLeader, this::backupView);
+      payloadCollector = collector;
+      healthChecks.register(
+          "payload-cleanup", NodeProblem.Severity.DEGRADED, collector::healthProblem);
+      collector.start();
+    }
   }
 
   private void assemble(Group group) {
@@ -871,6 +903,10 @@ public final class WorkflowEngine implements StateMachine {
 
   private void stop(boolean abandon) {
     stopped = true;
+    PayloadCollector collector = payloadCollector;
+    if (collector != null) {
+      collector.stop();
+    }
     BoundComponents now = components;
     if (now != null) {
       now.gate.stop();

@@ -100,7 +100,7 @@ final class FileReplay {
           EngineConfig.of(unpack(store).cluster(), NODE_NAME, NodeComponents.GROUP)
               .withLimits(request.limits())
               .withInterceptors(request.interceptors())
-              .withEnvelopes(Envelopes.of(request.valueCodec()));
+              .withEnvelopes(Envelopes.of(request.valueCodec()).withStore(request.payloadStore()));
       WorkflowEngine engine =
           new WorkflowEngine(config, request.types(), store, runtime, NodeListener.NONE);
       try {

@@ -392,7 +392,7 @@ final class NodeComponents {
                 settings.labels()))
         .withLimits(settings.limits())
         .withInterceptors(settings.interceptors())
-        .withEnvelopes(Envelopes.of(settings.valueCodec()))
+        .withEnvelopes(Envelopes.of(settings.valueCodec()).withStore(settings.payloadStore()))
         .withRetention(
             new RetentionPolicy(
                 settings.retention() == null

@@ -13,6 +13,7 @@ import io.raftoral.workflow.client.ClientCodec;
 import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.client.Requester;
 import io.raftoral.workflow.engine.cluster.LatencyRecorder;
+import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Answer.Refusal;
 import io.raftoral.workflow.wire.Request;
@@ -161,7 +162,7 @@ final class RequestServer implements RequestHandler {
         call.relayed()
             ? admit(call.request(), false, deadline)
             : serve(call.request(), call.forwarded(), deadline),
-        answer -> send(reply, answer),
+        answer -> send(reply, call.knowsReferences() ? answer : withoutReference(answer)),
         failure -> send(reply, RequestThreads.refusal(failure)));
   }
 
@@ -181,6 +182,25 @@ final class RequestServer implements RequestHandler {
           failure -> {});
     }
     return answer;
+  }
+
+  /** An older client would hand a reference to its caller as if it were JSON. */
+  private static Answer withoutReference(Answer answer) {
+    ValueReference reference =
+        switch (answer) {
+          case Answer.Completed completed -> ValueReference.of(completed.resultJson());
+          case Answer.Answered answered -> ValueReference.of(answered.json());
+          default -> null;
+        };
+    return reference == null
+        ? answer
+        : new Answer.Refused(
+            Refusal.LIMIT_EXCEEDED,
+            "the request succeeded, but its result of "
+                + reference.jsonBytes()
+                + " bytes is object "
+                + reference.name()
+                + " in the payload store: read it with a client of release 0.5.0 or later");
   }
 
   private void recordMetrics(Request request, Answer answer, long nanos) {

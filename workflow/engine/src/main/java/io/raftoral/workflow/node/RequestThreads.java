@@ -3,8 +3,10 @@ package io.raftoral.workflow.node;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.proto.log.Workers;
 import io.raftoral.workflow.RaftoralException;
+import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.client.Deadline;
+import io.raftoral.workflow.payload.TransferScope;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Answer.Refusal;
 import java.util.concurrent.CancellationException;
@@ -29,6 +31,17 @@ final class RequestThreads implements AutoCloseable {
   /** Threads that may block on the disk. */
   private static final int WORKERS = 2;
 
+  private static final int MAX_WAITING_TRANSFERS = 64;
+
+  /** Abandons a task that is about to use the payload store. It has had no effect so far. */
+  private static final class NeedsTransfer extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    NeedsTransfer() {
+      super(null, null, false, false);
+    }
+  }
+
   /** The response to a request that was not executed because the worker queue is full. */
   static final Answer.Refused OVERLOADED =
       new Answer.Refused(
@@ -36,6 +49,10 @@ final class RequestThreads implements AutoCloseable {
 
   private final ScheduledThreadPoolExecutor timer;
   private final Workers workers;
+
+  /** Serves the requests that need the payload store, so that a slow store delays only these. */
+  private final Workers transferWorkers;
+
   private final StuckWorkers stuckWorkers;
   private final QueryExecutor queries;
 
@@ -66,6 +83,11 @@ final class RequestThreads implements AutoCloseable {
         Workers.occasional(
             Integer.MAX_VALUE,
             Thread.ofPlatform().daemon().name(name + "-request-timer-setter").factory());
+    transferWorkers =
+        new Workers(
+            WORKERS,
+            MAX_WAITING_TRANSFERS,
+            Thread.ofPlatform().daemon().name(name + "-payloads-", 1).factory());
     stuckWorkers = new StuckWorkers(workers);
     queries = new QueryExecutor(name, this);
     var _ =
@@ -116,11 +138,42 @@ final class RequestThreads implements AutoCloseable {
   boolean trySubmit(
       @Nullable Object key, CompletableFuture<Answer> answer, Supplier<@Nullable Answer> task) {
     try {
-      workers.execute(() -> stuckWorkers.run(key, () -> complete(answer, task)));
+      workers.execute(
+          () -> stuckWorkers.run(key, () -> complete(answer, () -> runOrHandOver(answer, task))));
       return true;
     } catch (RejectedExecutionException e) {
       return false;
     }
+  }
+
+  private @Nullable Answer runOrHandOver(
+      CompletableFuture<Answer> answer, Supplier<@Nullable Answer> task) {
+    try (TransferScope _ =
+        TransferScope.open(
+            _ -> {
+              throw new NeedsTransfer();
+            })) {
+      return task.get();
+    } catch (NeedsTransfer _) {
+      try {
+        transferWorkers.execute(() -> complete(answer, task));
+        return null;
+      } catch (RejectedExecutionException full) {
+        // The task reports the refusal, since it knows whether an earlier attempt may have
+        // succeeded.
+        try (TransferScope _ = TransferScope.open(RequestThreads::refuseTransfer)) {
+          return task.get();
+        }
+      }
+    }
+  }
+
+  private static void refuseTransfer(int bytes) {
+    throw new RefusedException(
+        RefusedException.Code.OVERLOADED,
+        "too many requests wait for the payload store to transfer "
+            + bytes
+            + " more bytes: try again later");
   }
 
   private static void complete(CompletableFuture<Answer> answer, Supplier<@Nullable Answer> task) {
@@ -213,6 +266,7 @@ final class RequestThreads implements AutoCloseable {
   public void close() {
     timer.shutdownNow();
     workers.shutdown();
+    transferWorkers.shutdown();
     queries.close();
     timerDelegate.shutdown();
   }

@@ -113,10 +113,11 @@ final class RunningNode implements RaftoralNode, MetricsSource {
             cause -> Futures.whenEnded(started, () -> onFailure(cause)));
     client =
         new ProtocolClient(
-            components.server.requester(),
-            settings.clientTimeout(),
-            settings.clientInterceptors(),
-            settings.valueCodec());
+                components.server.requester(),
+                settings.clientTimeout(),
+                settings.clientInterceptors(),
+                settings.valueCodec())
+            .withPayloadStore(settings.payloadStore());
     // A failure during assembly is handled only once the node is fully constructed.
     started.complete(this);
   }

@@ -72,6 +72,7 @@ final class OddMachines implements AutoCloseable {
                   List.of(),
                   List.of(),
                   null,
+                  null,
                   false,
                   ReplayCheck.REPORT,
                   BootstrapPolicy.MAJORITY,

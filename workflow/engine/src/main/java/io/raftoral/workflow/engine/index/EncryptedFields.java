@@ -2,7 +2,10 @@ package io.raftoral.workflow.engine.index;
 
 import io.raftoral.workflow.RefusedException;
 
-/** The errors for searches that depend on encrypted data. Answering them would silently omit matching runs. */
+/**
+ * The errors for searches that depend on encrypted data. Answering them would silently omit
+ * matching runs.
+ */
 public final class EncryptedFields {
   /** Stands in the index for an encrypted value. It is not JSON, so it equals no real value. */
   static final String MARKER = "encrypted";
@@ -13,15 +16,22 @@ public final class EncryptedFields {
 
   /** The error for a condition on an encrypted variable or input field. */
   public static RefusedException condition(String name) {
-    return refusal("\"" + name + "\" is encrypted and cannot be searched; put the value in a searchable header" + NARROW);
+    return refusal(
+        "\""
+            + name
+            + "\" is encrypted and cannot be searched, or is part of a value in the payload store; put the value in a searchable header"
+            + NARROW);
   }
 
   static RefusedException failureMessage() {
-    return refusal("failure messages are encrypted and cannot be searched; search by the exception's class name" + NARROW);
+    return refusal(
+        "failure messages are encrypted and cannot be searched; search by the exception's class name"
+            + NARROW);
   }
 
   static RefusedException freeText() {
-    return refusal("no ID or header matches; other searchable values are encrypted and cannot be searched");
+    return refusal(
+        "no ID or header matches; other searchable values are encrypted and cannot be searched");
   }
 
   private static RefusedException refusal(String message) {

@@ -7,6 +7,7 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.SearchValues;
+import io.raftoral.workflow.payload.ValueReference;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -128,6 +129,10 @@ public final class SearchableFields {
         || complete == null
         || !Envelopes.isSealed(complete.input())) {
       return false;
+    }
+    if (ValueReference.is(complete.input())) {
+      // The input may have the field, and the index must not depend on the payload store.
+      return true;
     }
     try {
       return SearchValues.fields(envelopes.open("the input", complete.input()), List.of(name))

@@ -164,7 +164,8 @@ public final class JournalReplays {
       Incarnation incarnation = host.incarnation();
       long positions = incarnation == null ? 0 : incarnation.positionCount();
       // Summing the delays leaves out pauses of the whole process.
-      stalledMs = positions == lastPositions ? stalledMs + lastDelayMs : 0;
+      stalledMs =
+          positions == lastPositions && !host.isTransferring() ? stalledMs + lastDelayMs : 0;
       lastPositions = positions;
       if (found == null && stalledMs > timeoutMs) {
         countTimeout(typeOf(host.info()));

@@ -113,6 +113,7 @@ public final class Runs {
       String clusterId,
       CrashGuard crashGuard) {
     types = capabilities.types();
+    memory = new RunMemory(runtime, config.limits().maxRunMemoryBytes());
     LingerBuffer lingering = new LingerBuffer(runtime);
     services =
         new RunServices(
@@ -141,8 +142,9 @@ public final class Runs {
             new AtomicLong(),
             new AtomicReference<>(clusterId),
             changes,
-            crashGuard);
-    memory = new RunMemory(runtime, config.limits().maxRunMemoryBytes());
+            crashGuard,
+            memory);
+
     sleeping = new SleepingRuns(services, hosts.values(), memory);
     watchdog = new Watchdog(services, hosts.values());
     retention = new Retention(services);

@@ -127,7 +127,15 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
     }
   }
 
-  private Result encrypt(Result encoded) {
+  private Result encrypt(Result reported) {
+    // Progress never goes to the payload store.
+    Result encoded =
+        reported instanceof Result.Value value
+            ? context.checkPayloadSize(
+                "the progress of an effect",
+                value.json(),
+                context.services().config().limits().maxPayloadBytes())
+            : reported;
     try {
       return encoded instanceof Result.Value value
           ? new Result.Value(context.services().seal(value.json()))

@@ -12,6 +12,7 @@ import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.task.TaskBoard;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.UnknownProperties;
+import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.SealedResults;
 import io.raftoral.workflow.wire.TaskExecution;
@@ -72,6 +73,7 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
   private final Envelopes envelopes;
   private final byte[] input;
   private final TaskBoard.Offer offer;
+  private final TaskTransfers transfers;
 
   /**
    * Why the worker's result will never come; null unless the attempt has timed out for that reason.
@@ -94,6 +96,7 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
     branch = context.branch();
     envelopes = context.services().config().envelopes();
     branch.incarnation().chargeJsonBytes(input.length);
+    transfers = new TaskTransfers(context, input);
     offer =
         context
             .services()
@@ -166,6 +169,7 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
           effect,
           withCodecOrMalformed(progress, self, Objects.requireNonNull(report.result())));
     } finally {
+      transfers.end(progress, returned != null);
       offer.withdraw();
     }
   }
@@ -183,21 +187,23 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
         fits ? sealedProgress : new byte[0],
         effect,
         effect.counts().sums(),
-        maxPayloadBytes());
+        context.services().config().limits().maxPayloadBytes());
   }
 
   private byte[] sealInput() {
-    return envelopes.areSecret() ? envelopes.seal(input) : input;
+    return envelopes.seal(transfers.input());
   }
 
   private int maxPayloadBytes() {
-    return context.services().config().limits().maxPayloadBytes();
+    return context.services().maxValueBytes(context.info());
   }
 
   private TaskReport awaitReport(ProgressReporter progress) throws InterruptedException {
     while (true) {
       TaskBoard.News news = offer.takeNews();
-      if (news.progress() != null) {
+      if (Arrays.equals(news.progress(), TaskProtocol.uploadingResult())) {
+        transfers.onHandlerReturned(progress);
+      } else if (news.progress() != null) {
         progress.reportSealed(news.progress());
       }
       if (news.report() != null) {
@@ -222,7 +228,7 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
 
   /** Parks the body. The runtime consumes interrupts, so the attempt's state is checked instead. */
   private void park(ProgressReporter progress) throws InterruptedException {
-    if (branch.effects().bodyThread(progress) == null) {
+    if (branch.effects().bodyThread(progress) == null && !branch.effects().isCommitting(progress)) {
       throw interrupted();
     }
     context.services().runtime().park();
@@ -258,8 +264,19 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
       ProgressReporter progress, EngineRuntime.EngineThread self, Result sealed)
       throws WorkerFailure, InterruptedException {
     try {
-      return withCodec(
-          progress, self, () -> SealedResults.open(envelopes, "the result of " + type, sealed));
+      ValueReference reference =
+          sealed instanceof Result.Value value ? ValueReference.of(value.json()) : null;
+      if (reference != null
+          && envelopes.largeValues() != null
+          && reference.jsonBytes() > maxPayloadBytes()) {
+        throw reject(
+            Tasks.Verdict.TOO_LARGE,
+            TaskProtocol.oversized(type.toString(), reference.jsonBytes(), maxPayloadBytes()));
+      }
+      return reference != null
+          ? transfers.result("the result of " + type, reference, progress, self)
+          : withCodec(
+              progress, self, () -> SealedResults.open(envelopes, "the result of " + type, sealed));
     } catch (PayloadException unreadable) {
       throw malformed(unreadable);
     }

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.workflow.LimitExceededException;
+import io.raftoral.workflow.NodeSettings;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.Standby;
@@ -193,8 +194,9 @@ public final class RunCode implements RunProgram {
       return Outcome.Reencrypted.NONE;
     }
     Reencryption reencryption = new Reencryption(services.config().envelopes());
+    int inlineBytes = Math.min(nextInput.json().length, NodeSettings.MAX_PAYLOAD_BYTES);
     return branch.withCodec(
-        () -> reencryption.forContinuation(services.reader(), info, nextInput.json().length));
+        () -> reencryption.forContinuation(services.reader(), info, inlineBytes));
   }
 
   /** Executes the workflow code. Anything that it throws becomes the run's result. */
@@ -213,7 +215,7 @@ public final class RunCode implements RunProgram {
       O result = context.handlers().<O>runAndFinishHandlers(() -> known.code().run(context, input));
       byte[] json =
           payloads.encode("the result of " + info.workflowId(), known.resultType(), result);
-      int max = services.config().limits().maxPayloadBytes();
+      int max = services.maxValueBytes(info);
       if (json.length > max) {
         throw new LimitExceededException(
             "the result of "
@@ -255,7 +257,7 @@ public final class RunCode implements RunProgram {
     byte[] merged =
         UnknownProperties.carryOver(
             next.value().payloads(), inputType, readInput(branch), next.input());
-    return merged.length <= services.config().limits().maxPayloadBytes() ? merged : next.input();
+    return merged.length <= services.maxValueBytes(info) ? merged : next.input();
   }
 
   private @Nullable Object decodeInput(Type inputType, RunContext context) {
@@ -284,8 +286,7 @@ public final class RunCode implements RunProgram {
 
   private byte[] readInput(Branch branch) {
     byte[] stored = takeInput(branch.incarnation());
-    return branch.withCodec(
-        () -> services.config().envelopes().open("the input of " + info.workflowId(), stored));
+    return branch.open("the input of " + info.workflowId(), stored);
   }
 
   private byte[] takeInput(Incarnation incarnation) {

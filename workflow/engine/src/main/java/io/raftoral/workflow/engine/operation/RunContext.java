@@ -673,7 +673,10 @@ public final class RunContext implements RunOfFormat {
 
   /** Wraps JSON as a value, or returns a failure if it exceeds the payload size limit. */
   Result checkPayloadSize(String what, byte[] json) {
-    int max = services.config().limits().maxPayloadBytes();
+    return checkPayloadSize(what, json, services.maxValueBytes(info));
+  }
+
+  Result checkPayloadSize(String what, byte[] json, int max) {
     // The wording is fixed: workflow code may store this message, and replays must reproduce it.
     return json.length <= max
         ? new Result.Value(json)
@@ -691,9 +694,7 @@ public final class RunContext implements RunOfFormat {
 
   /** Returns the JSON of a stored value, decrypting it if necessary. */
   byte[] decrypt(String what, byte[] stored) {
-    return Envelopes.isSealed(stored)
-        ? branch().withCodec(() -> services.config().envelopes().open(what, stored))
-        : stored;
+    return Envelopes.isSealed(stored) ? branch().open(what, stored) : stored;
   }
 
   /** Returns whether a cancellation has been delivered to the current branch. */

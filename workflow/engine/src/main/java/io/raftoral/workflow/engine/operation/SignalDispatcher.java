@@ -14,6 +14,7 @@ import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.payload.TypedValue;
+import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
 import java.lang.reflect.Type;
@@ -245,7 +246,7 @@ final class SignalDispatcher {
 
   /** Decodes a value for the workflow's code, which may keep it. */
   @Nullable Object deliver(InboxEntry entry, Type type) {
-    context.branch().incarnation().chargeJsonBytes(entry.value().length);
+    context.branch().incarnation().chargeJsonBytes(ValueReference.sizeOf(entry.value()));
     if (entry.update() || context.info().format() == Format.FIRST) {
       // The journal does not say whether the writer could decode these.
       return decode(entry, type, entry.strict());

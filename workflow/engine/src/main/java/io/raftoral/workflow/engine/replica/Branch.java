@@ -11,6 +11,7 @@ import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
+import io.raftoral.workflow.payload.ValueReference;
 import java.lang.reflect.Type;
 import java.util.Objects;
 import java.util.Set;
@@ -38,6 +39,9 @@ public final class Branch implements LingerBuffer.Sender {
    */
   private static final int MAX_OPERATIONS_AFTER_DISCARD = 100_000;
 
+  /** A retry may transfer the whole value again. */
+  private static final int STORE_BACKOFF_FACTOR = 5;
+
   /** The branch of the current thread. */
   private static final ScopedValue<Branch> CURRENT = ScopedValue.newInstance();
 
@@ -64,6 +68,9 @@ public final class Branch implements LingerBuffer.Sender {
 
   /** The long-running operation in progress, or null. */
   private volatile @Nullable Operation currentOperation;
+
+  /** Null until the branch has a large value. */
+  private volatile @Nullable BranchTransfers transfers;
 
   /** Confined to the branch's thread. */
   private int operationsAfterDiscard;
@@ -273,6 +280,7 @@ public final class Branch implements LingerBuffer.Sender {
     } catch (Throwable unexpected) {
       incarnation.onEngineFailure(unexpected);
     } finally {
+      releaseTransfers();
       tracker.leave();
     }
   }
@@ -319,6 +327,10 @@ public final class Branch implements LingerBuffer.Sender {
       Supplier<Outcome> action,
       @Nullable Consumer<Outcome.Received> signalHandler) {
     parkIfIgnoringDiscard();
+    BranchTransfers earlier = transfers;
+    if (earlier != null) {
+      earlier.onNextOperation();
+    }
     scope.checkAllowed(operation);
     if (!operation.isLongRunning()) {
       return replayOrExecute(operation, action, signalHandler);
@@ -415,6 +427,11 @@ public final class Branch implements LingerBuffer.Sender {
    * them again.
    */
   public <T> T withCodec(Supplier<T> work) {
+    return withCodec(work, 0);
+  }
+
+  /** Like {@link #withCodec(Supplier)}, for work that downloads so many bytes. */
+  <T> T withCodec(Supplier<T> work, int downloadBytes) {
     try {
       return work.get();
     } catch (PayloadException codecFailure) {
@@ -426,7 +443,7 @@ public final class Branch implements LingerBuffer.Sender {
           host.blockage().beginKeyWait(codecFailure);
         } else {
           // Under the same lock, so that no other branch becomes active in between.
-          incarnation.blockOnMissingKey(codecFailure, work);
+          incarnation.blockOnMissingKey(codecFailure, work, downloadBytes);
         }
       }
       if (!hasActed) {
@@ -436,10 +453,41 @@ public final class Branch implements LingerBuffer.Sender {
     }
   }
 
+  /** Returns the JSON of a stored value, which is downloaded and decrypted as necessary. */
+  public byte[] open(String what, byte[] stored) {
+    ValueReference reference = ValueReference.of(stored);
+    return reference != null
+        ? transfers().download(what, reference)
+        : withCodec(() -> services.config().envelopes().open(what, stored));
+  }
+
+  /** Returns the branch's access to the payload store. */
+  public BranchTransfers transfers() {
+    BranchTransfers own = transfers;
+    if (own == null) {
+      own = new BranchTransfers(this);
+      transfers = own;
+    }
+    return own;
+  }
+
+  private void releaseTransfers() {
+    BranchTransfers own = transfers;
+    if (own != null) {
+      own.release();
+    }
+  }
+
+  /** Whether the thread is transferring a large value. Any thread. */
+  boolean isTransferring() {
+    BranchTransfers own = transfers;
+    return own != null && own.isBusy();
+  }
+
   private <T> T retryUntilCodecWorks(Supplier<T> work) {
     try {
       for (int failures = 1; ; failures++) {
-        pause(services.backoffMs(failures));
+        pause(services.backoffMs(failures) * (isTransferring() ? STORE_BACKOFF_FACTOR : 1));
         try {
           return work.get();
         } catch (PayloadException _) {
@@ -531,6 +579,7 @@ public final class Branch implements LingerBuffer.Sender {
   }
 
   private void markParked(boolean idle, long untilMs) {
+    releaseTransfers();
     journal.writer().sendLingering();
     parked = true;
     seenOverdue = false;
@@ -660,6 +709,10 @@ public final class Branch implements LingerBuffer.Sender {
     parked = false;
   }
 
+  EngineRuntime.@Nullable EngineThread ownThread() {
+    return thread;
+  }
+
   void interrupt() {
     if (thread != null) {
       thread.interrupt();
@@ -757,6 +810,7 @@ public final class Branch implements LingerBuffer.Sender {
     if (parked
         || thread == null
         || effects.occupiesBranchThread()
+        || isTransferring()
         || lastProgressNanos - sinceNanos > 0) {
       seenOverdue = false;
       return null;

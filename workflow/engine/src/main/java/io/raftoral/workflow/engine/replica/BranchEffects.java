@@ -574,6 +574,18 @@ public final class BranchEffects {
     }
   }
 
+  /**
+   * Whether interrupts of the attempt that owns {@code progress} are being deferred. Any thread.
+   */
+  public boolean isCommitting(AttemptReporter progress) {
+    try (ShortLock _ = host.hold()) {
+      return running != null
+          && running.progress.equals(progress)
+          && !running.abandoned
+          && running.commitGraceMs != null;
+    }
+  }
+
   private void scheduleAbandon(RunningEffect effect, long delayMs) {
     services.runtime().schedule(delayMs, () -> abandonIfStuck(effect));
   }

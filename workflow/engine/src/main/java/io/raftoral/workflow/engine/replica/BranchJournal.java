@@ -8,6 +8,8 @@ import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.model.RunHead;
+import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.Format;
 import java.lang.reflect.Type;
 import java.util.Objects;
@@ -335,7 +337,25 @@ public final class BranchJournal {
   }
 
   private Outcome unseal(Outcome outcome) {
-    return branch.withCodec(() -> SealedOutcomes.open(services.config().envelopes(), outcome));
+    if (SealedOutcomes.isPlainStep(outcome)) {
+      return outcome;
+    }
+    return SealedOutcomes.mapLarge(
+        branch.withCodec(() -> SealedOutcomes.open(services.config().envelopes(), outcome)),
+        stored ->
+            ValueReference.is(stored)
+                ? branch.open(outcome.kind() + " " + outcome.name(), stored)
+                : stored);
+  }
+
+  /** Returns the outcome with references in place of large values, which are durable by then. */
+  private Outcome offload(Outcome outcome) {
+    Envelopes envelopes = services.config().envelopes();
+    return envelopes.largeValues() == null || services.capabilities().format() < Format.FIFTH
+        ? outcome
+        : SealedOutcomes.mapLarge(
+            outcome,
+            json -> envelopes.isLarge(json) ? branch.transfers().upload(envelopes, json) : json);
   }
 
   private JournalEntry unseal(JournalEntry stored) {
@@ -454,7 +474,8 @@ public final class BranchJournal {
             ? Outcome.EntryTag.NONE
             : new Outcome.EntryTag(
                 turn.entryPath(), keyPosition == next ? 0 : keyPosition, turn.turns().isHalted());
-    byte[] encoded = OutcomeCodec.encode(branch.withCodec(() -> services.seal(outcome)), tag);
+    Outcome small = offload(outcome);
+    byte[] encoded = OutcomeCodec.encode(branch.withCodec(() -> services.seal(small)), tag);
     boolean full;
     try (ShortLock _ = host.hold()) {
       branch.incarnation().checkAlive();

@@ -246,7 +246,7 @@ public final class Incarnation {
    * Blocks the replica because a value cannot be decrypted or encrypted, and rebuilds it once
    * {@code again} succeeds.
    */
-  void blockOnMissingKey(PayloadException why, Supplier<?> probe) {
+  void blockOnMissingKey(PayloadException why, Supplier<?> probe, int downloadBytes) {
     try (ShortLock _ = host.hold()) {
       if (!retainIfNeeded()) {
         return;
@@ -254,7 +254,45 @@ public final class Incarnation {
       String message = why.getMessage() + "; the workflow resumes on this node once that is fixed";
       host.block(RunProblem.of(RunProblem.Kind.ENGINE_FAILURE, message));
     }
-    scheduleKeyCheck(probe);
+    if (downloadBytes == 0) {
+      scheduleKeyCheck(probe);
+    } else if (!host.isProbe()) {
+      scheduleDownloadCheck(probe, downloadBytes, KEY_CHECK_MS);
+    }
+  }
+
+  /**
+   * Like {@link #scheduleKeyCheck}, but on a thread that may block, and within the memory budget.
+   */
+  private void scheduleDownloadCheck(Supplier<?> probe, int bytes, long delayMs) {
+    Runnable check = () -> checkDownload(probe, bytes);
+    var _ =
+        services
+            .runtime()
+            .schedule(delayMs, () -> services.runtime().spawn("payload-check", check));
+  }
+
+  private void checkDownload(Supplier<?> probe, int bytes) {
+    boolean owned;
+    try (ShortLock _ = host.hold()) {
+      if (!host.isBlockedAndOpen()) {
+        return;
+      }
+      owned = host.isActive();
+    }
+    try (RunMemory.Transfer memory = services.memory().new Transfer()) {
+      if (owned && !memory.tryAdd(bytes)) {
+        scheduleDownloadCheck(probe, bytes, BranchTransfers.MEMORY_POLL_MS);
+        return;
+      }
+      if (owned) {
+        var _ = probe.get();
+      }
+    } catch (PayloadException still) {
+      scheduleDownloadCheck(probe, bytes, KEY_CHECK_MS);
+      return;
+    }
+    host.unblock(true);
   }
 
   /**

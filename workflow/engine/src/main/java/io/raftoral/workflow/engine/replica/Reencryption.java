@@ -8,6 +8,8 @@ import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.payload.LargeValues;
+import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.SealedResults;
 import java.util.Arrays;
@@ -59,11 +61,18 @@ public final class Reencryption {
     return stored instanceof Outcome.Received received
         ? new Outcome.Received(
             received.entry(), envelopes.open("why a signal was ignored", received.decodeError()))
-        : SealedOutcomes.open(envelopes, stored);
+        : SealedOutcomes.mapLarge(SealedOutcomes.open(envelopes, stored), this::reference);
+  }
+
+  private byte[] reference(byte[] stored) {
+    return ValueReference.is(stored) ? value(stored, envelopes::reseal) : stored;
   }
 
   /** Returns the result of a child with the current key. */
   Result result(Result stored) {
+    if (SealedOutcomes.isReference(stored)) {
+      return SealedOutcomes.mapLarge(stored, this::reference);
+    }
     return envelopes.seal()
         ? SealedResults.seal(
             envelopes, orElse(() -> SealedResults.open(envelopes, "a result", stored), stored))
@@ -116,7 +125,7 @@ public final class Reencryption {
     try {
       return work.get();
     } catch (PayloadException failure) {
-      if (Envelopes.isEncryptionFailure(failure)) {
+      if (Envelopes.isEncryptionFailure(failure) || LargeValues.isOutage(failure)) {
         throw failure;
       }
       return undecryptable;

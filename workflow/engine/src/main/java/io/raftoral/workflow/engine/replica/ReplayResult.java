@@ -2,6 +2,7 @@ package io.raftoral.workflow.engine.replica;
 
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.engine.runtime.ShortLock;
+import io.raftoral.workflow.payload.LargeValues;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -33,7 +34,10 @@ public sealed interface ReplayResult {
       }
       RunProblem problem = host.blockage().problem();
       if (problem != null) {
-        return new Blocked(problem);
+        return problem.kind() == RunProblem.Kind.ENGINE_FAILURE
+                && LargeValues.reportsFailure(problem.message())
+            ? new Inconclusive(problem.message())
+            : new Blocked(problem);
       }
       return host.isClosed()
           ? new Skipped()

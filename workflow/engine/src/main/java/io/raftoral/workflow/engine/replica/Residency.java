@@ -181,6 +181,13 @@ public final class Residency {
     }
   }
 
+  /** Charges a download to {@code transfer}. Returns false if it has to wait for memory. */
+  boolean tryReserveDownload(RunMemory.Transfer transfer, int jsonBytes) {
+    return account == null
+        ? transfer.tryAdd(jsonBytes)
+        : account.tryReserveDownload(transfer, jsonBytes);
+  }
+
   /** The estimated size of a probe, which reserves no memory. */
   long probeBytes() {
     return initialBytes() + sizeBytes;

@@ -14,6 +14,7 @@ import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.util.List;
@@ -105,7 +106,7 @@ public final class RunHost implements GuardedRun {
   /** The problem reported while no live node can run the type; otherwise null. */
   @GuardedByRun private @Nullable RunProblem noOwnerProblem;
 
-  /** Whether an operator has told this node not to shadow the run. */
+  /** Whether this node does not shadow the run, because of an operator or a large value. */
   @GuardedByRun private boolean skipped;
 
   public RunHost(
@@ -761,6 +762,19 @@ public final class RunHost implements GuardedRun {
     residency.load();
   }
 
+  /** Leaves the run on cold standby, so that only its owner downloads values. Requires the lock. */
+  void stopShadowing() {
+    skipped = true;
+    discardIncarnation("shadows do not download large values");
+  }
+
+  /** Whether a thread of the run is transferring a large value. */
+  public boolean isTransferring() {
+    try (ShortLock _ = lock.hold()) {
+      return current != null && current.branches().stream().anyMatch(Branch::isTransferring);
+    }
+  }
+
   /** Builds the shadow that was withheld during recovery. */
   public void loadShadow() {
     try (ShortLock _ = lock.hold()) {
@@ -774,7 +788,10 @@ public final class RunHost implements GuardedRun {
     blockage.updateStuck(null);
     boolean cold =
         activeEpoch.isNone()
-            && (skipped || code.missingCodeMessage() != null || code.standby() == Standby.COLD);
+            && (skipped
+                || info.hasInput() && ValueReference.is(info.input())
+                || code.missingCodeMessage() != null
+                || code.standby() == Standby.COLD);
     current = null;
     if (closed || blockage.isBlocked() || cold || !services.crashGuard().tryAdmit(this)) {
       residency.release();

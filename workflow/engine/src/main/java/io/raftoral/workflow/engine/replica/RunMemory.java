@@ -65,6 +65,9 @@ public final class RunMemory {
   private int suspendedRuns;
   private long evictions;
 
+  /** Like {@link TypeUsage#overdrawn}, for downloads that belong to no loaded run. */
+  private @Nullable Transfer overdrawnTransfer;
+
   /**
    * The use of the budget at one moment.
    *
@@ -103,11 +106,63 @@ public final class RunMemory {
   private static final class TypeUsage {
     final LinkedHashSet<Account> queue = new LinkedHashSet<>();
     long loadedBytes;
+
+    /** The run that may download beyond the capacity, so that some run always makes progress. */
+    @Nullable Account overdrawn;
   }
 
   public RunMemory(EngineRuntime runtime, long budgetBytes) {
     this.runtime = runtime;
     this.budgetBytes = budgetBytes;
+  }
+
+  /** The memory for large values that one thread transfers. It can be used again after closing. */
+  public final class Transfer implements AutoCloseable {
+    private long bytes;
+
+    /** Charges a value, whether or not it fits. */
+    public void add(int jsonBytes) {
+      try (ShortLock _ = lock.hold()) {
+        charge(jsonBytes);
+      }
+      schedulePass();
+    }
+
+    /** Charges a value if it fits, or if no other transfer exceeds the capacity. */
+    public boolean tryAdd(int jsonBytes) {
+      try (ShortLock _ = lock.hold()) {
+        if (!fitsDownload(jsonBytes)) {
+          if (overdrawnTransfer != null && overdrawnTransfer != this) {
+            return false;
+          }
+          overdrawnTransfer = this;
+        }
+        charge(jsonBytes);
+      }
+      schedulePass();
+      return true;
+    }
+
+    private void charge(int jsonBytes) {
+      long growth = (long) Residency.DECODED_FACTOR * jsonBytes;
+      bytes += growth;
+      loadedBytes += growth;
+    }
+
+    @Override
+    public void close() {
+      if (bytes == 0) {
+        return;
+      }
+      try (ShortLock _ = lock.hold()) {
+        loadedBytes -= bytes;
+        bytes = 0;
+        if (overdrawnTransfer == this) {
+          overdrawnTransfer = null;
+        }
+      }
+      schedulePass();
+    }
   }
 
   /** The memory of one run. Its methods are called with the run's lock held. */
@@ -196,6 +251,21 @@ public final class RunMemory {
       return outgrown;
     }
 
+    /** Charges a download of this run, unless it has to wait for memory. */
+    boolean tryReserveDownload(Transfer transfer, int jsonBytes) {
+      try (ShortLock _ = lock.hold()) {
+        if (!fitsDownload(jsonBytes)) {
+          if (loadedBytes > capacityBytes() && type.overdrawn != null && type.overdrawn != this) {
+            return false;
+          }
+          type.overdrawn = this;
+        }
+        transfer.charge(jsonBytes);
+      }
+      schedulePass();
+      return true;
+    }
+
     /** Charges another size of the descriptor. */
     void resizeDescriptor(long sizeBytes) {
       try (ShortLock _ = lock.hold()) {
@@ -235,6 +305,9 @@ public final class RunMemory {
       try (ShortLock _ = lock.hold()) {
         if (stage == Stage.CLOSED) {
           return;
+        }
+        if (type.overdrawn == this) {
+          type.overdrawn = null;
         }
         moveTo(next);
         if (next == Stage.CLOSED) {
@@ -400,6 +473,10 @@ public final class RunMemory {
     return ofType == 0
         || loadedBytes + account.bytes
             <= capacityBytes() - (ofType < reserveBytes() ? 0 : reserveBytes());
+  }
+
+  private boolean fitsDownload(int jsonBytes) {
+    return loadedBytes + (long) Residency.DECODED_FACTOR * jsonBytes <= capacityBytes();
   }
 
   private boolean isMemoryShort() {

@@ -57,7 +57,8 @@ public record RunServices(
     AtomicLong incarnationCounter,
     AtomicReference<String> clusterId,
     ChangeListener changeListener,
-    CrashGuard crashGuard) {
+    CrashGuard crashGuard,
+    RunMemory memory) {
   private static final long FIRST_BACKOFF_MS = 10;
   private static final long MAX_BACKOFF_MS = 1_000;
   private static final int MAX_DOUBLINGS = 7;
@@ -84,7 +85,8 @@ public record RunServices(
         incarnationCounter,
         clusterId,
         changeListener,
-        crashGuard);
+        crashGuard,
+        memory);
   }
 
   /** Returns the barrier that blocks effects in slots that are being handed off. */
@@ -101,6 +103,12 @@ public record RunServices(
     return envelopes.areSecret() && capabilities.format() >= Format.THIRD
         ? SealedOutcomes.seal(envelopes, outcome)
         : outcome;
+  }
+
+  /** Returns the size limit of a run's values. It must not change when the format is raised. */
+  public int maxValueBytes(RunInfo run) {
+    int inline = config.limits().maxPayloadBytes();
+    return run.format() >= Format.FIFTH ? config.envelopes().maxValueBytes(inline) : inline;
   }
 
   /** Seals a value that is stored outside the journal, if the cluster's format allows it. */

@@ -5,6 +5,7 @@ import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.ChildStart;
 import io.raftoral.workflow.payload.ArgumentPrints;
 import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.SealedResults;
 import java.util.function.UnaryOperator;
@@ -36,13 +37,14 @@ final class SealedOutcomes {
               outcome,
               result -> SealedResults.seal(envelopes, result),
               envelopes::sealInput,
+              envelopes::seal,
               envelopes::seal);
     };
   }
 
   /**
    * Returns the plaintext form, which is the same instance if nothing is sealed. Signals stay
-   * sealed; they are opened where they are read.
+   * sealed; they are opened where they are read. References stay too; see {@link #mapLarge}.
    *
    * @throws PayloadException if this node cannot decrypt a value
    */
@@ -51,19 +53,45 @@ final class SealedOutcomes {
       return outcome;
     }
     UnaryOperator<byte[]> value =
-        stored -> envelopes.open(outcome.kind() + " " + outcome.name(), stored);
+        stored ->
+            ValueReference.is(stored)
+                ? stored
+                : envelopes.open(outcome.kind() + " " + outcome.name(), stored);
     return mapValues(
         outcome,
-        result -> SealedResults.open(envelopes, outcome.kind() + " " + outcome.name(), result),
+        result ->
+            isReference(result)
+                ? result
+                : SealedResults.open(envelopes, outcome.kind() + " " + outcome.name(), result),
+        value,
         value,
         value);
+  }
+
+  static boolean isReference(Result result) {
+    return result instanceof Result.Value value && ValueReference.is(value.json());
+  }
+
+  /** Replaces the values that may be in the payload store, except for received signals. */
+  static Outcome mapLarge(Outcome outcome, UnaryOperator<byte[]> change) {
+    return mapValues(
+        outcome, result -> mapLarge(result, change), change, change, UnaryOperator.identity());
+  }
+
+  @SuppressWarnings("ReferenceEquality") // what did not change is not copied
+  static Result mapLarge(Result result, UnaryOperator<byte[]> change) {
+    if (!(result instanceof Result.Value value)) {
+      return result;
+    }
+    byte[] changed = change.apply(value.json());
+    return changed == value.json() ? result : new Result.Value(changed);
   }
 
   /**
    * The fast path for most outcomes on every shadow: an assignment or effect with nothing to
    * decrypt.
    */
-  private static boolean isPlainStep(Outcome outcome) {
+  static boolean isPlainStep(Outcome outcome) {
     return switch (outcome) {
       case Outcome.Assigned a -> isPlain(a.result());
       case Outcome.EffectDone e ->
@@ -81,6 +109,7 @@ final class SealedOutcomes {
       Outcome outcome,
       UnaryOperator<Result> results,
       UnaryOperator<byte[]> inputs,
+      UnaryOperator<byte[]> messages,
       UnaryOperator<byte[]> plain) {
     return switch (outcome) {
       case Outcome.Assigned a -> {
@@ -129,7 +158,7 @@ final class SealedOutcomes {
       }
       // Like a client's, the reason for a cancellation is not encrypted.
       case Outcome.MessageSent m -> {
-        byte[] value = m.isCancel() ? m.value() : plain.apply(m.value());
+        byte[] value = m.isCancel() ? m.value() : messages.apply(m.value());
         yield value == m.value()
             ? m
             : new Outcome.MessageSent(

@@ -9,6 +9,7 @@ import io.raftoral.workflow.base.ApplicationFrames;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.runtime.ThreadStacks;
 import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.payload.LargeValues;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.time.Instant;
@@ -164,7 +165,10 @@ public final class Watchdog {
         keyWait =
             RunProblem.of(
                 RunProblem.Kind.ENGINE_FAILURE,
-                cause.getMessage() + "; the run resumes when the key is available");
+                cause.getMessage()
+                    + (LargeValues.isFailure(cause)
+                        ? "; the run resumes once that is fixed"
+                        : "; the run resumes when the key is available"));
         String node = services.config().node();
         log.warn("{} is blocked on node {}: {}", info, node, keyWait.message());
         countAsBlocked();

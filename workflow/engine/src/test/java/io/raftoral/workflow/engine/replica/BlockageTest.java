@@ -44,6 +44,7 @@ class BlockageTest {
         null,
         null,
         null,
+        null,
         null);
   }
 

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.state.model;
 
 import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.payload.ValueReference;
 import java.nio.charset.StandardCharsets;
 
 /**
@@ -33,9 +34,13 @@ public final class RequestFingerprint {
   public static int of(boolean update, String name, byte[] value) {
     int what = hash(update ? "update" : "signal") + 31 * hash(name);
     return withoutValue(what)
-        | (Envelopes.isSealed(value)
+        | (Envelopes.isSealed(value) && !isLongReference(value)
             ? 0
-            : Math.max(2, foldTo16Bits(hashTokens(value)) & VALUE_MASK));
+            : Math.max(
+                2,
+                foldTo16Bits(
+                        isLongReference(value) ? ValueReference.sizeOf(value) : hashTokens(value))
+                    & VALUE_MASK));
   }
 
   /** Returns the fingerprint of a request that is identified by its kind alone. */
@@ -59,6 +64,10 @@ public final class RequestFingerprint {
   private static int foldTo16Bits(int hash) {
     int mixed = mix(hash);
     return (mixed ^ mixed >>> 16) & 0xFFFF;
+  }
+
+  private static boolean isLongReference(byte[] value) {
+    return ValueReference.is(value) && ValueReference.sizeOf(value) > MAX_HASHED_BYTES;
   }
 
   private static int hash(String text) {

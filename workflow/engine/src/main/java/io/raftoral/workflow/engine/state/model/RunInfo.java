@@ -3,6 +3,7 @@ package io.raftoral.workflow.engine.state.model;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.Format;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -450,7 +451,7 @@ public record RunInfo(
         ownerSlot,
         cooperative,
         hasStartMessage,
-        input.length);
+        inputBytes());
   }
 
   /** Whether {@link #input} and {@link #startInput} may be called. */
@@ -472,7 +473,7 @@ public record RunInfo(
 
   /** The size of the input, whether this copy has it or not. */
   public int inputBytes() {
-    return hasInput() ? input.length : omittedInputBytes;
+    return hasInput() ? ValueReference.sizeOf(input) : omittedInputBytes;
   }
 
   /** The size of the inputs that this copy has. */

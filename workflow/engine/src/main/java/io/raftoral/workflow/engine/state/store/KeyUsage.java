@@ -3,6 +3,7 @@ package io.raftoral.workflow.engine.state.store;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.payload.ValueReference;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -92,6 +93,8 @@ public final class KeyUsage {
   private void addRecord(byte[] key, byte[] value) {
     Set<String> keyIds = new HashSet<>();
     Envelopes.forEachKeyId(new String(value, StandardCharsets.ISO_8859_1), keyIds::add);
+    ValueReference.forEachIn(value, reference -> keyIds.add(reference.keyId()));
+    keyIds.remove("");
     byte[] schedules = layout.schedules().from();
     if (startsWith(key, schedules)) {
       String id =

@@ -1,0 +1,136 @@
+package io.raftoral.workflow.payload;
+
+import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.PayloadStore;
+import java.io.IOException;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.security.SecureRandom;
+import java.util.HexFormat;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes and reads the objects of a payload store. Every upload gets a new name, {@code
+ * FOLDER/TIME-RANDOM}, so an object that nothing refers to is never needed again. Thread-safe.
+ *
+ * @param folder where uploads go
+ */
+public record LargeValues(
+    PayloadStore store, Supplier<String> folder, LongSupplier nowMs, LongSupplier random) {
+  /** The folder for values on their way between a node and a client or worker. */
+  public static final String TRANSFERS = "transfers/";
+
+  /** The pattern of a name within its folder. */
+  public static final String FILE_NAME = "\\d{1,18}-[0-9a-f]{32}";
+
+  private static final String CANNOT_WRITE = " cannot be written to the payload store";
+  private static final String CANNOT_READ = " cannot be read from the payload store";
+
+  /** The cause of every exception that is due to the payload store. */
+  private static final class StoreFailure extends Exception {
+    private static final long serialVersionUID = 1L;
+
+    /** Takes the store's exception; null if the store has responded. */
+    StoreFailure(String message, @Nullable Exception outage) {
+      super(message, outage, false, false);
+    }
+  }
+
+  /** Returns the access of a client or worker. */
+  static LargeValues of(PayloadStore store) {
+    return new LargeValues(
+        store, () -> TRANSFERS, System::currentTimeMillis, new SecureRandom()::nextLong);
+  }
+
+  /** Returns the folder for the values to which a cluster's state refers. */
+  public static String folderOf(String clusterId) {
+    if (clusterId.isEmpty()) {
+      throw new IllegalStateException("the cluster has no ID yet");
+    }
+    return "values/" + clusterId + "/";
+  }
+
+  ValueReference upload(byte[] content, int jsonBytes, String keyId) {
+    HexFormat hex = HexFormat.of();
+    try {
+      String name =
+          folder.get()
+              + nowMs.getAsLong()
+              + "-"
+              + hex.toHexDigits(random.getAsLong())
+              + hex.toHexDigits(random.getAsLong());
+      store.objects().put(name, content);
+      return new ValueReference(name, jsonBytes, sha256(content), keyId);
+    } catch (IOException | RuntimeException outage) {
+      throw failure(
+          "a value of " + jsonBytes + " bytes" + CANNOT_WRITE,
+          store.objects() + " is unavailable: " + outage,
+          outage);
+    }
+  }
+
+  byte[] download(String what, ValueReference reference) {
+    String object = "object " + reference.name() + " in " + store.objects();
+    Optional<byte[]> content;
+    try {
+      content = store.objects().get(reference.name());
+    } catch (IOException | RuntimeException outage) {
+      throw failure(what + CANNOT_READ, object + " is unavailable: " + outage, outage);
+    }
+    if (content.isEmpty()) {
+      throw failure(
+          what + CANNOT_READ,
+          object + " is missing; restore it, or check that all processes use the same store",
+          null);
+    }
+    if (!sha256(content.get()).equals(reference.sha256())) {
+      throw failure(
+          what + CANNOT_READ,
+          object + " is corrupt; restore the version with SHA-256 " + reference.sha256(),
+          null);
+    }
+    return content.get();
+  }
+
+  /** Returns the error of a process that has no payload store. */
+  static PayloadException notConfigured(String what, ValueReference reference) {
+    return failure(
+        what + CANNOT_READ,
+        "it is object "
+            + reference.name()
+            + " of "
+            + reference.jsonBytes()
+            + " bytes, and this process has no payload store; configure the cluster's store",
+        null);
+  }
+
+  private static PayloadException failure(String what, String why, @Nullable Exception outage) {
+    return new PayloadException(what + ": " + why, new StoreFailure(why, outage));
+  }
+
+  /** Whether the store is unavailable or not configured, or an object is missing or corrupt. */
+  public static boolean isFailure(PayloadException failure) {
+    return failure.getCause() instanceof StoreFailure;
+  }
+
+  /** Whether the store is unavailable, so that a retry may succeed. */
+  public static boolean isOutage(PayloadException failure) {
+    return failure.getCause() instanceof StoreFailure cause && cause.getCause() != null;
+  }
+
+  /** Whether a message, such as that of a blocked replica, reports a failure of the store. */
+  public static boolean reportsFailure(String message) {
+    return message.contains(CANNOT_WRITE) || message.contains(CANNOT_READ);
+  }
+
+  private static String sha256(byte[] content) {
+    try {
+      return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(content));
+    } catch (NoSuchAlgorithmException impossible) {
+      throw new IllegalStateException("every JDK has SHA-256", impossible);
+    }
+  }
+}

@@ -1,0 +1,200 @@
+package io.raftoral.workflow.engine.lifecycle;
+
+import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.raft.driver.StateMachine.SnapshotView;
+import io.raftoral.workflow.PayloadStore;
+import io.raftoral.workflow.engine.runtime.EngineRuntime;
+import io.raftoral.workflow.payload.LargeValues;
+import io.raftoral.workflow.payload.ValueReference;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Deletes the objects of the payload store that nothing needs, by mark and sweep on the leader.
+ *
+ * <p>An object to which the state does not refer gets an empty marker, {@code NAME.unused-TIME}. A
+ * later pass deletes both if the backup window has passed since and there is still no reference.
+ * The markers are all the state there is, so a new leader simply continues.
+ */
+public final class PayloadCollector {
+  private static final Logger LOG = QueuedLog.of(PayloadCollector.class);
+
+  private static final Duration CHECK_INTERVAL = Duration.ofMinutes(10);
+
+  /** The reference to a younger object may still be on its way into the state. */
+  private static final Duration MIN_AGE = Duration.ofHours(1);
+
+  /** How long transfers are kept, and the longest time between passes. */
+  private static final Duration DAY = Duration.ofDays(1);
+
+  /** How many objects share one scan of the state. They take about 20 MB of heap. */
+  private static final int MAX_BATCH = 100_000;
+
+  private static final int PAGE = 1_000;
+  private static final int SCAN_BYTES = 256 << 10;
+  private static final String UNUSED = ".unused-";
+  private static final Pattern OWN_NAME =
+      Pattern.compile("(" + LargeValues.FILE_NAME + ")(\\" + UNUSED + "\\d{1,18})?");
+
+  private final LargeValues values;
+  private final PayloadStore store;
+  private final EngineRuntime runtime;
+  private final BooleanSupplier leads;
+  private final Supplier<SnapshotView> state;
+
+  private volatile long nextPassMs;
+  private volatile boolean stopped;
+  private volatile @Nullable String problem;
+
+  /** Creates a collector for the folder to which {@code values} uploads, and for transfers. */
+  public PayloadCollector(
+      LargeValues values,
+      EngineRuntime runtime,
+      BooleanSupplier leads,
+      Supplier<SnapshotView> state) {
+    this.values = values;
+    store = values.store();
+    this.runtime = runtime;
+    this.leads = leads;
+    this.state = state;
+  }
+
+  public void start() {
+    runtime.schedulePoll(CHECK_INTERVAL.toMillis(), this::check);
+  }
+
+  public void stop() {
+    stopped = true;
+  }
+
+  /** Returns why the last pass failed, or null. */
+  public @Nullable String healthProblem() {
+    return mayCollect() ? problem : null;
+  }
+
+  private boolean mayCollect() {
+    return !stopped && leads.getAsBoolean();
+  }
+
+  private void check() {
+    if (mayCollect() && values.nowMs().getAsLong() >= nextPassMs) {
+      var _ = runtime.spawn("payload-collector", this::pass);
+    } else if (!stopped) {
+      start();
+    }
+  }
+
+  private void pass() {
+    try {
+      collect(values.folder().get(), store.backupWindow());
+      collect(LargeValues.TRANSFERS, DAY);
+      Duration interval = store.backupWindow().dividedBy(4);
+      nextPassMs =
+          values.nowMs().getAsLong() + (interval.compareTo(DAY) < 0 ? interval : DAY).toMillis();
+      problem = null;
+    } catch (IOException | RuntimeException failed) {
+      if (!stopped) {
+        problem =
+            "unused objects cannot be removed from "
+                + store
+                + ": "
+                + failed
+                + "; check that it is up, and that this node may list, write and delete";
+        LOG.warn("{}", problem);
+      }
+    } finally {
+      if (!stopped) {
+        start();
+      }
+    }
+  }
+
+  private void collect(String folder, Duration keep) throws IOException {
+    long createdBeforeMs = values.nowMs().getAsLong() - MIN_AGE.toMillis();
+    Map<String, List<String>> markersByObject = new LinkedHashMap<>();
+    for (List<String> page = store.objects().list(folder, "", PAGE);
+        !page.isEmpty() && mayCollect();
+        page = store.objects().list(folder, page.getLast(), PAGE)) {
+      for (String name : page) {
+        Matcher own = OWN_NAME.matcher(name.substring(folder.length()));
+        if (!own.matches() || createdMs(own.group(1)) > createdBeforeMs) {
+          continue;
+        }
+        String object = folder + own.group(1);
+        // Markers follow their object directly.
+        if (markersByObject.size() >= MAX_BATCH && !markersByObject.containsKey(object)) {
+          sweep(markersByObject, keep);
+          markersByObject.clear();
+        }
+        List<String> markers = markersByObject.computeIfAbsent(object, _ -> new ArrayList<>());
+        if (own.group(2) != null) {
+          markers.add(name);
+        }
+      }
+    }
+    sweep(markersByObject, keep);
+  }
+
+  private static long createdMs(String fileName) {
+    return Long.parseLong(fileName.substring(0, fileName.indexOf('-')));
+  }
+
+  private static long markedMs(String marker) {
+    return Long.parseLong(marker.substring(marker.lastIndexOf('-') + 1));
+  }
+
+  private void sweep(Map<String, List<String>> markersByObject, Duration keep) throws IOException {
+    Set<String> unused = findUnreferenced(markersByObject.keySet());
+    long nowMs = values.nowMs().getAsLong();
+    for (Map.Entry<String, List<String>> each : markersByObject.entrySet()) {
+      String object = each.getKey();
+      List<String> markers = each.getValue();
+      if (!mayCollect()) {
+        return;
+      } else if (!unused.contains(object)) {
+        delete(markers);
+      } else if (markers.isEmpty()) {
+        store.objects().put(object + UNUSED + nowMs, new byte[0]);
+      } else if (Duration.ofMillis(nowMs - markedMs(markers.getLast())).compareTo(keep) >= 0) {
+        store.objects().delete(object);
+        delete(markers);
+      }
+    }
+  }
+
+  private void delete(List<String> names) throws IOException {
+    for (String name : names) {
+      store.objects().delete(name);
+    }
+  }
+
+  /** Searches raw records, so that no kind of record can be overlooked. */
+  private Set<String> findUnreferenced(Set<String> objects) {
+    Set<String> unused = new HashSet<>(objects);
+    if (unused.isEmpty() || stopped) {
+      return unused;
+    }
+    try (SnapshotView view = state.get()) {
+      byte[] cursor = SnapshotView.START;
+      do {
+        SnapshotView.Part part = view.read(cursor, SCAN_BYTES);
+        ValueReference.forEachIn(part.data(), reference -> unused.remove(reference.name()));
+        cursor = part.next();
+        // Stopping is final, so the result of an incomplete scan is never used.
+      } while (cursor.length > 0 && !unused.isEmpty() && !stopped);
+    }
+    return unused;
+  }
+}
