@@ -106,11 +106,14 @@ final class OwnerRules {
       }
     }
     WorkflowEngine owner = engineOf(holder);
-    if (owner != null && (hasLease(node, owner) || isResponsiveFor(1))) {
+    if (owner != null
+        && (hasLease(node, owner)
+            || owner.ownership().lease().extensionExpiryNanos() > cluster.nanoTime(node)
+            || isResponsiveFor(1))) {
       cluster.violated(
           Invariant.LEASE,
           leader,
-          "an owner that is healthy or has a lease to keep its slots",
+          "an owner that is healthy or has a lease or an extension to keep its slots",
           holder + " loses them");
     }
   }

@@ -183,6 +183,14 @@ public enum PlantedBug {
       "a new leader removes the marks of grace periods that its predecessor granted",
       Profile.OWNERS,
       new Skips(Names.OWNERS + "GraceMarks", "inherit")),
+  EXTENSION_IGNORED(
+      "slots are reassigned without asking the voters whether they have extended the lease",
+      Profile.OWNERS,
+      new Returns(Names.OWNERS + "LeaseGrantor", "mayBeExtended", 0)),
+  EXTENSION_WITHOUT_MAJORITY(
+      "one voter suffices to extend a lease, or to rule out an extension",
+      Profile.OWNERS,
+      new Returns(Names.OWNERS + "LeaseWitnesses", "majorityOf", 1)),
   VOTERS_SILENCE_IGNORED(
       "a new leader and its voters forget that they have followed another one until now",
       Profile.OWNERS,

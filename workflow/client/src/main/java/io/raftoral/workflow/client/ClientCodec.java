@@ -221,6 +221,16 @@ public final class ClientCodec {
                   .setAppliedIndex(ask.appliedIndex())
                   .setLongRunning(wrap(ask.longRunning().toByteArray()))
                   .addAllGone(ask.gone()));
+      case Request.ExtendLease extend ->
+          out.setExtendLease(
+              ClientProto.ExtendLease.newBuilder()
+                  .setHolder(extend.holder().encode())
+                  .addAllVoters(extend.voters()));
+      case Request.AskExtensionAge ask ->
+          out.setAskExtensionAge(
+              ClientProto.AskExtensionAge.newBuilder()
+                  .setHolder(ask.holder().encode())
+                  .setOwner(ask.owner().encode()));
       case Request.ReplayRuns replay -> out.setReplayRuns(BuildCodec.encode(replay));
       case Request.AcceptBuild accept ->
           out.setAcceptBuild(ClientProto.AcceptBuild.newBuilder().setNode(accept.node()));
@@ -406,6 +416,14 @@ public final class ClientCodec {
                 BitSet.valueOf(ask.getLongRunning().toByteArray()),
                 ask.getGoneList());
           }
+          case EXTEND_LEASE ->
+              new Request.ExtendLease(
+                  Holder.decode(in.getExtendLease().getHolder()),
+                  in.getExtendLease().getVotersList());
+          case ASK_EXTENSION_AGE ->
+              new Request.AskExtensionAge(
+                  Holder.decode(in.getAskExtensionAge().getHolder()),
+                  Holder.decode(in.getAskExtensionAge().getOwner()));
           case REPLAY_RUNS -> BuildCodec.decode(in.getReplayRuns());
           case ACCEPT_BUILD -> new Request.AcceptBuild(in.getAcceptBuild().getNode());
           case BUNDLE ->
@@ -480,11 +498,13 @@ public final class ClientCodec {
                 .setVersion(permit.version())
                 .setGive(permit.give())
                 .setOthersBusy(permit.othersBusy())
+                .setExtendable(permit.extendable())
                 .setGrace(wrap(permit.grace().toByteArray()))
                 .setOf(wrap(permit.of().toByteArray()));
         Holder to = permit.to();
         out.setPermit(to == null ? granted : granted.setTo(to.encode()));
       }
+      case Answer.ExtensionAge age -> out.setExtensionAgeMs(age.ageMs());
       case Answer.Replayed replayed -> out.setReplayed(BuildCodec.encode(replayed));
       case Answer.Taken taken ->
           out.setTaken(
@@ -536,7 +556,9 @@ public final class ClientCodec {
                   in.getPermit().hasTo() ? Holder.decode(in.getPermit().getTo()) : null,
                   BitSet.valueOf(in.getPermit().getOf().toByteArray()),
                   in.getPermit().getOthersBusy(),
-                  BitSet.valueOf(in.getPermit().getGrace().toByteArray()));
+                  BitSet.valueOf(in.getPermit().getGrace().toByteArray()),
+                  in.getPermit().getExtendable());
+          case EXTENSION_AGE_MS -> new Answer.ExtensionAge(in.getExtensionAgeMs());
           case REPLAYED -> BuildCodec.decode(in.getReplayed());
           case TAKEN ->
               new Answer.Taken(in.getTaken().getIndexesList(), in.getTaken().getRefusal());

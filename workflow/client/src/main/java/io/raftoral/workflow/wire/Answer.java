@@ -313,10 +313,20 @@ public sealed interface Answer {
    * @param othersBusy whether another process that closes still needs a quorum
    * @param grace the slots in which its running effects may outlast the lease by the grace period;
    *     not to be changed
+   * @param extendable whether a majority of the voters may extend this lease
    */
   record Permit(
-      long version, int give, @Nullable Holder to, BitSet of, boolean othersBusy, BitSet grace)
+      long version,
+      int give,
+      @Nullable Holder to,
+      BitSet of,
+      boolean othersBusy,
+      BitSet grace,
+      boolean extendable)
       implements Answer {}
+
+  /** Answers {@link Request.AskExtensionAge} with a lower bound. */
+  record ExtensionAge(long ageMs) implements Answer {}
 
   /**
    * Answers {@link Request.Bundle}.

@@ -278,6 +278,19 @@ public sealed interface Request {
     }
   }
 
+  /** A request to a voter as a witness of lease extensions. */
+  sealed interface ToWitness extends OfOwner {}
+
+  /**
+   * Asks a voter to witness an extension of the sender's lease.
+   *
+   * @param voters the voters of which the sender needs a majority, in ascending order
+   */
+  record ExtendLease(Holder holder, List<Long> voters) implements ToWitness {}
+
+  /** Asks a voter how long ago it last witnessed an extension for {@code owner}. */
+  record AskExtensionAge(Holder holder, Holder owner) implements ToWitness {}
+
   /**
    * Commands of its workflows.
    *

@@ -287,6 +287,7 @@ public final class EffectPermits implements LingerBuffer.Sender {
 
     /** Records that the body starts. From now on, a revoked permit is not requested again. */
     public void markStarted() {
+      ownership.reportPermitUse();
       lock.lock();
       try {
         if (state.isBeforeStart()) {
@@ -429,6 +430,7 @@ public final class EffectPermits implements LingerBuffer.Sender {
       long position,
       boolean claims,
       Runnable wake) {
+    ownership.reportPermitUse();
     PermitRequest request =
         new PermitRequest(
             entry, run, effect, new EffectLocation(run.run(), branch, position), wake);

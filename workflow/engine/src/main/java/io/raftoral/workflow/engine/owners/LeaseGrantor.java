@@ -49,6 +49,8 @@ import org.slf4j.Logger;
  *       application of that decision.
  *   <li><b>Grace</b>: {@linkplain GraceMarks marked} slots are revoked only after the grace period,
  *       or when the process is gone.
+ *   <li><b>Poll</b>: before the grace period is over, slots are revoked only if a majority confirms
+ *       that the lease was not {@linkplain LeaseWitnesses extended}.
  * </ul>
  *
  * <p>Workflows stall on a process that lags in applying the log. A process therefore gets no slots
@@ -75,6 +77,7 @@ final class LeaseGrantor {
   private final LongSupplier clockMs;
   private final Ownership.Policy policy;
   private final LongPredicate appearsGone;
+  private final LeaseWitnesses witnesses;
 
   // Guarded by this.
   private OwnerTable owners;
@@ -151,7 +154,8 @@ final class LeaseGrantor {
       OwnerTable owners,
       LongSupplier clockMs,
       Ownership.Policy policy,
-      LongPredicate appearsGone) {
+      LongPredicate appearsGone,
+      LeaseWitnesses witnesses) {
     this.runtime = runtime;
     this.times = times;
     this.group = group;
@@ -160,6 +164,7 @@ final class LeaseGrantor {
     this.clockMs = clockMs;
     this.policy = policy;
     this.appearsGone = appearsGone;
+    this.witnesses = witnesses;
     marks = new GraceMarks(times);
   }
 
@@ -272,7 +277,9 @@ final class LeaseGrantor {
           && owners.owners().contains(holder)
           && hasOtherTarget(holder)) {
         return CompletableFuture.completedFuture(
-            refused("node " + holder.node() + " is too far behind in applying the log"));
+            new Answer.Refused(
+                Refusal.OVERLOADED,
+                "node " + holder.node() + " is too far behind in applying the log"));
       }
       renewals.put(
           holder,
@@ -378,14 +385,21 @@ final class LeaseGrantor {
     // yet.
     grace.and(owners.slots(holder));
     return handoff == null
-        ? new Answer.Permit(owners.version(), 0, null, new BitSet(), othersBusy, grace)
+        ? new Answer.Permit(
+            owners.version(), 0, null, new BitSet(), othersBusy, grace, allowsExtensions())
         : new Answer.Permit(
             owners.version(),
             handoff.slotCount(),
             handoff.to(),
             handoff.candidates(),
             othersBusy,
-            grace);
+            grace,
+            allowsExtensions());
+  }
+
+  /** Release 0.4.0 revokes slots without a poll, so no lease is extended while it can lead. */
+  private boolean allowsExtensions() {
+    return policy.format() >= Format.FIFTH;
   }
 
   /**
@@ -435,7 +449,7 @@ final class LeaseGrantor {
       }
       if (owners.isInEffect()) {
         watchForGoneOwners();
-        owners.owners().forEach(this::revokeIfUnresponsive);
+        owners.owners().forEach(holder -> revokeIfUnresponsive(holder, false));
         addTypes();
       } else {
         bootstrapTable();
@@ -495,7 +509,12 @@ final class LeaseGrantor {
     }
   }
 
-  private void revokeIfUnresponsive(Holder holder) {
+  /**
+   * Reassigns those slots of an unresponsive owner in which it can no longer run effects.
+   *
+   * @param polled whether a majority has confirmed that its latest lease is not extended
+   */
+  private void revokeIfUnresponsive(Holder holder, boolean polled) {
     boolean nobody = holder.equals(Holder.NOBODY);
     if (revoking.containsKey(holder)
         || !nobody && nanosSinceRenewal(holder) < times.ownerTimeoutMs() * NANOS_PER_MS) {
@@ -519,7 +538,9 @@ final class LeaseGrantor {
       parts.forEach(part -> part.slots().andNot(marked));
       parts.removeIf(part -> part.slots().isEmpty());
     }
-    if (!parts.isEmpty()) {
+    if (!parts.isEmpty() && !nobody && !polled && mayBeExtended(holder)) {
+      pollWitnesses(holder);
+    } else if (!parts.isEmpty()) {
       LOG.info(
           "{}: its workflows go to {}",
           nobody ? "Nobody acted" : holder + " is silent",
@@ -536,6 +557,25 @@ final class LeaseGrantor {
             }
           },
           () -> revoking.remove(holder));
+    }
+  }
+
+  private boolean mayBeExtended(Holder holder) {
+    return allowsExtensions() && nanosSinceRenewal(holder) < times.graceTimeoutMs() * NANOS_PER_MS;
+  }
+
+  private void pollWitnesses(Holder holder) {
+    long inTerm = term;
+    long beganNanos = runtime.nanoTime();
+    witnesses.confirmNotExtended(
+        holder, () -> runtime.schedule(0, () -> onNotExtended(holder, inTerm, beganNanos)));
+  }
+
+  private synchronized void onNotExtended(Holder holder, long inTerm, long polledNanos) {
+    LastRenewal last = renewals.get(holder);
+    // The poll says nothing about a lease that was requested after it began.
+    if (term == inTerm && (last == null || last.receivedNanos - polledNanos < 0)) {
+      revokeIfUnresponsive(holder, true);
     }
   }
 

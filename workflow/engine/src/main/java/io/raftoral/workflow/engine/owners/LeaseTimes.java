@@ -66,6 +66,16 @@ public record LeaseTimes(long electionMs) {
     return leaseMs() + leaseMs() / DRIFT_DIVISOR + INTERRUPT_MS;
   }
 
+  /** The age of a lease at which its renewal is overdue, and the owner requests an extension. */
+  long overdueMs() {
+    return renewIntervalMs() + batchWindowMs() + checkIntervalMs();
+  }
+
+  /** For how long after using a queue permit a leader requests a grace period for all its slots. */
+  long permitUseMs() {
+    return 10 * electionMs;
+  }
+
   /** An effect is long-running after this time. */
   long longRunningMs() {
     return renewIntervalMs();

@@ -28,6 +28,11 @@ import org.jspecify.annotations.Nullable;
  * process that has lost its connections to {@link LeaseGrantor#WITNESSES} members gives up its
  * grace period, because they may consider it dead.
  *
+ * <p>While a renewal is overdue, a majority of the voters can {@linkplain LeaseWitnesses extend}
+ * the lease, up to the length of a grace period. That lets running effects continue in all slots.
+ * Rule <b>Unbroken</b>: an extension counts only if it arrives while the lease or the previous
+ * extension is valid.
+ *
  * <p>Thread-safe.
  */
 public final class OwnerLease {
@@ -47,6 +52,17 @@ public final class OwnerLease {
   private final BooleanSupplier needed;
 
   private final IntSupplier disconnectedPeers;
+
+  private final LeaseWitnesses witnesses;
+
+  /** The extension that lasts longest. Written under the lock and read without it. */
+  private volatile @Nullable Extension extension;
+
+  /** Whether the leader is letting this lease expire, because this process lags too far behind. */
+  private volatile boolean lagging;
+
+  /** When an extension expires, on the monotonic clock and on the wall clock. */
+  private record Extension(long untilNanos, long untilMs) {}
 
   /** When this process was last seen to be isolated; null if it never was. */
   private volatile @Nullable Long isolatedNanos;
@@ -127,7 +143,8 @@ public final class OwnerLease {
    * @param version the owner table version that this process must have applied
    * @param grace the slots with a grace period
    */
-  private record Grant(long requestedNanos, long requestedMs, long version, BitSet grace) {}
+  private record Grant(
+      long requestedNanos, long requestedMs, long version, BitSet grace, boolean extendable) {}
 
   /**
    * Creates a lease that is not valid yet. {@link #startRenewingIfNeeded} starts the renewals.
@@ -135,14 +152,15 @@ public final class OwnerLease {
    * @param needed whether this process may need a lease
    * @param disconnectedPeers see {@link PeerConnections#disconnectedPeers}
    */
-  public OwnerLease(
+  OwnerLease(
       EngineRuntime runtime,
       LeaseTimes times,
       LongSupplier appliedVersion,
       LeaderClient leader,
       HandoffHandler handoffHandler,
       BooleanSupplier needed,
-      IntSupplier disconnectedPeers) {
+      IntSupplier disconnectedPeers,
+      LeaseWitnesses witnesses) {
     this.runtime = runtime;
     this.times = times;
     this.appliedVersion = appliedVersion;
@@ -150,6 +168,7 @@ public final class OwnerLease {
     this.handoffHandler = handoffHandler;
     this.needed = needed;
     this.disconnectedPeers = disconnectedPeers;
+    this.witnesses = witnesses;
   }
 
   /** Starts periodic renewal, if a lease is needed and renewal is not already running. */
@@ -165,6 +184,8 @@ public final class OwnerLease {
       renewing = false;
       return;
     }
+    witnesses.observeVoters();
+    extendIfOverdue();
     renew(false, answered -> {});
     runtime.schedulePoll(
         closing ? times.fastRenewIntervalMs() : times.renewIntervalMs(), this::renewPeriodically);
@@ -207,7 +228,16 @@ public final class OwnerLease {
         answer -> {
           boolean inEffect =
               answer instanceof Answer.Permit permit
-                  && recordGrant(new Grant(askedNanos, askedMs, permit.version(), permit.grace()));
+                  && recordGrant(
+                      new Grant(
+                          askedNanos,
+                          askedMs,
+                          permit.version(),
+                          permit.grace(),
+                          permit.extendable()));
+          lagging =
+              answer instanceof Answer.Refused refused
+                  && refused.refusal() == Answer.Refusal.OVERLOADED;
           callback.accept(inEffect);
           if (closes && answer instanceof Answer.Permit permit) {
             othersBusy = permit.othersBusy();
@@ -239,7 +269,7 @@ public final class OwnerLease {
 
   /** Returns the grant that was requested later. Responses may arrive out of order. */
   private static Grant newer(@Nullable Grant one, Grant other) {
-    return one == null || other.requestedNanos - one.requestedNanos > 0 ? other : one;
+    return one == null || other.requestedNanos - one.requestedNanos >= 0 ? other : one;
   }
 
   private @Nullable Grant newestInEffect() {
@@ -258,6 +288,49 @@ public final class OwnerLease {
     return now == null || runtime.nowMs() >= now.requestedMs + times.leaseMs()
         ? NONE
         : now.requestedNanos + times.leaseMs() * NANOS_PER_MS;
+  }
+
+  private void extendIfOverdue() {
+    Grant base = newestInEffect();
+    long askedMs = runtime.nowMs();
+    long askedNanos = runtime.nanoTime();
+    if (base == null || !base.extendable || lagging || !isUnbroken()) {
+      return;
+    }
+    long ageNanos = askedNanos - base.requestedNanos;
+    if (ageNanos >= times.overdueMs() * NANOS_PER_MS) {
+      Extension requested =
+          new Extension(
+              askedNanos
+                  + Math.min(
+                      times.leaseMs() * NANOS_PER_MS, times.graceMs() * NANOS_PER_MS - ageNanos),
+              Math.min(askedMs + times.leaseMs(), base.requestedMs + times.graceMs()));
+      witnesses.requestExtension(() -> recordExtension(requested));
+    }
+  }
+
+  private synchronized void recordExtension(Extension next) {
+    Extension current = extension;
+    if (isUnbroken() && (current == null || next.untilNanos - current.untilNanos > 0)) {
+      extension = next;
+    }
+  }
+
+  private boolean isUnbroken() {
+    return isAhead(expiryNanos()) || isAhead(extensionExpiryNanos());
+  }
+
+  private boolean isAhead(long expiryNanos) {
+    return expiryNanos != NONE && expiryNanos - runtime.nanoTime() > 0;
+  }
+
+  /**
+   * Returns until when an extension lets running effects continue, on the monotonic clock; {@link
+   * #NONE} if there is none or it has expired on the wall clock.
+   */
+  public long extensionExpiryNanos() {
+    Extension now = extension;
+    return now == null || runtime.nowMs() >= now.untilMs ? NONE : now.untilNanos;
   }
 
   /**

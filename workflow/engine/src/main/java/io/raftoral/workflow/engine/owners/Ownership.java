@@ -16,6 +16,7 @@ import io.raftoral.workflow.wire.TypeVersion;
 import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
@@ -41,6 +42,8 @@ public final class Ownership {
   private final LeaderExecution leaderExecution;
   private final RelayReceiver relayReceiver;
   private final LeaseGrantor grantor;
+  private final LeaseWitnesses witnesses;
+  private final EngineRuntime timers;
   private final ApplyWatch applyWatch;
   private final boolean everyNodeConfigured;
   private final Policy policy;
@@ -50,6 +53,9 @@ public final class Ownership {
 
   /** The slots with long-running effects, as last reported. */
   private volatile BitSet longRunning = new BitSet();
+
+  /** Until when this process counts as using queue permits. */
+  private volatile long permitUseEndNanos;
 
   /**
    * Whether followers were asked to tolerate a pause of this node. Written by the thread that
@@ -130,6 +136,11 @@ public final class Ownership {
             self,
             applied.term(),
             () -> !execution().followsLeadership());
+    timers = runtime.isolatedTimers();
+    permitUseEndNanos = timers.nanoTime();
+    witnesses =
+        new LeaseWitnesses(
+            timers, times, group, channel, self, policy::isMember, () -> leader == self.node());
     lease =
         new OwnerLease(
             runtime.isolatedTimers(),
@@ -138,7 +149,8 @@ public final class Ownership {
             this::requestRenewal,
             handoffHandler,
             () -> owners().isInEffect() || policy.isEveryNodeEnabled(),
-            () -> connections.disconnectedPeers());
+            () -> connections.disconnectedPeers(),
+            witnesses);
     relayReceiver = new RelayReceiver(group, holder -> owners().owners().contains(holder));
     grantor =
         new LeaseGrantor(
@@ -149,7 +161,8 @@ public final class Ownership {
             owners,
             clockMs,
             policy,
-            node -> connections.isGone(node));
+            node -> connections.isGone(node),
+            witnesses);
     applyWatch = new ApplyWatch(runtime.isolatedTimers(), times, group);
     this.group = group;
     leaderExecution = new LeaderExecution(group);
@@ -276,6 +289,32 @@ public final class Ownership {
     }
   }
 
+  /**
+   * Reports that an effect requests a queue permit or starts with one. An interrupted effect keeps
+   * its permit for a long time, so a short pause of the leader could stall the queue on all nodes.
+   * The leader therefore requests a grace period for all its slots, without waiting for effects to
+   * become long-running. Any thread; does not block.
+   */
+  public void reportPermitUse() {
+    boolean before = needsGraceInAllSlots();
+    permitUseEndNanos = timers.nanoTime() + TimeUnit.MILLISECONDS.toNanos(times.permitUseMs());
+    if (!before) {
+      requestGraceIfNeeded();
+    }
+  }
+
+  private boolean needsGraceInAllSlots() {
+    return leader == self.node()
+        && permitUseEndNanos - timers.nanoTime() > 0
+        && owners().owners().size() > 1;
+  }
+
+  private void requestGraceIfNeeded() {
+    if (needsGraceInAllSlots()) {
+      timers.schedule(0, () -> lease.renewNow(_ -> {}));
+    }
+  }
+
   private CompletableFuture<Answer> requestRenewal(
       boolean leaving, boolean closing, boolean busy, boolean urgent) {
     List<Long> gone =
@@ -284,9 +323,9 @@ public final class Ownership {
             .distinct()
             .filter(connections::isGone)
             .toList();
+    BitSet graceSlots = needsGraceInAllSlots() ? owners().slots(self) : longRunning;
     Request.AskPermit request =
-        new Request.AskPermit(
-            self, leaving, closing, busy, urgent, appliedIndex, longRunning, gone);
+        new Request.AskPermit(self, leaving, closing, busy, urgent, appliedIndex, graceSlots, gone);
     long currentLeader = leader;
     if (currentLeader == self.node()) {
       return grantor.handleRenewal(request);
@@ -306,6 +345,7 @@ public final class Ownership {
         }
         yield grantor.handleRenewal(question);
       }
+      case Request.ToWitness toWitness -> witnesses.serve(toWitness);
       case Request.ReplayRuns _ ->
           throw new IllegalArgumentException("the replay check serves this request");
       case Request.Bundle bundle -> relayReceiver.receive(bundle);
@@ -318,6 +358,9 @@ public final class Ownership {
   /** Handles a change of this node's role or of the leader. */
   public void onRoleChange(RoleChange change) {
     leader = change.leader();
+    if (!execution.followsLeadership()) {
+      witnesses.observeVoters();
+    }
     if (change.leads()) {
       grantor.onElected(change.quietNanos());
     }
@@ -366,8 +409,12 @@ public final class Ownership {
       received.andNot(owners().slots(self));
       receivedSlots.addAndGet(received.cardinality());
     }
+    boolean marksChanged = !changed.marked().equals(owners().marked());
     execution = strategyFor(changed, own);
     grantor.onTableChanged(changed);
+    if (marksChanged) {
+      requestGraceIfNeeded();
+    }
     lease.startRenewingIfNeeded();
   }
 

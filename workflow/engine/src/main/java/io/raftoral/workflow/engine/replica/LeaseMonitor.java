@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Grace period.</b> The monitor reports the slots with long-running effects. Where the lease
  * grants a grace period, a lapsed lease only keeps new effects from starting; running ones are
- * interrupted when the grace period ends.
+ * interrupted when the grace period ends. An extension of the lease does the same for all slots.
  *
  * <p>Thread-safe. Shares the lock of {@link EffectAdmission}, and releases it before it calls into
  * runs.
@@ -140,12 +140,14 @@ final class LeaseMonitor {
       OwnerLease.Grace grace = ownership.lease().grace();
       List<Branch> withGrace = new ArrayList<>();
       List<Branch> withoutGrace = new ArrayList<>();
-      if (leftNanos <= RENEW_BEFORE_EXPIRY_NANOS) {
+      long extendedNanos =
+          Math.max(leftNanos, nanosUntil(ownership.lease().extensionExpiryNanos()));
+      if (extendedNanos <= RENEW_BEFORE_EXPIRY_NANOS) {
         for (Branch branch : effects.runningBranches()) {
           (grace.slots().get(EffectRegistry.slotOf(branch)) ? withGrace : withoutGrace).add(branch);
         }
       }
-      leaseExpiry.check(leftNanos, withoutGrace, renewals, toInterrupt);
+      leaseExpiry.check(extendedNanos, withoutGrace, renewals, toInterrupt);
       graceExpiry.check(nanosUntil(grace.untilNanos()), withGrace, renewals, toInterrupt);
       longRunning = longRunningSlotsIfDue();
       scheduleCheck();
