@@ -1,5 +1,7 @@
 package io.raftoral.simulation.junit;
 
+import io.raftoral.workflow.ReplicatedVar;
+import io.raftoral.workflow.WorkflowType;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.StartOptions;
@@ -18,6 +20,22 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** When the handler of a signal that was sent with the start runs. */
 class StartMessageTest {
+  private static final WorkflowType<String, String> PLAIN =
+      WorkflowType.of("plain", 1, String.class, String.class, (context, initial) -> {
+            ReplicatedVar<String> text = context.replicated("text", String.class, initial);
+            context.onSignal("add", String.class, more -> text.set(text.get() + more));
+            context.onSignal("clear", String.class, _ -> text.set(""));
+            return text.get();
+          });
+
+  private static final WorkflowType<Integer, Integer> PLAIN_INITIALIZED =
+      WorkflowType.of("initialized", 1, Integer.class, Integer.class, (context, initial) -> {
+            ReplicatedVar<Integer> sum = context.replicated("sum", Integer.class, 0);
+            context.onSignal("add", Integer.class, more -> sum.set(sum.get() + more));
+            sum.set(initial);
+            return sum.get();
+          });
+
   private final Map<String, String> calls = new LinkedHashMap<>();
 
   @RegisterExtension
@@ -25,6 +43,11 @@ class StartMessageTest {
       SimulatedCluster.of(3)
           .register(Batch.class, calls)
           .register(Counter.class)
+          .register(Delivery.class, calls)
+          .register(Total.class)
+          .register(Relay.class)
+          .register(PLAIN)
+          .register(PLAIN_INITIALIZED)
           .reset(calls::clear)
           .build();
 
@@ -73,6 +96,112 @@ class StartMessageTest {
 
     @SideEffect
     void audit() {}
+  }
+
+  @DistributedWorkflow
+  static class Delivery {
+    private final Map<String, String> calls;
+    private final List<String> items = new ArrayList<>();
+    @Replicated private int count;
+    private String customer = "";
+
+    Delivery(Map<String, String> calls) {
+      this.calls = calls;
+    }
+
+    public int run(String name) {
+      count = 10;
+      customer = name;
+      for (String item : List.copyOf(items)) {
+        ship(item);
+      }
+      return count;
+    }
+
+    @Signal
+    public void add(String item) {
+      items.add(item + " for " + customer);
+      count++;
+    }
+
+    @SideEffect
+    void ship(String item) {
+      calls.put(Workflow.operationKey(), item);
+    }
+  }
+
+  @DistributedWorkflow
+  static class Total {
+    private int total;
+
+    public int run(int parts) {
+      for (int i = 0; i < parts; i++) {
+        total = i + 1;
+      }
+      audit();
+      return total;
+    }
+
+    @Signal
+    public void multiply(int factor) {
+      total *= factor;
+    }
+
+    @SideEffect
+    void audit() {}
+  }
+
+  /** Its first run sends itself a signal and ends without waiting. */
+  @DistributedWorkflow
+  static class Relay {
+    @Replicated private int count;
+
+    public int run(int initial) {
+      count = initial;
+      if (initial == 0) {
+        Workflow.context().signal(Workflow.id(), "add", 5);
+        return Workflow.continueAsNew(100 + count);
+      }
+      return count;
+    }
+
+    @Signal
+    public void add(int more) {
+      count += more;
+    }
+  }
+
+  @Test
+  void handlerRunsBetweenInitializationAndFirstStepWithACrashAtEveryStep() {
+    cluster
+        .everyStepOf(Delivery::run, "w", "acme")
+        .withOptions(StartOptions.DEFAULT.withSignal("add", "a"))
+        .withCheck(_ -> assertThat(calls.values()).containsExactly("a for acme"))
+        .survives(Disaster.LEADER_CRASH);
+    assertThat(cluster.describe("w").result()).isEqualTo("11");
+  }
+
+  @Test
+  void handlerDoesNotInterruptAnInitializingLoop() {
+    var client = cluster.client().with(StartOptions.DEFAULT.withSignal("multiply", 10));
+    assertThat(client.start(Total::run, "w", 3).result()).isEqualTo(30);
+  }
+
+  @Test
+  void continuationSeesTheSignalThatItsPredecessorLeft() {
+    assertThat(cluster.client().start(Relay::run, "w", 0).result()).isEqualTo(105);
+  }
+
+  @Test
+  void plainCodeSeesTheSignalAfterRegisteringItsHandlers() {
+    var options = StartOptions.DEFAULT.withSignal("add", "b");
+    assertThat(cluster.client().start(PLAIN, "w", "a", options).result()).isEqualTo("ab");
+  }
+
+  @Test
+  void plainCodeDoesNotOverwriteTheSignalAfterRegisteringItsHandlers() {
+    var options = StartOptions.DEFAULT.withSignal("add", 5);
+    assertThat(cluster.client().start(PLAIN_INITIALIZED, "w", 100, options).result()).isEqualTo(105);
   }
 
   @Test

@@ -32,4 +32,7 @@ public interface RunOfFormat extends WorkflowContext {
    * Called when an annotated workflow has registered its handlers, just before its entry method.
    */
   default void beforeEntryMethod() {}
+
+  /** Called when an annotated workflow has assigned a field. */
+  default void onFieldAssigned(String name) {}
 }

@@ -37,7 +37,7 @@ public final class CodeAnalysis {
 
   private final @Nullable String threadsReason;
   private final boolean annotated;
-  private final boolean handlesMessagesFirst;
+  private final Initialization initialization;
   private final boolean complete;
   private final Set<Target> mutatedInPlace;
   private final Set<String> replayedQueries;
@@ -46,7 +46,7 @@ public final class CodeAnalysis {
   private CodeAnalysis(StateTrace trace) {
     StateRules rules = new StateRules(trace);
     threadsReason = rules.threadsReason();
-    handlesMessagesFirst = rules.handlesMessagesFirst();
+    initialization = Initialization.of(trace, rules);
     annotated = !trace.workflow.isEmpty();
     complete = trace.isComplete();
     if (!complete) {
@@ -140,11 +140,7 @@ public final class CodeAnalysis {
     return !complete || mutatingQueries.contains(query);
   }
 
-  /**
-   * Whether a message sent with the start is handled before the entry method. It is not if that
-   * method starts with a wait, or initializes state that a handler uses.
-   */
-  public boolean handlesMessagesFirst() {
-    return handlesMessagesFirst;
+  /** Returns where messages sent with the start are handled. */
+ public Initialization initialization() { return initialization;
   }
 }

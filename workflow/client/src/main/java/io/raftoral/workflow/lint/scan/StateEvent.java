@@ -15,6 +15,8 @@ record StateEvent(Kind kind, Target target, Context context, Declared in, int li
   enum Kind {
     /** Declares a variable of the plain API. */
     DECLARE,
+    /** Registers a handler. {@code what} is its name, or empty if that is computed. */
+    REGISTER,
     READ,
     /** Assigns a value that is unrelated to the previous one. */
     ASSIGN,

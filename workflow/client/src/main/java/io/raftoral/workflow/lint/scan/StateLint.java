@@ -132,7 +132,7 @@ public final class StateLint {
   }
 
   private void checkFirstStep() {
-    if (cooperative && rules.handlesMessagesFirst()) {
+    if (cooperative && Initialization.of(trace, rules).handlesMessages()) {
       return;
     }
     report(

@@ -173,30 +173,6 @@ final class StateRules {
     return trace.isComplete() ? trace.firstStep.unguardedReads(state) : Stream.empty();
   }
 
-  /** See {@link CodeAnalysis#handlesMessagesFirst}. */
-  boolean handlesMessagesFirst() {
-    Set<String> entries =
-        select(each -> each.context().isHandler())
-            .map(each -> each.context().entry())
-            .collect(Collectors.toSet());
-    // Includes what the branches and side effects of handlers use.
-    Set<Target> used = targets(each -> entries.contains(each.context().entry()));
-    boolean yielded = false;
-    boolean assigned = false;
-    for (StateEvent event : select(each -> each.context().role() == Role.MAIN).toList()) {
-      boolean shared = used.contains(event.target());
-      // Earlier yields may be conditional, so an assignment before any yield may be an
-      // initialization.
-      if (!yielded && (event.kind() == Kind.WAIT || shared && event.changes())
-          || assigned && event.yields()) {
-        return false;
-      }
-      assigned |= shared && event.kind() == Kind.ASSIGN;
-      yielded |= event.yields();
-    }
-    return trace.isComplete() && trace.hasHandlers;
-  }
-
   boolean any(Kind kind) {
     return events.stream().anyMatch(each -> each.kind() == kind);
   }

@@ -68,6 +68,11 @@ final class StateTrace {
   /** The events in the branches of each outermost fork. */
   final List<Set<StateEvent>> forks = new ArrayList<>();
 
+  final Set<StateEvent> eventsUnderLock = new HashSet<>();
+
+  /** The methods that the engine calls. */
+  final Set<String> entryMethods = new HashSet<>();
+
   boolean hasHandlers;
 
   /** What ended the trace early, or null. */
@@ -206,6 +211,7 @@ final class StateTrace {
     }
     visits = 0;
     entryClasses.add(ClassIndex.name(method.owner()));
+    entryMethods.add(Scan.key(method));
     AliasFrame frame = new AliasFrame();
     firstStep.use(visit(method, arguments, new Context(role, entry, false), frame));
     unrecordedOnSomePath.addAll(frame.unrecorded);

@@ -1,5 +1,7 @@
 package io.raftoral.workflow.engine.cluster;
 
+import io.raftoral.proto.log.QueuedLog;
+import org.slf4j.Logger;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.SignalTypes;
@@ -24,6 +26,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The registry of the workflow types that a node can run. */
 public final class WorkflowTypes {
+  private static final Logger LOG = QueuedLog.of(WorkflowTypes.class);
+
   /**
    * The maximum number of variables remembered. A bound is needed because names may be computed.
    */
@@ -39,6 +43,8 @@ public final class WorkflowTypes {
   private final Map<TypeVersion, SeenMessages> messages = new ConcurrentHashMap<>();
 
   private final List<TypeVersion> cooperative;
+
+  private final Set<String> warnings = ConcurrentHashMap.newKeySet();
 
   /** Identifies a variable across all runs of a type version. */
   private record VariableName(String type, int version, String variable) {}
@@ -191,6 +197,22 @@ public final class WorkflowTypes {
   /** Returns the type versions for which this node selects the cooperative scheduler. */
   public List<TypeVersion> cooperative() {
     return cooperative;
+  }
+
+  /** Reports a run that has the {@code THREADS} scheduler, if its code asks for the other one. */
+  public void warnIfDeclaredCooperative(RunInfo run) {
+    WorkflowType<?, ?> type = find(run.type(), run.version());
+    if (type != null && type.scheduling() == Scheduling.COOPERATIVE) {
+      warnOnce(run, "started before every member selected the COOPERATIVE scheduler, so its branches read variables as they"
+          + " were at the fork. Deploy code that needs that scheduler as a new version");
+    }
+  }
+
+  /** Logs a problem of a type's code for the first run that has it. */
+  public void warnOnce(RunInfo run, String problem) {
+    if (warnings.add(run.type() + " " + run.version() + " " + problem)) {
+      LOG.warn("workflow {} of type {} {}", run.workflowId(), run.type(), problem);
+    }
   }
 
   private static boolean isCooperative(WorkflowType<?, ?> type) {

@@ -148,6 +148,7 @@ final class BranchWaits {
       return null;
     }
     Branch branch = context.branch();
+    context.startMessages().onYield();
     BranchTurn turn = branch.turn();
     long sinceMs = branch.journal().operationStartMs();
     // An effect's own thread must not touch the scheduler.

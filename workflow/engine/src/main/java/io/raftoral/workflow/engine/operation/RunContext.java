@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.operation;
 
+import io.raftoral.workflow.lint.scan.Initialization;
 import io.raftoral.workflow.ChildWorkflow;
 import io.raftoral.workflow.Completion;
 import io.raftoral.workflow.ContinueOptions;
@@ -70,6 +71,7 @@ public final class RunContext implements RunOfFormat {
   private final RunServices services;
   private final SignalDispatcher signals;
   private final BranchWaits waits;
+  private final StartMessages startMessages;
   private final Payloads payloads;
   private final RunCounts counts;
   private volatile @Nullable Logger logger;
@@ -84,6 +86,7 @@ public final class RunContext implements RunOfFormat {
     this.services = services;
     signals = new SignalDispatcher(this);
     waits = new BranchWaits(this, signals);
+    startMessages = new StartMessages(this);
     payloads = Payloads.of(info.format());
     counts = new RunCounts(info.origin().counts());
   }
@@ -166,6 +169,7 @@ public final class RunContext implements RunOfFormat {
   public <T extends @Nullable Object> Effect<T> sideEffect(
       String name, Class<? super T> type, EffectBody<T> body) {
     checkName("effect", name);
+    startMessages.onYield();
     return new EffectCall<>(this, name, type, body);
   }
 
@@ -173,12 +177,14 @@ public final class RunContext implements RunOfFormat {
   public <T extends @Nullable Object> Effect<T> sideEffect(
       String name, TypeRef<T> type, EffectBody<T> body) {
     checkName("effect", name);
+    startMessages.onYield();
     return new EffectCall<>(this, name, type.type(), body);
   }
 
   @Override
   public <I extends @Nullable Object, O extends @Nullable Object> Effect<O> task(
       TaskType<I, O> type, I input) {
+    startMessages.onYield();
     return EffectCall.<O>ofTask(this, new RemoteBody.Call(type, input))
         .withArguments(_ -> ArgumentPrints.ofTask(input));
   }
@@ -546,6 +552,10 @@ public final class RunContext implements RunOfFormat {
   // internal
 
   private ForkJoin newForkJoin() {
+    if (!info.cooperative()) {
+      services.capabilities().types().warnIfDeclaredCooperative(info);
+    }
+    startMessages.onYield();
     return new ForkJoin(this);
   }
 
@@ -618,22 +628,18 @@ public final class RunContext implements RunOfFormat {
     }
   }
 
-  /**
-   * The choice is recorded, so that neither a failover nor a deployment changes an effect's key.
-   */
   @Override
   public void beforeEntryMethod() {
-    if (info.hasStartMessage()
-        && this.<Boolean>compute(
-            "handle messages first", Boolean.class, this::handlesMessagesFirst)) {
-      waits.handlePendingMessages();
-    }
+    startMessages.decide();
+    startMessages.onStep(Initialization.End.ENTRY, "");
   }
 
-  private boolean handlesMessagesFirst() {
-    WorkflowType<?, ?> type = services.capabilities().types().find(info.type(), info.version());
-    return type != null && CodeAnalysis.of(type).handlesMessagesFirst();
+  @Override
+  public void onFieldAssigned(String name) {
+    startMessages.onStep(Initialization.End.ASSIGNMENT, name);
   }
+
+  StartMessages startMessages() { return startMessages; }
 
   Suspension suspension() {
     return incarnation.host().code().suspension();

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.operation;
 
+import io.raftoral.workflow.lint.scan.Initialization;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.SignalTypes;
@@ -94,6 +95,10 @@ final class SignalDispatcher {
     }
     context.branch().enableTurns();
     scope.registerHandler(name, handler);
+    if (context.workflowObject() == null) {
+      context.startMessages().decide();
+    }
+    context.startMessages().onStep(Initialization.End.REGISTRATION, name);
   }
 
   /** Calls the handler of a received signal or update. Returns when it has ended or waits. */

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.operation;
 
+import io.raftoral.workflow.lint.scan.Initialization;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.base.InheritedVariables;
 import io.raftoral.workflow.engine.replica.Branch;
@@ -123,6 +124,10 @@ public final class Variable<T extends @Nullable Object>
     if (json.length != valueBytes) {
       owner.incarnation().chargeJsonBytes(json.length - valueBytes);
       valueBytes = json.length;
+    }
+    // A woven class reports the assignment itself, when it has also set the field.
+    if (context.workflowObject() == null) {
+      context.startMessages().onStep(Initialization.End.ASSIGNMENT, name);
     }
   }
 

@@ -230,9 +230,11 @@ final class Starts {
             .withFamily(ended.transfersChildren() ? info.family() : RunInfo.Origin.NO_RUN)
             .withTimeoutMs(timeouts.inheritedTimeoutMs(info))
             .withCounts(ended.counts());
+    OpenRun next = writer.createRun(info.workflowId(), info.type(), version, input, origin, writer.isCooperative(info.type(), version), run.asks().pending() > 0);
+    writer.events.add(new Applied.Started(next.info, true, writer.entryTerm));
     signals.transferToContinuation(
         run,
-        writer.startRun(info.workflowId(), info.type(), version, input, origin),
+        next,
         ended.reencrypted().signals());
   }
 

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param ownerSlot the {@link OwnerTable} slot whose owner executes the run; equals {@code slot}
  *     unless the type had dedicated slots
  * @param cooperative whether its branches and handlers take turns and share the main journal
- * @param hasStartMessage whether it is cooperative and its start carried a signal or update
+ * @param hasStartMessage whether it is cooperative and started with a pending signal or update
  * @param omittedInputBytes the size of the input if this is a copy {@linkplain #withoutLargeInput
  *     without it}, otherwise {@link #COMPLETE}
  */

@@ -1,0 +1,15 @@
+package io.raftoral.workflow.weave;
+
+import io.raftoral.workflow.Workflow;
+
+/** Tells the engine that a workflow object has assigned one of its fields. */
+public final class AssignmentHook {
+  private AssignmentHook() {}
+
+  /** Called by woven code, with the name of the field or of its replicated variable. */
+  public static void assigned(String name) {
+    if (Workflow.isRunning() && Workflow.context() instanceof RunOfFormat run) {
+      run.onFieldAssigned(name);
+    }
+  }
+}
