@@ -1,11 +1,11 @@
 package io.raftoral.simulation.junit;
 
-import io.raftoral.workflow.ReplicatedVar;
-import io.raftoral.workflow.WorkflowType;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.SideEffect;
@@ -21,7 +21,12 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** When the handler of a signal that was sent with the start runs. */
 class StartMessageTest {
   private static final WorkflowType<String, String> PLAIN =
-      WorkflowType.of("plain", 1, String.class, String.class, (context, initial) -> {
+      WorkflowType.of(
+          "plain",
+          1,
+          String.class,
+          String.class,
+          (context, initial) -> {
             ReplicatedVar<String> text = context.replicated("text", String.class, initial);
             context.onSignal("add", String.class, more -> text.set(text.get() + more));
             context.onSignal("clear", String.class, _ -> text.set(""));
@@ -29,7 +34,12 @@ class StartMessageTest {
           });
 
   private static final WorkflowType<Integer, Integer> PLAIN_INITIALIZED =
-      WorkflowType.of("initialized", 1, Integer.class, Integer.class, (context, initial) -> {
+      WorkflowType.of(
+          "initialized",
+          1,
+          Integer.class,
+          Integer.class,
+          (context, initial) -> {
             ReplicatedVar<Integer> sum = context.replicated("sum", Integer.class, 0);
             context.onSignal("add", Integer.class, more -> sum.set(sum.get() + more));
             sum.set(initial);
@@ -201,7 +211,8 @@ class StartMessageTest {
   @Test
   void plainCodeDoesNotOverwriteTheSignalAfterRegisteringItsHandlers() {
     var options = StartOptions.DEFAULT.withSignal("add", 5);
-    assertThat(cluster.client().start(PLAIN_INITIALIZED, "w", 100, options).result()).isEqualTo(105);
+    assertThat(cluster.client().start(PLAIN_INITIALIZED, "w", 100, options).result())
+        .isEqualTo(105);
   }
 
   @Test

@@ -126,7 +126,11 @@ final class ClassWeaver {
                       method,
                       java.lang.classfile.MethodTransform.transformingCode(
                           new FinallyInserter(method)
-                              .andThen((code, each) -> { weave(model, method, code, each); reportAssignment(model, method, code, each); })));
+                              .andThen(
+                                  (code, each) -> {
+                                    weave(model, method, code, each);
+                                    reportAssignment(model, method, code, each);
+                                  })));
               case Interfaces interfaces when top -> {
                 hadInterfaces = true;
                 List<ClassDesc> all = new ArrayList<>();
@@ -219,7 +223,8 @@ final class ClassWeaver {
   }
 
   /** Calls {@link AssignmentHook} after an assignment in a method that may be the entry method. */
-  private void reportAssignment(ClassModel model, MethodModel method, CodeBuilder code, CodeElement element) {
+  private void reportAssignment(
+      ClassModel model, MethodModel method, CodeBuilder code, CodeElement element) {
     if (element instanceof FieldInstruction use
         && use.opcode() == Opcode.PUTFIELD
         && use.owner().asInternalName().equals(ClassIndex.name(model))
@@ -230,7 +235,10 @@ final class ClassWeaver {
       Annotation annotation = field == null ? null : Annotated.find(field, "Replicated");
       String variable = annotation == null ? "" : Annotated.string(annotation, "name", "");
       code.ldc(variable.isEmpty() ? use.name().stringValue() : variable)
-          .invokestatic(ClassDesc.of(AssignmentHook.class.getName()), "assigned", MethodTypeDesc.of(ConstantDescs.CD_void, ConstantDescs.CD_String));
+          .invokestatic(
+              ClassDesc.of(AssignmentHook.class.getName()),
+              "assigned",
+              MethodTypeDesc.of(ConstantDescs.CD_void, ConstantDescs.CD_String));
     }
   }
 

@@ -171,8 +171,8 @@ record CallTrace(
       }
       case "onSignal", "onUpdate" -> {
         trace.hasHandlers = true;
-List<Aliases.Literal> names = arguments().getFirst().only(Aliases.Literal.class);
-at.emit(Kind.REGISTER, Target.NONE, names.size() == 1 ? names.getFirst().text() : "");
+        List<Aliases.Literal> names = arguments().getFirst().only(Aliases.Literal.class);
+        at.emit(Kind.REGISTER, Target.NONE, names.size() == 1 ? names.getFirst().text() : "");
         callFunctions(
             new Context(name.equals("onSignal") ? Role.SIGNAL : Role.UPDATE, at.site(), false),
             at.newObject());

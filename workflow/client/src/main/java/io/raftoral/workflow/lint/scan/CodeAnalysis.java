@@ -141,6 +141,7 @@ public final class CodeAnalysis {
   }
 
   /** Returns where messages sent with the start are handled. */
- public Initialization initialization() { return initialization;
+  public Initialization initialization() {
+    return initialization;
   }
 }

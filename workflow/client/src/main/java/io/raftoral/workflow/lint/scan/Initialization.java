@@ -47,7 +47,10 @@ public record Initialization(
     List<StateEvent> rest = main.subList(start.size(), main.size());
     List<StateEvent> steps =
         start.stream()
-            .filter(each -> each.kind() == Kind.REGISTER || each.changes() && shared.contains(each.target()))
+            .filter(
+                each ->
+                    each.kind() == Kind.REGISTER
+                        || each.changes() && shared.contains(each.target()))
             .toList();
     boolean waits = !rest.isEmpty() && rest.getFirst().kind() == Kind.WAIT;
     // The first yield may be conditional, so an assignment before any yield may initialize.
@@ -56,7 +59,11 @@ public record Initialization(
             .dropWhile(each -> each.kind() != Kind.ASSIGN || !shared.contains(each.target()))
             .anyMatch(StateEvent::yields);
     boolean handles =
-        trace.isComplete() && trace.hasHandlers && !waits && !continues && endsObservably(trace, steps);
+        trace.isComplete()
+            && trace.hasHandlers
+            && !waits
+            && !continues
+            && endsObservably(trace, steps);
     String earlyRead = handles || waits ? null : earlyRead(rules, start);
     if (steps.isEmpty()) {
       return new Initialization(End.ENTRY, "", handles, earlyRead);
@@ -115,7 +122,14 @@ public record Initialization(
     return start.stream()
         .filter(each -> each.kind() == Kind.READ && results.contains(each.target()))
         // A collection is also read in order to fill it.
-        .filter(read -> start.stream().noneMatch(each -> each.changes() && each.target().equals(read.target()) && each.line() == read.line()))
+        .filter(
+            read ->
+                start.stream()
+                    .noneMatch(
+                        each ->
+                            each.changes()
+                                && each.target().equals(read.target())
+                                && each.line() == read.line()))
         .map(each -> each.target().name() + " in " + each.where())
         .findFirst()
         .orElse(null);

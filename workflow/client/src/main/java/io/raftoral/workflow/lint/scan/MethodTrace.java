@@ -484,7 +484,9 @@ final class MethodTrace {
     } else if (event.yields()) {
       trace.unrecordedOnSomePath.addAll(frame.unrecorded);
     }
-if (frame.locks > 0) { trace.eventsUnderLock.add(event); }
+    if (frame.locks > 0) {
+      trace.eventsUnderLock.add(event);
+    }
     if (event.yields() && frame.locks > 0) {
       emit(Kind.YIELD_WITH_LOCK, target, what);
     }

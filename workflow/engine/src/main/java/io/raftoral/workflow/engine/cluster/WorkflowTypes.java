@@ -1,7 +1,6 @@
 package io.raftoral.workflow.engine.cluster;
 
 import io.raftoral.proto.log.QueuedLog;
-import org.slf4j.Logger;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.SignalTypes;
@@ -23,6 +22,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /** The registry of the workflow types that a node can run. */
 public final class WorkflowTypes {
@@ -203,8 +203,10 @@ public final class WorkflowTypes {
   public void warnIfDeclaredCooperative(RunInfo run) {
     WorkflowType<?, ?> type = find(run.type(), run.version());
     if (type != null && type.scheduling() == Scheduling.COOPERATIVE) {
-      warnOnce(run, "started before every member selected the COOPERATIVE scheduler, so its branches read variables as they"
-          + " were at the fork. Deploy code that needs that scheduler as a new version");
+      warnOnce(
+          run,
+          "started before every member selected the COOPERATIVE scheduler, so its branches read variables as they"
+              + " were at the fork. Deploy code that needs that scheduler as a new version");
     }
   }
 

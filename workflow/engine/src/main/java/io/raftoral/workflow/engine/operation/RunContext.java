@@ -1,6 +1,5 @@
 package io.raftoral.workflow.engine.operation;
 
-import io.raftoral.workflow.lint.scan.Initialization;
 import io.raftoral.workflow.ChildWorkflow;
 import io.raftoral.workflow.Completion;
 import io.raftoral.workflow.ContinueOptions;
@@ -32,7 +31,7 @@ import io.raftoral.workflow.engine.replica.YieldPoint;
 import io.raftoral.workflow.engine.state.model.ChildPolicy;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.RunInfo;
-import io.raftoral.workflow.lint.scan.CodeAnalysis;
+import io.raftoral.workflow.lint.scan.Initialization;
 import io.raftoral.workflow.payload.ArgumentPrints;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
@@ -639,7 +638,9 @@ public final class RunContext implements RunOfFormat {
     startMessages.onStep(Initialization.End.ASSIGNMENT, name);
   }
 
-  StartMessages startMessages() { return startMessages; }
+  StartMessages startMessages() {
+    return startMessages;
+  }
 
   Suspension suspension() {
     return incarnation.host().code().suspension();

@@ -1,6 +1,5 @@
 package io.raftoral.workflow.engine.operation;
 
-import io.raftoral.workflow.lint.scan.Initialization;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.SignalTypes;
@@ -14,6 +13,7 @@ import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.lint.scan.Initialization;
 import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.Format;

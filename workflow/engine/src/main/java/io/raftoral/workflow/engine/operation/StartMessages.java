@@ -34,7 +34,8 @@ final class StartMessages {
     } else if (found != null && found.earlyRead() != null) {
       types.warnOnce(
           run,
-          "started with a message, but reads " + found.earlyRead()
+          "started with a message, but reads "
+              + found.earlyRead()
               + " before its handlers can run. If that read must see the message, await it first");
     }
   }

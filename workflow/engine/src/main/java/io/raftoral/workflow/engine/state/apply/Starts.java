@@ -230,12 +230,17 @@ final class Starts {
             .withFamily(ended.transfersChildren() ? info.family() : RunInfo.Origin.NO_RUN)
             .withTimeoutMs(timeouts.inheritedTimeoutMs(info))
             .withCounts(ended.counts());
-    OpenRun next = writer.createRun(info.workflowId(), info.type(), version, input, origin, writer.isCooperative(info.type(), version), run.asks().pending() > 0);
+    OpenRun next =
+        writer.createRun(
+            info.workflowId(),
+            info.type(),
+            version,
+            input,
+            origin,
+            writer.isCooperative(info.type(), version),
+            run.asks().pending() > 0);
     writer.events.add(new Applied.Started(next.info, true, writer.entryTerm));
-    signals.transferToContinuation(
-        run,
-        next,
-        ended.reencrypted().signals());
+    signals.transferToContinuation(run, next, ended.reencrypted().signals());
   }
 
   // -------------------------------------------------------------------------------------------
