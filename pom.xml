@@ -96,14 +96,14 @@
         </pluginManagement>
       </build>
     </profile>
-    <!-- For .ci/run, after -Dquick: the slow tests except .ci/long-tests, and two of the standalone projects. .ci/lint runs the
+    <!-- For .ci/run, after -Dquick: the slow tests except .ci/long-tests, and the tutorial. .ci/lint runs the
          linter, and `.ci/nightly all` the remaining tests. -->
     <profile>
       <id>ci</id>
       <properties>
         <compiler.checks>-XDchecks=none</compiler.checks>
         <invoker.skip>false</invoker.skip>
-        <invoker.test>tutorial,plain</invoker.test>
+        <invoker.test>tutorial</invoker.test>
       </properties>
       <build>
         <pluginManagement>
