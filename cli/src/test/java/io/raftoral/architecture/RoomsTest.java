@@ -38,6 +38,7 @@ class RoomsTest {
               ".lifecycle",
               ".deploy",
               ".schedule",
+              ".export",
               ".index",
               "")
           .map("io.raftoral.workflow.engine"::concat)

@@ -79,7 +79,10 @@ public final class ClientCommands {
         .addSubcommand(new MemberCommand.Add(screen, new ConnectionOptions(environment)))
         .addSubcommand(new MemberCommand.Move(screen, new ConnectionOptions(environment)))
         .addSubcommand(new MemberCommand.Promote(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new MemberCommand.Remove(screen, new ConnectionOptions(environment)));
+        .addSubcommand(new MemberCommand.Remove(screen, new ConnectionOptions(environment)))
+        .addSubcommand(new MemberCommand.DetachExporter(screen, new ConnectionOptions(environment)))
+        .addSubcommand(new MemberCommand.AttachExporter(screen, new ConnectionOptions(environment)))
+        .addSubcommand(new MemberCommand.SkipExport(screen, new ConnectionOptions(environment)));
   }
 
   /** A command that does nothing but hold others: to call it alone is a mistake. */

@@ -170,6 +170,69 @@ abstract class MemberCommand implements Callable<Integer> {
     }
   }
 
+  @Command(
+      name = "detach-exporter",
+      description = "Stop an exporter. Retention then deletes runs that it has not exported.",
+      mixinStandardHelpOptions = true)
+  static final class DetachExporter extends MemberCommand {
+    @Parameters(index = "0", paramLabel = "NAME", description = "The exporter's name.")
+    private String exporter = "";
+
+    DetachExporter(Screen screen, ConnectionOptions client) {
+      super(screen, client);
+    }
+
+    @Override
+    String change(RaftoralClient cluster) {
+      cluster.detachExporter(exporter);
+      return "Exporter " + exporter + " is detached";
+    }
+  }
+
+  @Command(
+      name = "attach-exporter",
+      description = "Resume a detached exporter.",
+      mixinStandardHelpOptions = true)
+  static final class AttachExporter extends MemberCommand {
+    @Parameters(index = "0", paramLabel = "NAME", description = "The exporter's name.")
+    private String exporter = "";
+
+    AttachExporter(Screen screen, ConnectionOptions client) {
+      super(screen, client);
+    }
+
+    @Override
+    String change(RaftoralClient cluster) {
+      cluster.attachExporter(exporter);
+      return "Exporter " + exporter + " is attached";
+    }
+  }
+
+  @Command(
+      name = "skip-export",
+      description = "Let an exporter continue without one finished run.",
+      mixinStandardHelpOptions = true)
+  static final class SkipExport extends MemberCommand {
+    @Parameters(index = "0", paramLabel = "NAME", description = "The exporter's name.")
+    private String exporter = "";
+
+    @Parameters(index = "1", paramLabel = "ID", description = "The workflow ID.")
+    private String id = "";
+
+    @Parameters(index = "2", paramLabel = "RUN", description = "The run number.")
+    private long run;
+
+    SkipExport(Screen screen, ConnectionOptions client) {
+      super(screen, client);
+    }
+
+    @Override
+    String change(RaftoralClient cluster) {
+      cluster.skipExport(exporter, id, run);
+      return "Exporter " + exporter + " no longer waits for run " + run + " of " + id;
+    }
+  }
+
   /** Makes the change; returns what it was, for people. */
   abstract String change(RaftoralClient cluster);
 

@@ -86,6 +86,7 @@ public final class EngineMachine implements StateMachine {
             runtime,
             setup.listener(node),
             type -> setup.fingerprint(node, type));
+    engine.setExporters(setup.exporters(runtime));
     CrashStore crashes = setup.crashStore(node);
     if (crashes != null) {
       engine.guardAgainstCrashes(crashes, false);

@@ -2,6 +2,7 @@ package io.raftoral.simulation.workflow;
 
 import io.raftoral.raft.driver.StateMachine.Committed;
 import io.raftoral.simulation.world.SimRandom;
+import io.raftoral.workflow.HistoryExporter;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.WorkflowEngine;
@@ -9,6 +10,7 @@ import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.quarantine.CrashStore;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** What the engines of a cluster are made of, and who is told of what they do. */
@@ -25,6 +27,11 @@ public interface EngineSetup {
    */
   default int fingerprint(int node, WorkflowType<?, ?> type) {
     return 1;
+  }
+
+  /** Returns the exporters of a process, by name. */
+  default Map<String, HistoryExporter> exporters(SimRuntime runtime) {
+    return Map.of();
   }
 
   /** Told of what it does. */

@@ -8,6 +8,7 @@ import io.raftoral.simulation.plan.SimPlan.Workload;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
+import io.raftoral.workflow.HistoryExporter;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.RunLimits;
@@ -43,6 +44,7 @@ public final class OperationsWorkload implements EngineSetup {
   private final OperationGenerator generator;
   private final ResponseCheck responses;
   private final MemoryPressure memory;
+  private final @Nullable ExportDestination destination;
   private final boolean everyNode;
   private final long retentionMs;
   private double thinkNanos;
@@ -70,6 +72,8 @@ public final class OperationsWorkload implements EngineSetup {
     generator = new OperationGenerator(random, runs, Math.max(1, workload.workflows()));
     responses = new ResponseCheck(cluster, runs);
     memory = new MemoryPressure(world, marks, cluster::violated, true);
+    SimRandom exports = world.random("export");
+    destination = exports.chance(0.3) ? new ExportDestination(cluster, exports, runs) : null;
     boolean drawn = random.chance(0.5);
     everyNode = workload.owners() == null ? drawn : workload.owners() == OwnerPolicy.EVERY_NODE;
     retentionMs = workload.retentionMs();
@@ -192,6 +196,9 @@ public final class OperationsWorkload implements EngineSetup {
    * rare, because each may wake a run that the engine has forgotten.
    */
   public void heal() {
+    if (destination != null) {
+      destination.heal();
+    }
     thinkNanos *= random.pick(2, 10);
     if (random.chance(0.4)) {
       // The new leader must find all deadlines in the state, without a request to remind it.
@@ -314,6 +321,11 @@ public final class OperationsWorkload implements EngineSetup {
                       * NANOS_PER_MS);
               return "done";
             }));
+  }
+
+  @Override
+  public Map<String, HistoryExporter> exporters(SimRuntime runtime) {
+    return destination == null ? Map.of() : Map.of("archive", destination.exporter(runtime));
   }
 
   @Override

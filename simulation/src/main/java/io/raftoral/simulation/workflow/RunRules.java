@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -89,10 +90,15 @@ final class RunRules {
   private final Set<Run> notified = new HashSet<>();
 
   private long finished;
+  private Consumer<Run> deletionListener = _ -> {};
 
   RunRules(ReferenceState.Rule rule, Marks marks) {
     this.rule = rule;
     this.marks = marks;
+  }
+
+  void onDeleted(Consumer<Run> listener) {
+    deletionListener = listener;
   }
 
   Collection<Run> open() {
@@ -483,6 +489,7 @@ final class RunRules {
 
   private void onRemoved(Step step, long number) {
     Run run = Objects.requireNonNull(stored.remove(number), "a run was deleted twice");
+    deletionListener.accept(run);
     String id = run.info.workflowId();
     rule.require(
         !run.isOpen()

@@ -55,6 +55,7 @@ public final class NodeBuilder {
   private LogStoreType logStore = LogStoreType.SEGMENTS;
   private @Nullable Duration retention;
   private final List<NodeSettings.RetentionRule> retentionRules = new ArrayList<>();
+  private final Map<String, HistoryExporter> exporters = new TreeMap<>();
   private Owners owners = Owners.LEADER;
   private final Set<String> labels = new TreeSet<>();
   private NodeListener listener = NodeListener.NONE;
@@ -479,6 +480,25 @@ public final class NodeBuilder {
   }
 
   /**
+   * Adds an exporter, which receives every finished run, starting with those that have not expired
+   * yet. Configure it on every node. No run is deleted before it is exported, even if the exporter
+   * is later removed from the configuration: {@linkplain RaftoralClient#detachExporter detach} it
+   * to release the runs.
+   *
+   * @param name identifies the exporter's progress in the cluster; use a new name for a new
+   *     destination
+   */
+  public NodeBuilder exporter(String name, HistoryExporter exporter) {
+    if (exporters.putIfAbsent(
+            Names.check("exporter", name), Objects.requireNonNull(exporter, "exporter"))
+        != null) {
+      throw new ConfigurationException(
+          "exporter " + name + " is added twice; give each its own name");
+    }
+    return this;
+  }
+
+  /**
    * Registers a workflow type. Register the same types on every node, unless {@link
    * WorkflowType#withRunsOn} restricts a type to some nodes.
    */
@@ -678,6 +698,7 @@ public final class NodeBuilder {
                 logStore,
                 retention,
                 retentionRules,
+                exporters,
                 owners,
                 labels,
                 types,

@@ -68,6 +68,7 @@ public record NodeSettings(
     LogStoreType logStore,
     @Nullable Duration retention,
     List<RetentionRule> retentionRules,
+    Map<String, HistoryExporter> exporters,
     Owners owners,
     Set<String> labels,
     List<WorkflowType<?, ?>> types,
@@ -120,6 +121,8 @@ public record NodeSettings(
   /** A smaller search index would hold only a few thousand runs. */
   private static final long MIN_INDEX_BYTES = 1 << 20;
 
+  private static final int MAX_EXPORTERS = 16;
+
   /**
    * The retention period of some finished runs.
    *
@@ -133,6 +136,8 @@ public record NodeSettings(
     peers = Collections.unmodifiableSortedMap(new TreeMap<>(peers));
     join = List.copyOf(join);
     retentionRules = List.copyOf(retentionRules);
+    exporters = Map.copyOf(exporters);
+    checkRange("the number of exporters", exporters.size(), 0, MAX_EXPORTERS);
     labels = Set.copyOf(labels);
     types = List.copyOf(types);
     interceptors = List.copyOf(interceptors);

@@ -485,7 +485,9 @@ public interface RaftoralClient extends AutoCloseable {
   }
 
   /**
-   * Deletes one finished run with its history. Safe to repeat: run numbers are never reused.
+   * Deletes one finished run with its history. Safe to repeat: run numbers are never reused. Waits
+   * until every attached {@linkplain NodeBuilder#exporter exporter} has the run, and does not
+   * delete their copies.
    *
    * @param run its number, {@link RunSummary#run}
    * @return false if the ID had no such run, for example because an earlier call deleted it
@@ -782,6 +784,39 @@ public interface RaftoralClient extends AutoCloseable {
    */
   default void acceptBuild(String node) {
     throw new UnsupportedOperationException("this client cannot accept the build of " + node);
+  }
+
+  /**
+   * Stops an {@linkplain NodeBuilder#exporter exporter}, so that retention no longer waits for it.
+   * Runs that are deleted while it is detached never reach its destination. It stays detached when
+   * nodes restart, and is forgotten once no member is configured with it.
+   *
+   * @throws RefusedException with code {@code BAD_REQUEST} if the cluster has no such exporter
+   */
+  default void detachExporter(String name) {
+    throw new UnsupportedOperationException("this client cannot detach exporter " + name);
+  }
+
+  /**
+   * Resumes a detached exporter at the oldest remaining run that it has not exported.
+   *
+   * @throws RefusedException with code {@code BAD_REQUEST} if the cluster has no such exporter
+   */
+  default void attachExporter(String name) {
+    throw new UnsupportedOperationException("this client cannot attach exporter " + name);
+  }
+
+  /**
+   * Lets an exporter continue without one finished run, such as a run that its destination rejects.
+   * Does nothing if the run has been exported.
+   *
+   * @param name the exporter's name
+   * @param id the workflow ID
+   * @param run the run number
+   * @throws RefusedException if the cluster has no such exporter or finished run
+   */
+  default void skipExport(String name, String id, long run) {
+    throw new UnsupportedOperationException("this client cannot change exporter " + name);
   }
 
   /**

@@ -146,6 +146,7 @@ class NodeSettingsTest {
         LogStoreType.SEGMENTS,
         null,
         List.of(),
+        Map.of(),
         Owners.LEADER,
         Set.of(),
         List.of(),

@@ -334,6 +334,10 @@ public enum PlantedBug {
       "a child expires while its parent is open",
       Profile.OPERATIONS,
       new Returns("io.raftoral.workflow.engine.state.store.ExpiryIndex", "isChild", 0)),
+  DELETED_BEFORE_EXPORT(
+      "a run is deleted before it is exported",
+      Profile.OPERATIONS,
+      new Returns("io.raftoral.workflow.engine.state.store.ExporterTable", "isPending", 0)),
   MANIFEST_OMITS_RECORDS(
       "an expired run leaves its signals and request IDs behind",
       Profile.OPERATIONS,

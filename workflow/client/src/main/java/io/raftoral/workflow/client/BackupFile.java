@@ -12,6 +12,7 @@ import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -21,9 +22,14 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -260,6 +266,74 @@ public final class BackupFile {
     return false;
   }
 
+  /**
+   * Returns the file of an exported run as a stream, which holds one record at a time.
+   *
+   * @param parts returns the next part, or null at the end
+   */
+  public static InputStream streamExport(Backup header, Supplier<byte @Nullable []> parts) {
+    return new ExportStream(header, parts);
+  }
+
+  private static List<ByteBuffer> frame(byte kind, byte[] body) {
+    byte[] prefix = ByteBuffer.allocate(PREFIX_BYTES).put(kind).putInt(body.length).array();
+    return List.of(
+        ByteBuffer.wrap(prefix),
+        ByteBuffer.wrap(body),
+        ByteBuffer.allocate(Integer.BYTES).putInt(crc(prefix, body)).flip());
+  }
+
+  private static final class ExportStream extends InputStream {
+    private final Supplier<byte @Nullable []> parts;
+    private final Deque<ByteBuffer> unread = new ArrayDeque<>();
+    private final BackupProto.End.Builder end = BackupProto.End.newBuilder();
+    private boolean ended;
+
+    ExportStream(Backup header, Supplier<byte @Nullable []> parts) {
+      this.parts = parts;
+      unread.add(ByteBuffer.wrap(EXPORT_MAGIC));
+      unread.add(ByteBuffer.wrap(new byte[] {VERSION}));
+      unread.addAll(frame(HEADER, header(header)));
+    }
+
+    @Override
+    public int read() {
+      return hasMore() ? Byte.toUnsignedInt(unread.element().get()) : -1;
+    }
+
+    @Override
+    public int read(byte[] into, int offset, int length) {
+      Objects.checkFromIndexSize(offset, length, into.length);
+      int copied = 0;
+      while (copied < length && hasMore()) {
+        int count = Math.min(length - copied, unread.element().remaining());
+        unread.element().get(into, offset + copied, count);
+        copied += count;
+      }
+      return copied == 0 && length > 0 ? -1 : copied;
+    }
+
+    private boolean hasMore() {
+      while (!unread.isEmpty() && !unread.element().hasRemaining()) {
+        unread.remove();
+      }
+      if (unread.isEmpty() && !ended) {
+        unread.addAll(nextRecord());
+      }
+      return !unread.isEmpty();
+    }
+
+    private List<ByteBuffer> nextRecord() {
+      byte[] part = parts.get();
+      if (part == null) {
+        ended = true;
+        return frame(END, end.build().toByteArray());
+      }
+      end.setParts(end.getParts() + 1).setBytes(end.getBytes() + part.length);
+      return frame(PART, part);
+    }
+  }
+
   /** Writes a file. What was not {@linkplain #complete completed} is removed. For one thread. */
   private static final class Writer implements AutoCloseable {
     private final Path file;
@@ -309,11 +383,7 @@ public final class BackupFile {
     }
 
     private void record(byte kind, byte[] body) throws IOException {
-      byte[] prefix = ByteBuffer.allocate(PREFIX_BYTES).put(kind).putInt(body.length).array();
-      write(
-          ByteBuffer.wrap(prefix),
-          ByteBuffer.wrap(body),
-          ByteBuffer.allocate(Integer.BYTES).putInt(crc(prefix, body)).flip());
+      write(frame(kind, body).toArray(ByteBuffer[]::new));
     }
 
     private void write(ByteBuffer... buffers) throws IOException {

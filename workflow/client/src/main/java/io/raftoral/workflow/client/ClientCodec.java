@@ -128,6 +128,7 @@ public final class ClientCodec {
         boolean plain = restart.run() == Request.Command.ANY_RUN && !restart.dropsSignals();
         var ignored = plain ? out.setRestart(sent) : out.setRestartRun(sent);
       }
+      case Request.ChangeExporter change -> out.setChangeExporter(WireCodec.encode(change));
       case Request.Delete delete ->
           out.setDeleteRun(
               WorkflowProto.DeleteRun.newBuilder()
@@ -342,6 +343,7 @@ public final class ClientCodec {
           case CANCEL_RUN -> cancel(in.getCancelRun());
           case RESTART -> restart(in.getRestart());
           case RESTART_RUN -> restart(in.getRestartRun());
+          case CHANGE_EXPORTER -> WireCodec.decode(in.getChangeExporter());
           case DELETE_RUN ->
               new Request.Delete(
                   in.getDeleteRun().getWorkflowId(),

@@ -535,6 +535,24 @@ public final class ProtocolClient implements RaftoralClient {
     var ignored = ask(new Request.AcceptBuild(node), Answer.Accepted.class);
   }
 
+  @Override
+  public void detachExporter(String name) {
+    accepted(
+        new Request.ChangeExporter(name, Request.ChangeExporter.Kind.DETACH, "", 0, requestId()));
+  }
+
+  @Override
+  public void attachExporter(String name) {
+    accepted(
+        new Request.ChangeExporter(name, Request.ChangeExporter.Kind.ATTACH, "", 0, requestId()));
+  }
+
+  @Override
+  public void skipExport(String name, String id, long run) {
+    accepted(
+        new Request.ChangeExporter(name, Request.ChangeExporter.Kind.SKIP, id, run, requestId()));
+  }
+
   private void accepted(Request.Command command) {
     var ignored = ask(command, Answer.Accepted.class);
   }

@@ -462,6 +462,26 @@ public sealed interface Request {
     }
   }
 
+  /**
+   * Changes an exporter.
+   *
+   * @param workflowId with {@code run}, the run to skip; empty for the other kinds
+   */
+  record ChangeExporter(String name, Kind kind, String workflowId, long run, String requestId)
+      implements Command {
+    /** The change. */
+    public enum Kind {
+      ATTACH,
+      DETACH,
+      SKIP
+    }
+
+    @Override
+    public String shown() {
+      return "the change of exporter \"" + name + "\"";
+    }
+  }
+
   /** A node says that its replica of a run did something else than was recorded. */
   record Diverged(String workflowId, long run, RunDivergence divergence, String requestId)
       implements Command {

@@ -90,7 +90,12 @@ public final class WireCodec {
   /** Headers of a run: a list, whose bytes depend on nothing but their order. */
   public static List<WorkflowProto.Header> encode(Map<String, String> headers) {
     return headers.entrySet().stream()
-        .map(header -> WorkflowProto.Header.newBuilder().setName(header.getKey()).setValue(header.getValue()).build())
+        .map(
+            header ->
+                WorkflowProto.Header.newBuilder()
+                    .setName(header.getKey())
+                    .setValue(header.getValue())
+                    .build())
         .toList();
   }
 
@@ -125,5 +130,34 @@ public final class WireCodec {
       case ID_REUSE_IF_ENDED -> IdReuse.IF_ENDED;
       case UNRECOGNIZED -> throw new UnknownCommandException("when an id is used again");
     };
+  }
+
+  /** Encodes a change of an exporter. */
+  public static WorkflowProto.ChangeExporter encode(Request.ChangeExporter change) {
+    return WorkflowProto.ChangeExporter.newBuilder()
+        .setName(change.name())
+        .setAction(
+            switch (change.kind()) {
+              case ATTACH -> WorkflowProto.ChangeExporter.Action.ACTION_ATTACH;
+              case DETACH -> WorkflowProto.ChangeExporter.Action.ACTION_DETACH;
+              case SKIP -> WorkflowProto.ChangeExporter.Action.ACTION_SKIP;
+            })
+        .setWorkflowId(change.workflowId())
+        .setRun(change.run())
+        .setRequestId(change.requestId())
+        .build();
+  }
+
+  /** Decodes a change of an exporter. */
+  public static Request.ChangeExporter decode(WorkflowProto.ChangeExporter in) {
+    Request.ChangeExporter.Kind kind =
+        switch (in.getAction()) {
+          case ACTION_ATTACH -> Request.ChangeExporter.Kind.ATTACH;
+          case ACTION_DETACH -> Request.ChangeExporter.Kind.DETACH;
+          case ACTION_SKIP -> Request.ChangeExporter.Kind.SKIP;
+          case UNRECOGNIZED -> throw new UnknownCommandException("a change of an exporter");
+        };
+    return new Request.ChangeExporter(
+        in.getName(), kind, in.getWorkflowId(), in.getRun(), in.getRequestId());
   }
 }

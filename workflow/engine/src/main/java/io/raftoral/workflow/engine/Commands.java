@@ -136,6 +136,14 @@ final class Commands {
         checkRunTargetSupported(restart, restart.run());
         yield restarts.restart(restart);
       }
+      case Request.ChangeExporter change -> {
+        checkName("the name of an exporter", change.name());
+        if (!change.workflowId().isEmpty()) {
+          RunInfo.checkId(change.workflowId());
+        }
+        requireFormatOrFailFast(Format.FIFTH, change.shown());
+        yield new Command.ChangeExporter(clock.nowMs(), change);
+      }
       case Request.Delete delete -> {
         RunInfo.checkId(delete.workflowId());
         requireFormatOrFailFast(Format.FOURTH, delete.shown());

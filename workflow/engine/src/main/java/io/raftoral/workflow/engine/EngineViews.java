@@ -551,6 +551,7 @@ public final class EngineViews {
     if (config.format() >= Format.FIFTH) {
       own = Stream.concat(own, types.cooperative().stream().map(CooperativeTypes::announcement));
       own = Stream.concat(own, deployments().schemas().announcement().stream());
+      own = Stream.concat(own, capabilities.exporterAnnouncements());
     }
     return Stream.concat(config.format() < Format.THIRD ? own.limit(1) : own, types.all().stream())
         .toList();

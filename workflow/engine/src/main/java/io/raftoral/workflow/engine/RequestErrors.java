@@ -6,6 +6,7 @@ import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.ExportProgress;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.wire.Request;
 import org.jspecify.annotations.Nullable;
@@ -69,6 +70,23 @@ final class RequestErrors {
                   + id
                   + "\" was not deleted: the latest run of this ID was restarted from it, or took over its"
                   + " children; delete the latest run first, once it has finished");
+      case NOT_EXPORTED ->
+          new RefusedException(
+              RefusedException.Code.UNAVAILABLE,
+              "the run of workflow \""
+                  + id
+                  + "\" was not deleted: it has not been exported yet; try again, or skip its export (raftoral cluster skip-export)");
+      case NO_EXPORTER ->
+          badRequest(
+              "the cluster has no exporter of this name; check the nodes' configuration, or the warnings of raftoral cluster status");
+      case NO_FINISHED_RUN ->
+          badRequest(
+              "nothing was skipped: workflow \"" + id + "\" has no finished run of this number");
+      case TOO_MANY_SKIPPED ->
+          new LimitExceededException(
+              "nothing was skipped: the exporter has yet to pass "
+                  + ExportProgress.MAX_SKIPPED
+                  + " other skipped runs; repair its destination, or detach it");
       case NO_SCHEDULE -> unknownSchedule(id);
       case SCHEDULE_TAKEN ->
           new RefusedException(

@@ -12,6 +12,7 @@ import io.raftoral.raft.message.SnapshotMetadata;
 import io.raftoral.storage.StateStore;
 import io.raftoral.storage.StorageException;
 import io.raftoral.storage.log.LogStats;
+import io.raftoral.workflow.HistoryExporter;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.NodeProblem;
 import io.raftoral.workflow.NodeStoppedException;
@@ -27,6 +28,7 @@ import io.raftoral.workflow.engine.cluster.LatencyRecorder;
 import io.raftoral.workflow.engine.cluster.Proposer;
 import io.raftoral.workflow.engine.cluster.WorkflowTypes;
 import io.raftoral.workflow.engine.deploy.ReplayGate;
+import io.raftoral.workflow.engine.export.Exports;
 import io.raftoral.workflow.engine.index.RunIndex;
 import io.raftoral.workflow.engine.index.SearchableFields;
 import io.raftoral.workflow.engine.lifecycle.JournalReplays;
@@ -81,6 +83,7 @@ public final class WorkflowEngine implements StateMachine {
   private final Applier applier;
   private final OpenBatch openBatch;
   private final StateReader reader;
+  private final StateReader writtenReader;
   private final Durability durability;
   private final GroupClock clock;
   private final ClusterCapabilities capabilities;
@@ -121,6 +124,7 @@ public final class WorkflowEngine implements StateMachine {
       DueAlarm<String> queueAlarm,
       DueAlarm<Holder> holderAlarm,
       FormatUpgrader formatUpgrader,
+      Exports exports,
       ReplayGate gate) {}
 
   /** The channel for requests to other nodes. */
@@ -129,6 +133,7 @@ public final class WorkflowEngine implements StateMachine {
   private volatile CrashGuard crashGuard;
   private volatile @Nullable PayloadCollector payloadCollector;
   private volatile ReplayCheck replayCheck = ReplayCheck.OFF;
+  private volatile Map<String, HistoryExporter> exporters = Map.of();
 
   /**
    * Opens the engine on the group's state in {@code store}. Nothing runs before {@link #bind}.
@@ -170,6 +175,7 @@ public final class WorkflowEngine implements StateMachine {
             failure -> components().group.fail("the state could not be written", failure));
     this.store = openBatch.store();
     reader = applier.reader(this.store);
+    writtenReader = new StateReader(keys, store);
     clock = new GroupClock(runtime);
     clock.applied(applier.meta().clockMs());
     Deployments deployments =
@@ -211,6 +217,9 @@ public final class WorkflowEngine implements StateMachine {
     ownership.lease().setDrainReason("safe mode", crashGuard.isSafeMode());
     ReplayGate gate = components().gate;
     healthChecks.register("replay-check", NodeProblem.Severity.DEGRADED, gate::problem);
+    healthChecks.register(
+        "export", NodeProblem.Severity.DEGRADED, components().exports::healthProblem);
+    components().exports.update(applier.exporters());
     runs.setBlockedObserver(gate::onReplicaBlocked);
     gate.start();
     startPayloadCollector();
@@ -296,6 +305,10 @@ public final class WorkflowEngine implements StateMachine {
             new DueAlarm<>(runtime, proposer, clock, Command.QueueDue::new),
             new DueAlarm<>(runtime, proposer, clock, Command.RevokePermits::new),
             new FormatUpgrader(runtime, proposer, capabilities, clock),
+            new Exports(
+                new Exports.Services(config, runtime, proposer, clock, reader, writtenReader),
+                capabilities,
+                isSafeMode() ? Map.of() : exporters),
             new ReplayGate(
                 replayCheck,
                 config,
@@ -435,6 +448,17 @@ public final class WorkflowEngine implements StateMachine {
   /** Sets the mode of the replay check, which is off by default. Call this before {@link #bind}. */
   public void setReplayCheck(ReplayCheck mode) {
     replayCheck = mode;
+  }
+
+  /** Sets this node's exporters by name. Call this before {@link #bind}. */
+  public void setExporters(Map<String, HistoryExporter> configured) {
+    exporters = configured;
+    capabilities.setLocalExporters(configured.keySet().stream().sorted().toList());
+  }
+
+  /** Returns the metrics of the exporters by name. */
+  public Map<String, Exports.Stats> exportStats() {
+    return components().exports.stats();
   }
 
   /** Returns the replay check of this node's build. */
@@ -676,6 +700,8 @@ public final class WorkflowEngine implements StateMachine {
       onGroupChanged();
     }
     publishAppliedState();
+    // First, so that an exporter that sees its command applied also sees its new watermark.
+    components().exports.update(applier.exporters());
     components().proposer.applied(appliedIndex);
     components().ownership.onApplied(batch);
     if (components().ownership.releaseHoldIfUngated()) {
@@ -819,6 +845,7 @@ public final class WorkflowEngine implements StateMachine {
       components().queueAlarm.activate();
       restoreHolderAlarms();
       components().formatUpgrader.onActivated();
+      components().exports.update(applier.exporters());
       listener.activated(config.node(), term);
     }
   }
@@ -910,6 +937,7 @@ public final class WorkflowEngine implements StateMachine {
     BoundComponents now = components;
     if (now != null) {
       now.gate.stop();
+      now.exports.stop();
       now.ownership.stop();
       now.runs.stop(abandon);
     }

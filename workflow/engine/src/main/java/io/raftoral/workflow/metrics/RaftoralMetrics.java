@@ -14,6 +14,7 @@ import io.raftoral.workflow.QueueDescription;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.TaskStatus;
 import io.raftoral.workflow.engine.HealthChecks;
+import io.raftoral.workflow.engine.export.Exports;
 import io.raftoral.workflow.node.Measurements;
 import io.raftoral.workflow.node.MetricsSource;
 import java.time.Duration;
@@ -135,6 +136,7 @@ public final class RaftoralMetrics implements MeterBinder {
     bindTransport(binding);
     bindEngine(binding);
     bindMemory(binding);
+    last.exports().keySet().forEach(name -> bindExporter(binding, name));
     last.healthChecks().forEach(check -> bindHealthCheck(binding, check));
     LatencyTimers timers =
         new LatencyTimers(
@@ -429,6 +431,23 @@ public final class RaftoralMetrics implements MeterBinder {
         "How far workflow time is ahead of real time",
         Tags.empty(),
         Measurements::timeAheadSeconds);
+  }
+
+  private static void bindExporter(Binding to, String name) {
+    Tags tags = Tags.of("exporter", name);
+    Exports.Stats none = new Exports.Stats(0, 0);
+    to.gauge(
+        "raftoral.export.lag",
+        "seconds",
+        "Time since the oldest unexported run ended; 0 on followers",
+        tags,
+        now -> now.exports().getOrDefault(name, none).lagMs() / 1_000.0);
+    to.counter(
+        "raftoral.export.runs",
+        "",
+        "Finished runs that this node has exported",
+        tags,
+        now -> now.exports().getOrDefault(name, none).exportedRuns());
   }
 
   private static void bindHealthCheck(Binding to, HealthChecks.CheckResult check) {

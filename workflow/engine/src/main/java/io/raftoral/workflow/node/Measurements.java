@@ -11,6 +11,7 @@ import io.raftoral.workflow.QueueDescription;
 import io.raftoral.workflow.TaskStatus;
 import io.raftoral.workflow.engine.EngineStatus;
 import io.raftoral.workflow.engine.HealthChecks;
+import io.raftoral.workflow.engine.export.Exports;
 import io.raftoral.workflow.wire.Answer.Refusal;
 import java.util.List;
 import java.util.Locale;
@@ -65,6 +66,7 @@ public record Measurements(
     TaskStatus tasks,
     Map<String, Long> expiredLeases,
     int warnings,
+    Map<String, Exports.Stats> exports,
     List<HealthChecks.CheckResult> healthChecks,
     BuildStatus build) {
   /** Returns the tag values of all rejection causes. */

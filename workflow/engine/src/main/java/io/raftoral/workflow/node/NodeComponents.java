@@ -164,6 +164,7 @@ final class NodeComponents {
               members.request(node, request, timeoutMs(request, settings.electionTimeout())));
       engine.guardAgainstCrashes(new CrashFiles(directory.path()), settings.safeMode());
       engine.setReplayCheck(settings.replayCheck());
+      engine.setExporters(settings.exporters());
       engine.bind(group);
       engine.ownership().observeConnections(new TransportConnections(transport));
 
@@ -309,6 +310,7 @@ final class NodeComponents {
         engine.requests().tasks().status(),
         engine.requests().tasks().expiredLeases(),
         replica.warnings().size(),
+        engine.exportStats(),
         engine.healthChecks().results(),
         engine.replayGate().status());
   }

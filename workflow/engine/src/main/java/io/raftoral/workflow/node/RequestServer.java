@@ -222,6 +222,7 @@ final class RequestServer implements RequestHandler {
       case Request.Query _ -> "query";
       case Request.Cancel cancel -> cancel.terminate() ? "terminate" : "cancel";
       case Request.Restart _ -> "restart";
+      case Request.ChangeExporter _ -> "exporters";
       case Request.Delete _ -> "delete";
       case Request.Describe _ -> "describe";
       case Request.ListRuns _ -> "list";

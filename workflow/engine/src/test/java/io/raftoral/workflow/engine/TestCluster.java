@@ -13,6 +13,7 @@ import io.raftoral.raft.membership.ConfState;
 import io.raftoral.storage.memory.MemoryDisk;
 import io.raftoral.storage.memory.MemoryStateStore;
 import io.raftoral.storage.table.TableStateStore;
+import io.raftoral.workflow.HistoryExporter;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.ReplayCheck;
 import io.raftoral.workflow.RunDescription;
@@ -93,6 +94,7 @@ final class TestCluster {
     List<WorkflowType<?, ?>> registered = types;
     int format = Format.NEWEST;
     Set<String> labels = Set.of();
+    Map<String, HistoryExporter> exporters = Map.of();
     final List<String> blocked = new ArrayList<>();
     final List<Long> activations = new ArrayList<>();
     @Nullable WorkflowEngine engine;
@@ -149,6 +151,7 @@ final class TestCluster {
         opened.guardAgainstCrashes(crashes, safeMode);
       }
       opened.setReplayCheck(replayCheck);
+      opened.setExporters(exporters);
       opened.bind(group);
       opened.ownership().observeConnections(new Connections());
       opened.setDivergenceReporter(report -> later(() -> tellLeader(report)));

@@ -18,6 +18,7 @@ import io.raftoral.workflow.WorkflowType;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -65,6 +66,7 @@ final class OddMachines implements AutoCloseable {
                   LogStoreType.SEGMENTS,
                   null,
                   List.of(),
+                  Map.of(),
                   Owners.LEADER,
                   Set.of(),
                   List.of(type),

@@ -5,6 +5,7 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.owners.Ownership;
 import io.raftoral.workflow.engine.state.model.Command.NodeTypes;
+import io.raftoral.workflow.engine.state.model.ExportProgress;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Schedule;
@@ -62,6 +63,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
   private volatile List<Long> members = List.of();
   private volatile List<TypeVersion> limitedTypes = List.of();
   private volatile boolean gated;
+  private volatile List<String> localExporters = List.of();
   private volatile int format = Format.FIRST;
   private volatile OwnerTable owners = OwnerTable.NONE;
   private volatile LongPredicate reachable = _ -> true;
@@ -132,6 +134,26 @@ public final class ClusterCapabilities implements Ownership.Policy {
    */
   public void setGated(boolean present) {
     gated = present;
+  }
+
+  /** Sets the names of the exporters that this node is configured with. */
+  public void setLocalExporters(List<String> names) {
+    localExporters = names;
+  }
+
+  /** Returns the pseudo-types with which this node announces its exporters. */
+  public Stream<TypeVersion> exporterAnnouncements() {
+    return localExporters.stream().map(ExportProgress::announcement);
+  }
+
+  /**
+   * Whether an exporter is configured but has no watermark yet. Retention must wait, because the
+   * deployment that adds an exporter may also shorten the retention period.
+   */
+  public boolean hasUnregisteredExporter() {
+    List<String> announced =
+        ExportProgress.announcedBy(nodes.values().stream().filter(node -> isMember(node.node())));
+    return !announced.containsAll(localExporters) || format < Format.FIFTH && !announced.isEmpty();
   }
 
   /** Sets the owner table. */

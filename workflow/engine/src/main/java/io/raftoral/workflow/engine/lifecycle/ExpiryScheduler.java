@@ -10,6 +10,7 @@ import io.raftoral.workflow.engine.state.model.ExpiryPartition;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.ExpiryReader;
+import io.raftoral.workflow.engine.state.store.ExportReader;
 import io.raftoral.workflow.wire.Format;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -90,6 +91,7 @@ final class ExpiryScheduler implements ProposalListener {
     }
     try {
       if (services.capabilities().format() >= Format.FIFTH
+          && !services.capabilities().hasUnregisteredExporter()
           && services.proposer().appliedIndex() >= proposedIndex) {
         List<Command> commands = nextCommands();
         busy = !commands.isEmpty() || nextRetained != NO_SWEEP;
@@ -142,8 +144,12 @@ final class ExpiryScheduler implements ProposalListener {
   }
 
   private List<ExpiryPartition> mostOverdue() {
+    // The applier enforces this limit too. Checking it here avoids commands without effect.
+    long exportedBeforeMs = new ExportReader(services.reader()).exportedBeforeMs();
     return index.watermarks().entrySet().stream()
-        .filter(watermark -> watermark.getValue() < cutoffMs(watermark.getKey()))
+        .filter(
+            watermark ->
+                watermark.getValue() < Math.min(exportedBeforeMs, cutoffMs(watermark.getKey())))
         .sorted(
             Comparator.comparingLong(
                 watermark -> watermark.getValue() - cutoffMs(watermark.getKey())))

@@ -153,6 +153,10 @@ final class Retention {
       if (isTimeOrdered() || !services.proposer().isLeader(term)) {
         return;
       }
+      if (services.capabilities().hasUnregisteredExporter()) {
+        schedule(passPauseMs(periodMs));
+        return;
+      }
       try {
         grantCredit();
         long startedMs = services.runtime().nowMs();

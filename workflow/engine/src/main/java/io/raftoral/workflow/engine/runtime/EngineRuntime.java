@@ -36,8 +36,8 @@ public interface EngineRuntime {
   EngineThread spawn(String name, Runnable body);
 
   /**
-   * Like {@link #spawn}, but on a platform thread. The caller must hold a {@linkplain
-   * #requestPlatformPermit permit}.
+   * Like {@link #spawn}, but on a platform thread. For a side effect, the caller must hold a
+   * {@linkplain #requestPlatformPermit permit}.
    */
   default EngineThread spawnPlatform(String name, Runnable body) {
     return spawn(name, body);

@@ -17,6 +17,7 @@ import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Epoch;
+import io.raftoral.workflow.engine.state.model.ExportProgress;
 import io.raftoral.workflow.engine.state.model.GroupMetadata;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
@@ -37,6 +38,7 @@ import io.raftoral.workflow.wire.WireCodec;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -147,6 +149,11 @@ public final class Applier {
     return deployments.snapshot();
   }
 
+  /** Returns the exporters by name. The map never changes. */
+  public SortedMap<String, ExportProgress> exporters() {
+    return writer.exporters.progress();
+  }
+
   /** Returns the current owner table. */
   public OwnerTable owners() {
     return writer.owners;
@@ -252,6 +259,8 @@ public final class Applier {
       }
       case Command.ExpireFinished expire -> writer.expiry.expire(expire);
       case Command.MigrateFinished migrate -> writer.expiry.migrate(migrate);
+      case Command.AdvanceExport advance -> writer.exporters.advance(advance);
+      case Command.ChangeExporter change -> writer.exporters.change(change.request());
       case Command.Delete delete -> RunDeletion.apply(writer, delete);
       case Command.Signal signal -> signals.signal(signal);
       case Command.Cancel cancel -> signals.cancel(cancel);

@@ -5,6 +5,7 @@ import io.raftoral.workflow.engine.state.codec.RolloutCodec;
 import io.raftoral.workflow.engine.state.model.Build;
 import io.raftoral.workflow.engine.state.model.Command.NodeTypes;
 import io.raftoral.workflow.engine.state.model.CooperativeTypes;
+import io.raftoral.workflow.engine.state.model.ExportProgress;
 import io.raftoral.workflow.engine.state.model.Rollouts;
 import io.raftoral.workflow.engine.state.store.StateWriter;
 import io.raftoral.workflow.wire.Format;
@@ -95,6 +96,9 @@ public final class DeploymentState {
       }
       if (writer.meta.format() >= Format.FIFTH) {
         schemas.update(members, now);
+        writer.exporters.onAnnounced(
+            ExportProgress.announcedBy(
+                announcements.values().stream().filter(each -> isMember(each.node()))));
       }
     }
     snapshot = new Snapshot(members, after, schemas.snapshot(members));

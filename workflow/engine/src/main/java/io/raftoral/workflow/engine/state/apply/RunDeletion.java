@@ -28,6 +28,9 @@ final class RunDeletion {
     if (writer.openRun(info) != null) {
       return Applied.RequestStatus.STILL_OPEN;
     }
+    if (writer.exporters.isPending(writer.head(info).endedMs(), info.run())) {
+      return Applied.RequestStatus.NOT_EXPORTED;
+    }
     List<Command.RunRef> run = List.of(new Command.RunRef(info.run(), info.slot()));
     List<Long> removed =
         writer.deleteExpiredRuns(

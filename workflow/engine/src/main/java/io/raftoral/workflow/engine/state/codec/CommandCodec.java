@@ -133,6 +133,8 @@ public final class CommandCodec {
                   .setEndedBeforeMs(e.endedBeforeMs())
                   .setMaxRuns(e.maxRuns())
                   .setMaxLookups(e.maxLookups()));
+      case Command.AdvanceExport a -> builder.setAdvanceExport(ExportCodec.encodeAdvance(a));
+      case Command.ChangeExporter c -> builder.setChangeExporter(WireCodec.encode(c.request()));
       case Command.MigrateFinished m ->
           builder.setMigrateFinished(
               WorkflowProto.MigrateFinished.newBuilder().setMaxRuns(m.maxRuns()));
@@ -270,6 +272,7 @@ public final class CommandCodec {
           Command.UpdateRoster _ ->
           2;
       case Command.ExpireFinished _, Command.MigrateFinished _ -> 6;
+      case Command.AdvanceExport _, Command.ChangeExporter _ -> 6;
       case Command.Delete _ -> 5;
       case Command.AssignSlots a when a.marked() != null -> 5;
       case Command.AssignSlots _,
@@ -440,6 +443,9 @@ public final class CommandCodec {
             e.getMaxRuns(),
             e.getMaxLookups());
       }
+      case ADVANCE_EXPORT -> ExportCodec.decodeAdvance(timeMs, command.getAdvanceExport());
+      case CHANGE_EXPORTER ->
+          new Command.ChangeExporter(timeMs, WireCodec.decode(command.getChangeExporter()));
       case MIGRATE_FINISHED ->
           new Command.MigrateFinished(timeMs, command.getMigrateFinished().getMaxRuns());
       case DELETE_RUN -> {

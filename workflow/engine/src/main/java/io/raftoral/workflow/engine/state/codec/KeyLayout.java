@@ -40,6 +40,7 @@ import java.util.Arrays;
  * group:8 0xFFFF 'P'                                           Roster
  * group:8 0xFFFF 'Q' queue's name                              Queue
  * group:8 0xFFFF 'S' length:1 queue's name                     the queue's contents: see {@link QueueKeys}
+ * group:8 0xFFFF 'X'                                           Exporters: their watermarks
  * </pre>
  *
  * <p>The slot is a hash of the workflow ID modulo {@value #SLOTS}. All data of a workflow is in its
@@ -73,6 +74,7 @@ public final class KeyLayout {
   private static final byte OPEN = 'O';
   private static final byte RUN = 'R';
   private static final byte TIMER = 'T';
+  private static final byte EXPORTERS = 'X';
   private static final byte ASLEEP = 'Z';
 
   // The kinds of record below a run's prefix.
@@ -165,6 +167,10 @@ public final class KeyLayout {
 
   public Range queues() {
     return all(GROUP_SLOT, QUEUE);
+  }
+
+  public byte[] exporters() {
+    return allocateKey(GROUP_SLOT, EXPORTERS, 0);
   }
 
   public ExpiryKeys expiryKeys() {

@@ -205,6 +205,12 @@ public sealed interface Applied {
      * The run cannot be deleted, because the latest run of its ID finds its children through it.
      */
     HOLDS_CHILDREN,
+    /** An attached exporter has yet to export the run. */
+    NOT_EXPORTED,
+    NO_EXPORTER,
+    /** The run that an exporter should skip is open or does not exist. */
+    NO_FINISHED_RUN,
+    TOO_MANY_SKIPPED,
     /** The run's inbox is full. */
     FULL,
     NO_QUEUE,

@@ -308,6 +308,15 @@ public sealed interface Command {
   /** Moves runs that finished before format 5 into the expiry index. Needs format 5. */
   record MigrateFinished(long timeMs, int maxRuns) implements Command {}
 
+  /**
+   * Moves the watermark of an attached exporter, if it is still at {@code from}. Needs format 5.
+   */
+  record AdvanceExport(long timeMs, String name, ExportPosition from, ExportPosition to)
+      implements Command {}
+
+  /** Attaches or detaches an exporter, or skips a run. Needs format 5. */
+  record ChangeExporter(long timeMs, Request.ChangeExporter request) implements Command {}
+
   /** Deletes one finished run, if it still exists and no other run needs it. Needs format 4. */
   record Delete(long timeMs, String workflowId, long run, String requestId) implements Command {}
 

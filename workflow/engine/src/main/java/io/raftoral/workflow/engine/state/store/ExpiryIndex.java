@@ -183,8 +183,9 @@ public final class ExpiryIndex {
     announceNextLookups(entries, command);
   }
 
-  private static boolean isExpired(byte[] key, Command.ExpireFinished command) {
-    return ExpiryKeys.endedMs(key) < command.endedBeforeMs();
+  private boolean isExpired(byte[] key, Command.ExpireFinished command) {
+    return ExpiryKeys.endedMs(key) < command.endedBeforeMs()
+        && !writer.exporters.isPending(ExpiryKeys.endedMs(key), ExpiryKeys.run(key));
   }
 
   private static FinishedRun decode(byte[] value) {

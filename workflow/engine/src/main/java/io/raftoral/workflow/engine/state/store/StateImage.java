@@ -65,6 +65,22 @@ public final class StateImage {
     return new View(keys, held, applied[0]);
   }
 
+  static ByteArrayOutputStream newPart() {
+    ByteArrayOutputStream part = new ByteArrayOutputStream();
+    part.write(VERSION);
+    return part;
+  }
+
+  /** Appends a record to a part, and returns its key without the group. */
+  static byte[] append(ByteArrayOutputStream part, byte[] key, byte[] value) {
+    byte[] own = Arrays.copyOfRange(key, Long.BYTES, key.length);
+    part.writeBytes(
+        ByteBuffer.allocate(2 * Integer.BYTES).putInt(own.length).putInt(value.length).array());
+    part.writeBytes(own);
+    part.writeBytes(value);
+    return own;
+  }
+
   private record View(KeyLayout keys, StateStore.View held, SnapshotMetadata metadata)
       implements SnapshotView {
     @Override
@@ -78,8 +94,7 @@ public final class StateImage {
                   .put(group)
                   .put(cursor)
                   .array();
-      ByteArrayOutputStream part = new ByteArrayOutputStream();
-      part.write(VERSION);
+      ByteArrayOutputStream part = newPart();
       byte[][] last = {START};
       boolean[] more = {false};
       held.scan(
@@ -90,15 +105,7 @@ public final class StateImage {
               more[0] = true;
               return false;
             }
-            byte[] own = Arrays.copyOfRange(key, group.length, key.length);
-            part.writeBytes(
-                ByteBuffer.allocate(2 * Integer.BYTES)
-                    .putInt(own.length)
-                    .putInt(value.length)
-                    .array());
-            part.writeBytes(own);
-            part.writeBytes(value);
-            last[0] = own;
+            last[0] = append(part, key, value);
             return true;
           });
       return new Part(part.toByteArray(), more[0] ? last[0] : START);

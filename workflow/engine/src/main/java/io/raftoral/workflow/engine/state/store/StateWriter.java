@@ -65,6 +65,8 @@ public final class StateWriter extends StateReader {
 
   public final ExpiryIndex expiry;
 
+  public final ExporterTable exporters;
+
   private final IdFilter ids;
 
   /**
@@ -144,6 +146,7 @@ public final class StateWriter extends StateReader {
     batch = store.newBatch();
     pages = new RecordPageCache(store);
     expiry = new ExpiryIndex(this, keys.expiryKeys());
+    exporters = new ExporterTable(this);
   }
 
   /** Reloads the in-memory state from the store and clears the caches. */
@@ -160,6 +163,7 @@ public final class StateWriter extends StateReader {
     cached.clear();
     cachedBytes = 0;
     expiry.load();
+    exporters.load();
   }
 
   // ----------------------------------------------------------------------------------- reads and
@@ -760,8 +764,9 @@ public final class StateWriter extends StateReader {
   }
 
   /**
-   * Deletes finished runs whose retention period has passed. Skips runs that are already deleted or
-   * finished too recently, and children whose parent is open and may still read their result.
+   * Deletes finished runs whose retention period has passed. Skips runs that are already deleted,
+   * not yet exported or finished too recently, and children whose parent is open and may still read
+   * their result.
    *
    * @return the numbers of the deleted runs
    */
@@ -769,7 +774,10 @@ public final class StateWriter extends StateReader {
     List<Long> removed = new ArrayList<>();
     for (Command.RunRef ref : command.runs()) {
       RunHead head = headOrNull(ref.slot(), ref.run());
-      if (head == null || !head.status().ended() || head.endedMs() >= command.endedBeforeMs()) {
+      if (head == null
+          || !head.status().ended()
+          || head.endedMs() >= command.endedBeforeMs()
+          || exporters.isPending(head.endedMs(), ref.run())) {
         continue;
       }
       RunInfo info =
