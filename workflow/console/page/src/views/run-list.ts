@@ -22,6 +22,8 @@ export interface RunList {
   failures: { failure: string; runs: number }[];
   /** The same by what was asked for. */
   groups: NonNullable<RunPage['groups']>;
+  /** Whether the counts by error or by group omit matching runs. */
+  truncated: boolean;
   /** How many runs the list knows so far, as long as it does not know all. */
   indexed: number | null;
   /** Runs that the search index leaves out, all of which started before `since`. */
@@ -93,6 +95,7 @@ function usePages(key: string, filter: Filter, off: boolean): RunList {
     command: first.data?.command,
     failures: first.data?.failures ?? [],
     groups: first.data?.groups ?? [],
+    truncated: first.data?.groupsTruncated === true || first.data?.failuresTruncated === true,
     indexed: first.data?.index?.ready === false ? first.data.index.indexed : null,
     omitted: first.data?.index?.omitted ? { runs: first.data.index.omitted, since: first.data.index.completeSince ?? null } : null,
     problem: problem ?? first.problem,

@@ -68,6 +68,7 @@ export function Runs({ route }: { route: Route }): JSX.Element {
         </p>
       )}
       <Groups groups={list.groups} filter={filter} onChange={change} />
+      {list.truncated && (filter.groupBy !== '' || list.failures.length > 0) && <p class="muted">The counts omit some matching runs. Narrow the search to count them all.</p>}
       <Errors failures={list.failures} filter={filter} onChoose={failure => change({ failure })} />
       <BatchBar chosen={chosen} filter={filter} total={list.total} onClear={() => setChosen(new Map())} />
       {list.runs === null ? (

@@ -74,7 +74,7 @@ final class ListCommand implements Callable<Integer> {
       paramLabel = "TEXT",
       description =
           "Only runs that ended without a result, and whose error or reason contains this string, ignoring"
-              + " case and numbers.")
+              + " case. # matches any number or ID.")
   private @Nullable String failure;
 
   @Option(

@@ -16,8 +16,9 @@ import org.jspecify.annotations.Nullable;
  * @param examined the number of runs examined for this page
  * @param index the state of the responding node's search index
  * @param failures up to 50 errors with which matching runs ended, most frequent first; empty if the
- *     total is unknown
- * @param groups up to 50 groups of matching runs, by {@link RunSearch#groupBy}, largest first
+ *     total is unknown. See {@link #failuresTruncated}
+ * @param groups up to 1,000 groups of matching runs, by {@link RunSearch#groupBy}, largest first;
+ *     see {@link #groupsTruncated}
  */
 public record RunMatches(
     List<Match> matches,
@@ -29,6 +30,9 @@ public record RunMatches(
     List<Group> groups) {
   /** The value of {@code total} when the number of matches is unknown. */
   public static final long UNKNOWN = -1;
+
+  /** The label of the last {@link FailureCount} if it sums up the errors that are not listed. */
+  public static final String OTHER_FAILURES = "…";
 
   /**
    * A run that matches a search.
@@ -63,7 +67,8 @@ public record RunMatches(
   public record Group(String value, long runs, long open, long failed, long tookMs) {}
 
   /**
-   * The number of runs that ended with the same error, ignoring any numbers in the error message.
+   * The number of runs that ended with the same error. The label shows where errors may differ:
+   * {@code #} stands for any number or ID, and a final {@code …} for the rest of a long message.
    */
   public record FailureCount(String failure, long runs) {}
 
@@ -98,5 +103,23 @@ public record RunMatches(
   public RunMatches(
       List<Match> matches, String nextPageToken, long total, long examined, IndexState index) {
     this(matches, nextPageToken, total, examined, index, List.of(), List.of());
+  }
+
+  /**
+   * Whether some matching runs may be in none of the {@link #groups}, because there are too many
+   * groups or the total is unknown. Applies only to a search with {@link RunSearch#groupBy}.
+   */
+  public boolean groupsTruncated() {
+    return total == UNKNOWN
+        || !groups.isEmpty() && groups.stream().mapToLong(Group::runs).sum() < total;
+  }
+
+  /**
+   * Whether {@link #failures} may lack errors, because the total is unknown or the list ends with
+   * {@link #OTHER_FAILURES}.
+   */
+  public boolean failuresTruncated() {
+    return total == UNKNOWN
+        || failures.stream().anyMatch(count -> count.failure().equals(OTHER_FAILURES));
   }
 }

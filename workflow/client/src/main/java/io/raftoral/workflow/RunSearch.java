@@ -5,8 +5,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The conditions and sort order of a search; see {@link RaftoralClient#search}. A run must match all conditions, and a
- * null or empty condition matches every run. The {@code with…} methods return a modified copy.
+ * The conditions and sort order of a search; see {@link RaftoralClient#search}. A run must match
+ * all conditions, and a null or empty condition matches every run. The {@code with…} methods return
+ * a modified copy.
  *
  * @param filter further conditions, the page size and the page token
  * @param statuses the statuses to include
@@ -14,12 +15,14 @@ import org.jspecify.annotations.Nullable;
  * @param endedFrom the earliest end time, inclusive
  * @param endedBefore the latest end time, exclusive
  * @param parent the workflow ID of the parent
- * @param text a case-insensitive substring of the workflow ID or of a {@linkplain WorkflowType#withSearchable search
- *     attribute}
- * @param failure a substring of the error or reason of a run that ended without a result; case and numbers are ignored
- * @param dueBefore selects open runs that are waiting for a time before this one, earliest first, up to one page
- * @param groupBy a search attribute, {@link #RELEASE} or {@link #VERSION}, by which matches are also counted; empty for
- *     no grouping
+ * @param text a case-insensitive substring of the workflow ID or of a {@linkplain
+ *     WorkflowType#withSearchable search attribute}
+ * @param failure a substring of the error or reason of a run that ended without a result; see
+ *     {@link #withFailure}
+ * @param dueBefore selects open runs that are waiting for a time before this one, earliest first,
+ *     up to one page
+ * @param groupBy a search attribute, {@link #RELEASE} or {@link #VERSION}, by which matches are
+ *     also counted; empty for no grouping
  */
 public record RunSearch(
     RunFilter filter,
@@ -34,8 +37,9 @@ public record RunSearch(
     @Nullable Instant dueBefore,
     String groupBy) {
   /**
-   * The pseudo-attribute for the release of your service that ended a run. Use it for grouping, or as the name in a
-   * {@link VariableCondition}. Nodes detect their release from the JAR that contains the workflow class.
+   * The pseudo-attribute for the release of your service that ended a run. Use it for grouping, or
+   * as the name in a {@link VariableCondition}. Nodes detect their release from the JAR that
+   * contains the workflow class.
    */
   public static final String RELEASE = "#release";
 
@@ -43,7 +47,8 @@ public record RunSearch(
   public static final String VERSION = "version";
 
   /** A search that matches all runs, newest first. */
-  public static final RunSearch ALL = new RunSearch(RunFilter.ALL, Set.of(), "", null, null, "", Order.NEWEST, "", "", null, "");
+  public static final RunSearch ALL =
+      new RunSearch(RunFilter.ALL, Set.of(), "", null, null, "", Order.NEWEST, "", "", null, "");
 
   /** The sort order of search results. */
   public enum Order {
@@ -84,52 +89,164 @@ public record RunSearch(
 
   /** Returns a copy with the given filter. */
   public RunSearch withFilter(RunFilter changed) {
-    return new RunSearch(changed, statuses, idPrefix, endedFrom, endedBefore, parent, order, text, failure, dueBefore, groupBy);
+    return new RunSearch(
+        changed,
+        statuses,
+        idPrefix,
+        endedFrom,
+        endedBefore,
+        parent,
+        order,
+        text,
+        failure,
+        dueBefore,
+        groupBy);
   }
 
-  /** Returns a copy that selects runs with one of the given statuses, or any status if the set is empty. */
+  /**
+   * Returns a copy that selects runs with one of the given statuses, or any status if the set is
+   * empty.
+   */
   public RunSearch withStatuses(Set<RunStatus> changed) {
-    return new RunSearch(filter, changed, idPrefix, endedFrom, endedBefore, parent, order, text, failure, dueBefore, groupBy);
+    return new RunSearch(
+        filter,
+        changed,
+        idPrefix,
+        endedFrom,
+        endedBefore,
+        parent,
+        order,
+        text,
+        failure,
+        dueBefore,
+        groupBy);
   }
 
   /** Returns a copy that selects runs whose workflow ID starts with the given prefix. */
   public RunSearch withIdPrefix(String changed) {
-    return new RunSearch(filter, statuses, changed, endedFrom, endedBefore, parent, order, text, failure, dueBefore, groupBy);
+    return new RunSearch(
+        filter,
+        statuses,
+        changed,
+        endedFrom,
+        endedBefore,
+        parent,
+        order,
+        text,
+        failure,
+        dueBefore,
+        groupBy);
   }
 
-  /** Returns a copy that selects runs whose workflow ID or search attributes contain the given string. */
+  /**
+   * Returns a copy that selects runs whose workflow ID or search attributes contain the given
+   * string.
+   */
   public RunSearch withText(String changed) {
-    return new RunSearch(filter, statuses, idPrefix, endedFrom, endedBefore, parent, order, changed, failure, dueBefore, groupBy);
+    return new RunSearch(
+        filter,
+        statuses,
+        idPrefix,
+        endedFrom,
+        endedBefore,
+        parent,
+        order,
+        changed,
+        failure,
+        dueBefore,
+        groupBy);
   }
 
-  /** Returns a copy that selects runs whose error contains the given string. */
+  /**
+   * Returns a copy that selects runs whose error contains the given string. Case is ignored. A
+   * number matches only the same number, and {@code #} matches any number or ID.
+   */
   public RunSearch withFailure(String changed) {
-    return new RunSearch(filter, statuses, idPrefix, endedFrom, endedBefore, parent, order, text, changed, dueBefore, groupBy);
+    return new RunSearch(
+        filter,
+        statuses,
+        idPrefix,
+        endedFrom,
+        endedBefore,
+        parent,
+        order,
+        text,
+        changed,
+        dueBefore,
+        groupBy);
   }
 
-  /** Returns a copy that selects runs that ended in {@code [from, before)}. A null bound is unlimited. */
+  /**
+   * Returns a copy that selects runs that ended in {@code [from, before)}. A null bound is
+   * unlimited.
+   */
   public RunSearch withEnded(@Nullable Instant from, @Nullable Instant before) {
-    return new RunSearch(filter, statuses, idPrefix, from, before, parent, order, text, failure, dueBefore, groupBy);
+    return new RunSearch(
+        filter, statuses, idPrefix, from, before, parent, order, text, failure, dueBefore, groupBy);
   }
 
   /** Returns a copy that selects the children of the given workflow. */
   public RunSearch withParent(String id) {
-    return new RunSearch(filter, statuses, idPrefix, endedFrom, endedBefore, id, order, text, failure, dueBefore, groupBy);
+    return new RunSearch(
+        filter,
+        statuses,
+        idPrefix,
+        endedFrom,
+        endedBefore,
+        id,
+        order,
+        text,
+        failure,
+        dueBefore,
+        groupBy);
   }
 
   /** Returns a copy with the given sort order. */
   public RunSearch withOrder(Order changed) {
-    return new RunSearch(filter, statuses, idPrefix, endedFrom, endedBefore, parent, changed, text, failure, dueBefore, groupBy);
+    return new RunSearch(
+        filter,
+        statuses,
+        idPrefix,
+        endedFrom,
+        endedBefore,
+        parent,
+        changed,
+        text,
+        failure,
+        dueBefore,
+        groupBy);
   }
 
   /** Returns a copy that selects open runs that are due to resume before the given time. */
   public RunSearch withDueBefore(@Nullable Instant time) {
-    return new RunSearch(filter, statuses, idPrefix, endedFrom, endedBefore, parent, order, text, failure, time, groupBy);
+    return new RunSearch(
+        filter,
+        statuses,
+        idPrefix,
+        endedFrom,
+        endedBefore,
+        parent,
+        order,
+        text,
+        failure,
+        time,
+        groupBy);
   }
 
   /** Returns a copy that also counts matches by the values of the named attribute. */
   public RunSearch withGroupBy(String name) {
-    return new RunSearch(filter, statuses, idPrefix, endedFrom, endedBefore, parent, order, text, failure, dueBefore, name);
+    return new RunSearch(
+        filter,
+        statuses,
+        idPrefix,
+        endedFrom,
+        endedBefore,
+        parent,
+        order,
+        text,
+        failure,
+        dueBefore,
+        name);
   }
 
   /** Returns a copy that requests the page after {@code page}. */

@@ -47,7 +47,12 @@ final class RunRoutes {
   List<Route> routes() {
     return List.of(
         Route.get(
-            "/runs", this::list, Stream.concat(Filters.PARAMETERS.stream(), Stream.of("dueBefore", "groupBy", "sort", "limit", "pageToken")).toArray(String[]::new)),
+            "/runs",
+            this::list,
+            Stream.concat(
+                    Filters.PARAMETERS.stream(),
+                    Stream.of("dueBefore", "groupBy", "sort", "limit", "pageToken"))
+                .toArray(String[]::new)),
         Route.get("/runs/{id}", this::describe, "run", "values", "valueChars"),
         Route.get("/runs/{id}/result", this::result, "waitSeconds", "values", "valueChars"),
         Route.get("/runs/{id}/earlier", this::earlier),
@@ -62,21 +67,37 @@ final class RunRoutes {
             .withOrder(Filters.order(call))
             .withDueBefore(call.time("dueBefore"))
             .withGroupBy(groupBy(call));
-    RunFilter first = search.filter().withPageToken(Objects.requireNonNullElse(call.text("pageToken"), ""));
+    RunFilter first =
+        search.filter().withPageToken(Objects.requireNonNullElse(call.text("pageToken"), ""));
     RunMatches page = client.search(search.withFilter(first));
     if (call.accepts("text/csv")) {
       Csv table = new Csv(searchable(search.filter().type()));
-      return lines(page, search, "text/csv; charset=utf-8", table.head(), match -> table.of(RunView.of(match), match.values()));
+      return lines(
+          page,
+          search,
+          "text/csv; charset=utf-8",
+          table.head(),
+          match -> table.of(RunView.of(match), match.values()));
     }
     return call.wantsLines()
-        ? lines(page, search, "application/x-ndjson", new byte[0], match -> Json.line(RunView.of(match)))
+        ? lines(
+            page,
+            search,
+            "application/x-ndjson",
+            new byte[0],
+            match -> Json.line(RunView.of(match)))
         : Json.ok(RunsView.of(page, filters.options(Shell.command("workflow list")).about()));
   }
 
-  /** Whoever wants all of them gets them in large pages, unless runs are looked at one by one: then each is told as it is found. */
+  /**
+   * Whoever wants all of them gets them in large pages, unless runs are looked at one by one: then
+   * each is told as it is found.
+   */
   private static int defaultLimit(Call call, Filters filters) {
     boolean all = call.accepts("text/csv") || call.wantsLines();
-    return all && (filters.where() == null || filters.where().isEmpty()) ? RunFilter.MAX_PAGE_SIZE : 100;
+    return all && (filters.where() == null || filters.where().isEmpty())
+        ? RunFilter.MAX_PAGE_SIZE
+        : 100;
   }
 
   /** A type may have a searchable value of its own that is called so. */
@@ -95,7 +116,12 @@ final class RunRoutes {
   }
 
   /** All that match from a page on, a line for each, as they are found. */
-  private HttpAnswer lines(RunMatches first, RunSearch search, String type, byte[] head, Function<RunMatches.Match, byte[]> line) {
+  private HttpAnswer lines(
+      RunMatches first,
+      RunSearch search,
+      String type,
+      byte[] head,
+      Function<RunMatches.Match, byte[]> line) {
     requireNoneOmitted(first);
     return new HttpAnswer(
         200,
@@ -118,8 +144,11 @@ final class RunRoutes {
   static void requireNoneOmitted(RunMatches page) {
     if (page.index().omitted() > 0) {
       throw ProblemException.badRequest(
-          "the search index omits " + page.index().omitted() + " older runs that may match; set startedFrom to "
-              + page.index().completeSince() + " or later, or raise the node's maxIndexBytes");
+          "the search index omits "
+              + page.index().omitted()
+              + " older runs that may match; set startedFrom to "
+              + page.index().completeSince()
+              + " or later, or raise the node's maxIndexBytes");
     }
   }
 
@@ -158,7 +187,8 @@ final class RunRoutes {
     }
     try {
       // If it has ended, the time is that of the request.
-      String result = client.handle(id).result(Duration.ofSeconds(seconds == 0 ? MAX_WAIT_SECONDS : seconds));
+      String result =
+          client.handle(id).result(Duration.ofSeconds(seconds == 0 ? MAX_WAIT_SECONDS : seconds));
       return Json.ok(new ResultView(id, RunStatus.COMPLETED, Values.of(call).show(result), null));
     } catch (WorkflowFailedException failed) {
       return Json.ok(new ResultView(id, failed.status(), null, FailureView.of(failed)));
@@ -173,10 +203,12 @@ final class RunRoutes {
 
   private HttpAnswer replicas(Call call) {
     String id = call.path("id");
-    return Json.ok(ReplicasView.of(client.replicas(id), Shell.command("workflow replicas").about(id)));
+    return Json.ok(
+        ReplicasView.of(client.replicas(id), Shell.command("workflow replicas").about(id)));
   }
 
-  // ------------------------------------------------------------------------------------- what answers hold
+  // ------------------------------------------------------------------------------------- what
+  // answers hold
 
   /** A run in brief. */
   record RunView(
@@ -198,7 +230,8 @@ final class RunRoutes {
     static RunView of(RunDescription run) {
       String type = run.failureType();
       String message = run.failureMessage();
-      String error = type == null ? "" : message == null || message.isEmpty() ? type : type + ": " + message;
+      String error =
+          type == null ? "" : message == null || message.isEmpty() ? type : type + ": " + message;
       return of(run.summary(), run.parent(), error, null);
     }
 
@@ -208,7 +241,8 @@ final class RunRoutes {
     }
 
     /** A run, and the id of the one that has started it. */
-    private static RunView of(RunSummary run, String parent, String error, @Nullable String values) {
+    private static RunView of(
+        RunSummary run, String parent, String error, @Nullable String values) {
       return new RunView(
           run.workflowId(),
           run.run(),
@@ -249,17 +283,22 @@ final class RunRoutes {
       IndexView index,
       List<RunMatches.FailureCount> failures,
       List<GroupView> groups,
+      boolean failuresTruncated,
+      boolean groupsTruncated,
       String command) {
 
     /** Runs that have something in common. */
     record GroupView(String value, long runs, long open, long failed, @Nullable Long tookMs) {}
 
-
     /** The index of runs on the node that has answered. */
     record IndexView(boolean ready, long indexed, long omitted, @Nullable Instant completeSince) {
       /** An index as the client says it. */
       static IndexView of(RunMatches.IndexState index) {
-        return new IndexView(index.complete() || index.omitted() > 0, index.runs(), index.omitted(), index.completeSince());
+        return new IndexView(
+            index.complete() || index.omitted() > 0,
+            index.runs(),
+            index.omitted(),
+            index.completeSince());
       }
     }
 
@@ -276,13 +315,21 @@ final class RunRoutes {
           page.total() == RunMatches.UNKNOWN ? null : page.total(),
           page.examined(),
           IndexView.of(page.index()),
-          page.failures(),
+          page.failures().stream()
+              .filter(count -> !count.failure().equals(RunMatches.OTHER_FAILURES))
+              .toList(),
           page.groups().stream()
               .map(
                   group ->
                       new GroupView(
-                          shown(group.value()), group.runs(), group.open(), group.failed(), group.tookMs() < 0 ? null : group.tookMs()))
+                          shown(group.value()),
+                          group.runs(),
+                          group.open(),
+                          group.failed(),
+                          group.tookMs() < 0 ? null : group.tookMs()))
               .toList(),
+          page.failuresTruncated(),
+          page.groupsTruncated(),
           command);
     }
   }
@@ -321,14 +368,20 @@ final class RunRoutes {
           FailureView.of(run),
           run.problem(),
           run.variables().entrySet().stream()
-              .map(variable -> new VariableValue(variable.getKey(), values.show(variable.getValue())))
+              .map(
+                  variable ->
+                      new VariableValue(variable.getKey(), values.show(variable.getValue())))
               .toList(),
           run.activities().stream().map(DoingView::of).toList(),
           run.previous() == 0 ? null : run.previous(),
           run.headers(),
           run.signals(),
-          run.actions().stream().map(each -> new Done(each.at(), each.kind(), each.about(), each.by())).toList(),
-          run.divergences().stream().map(each -> new Divergence(each.node(), each.at(), each.problem().message())).toList(),
+          run.actions().stream()
+              .map(each -> new Done(each.at(), each.kind(), each.about(), each.by()))
+              .toList(),
+          run.divergences().stream()
+              .map(each -> new Divergence(each.node(), each.at(), each.problem().message()))
+              .toList(),
           run.owner());
     }
   }
@@ -383,11 +436,14 @@ final class RunRoutes {
         recorded.printStackTrace(new PrintWriter(trace));
       }
       return new FailureView(
-          failed.failureType(), failed.failureMessage(), trace.toString().isEmpty() ? null : trace.toString().stripTrailing());
+          failed.failureType(),
+          failed.failureMessage(),
+          trace.toString().isEmpty() ? null : trace.toString().stripTrailing());
     }
   }
 
   /** What has become of a run, if anything. */
   @JsonInclude(JsonInclude.Include.NON_NULL)
-  record ResultView(String workflow, RunStatus status, @Nullable Payload result, @Nullable FailureView failure) {}
+  record ResultView(
+      String workflow, RunStatus status, @Nullable Payload result, @Nullable FailureView failure) {}
 }

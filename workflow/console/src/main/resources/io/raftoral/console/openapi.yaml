@@ -1012,8 +1012,8 @@ components:
       name: failure
       in: query
       description: |
-        Only runs that ended without a result and whose error, cancellation reason or termination reason contains this string. Case,
-        numbers and hexadecimal IDs are ignored.
+        Only runs that ended without a result and whose error, cancellation reason or termination reason contains this string. Case
+        is ignored. A number matches only the same number, and `#` matches any number or hexadecimal ID.
       schema: {type: string}
     startedFrom:
       name: startedFrom
@@ -1498,8 +1498,10 @@ components:
           description: The errors of matching runs that ended without a result, most frequent first, at most 50. Errors that differ only in numbers are grouped
           type: array
           items: {$ref: "#/components/schemas/FailureCount"}
+        failuresTruncated: {type: boolean, description: "Whether `failures` may lack errors, because there are too many or `total` is unknown"}
+        groupsTruncated: {type: boolean, description: "With `groupBy`, whether `groups` may lack groups, because there are too many or `total` is unknown"}
         groups:
-          description: With `groupBy`, the count of each group, largest first, at most 50
+          description: With `groupBy`, the count of each group, largest first, at most 1,000
           type: array
           items:
             type: object

@@ -22,8 +22,11 @@ public final class SearchConditions {
    */
   public static final int THIRD = 3;
 
+  /** Release 0.5.0: numbers in errors, which earlier releases ignore. */
+  public static final int FOURTH = 4;
+
   /** What this release knows. */
-  public static final int NEWEST = THIRD;
+  public static final int NEWEST = FOURTH;
 
   private SearchConditions() {}
 
@@ -51,6 +54,16 @@ public final class SearchConditions {
             ? FIRST
             : THIRD,
         known);
+    if (known < FOURTH && hasDigits(search.failure())) {
+      throw new RefusedException(
+          RefusedException.Code.UNAVAILABLE,
+          "the responding node runs an older release, which ignores numbers in errors: upgrade it, or write # for each number");
+    }
+  }
+
+  /** Whether a failure condition contains a number. */
+  public static boolean hasDigits(String failure) {
+    return failure.chars().anyMatch(each -> each >= '0' && each <= '9');
   }
 
   private static void check(int needed, int known) {

@@ -1,10 +1,12 @@
 package io.raftoral.workflow.engine.index;
 
+import io.raftoral.workflow.RunMatches;
 import io.raftoral.workflow.RunMatches.FailureCount;
 import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.wire.Result;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -20,6 +22,9 @@ final class FailureDictionary {
   /** The number for runs without a failure. */
   static final int NONE = 0;
 
+  /** Ends an entry that lacks some or all of its message. */
+  static final String ELLIPSIS = RunMatches.OTHER_FAILURES;
+
   /**
    * Follows the class name if the message is encrypted. No other entry ends with it, because {@link
    * #normalize} replaces digits.
@@ -31,7 +36,7 @@ final class FailureDictionary {
   private static final int MAX_COUNTS = 50;
 
   /** Matches UUIDs, long hexadecimal IDs and decimal numbers. */
-  private static final Pattern NUMBERS =
+  static final Pattern NUMBERS =
       Pattern.compile("[0-9a-fA-F]{8}-[0-9a-fA-F-]{27}|\\b[0-9a-fA-F]{16,}\\b|[0-9]+");
 
   private final Map<String, Integer> numbers = new HashMap<>();
@@ -46,14 +51,20 @@ final class FailureDictionary {
     if (!(result instanceof Result.Failure failure)) {
       return "";
     }
-    String type = failure.type().substring(failure.type().lastIndexOf('.') + 1);
-    // The ciphertext differs for each run, so it is useless for grouping.
+    String text = readableText(failure);
+    String start = normalize(Texts.start(text, MAX_CHARS));
     if (Envelopes.isSealed(failure.message())) {
-      return normalize(Texts.start(type, MAX_CHARS)) + ENCRYPTED_SUFFIX;
+      return start + ENCRYPTED_SUFFIX;
     }
-    return normalize(
-        Texts.start(
-            failure.message().isEmpty() ? type : type + ": " + failure.message(), MAX_CHARS));
+    return text.length() > MAX_CHARS ? start + ELLIPSIS : start;
+  }
+
+  /** Returns the simple class name and, unless it is encrypted, the message. */
+  static String readableText(Result.Failure failure) {
+    String type = failure.type().substring(failure.type().lastIndexOf('.') + 1);
+    return failure.message().isEmpty() || Envelopes.isSealed(failure.message())
+        ? type
+        : type + ": " + failure.message();
   }
 
   /** Replaces the IDs and numbers in a message with {@code #}. */
@@ -68,8 +79,8 @@ final class FailureDictionary {
   int intern(String text) {
     Integer known = numbers.get(text);
     if (known == null) {
-      if (texts.size() >= MAX_TEXTS && !text.equals("…")) {
-        return intern("…");
+      if (texts.size() >= MAX_TEXTS && !text.equals(RunMatches.OTHER_FAILURES)) {
+        return intern(RunMatches.OTHER_FAILURES);
       }
       known = texts.size();
       texts.add(text);
@@ -87,13 +98,20 @@ final class FailureDictionary {
   }
 
   /** Returns, for each entry, whether it contains the string, ignoring case, numbers and IDs. */
-  boolean[] entriesContaining(String wanted) {
+  private boolean[] entriesContaining(String wanted) {
     String part = normalize(wanted).toLowerCase(Locale.ROOT);
     boolean[] found = new boolean[texts.size()];
     for (int i = 1; i < found.length; i++) {
       found[i] = texts.get(i).toLowerCase(Locale.ROOT).contains(part);
     }
     return found;
+  }
+
+  /** Evaluates a query for each entry. */
+  FailureQuery.Verdict[] evaluate(FailureQuery query) {
+    FailureQuery.Verdict[] verdicts = new FailureQuery.Verdict[texts.size()];
+    Arrays.setAll(verdicts, number -> query.evaluate(displayText(number)));
+    return verdicts;
   }
 
   boolean hasEncryptedMessage(int number) {
@@ -126,7 +144,7 @@ final class FailureDictionary {
   List<FailureCount> mostFrequent(long[] runs) {
     List<FailureCount> found = new ArrayList<>();
     for (int i = 1; i < runs.length; i++) {
-      if (runs[i] > 0) {
+      if (runs[i] > 0 && !texts.get(i).equals(RunMatches.OTHER_FAILURES)) {
         found.add(new FailureCount(displayText(i), runs[i]));
       }
     }
@@ -134,6 +152,17 @@ final class FailureDictionary {
         Comparator.comparingLong(FailureCount::runs)
             .reversed()
             .thenComparing(FailureCount::failure));
-    return List.copyOf(found.subList(0, Math.min(MAX_COUNTS, found.size())));
+    long failed = Arrays.stream(runs).skip(1).sum();
+    if (found.size() <= MAX_COUNTS && sum(found) == failed) {
+      return found;
+    }
+    List<FailureCount> shown =
+        new ArrayList<>(found.subList(0, Math.min(MAX_COUNTS - 1, found.size())));
+    shown.add(new FailureCount(RunMatches.OTHER_FAILURES, failed - sum(shown)));
+    return shown;
+  }
+
+  private static long sum(List<FailureCount> counts) {
+    return counts.stream().mapToLong(FailureCount::runs).sum();
   }
 }

@@ -10,7 +10,7 @@ import java.util.Map;
 
 /** Counts runs by the version of their type, or by a searchable value. */
 final class RunGroups {
-  private static final int MAX_GROUPS = 50;
+  private static final int MAX_GROUPS = 1_000;
 
   /** The maximum number of distinct values that are counted. Further values are ignored. */
   private static final int MAX_VALUES = 100_000;

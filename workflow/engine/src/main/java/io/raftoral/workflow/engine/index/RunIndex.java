@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -28,6 +29,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -72,6 +75,12 @@ public final class RunIndex {
 
   /** How many candidates are fetched at once for checking against the state. */
   private static final int CANDIDATE_BATCH = 1_000;
+
+  /**
+   * A search that must read more failures from the store reads only those of its page, and has no
+   * total.
+   */
+  private static final int MAX_COUNTED_READS = 10_000;
 
   /** Loads a candidate run from the state for a search result. */
   @FunctionalInterface
@@ -549,6 +558,41 @@ public final class RunIndex {
             .filter(each -> searchable.isSearchable(each.variable()))
             .map(each -> Map.entry(each.variable(), JsonMatch.of(each.comparison(), each.json())))
             .toList();
+    Supplier<RunScan> scan =
+        () -> new RunScan(table, search, parent == null ? 0 : parent.family(), conditions);
+    if (search.failure().isEmpty()) {
+      return findPage(search, scan, loader, loaderFilters, isFull);
+    }
+    FailureQuery failure = new FailureQuery(search.failure());
+    List<RunScan.Candidate> undecided =
+        withReadLock(() -> scan.get().undecidedFailures(MAX_COUNTED_READS + 1));
+    if (undecided.size() > MAX_COUNTED_READS) {
+      return findPage(
+          search,
+          scan,
+          (slot, run) -> failure.matches(reader, slot, run) ? loader.load(slot, run) : null,
+          true,
+          isFull);
+    }
+    Set<Long> matching =
+        undecided.stream()
+            .filter(each -> failure.matches(reader, each.slot(), each.run()))
+            .map(RunScan.Candidate::run)
+            .collect(Collectors.toSet());
+    return findPage(
+        search,
+        () -> scan.get().decidingFailures(matching::contains),
+        loader,
+        loaderFilters,
+        isFull);
+  }
+
+  private RunMatches findPage(
+      RunSearch search,
+      Supplier<RunScan> scan,
+      MatchLoader loader,
+      boolean loaderFilters,
+      BooleanSupplier isFull) {
     int pageSize = search.filter().pageSize();
     RunScan.Cursor cursor = RunScan.Cursor.parse(search.filter().pageToken(), search.order());
     List<Match> found = new ArrayList<>();
@@ -564,9 +608,7 @@ public final class RunIndex {
         && System.nanoTime() - endNs < 0) {
       RunScan.Page next =
           lookUp(
-              search,
-              parent,
-              conditions,
+              scan,
               cursor,
               loaderFilters ? CANDIDATE_BATCH : pageSize - found.size(),
               !loaderFilters && total < 0);
@@ -600,16 +642,14 @@ public final class RunIndex {
   }
 
   private RunScan.Page lookUp(
-      RunSearch search,
-      @Nullable RunInfo parent,
-      List<Map.Entry<String, JsonMatch>> conditions,
-      RunScan.@Nullable Cursor cursor,
-      int limit,
-      boolean countAll) {
+      Supplier<RunScan> scan, RunScan.@Nullable Cursor cursor, int limit, boolean countAll) {
+    return withReadLock(() -> scan.get().nextPage(cursor, limit, countAll));
+  }
+
+  private <T> T withReadLock(Supplier<T> read) {
     lock.readLock().lock();
     try {
-      return new RunScan(table, search, parent == null ? 0 : parent.family(), conditions)
-          .nextPage(cursor, limit, countAll);
+      return read.get();
     } finally {
       lock.readLock().unlock();
     }

@@ -17,6 +17,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** Scans a {@link RunTable} for one page of search results. */
@@ -95,7 +96,10 @@ final class RunScan {
   private final List<ValueCondition> valueConditions;
 
   /** Whether each failure number matches; null if the search has no failure condition. */
-  private final boolean @Nullable [] matchingFailures;
+  private final FailureQuery.Verdict @Nullable [] matchingFailures;
+
+  /** Decides the failure condition for a run if the table cannot. */
+  private LongPredicate undecidedFailure = _ -> true;
 
   /** Whether the wanted failure could be part of an encrypted message. */
   private final boolean needsMessages;
@@ -158,7 +162,7 @@ final class RunScan {
     matchingFailures =
         search.failure().isEmpty()
             ? null
-            : table.failureDictionary().entriesContaining(search.failure());
+            : table.failureDictionary().evaluate(new FailureQuery(search.failure()));
     needsMessages =
         matchingFailures != null && !table.failureDictionary().isClassOrGroup(search.failure());
     startedFrom = epochMsOr(filter.startedFrom(), Long.MIN_VALUE);
@@ -211,7 +215,7 @@ final class RunScan {
   private boolean contentMatches(int row) {
     boolean needsMessage =
         needsMessages && table.failureDictionary().hasEncryptedMessage(table.failure(row));
-    if (matchingFailures != null && !matchingFailures[table.failure(row)] && !needsMessage) {
+    if (!needsMessage && !failureMatches(row)) {
       return false;
     }
     String encryptedName = null;
@@ -233,6 +237,34 @@ final class RunScan {
     }
     anyMatch = true;
     return true;
+  }
+
+  private boolean failureMatches(int row) {
+    return matchingFailures == null
+        || switch (matchingFailures[table.failure(row)]) {
+          case YES -> true;
+          case NO -> false;
+          case UNDECIDED -> undecidedFailure.test(table.run(row));
+        };
+  }
+
+  /** Returns up to {@code limit} runs that match if their stored failure does. */
+  List<Candidate> undecidedFailures(int limit) {
+    List<Candidate> found = new ArrayList<>();
+    for (int row = 0;
+        matchingFailures != null && row < table.size() && found.size() < limit;
+        row++) {
+      if (matchingFailures[table.failure(row)] == FailureQuery.Verdict.UNDECIDED && matches(row)) {
+        found.add(candidate(row));
+      }
+    }
+    return found;
+  }
+
+  /** Sets which of the {@link #undecidedFailures} match, by run number. By default all do. */
+  RunScan decidingFailures(LongPredicate matches) {
+    undecidedFailure = matches;
+    return this;
   }
 
   private boolean isEncrypted(int[] column, int row) {

@@ -1,0 +1,107 @@
+package io.raftoral.workflow.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.raftoral.workflow.RunMatches;
+import io.raftoral.workflow.RunSearch;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Request;
+import io.raftoral.workflow.wire.SearchConditions;
+import java.util.List;
+import java.util.function.IntFunction;
+import org.junit.jupiter.api.Test;
+
+class ExactSearchTest {
+  record Order(int day, String error) {}
+
+  private static final WorkflowType<Order, String> ORDER =
+      WorkflowType.<Order, String>of(
+              "order",
+              1,
+              Order.class,
+              String.class,
+              (_, order) -> {
+                throw new IllegalStateException(order.error());
+              })
+          .withSearchable("day");
+
+  private final TestCluster one = TestCluster.of(1, ORDER);
+
+  private void fail(int from, int to, IntFunction<String> error) {
+    one.elect(1);
+    one.settle();
+    for (int day = from; day < to; day++) {
+      one.submit("order", "" + day, "{\"day\":" + day + ",\"error\":\"" + error.apply(day) + "\"}");
+      one.settle();
+    }
+  }
+
+  private RunMatches search(RunSearch search) {
+    return ((Answer.Matches) one.engine(1).views().answer(new Request.Search(search))).page();
+  }
+
+  private void assertFinds(String failure, String... ids) {
+    RunMatches page = search(RunSearch.ALL.withFailure(failure).withGroupBy("day"));
+    assertThat(page.matches().stream().map(match -> match.run().workflowId()))
+        .as(failure)
+        .containsExactlyInAnyOrder(ids);
+    assertThat(page.total()).isEqualTo(ids.length);
+    assertThat(page.groups()).hasSize(ids.length);
+  }
+
+  @Test
+  void numbersIdsAndTheEndsOfLongMessagesAreMatchedExactly() {
+    List<String> errors =
+        List.of(
+            "HTTP 402",
+            "HTTP 503",
+            "HTTP 4021",
+            "order 550e8400-e29b-41d4-a716-446655440000 (try 2)",
+            "x".repeat(300) + " declined",
+            "x".repeat(300) + " expired",
+            "ticket #12");
+    fail(0, errors.size(), errors::get);
+
+    assertFinds("http 402", "0");
+    assertFinds("02");
+    assertFinds("HTTP #", "0", "1", "2");
+    assertFinds("550e8400-e29b", "3");
+    assertFinds("order # (try 2)", "3");
+    assertFinds("order # (try 3)");
+    assertFinds("declined", "4");
+    assertFinds("#12", "6");
+    for (RunMatches.FailureCount group : search(RunSearch.ALL).failures()) {
+      assertThat(search(RunSearch.ALL.withFailure(group.failure())).total())
+          .isEqualTo(group.runs());
+    }
+  }
+
+  @Test
+  void aYearHasAllItsDaysAndTruncatedCountsSaySo() {
+    fail(0, 365, _ -> "declined");
+    RunMatches year = search(RunSearch.ALL.withGroupBy("day"));
+    assertThat(year.groups()).hasSize(365);
+    assertThat(year.groupsTruncated()).isFalse();
+    assertThat(year.failuresTruncated()).isFalse();
+
+    fail(365, 1_001, day -> "x".repeat(day % 60));
+    RunMatches more = search(RunSearch.ALL.withGroupBy("day"));
+    assertThat(more.groupsTruncated()).isTrue();
+    assertThat(more.failuresTruncated()).isTrue();
+    assertThat(more.failures()).hasSize(50);
+    assertThat(more.failures().stream().mapToLong(RunMatches.FailureCount::runs).sum())
+        .isEqualTo(1_001);
+  }
+
+  @Test
+  void theResponseOfANodeThatIgnoresNumbersIsRefused() {
+    SearchConditions.check(RunSearch.ALL.withFailure("HTTP #"), SearchConditions.THIRD);
+    assertThatThrownBy(
+            () ->
+                SearchConditions.check(
+                    RunSearch.ALL.withFailure("HTTP 402"), SearchConditions.THIRD))
+        .hasMessageContaining("ignores numbers");
+  }
+}
