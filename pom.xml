@@ -59,6 +59,7 @@
       <modules>
         <module>bom</module>
         <module>integrations/agents</module>
+        <module>integrations/s3</module>
         <module>integrations/spring-boot</module>
         <module>integrations/spring-boot-starter</module>
         <module>integrations/spring-boot-starter-test</module>
@@ -273,6 +274,7 @@
     <version.archunit>1.5.0</version.archunit>
     <version.assertj>3.27.7</version.assertj>
     <version.awaitility>4.3.0</version.awaitility>
+    <version.aws-sdk>2.59.7</version.aws-sdk>
     <version.bouncycastle>1.84</version.bouncycastle>
     <version.error-prone>2.52.0</version.error-prone>
     <version.h2>2.4.240</version.h2>
@@ -340,6 +342,7 @@
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-simulation-command</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-transactions</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-agents</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-s3</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-spring-boot</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-spring-boot-starter</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-spring-boot-starter-test</artifactId><version>${project.version}</version></dependency>
@@ -623,6 +626,7 @@
             <include>io/raftoral/spring/boot/*.java</include>
             <include>io/raftoral/spring/boot/test/*.java</include>
             <include>io/raftoral/transactions/*.java</include>
+            <include>io/raftoral/s3/*.java</include>
             <include>io/raftoral/agents/*.java</include>
             <include>io/raftoral/agents/scripted/*.java</include>
             <include>io/raftoral/spring/ai/*.java</include>

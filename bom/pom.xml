@@ -44,6 +44,7 @@
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-simulation</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-transactions</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-agents</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-s3</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-spring-boot</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-spring-boot-starter</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-spring-boot-starter-test</artifactId><version>${project.version}</version></dependency>

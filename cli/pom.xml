@@ -139,6 +139,12 @@
         </dependency>
         <dependency>
           <groupId>io.raftoral</groupId>
+          <artifactId>raftoral-s3</artifactId>
+          <scope>test</scope>
+          <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+        </dependency>
+        <dependency>
+          <groupId>io.raftoral</groupId>
           <artifactId>raftoral-langchain4j</artifactId>
           <scope>test</scope>
           <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>

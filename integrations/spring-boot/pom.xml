@@ -33,6 +33,7 @@
     <!-- For its metrics alone: an application that is only a client does without. -->
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-workflow</artifactId><optional>true</optional></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><optional>true</optional></dependency>
+    <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-s3</artifactId><optional>true</optional></dependency>
     <!-- For applications with a database. -->
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-transactions</artifactId><optional>true</optional></dependency>
     <dependency><groupId>org.springframework</groupId><artifactId>spring-jdbc</artifactId><optional>true</optional></dependency>

@@ -59,7 +59,7 @@ class ModuleDirectionTest {
             "workflow",
             "console",
             "transactions",
-            "agents",
+            "s3", "agents",
             "langchain4j",
             "spring",
             "simulation",
@@ -97,7 +97,7 @@ class ModuleDirectionTest {
         .definedBy("io.raftoral.console..")
         .layer("transactions")
         .definedBy("io.raftoral.transactions..")
-        .layer("agents")
+        .layer("s3").definedBy("io.raftoral.s3..").layer("agents")
         .definedBy("io.raftoral.agents..")
         .layer("langchain4j")
         .definedBy("io.raftoral.langchain4j..")
@@ -134,12 +134,12 @@ class ModuleDirectionTest {
             "log", "raft", "proto", "transport", "storage", "node", "server", "workflow")
         .whereLayer("transactions")
         .mayOnlyAccessLayers("workflow")
-        .whereLayer("agents")
+        .whereLayer("s3").mayOnlyAccessLayers("workflow").whereLayer("agents")
         .mayOnlyAccessLayers("workflow")
         .whereLayer("langchain4j")
         .mayOnlyAccessLayers("workflow", "agents")
         .whereLayer("spring")
-        .mayOnlyAccessLayers("workflow", "transactions", "agents", "simulation")
+        .mayOnlyAccessLayers("workflow", "s3", "transactions", "agents", "simulation")
         .whereLayer("benchmarks")
         .mayOnlyAccessLayers(
             "log", "raft", "proto", "transport", "storage", "server", "workflow", "simulation")

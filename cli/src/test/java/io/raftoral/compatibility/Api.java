@@ -34,6 +34,7 @@ final class Api {
   private static final List<String> INTEGRATION_PACKAGES =
       List.of(
           "io/raftoral/transactions/",
+          "io/raftoral/s3/",
           "io/raftoral/agents/",
           "io/raftoral/agents/scripted/",
           "io/raftoral/spring/ai/",

@@ -1,5 +1,7 @@
 package io.raftoral.spring.boot;
 
+import org.springframework.context.annotation.Import;
+import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.ClientInterceptor;
 import io.raftoral.workflow.ClientOptions;
@@ -34,6 +36,7 @@ import org.springframework.core.env.Environment;
  */
 @AutoConfiguration(after = SslAutoConfiguration.class)
 @ConditionalOnBooleanProperty(name = "raftoral.enabled", matchIfMissing = true)
+@Import(PayloadStoreConfiguration.class)
 @EnableConfigurationProperties({
   RaftoralProperties.class,
   MembershipProperties.class,
@@ -131,10 +134,10 @@ public final class RaftoralAutoConfiguration {
         ObjectProvider<Workflows> workflows,
         ObjectProvider<WorkflowInterceptor> interceptors,
         ObjectProvider<ClientInterceptor> clientInterceptors,
-        ObjectProvider<ValueCodec> codec,
+        ObjectProvider<ValueCodec> codec, ObjectProvider<PayloadStore> payloadStore,
         ObjectProvider<NodeBuilderCustomizer> customizers) {
       NodeBuilder node = settings.node();
-      codec.ifAvailable(node::valueCodec);
+      codec.ifAvailable(node::valueCodec); payloadStore.ifAvailable(node::payloadStore);
       clientInterceptors.orderedStream().forEach(node::clientInterceptor);
       return new NodeLifecycle(
           node,
@@ -173,14 +176,14 @@ public final class RaftoralAutoConfiguration {
     RaftoralClient raftoralClient(
         PropertyMapping settings,
         ObjectProvider<ClientInterceptor> interceptors,
-        ObjectProvider<ValueCodec> codec) {
+        ObjectProvider<ValueCodec> codec, ObjectProvider<PayloadStore> payloadStore) {
       ClientOptions options = settings.client();
       ValueCodec own = codec.getIfAvailable();
       options = own == null ? options : options.withValueCodec(own);
       for (ClientInterceptor each : interceptors.orderedStream().toList()) {
         options = options.withInterceptor(each);
       }
-      return RaftoralClient.connect(options);
+      PayloadStore store = payloadStore.getIfAvailable(); return store == null ? RaftoralClient.connect(options) : RaftoralClient.connect(options, store);
     }
   }
 }

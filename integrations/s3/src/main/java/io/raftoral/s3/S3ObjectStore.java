@@ -1,0 +1,120 @@
+package io.raftoral.s3;
+
+import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.ObjectStore;
+import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
+import software.amazon.awssdk.core.exception.SdkException;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.GetObjectRequest;
+import software.amazon.awssdk.services.s3.model.GetObjectResponse;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
+import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
+
+/**
+ * Keeps objects in a bucket of Amazon S3 or a compatible server. It needs the permissions {@code s3:GetObject}, {@code s3:PutObject}, {@code s3:DeleteObject} and {@code s3:ListBucket}.
+ *
+ * <p>Unless the client has an API call timeout, a call may take one minute, and one more second for each MiB that it uploads.
+ */
+public final class S3ObjectStore implements ObjectStore, AutoCloseable {
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
+  private final S3Client client;
+  private final String bucket;
+  private final String root;
+  private final Optional<Duration> clientTimeout;
+
+  private S3ObjectStore(S3Client client, String bucket, String root) {
+    this.client = client;
+    this.bucket = bucket;
+    this.root = root;
+    clientTimeout = client.serviceClientConfiguration().overrideConfiguration().apiCallTimeout();
+  }
+
+  /**
+   * Returns a store in an existing bucket, without contacting the server.
+   *
+   * @param prefix the folder within the bucket; empty for none
+   */
+  public static S3ObjectStore of(S3Client client, String bucket, String prefix) {
+    if (bucket.isBlank() || bucket.contains("://")) {
+      throw new ConfigurationException("\"" + bucket + "\" is not the name of an S3 bucket");
+    }
+    String folder = prefix.replaceAll("^/+|/+$", "");
+    return new S3ObjectStore(client, bucket, folder.isEmpty() ? "" : folder + "/");
+  }
+
+  @Override
+  public void put(String name, byte[] content) throws IOException {
+    // RequestBody.fromBytes would copy the content.
+    upload(name, content.length, RequestBody.fromContentProvider(() -> new ByteArrayInputStream(content), content.length, "application/octet-stream"));
+  }
+
+  @Override
+  public void putFile(String name, Path file) throws IOException {
+    upload(name, Files.size(file), RequestBody.fromFile(file));
+  }
+
+  private void upload(String name, long bytes, RequestBody body) throws IOException {
+    call(() -> client.putObject(put -> put.bucket(bucket).key(root + name).overrideConfiguration(timeout(bytes)), body));
+  }
+
+  @Override
+  public Optional<byte[]> get(String name) throws IOException {
+    GetObjectRequest request = GetObjectRequest.builder().bucket(bucket).key(root + name).overrideConfiguration(timeout(0)).build();
+    return call(() -> {
+      try {
+        return Optional.of(client.getObject(request, S3ObjectStore::read));
+      } catch (NoSuchKeyException missing) {
+        return Optional.empty();
+      }
+    });
+  }
+
+  /** Allocates the content once. The SDK's own transformer needs three times as much. */
+  private static byte[] read(GetObjectResponse response, InputStream body) throws IOException {
+    if (response.contentLength() == null) { return body.readAllBytes(); }
+    byte[] content = new byte[Math.toIntExact(response.contentLength())];
+    new DataInputStream(body).readFully(content);
+    if (body.read() >= 0) { throw new IOException("the object is longer than the announced " + content.length + " bytes"); }
+    return content;
+  }
+
+  @Override
+  public List<String> list(String prefix, String after, int limit) throws IOException {
+    ListObjectsV2Request request = ListObjectsV2Request.builder().bucket(bucket).prefix(root + prefix).startAfter(after.isEmpty() ? null : root + after).maxKeys(limit).overrideConfiguration(timeout(0)).build();
+    // A page may be empty although more follow.
+    return call(() -> client.listObjectsV2Paginator(request).contents().stream().map(object -> object.key().substring(root.length())).filter(name -> !name.isEmpty() && !name.endsWith("/")).limit(limit).toList());
+  }
+
+  @Override
+  public void delete(String name) throws IOException {
+    call(() -> client.deleteObject(delete -> delete.bucket(bucket).key(root + name).overrideConfiguration(timeout(0))));
+  }
+
+  /** Socket timeouts do not end a write to a server that has stopped reading. */
+  private AwsRequestOverrideConfiguration timeout(long uploadBytes) {
+    return AwsRequestOverrideConfiguration.builder().apiCallTimeout(clientTimeout.orElse(TIMEOUT.plusSeconds(uploadBytes >> 20))).build();
+  }
+
+  private static <T> T call(Supplier<T> request) throws IOException {
+    try { return request.get(); } catch (SdkException failed) { throw new IOException(failed.getMessage(), failed); }
+  }
+
+  /** Closes the client. */
+  @Override
+  public void close() { client.close(); }
+
+  @Override
+  public String toString() { return "s3://" + bucket + "/" + root; }
+}
