@@ -45,6 +45,8 @@ jobs:
           node-version: 20
       - if: matrix.suite == 'chart'
         uses: azure/setup-helm@v4
+      - if: matrix.suite == 'processes'
+        uses: mamba-org/setup-micromamba@v2
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/nightly "$SUITE"
         env:

@@ -59,7 +59,8 @@ class ModuleDirectionTest {
             "workflow",
             "console",
             "transactions",
-            "s3", "agents",
+            "s3",
+            "agents",
             "langchain4j",
             "spring",
             "simulation",
@@ -97,7 +98,9 @@ class ModuleDirectionTest {
         .definedBy("io.raftoral.console..")
         .layer("transactions")
         .definedBy("io.raftoral.transactions..")
-        .layer("s3").definedBy("io.raftoral.s3..").layer("agents")
+        .layer("s3")
+        .definedBy("io.raftoral.s3..")
+        .layer("agents")
         .definedBy("io.raftoral.agents..")
         .layer("langchain4j")
         .definedBy("io.raftoral.langchain4j..")
@@ -134,7 +137,9 @@ class ModuleDirectionTest {
             "log", "raft", "proto", "transport", "storage", "node", "server", "workflow")
         .whereLayer("transactions")
         .mayOnlyAccessLayers("workflow")
-        .whereLayer("s3").mayOnlyAccessLayers("workflow").whereLayer("agents")
+        .whereLayer("s3")
+        .mayOnlyAccessLayers("workflow")
+        .whereLayer("agents")
         .mayOnlyAccessLayers("workflow")
         .whereLayer("langchain4j")
         .mayOnlyAccessLayers("workflow", "agents")

@@ -22,9 +22,11 @@ import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 
 /**
- * Keeps objects in a bucket of Amazon S3 or a compatible server. It needs the permissions {@code s3:GetObject}, {@code s3:PutObject}, {@code s3:DeleteObject} and {@code s3:ListBucket}.
+ * Keeps objects in a bucket of Amazon S3 or a compatible server. It needs the permissions {@code
+ * s3:GetObject}, {@code s3:PutObject}, {@code s3:DeleteObject} and {@code s3:ListBucket}.
  *
- * <p>Unless the client has an API call timeout, a call may take one minute, and one more second for each MiB that it uploads.
+ * <p>Unless the client has an API call timeout, a call may take one minute, and one more second for
+ * each MiB that it uploads.
  */
 public final class S3ObjectStore implements ObjectStore, AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
@@ -57,7 +59,11 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
   @Override
   public void put(String name, byte[] content) throws IOException {
     // RequestBody.fromBytes would copy the content.
-    upload(name, content.length, RequestBody.fromContentProvider(() -> new ByteArrayInputStream(content), content.length, "application/octet-stream"));
+    upload(
+        name,
+        content.length,
+        RequestBody.fromContentProvider(
+            () -> new ByteArrayInputStream(content), content.length, "application/octet-stream"));
   }
 
   @Override
@@ -66,55 +72,96 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
   }
 
   private void upload(String name, long bytes, RequestBody body) throws IOException {
-    call(() -> client.putObject(put -> put.bucket(bucket).key(root + name).overrideConfiguration(timeout(bytes)), body));
+    call(
+        () ->
+            client.putObject(
+                put -> put.bucket(bucket).key(root + name).overrideConfiguration(timeout(bytes)),
+                body));
   }
 
   @Override
   public Optional<byte[]> get(String name) throws IOException {
-    GetObjectRequest request = GetObjectRequest.builder().bucket(bucket).key(root + name).overrideConfiguration(timeout(0)).build();
-    return call(() -> {
-      try {
-        return Optional.of(client.getObject(request, S3ObjectStore::read));
-      } catch (NoSuchKeyException missing) {
-        return Optional.empty();
-      }
-    });
+    GetObjectRequest request =
+        GetObjectRequest.builder()
+            .bucket(bucket)
+            .key(root + name)
+            .overrideConfiguration(timeout(0))
+            .build();
+    return call(
+        () -> {
+          try {
+            return Optional.of(client.getObject(request, S3ObjectStore::read));
+          } catch (NoSuchKeyException missing) {
+            return Optional.empty();
+          }
+        });
   }
 
   /** Allocates the content once. The SDK's own transformer needs three times as much. */
   private static byte[] read(GetObjectResponse response, InputStream body) throws IOException {
-    if (response.contentLength() == null) { return body.readAllBytes(); }
+    if (response.contentLength() == null) {
+      return body.readAllBytes();
+    }
     byte[] content = new byte[Math.toIntExact(response.contentLength())];
     new DataInputStream(body).readFully(content);
-    if (body.read() >= 0) { throw new IOException("the object is longer than the announced " + content.length + " bytes"); }
+    if (body.read() >= 0) {
+      throw new IOException("the object is longer than the announced " + content.length + " bytes");
+    }
     return content;
   }
 
   @Override
   public List<String> list(String prefix, String after, int limit) throws IOException {
-    ListObjectsV2Request request = ListObjectsV2Request.builder().bucket(bucket).prefix(root + prefix).startAfter(after.isEmpty() ? null : root + after).maxKeys(limit).overrideConfiguration(timeout(0)).build();
+    ListObjectsV2Request request =
+        ListObjectsV2Request.builder()
+            .bucket(bucket)
+            .prefix(root + prefix)
+            .startAfter(after.isEmpty() ? null : root + after)
+            .maxKeys(limit)
+            .overrideConfiguration(timeout(0))
+            .build();
     // A page may be empty although more follow.
-    return call(() -> client.listObjectsV2Paginator(request).contents().stream().map(object -> object.key().substring(root.length())).filter(name -> !name.isEmpty() && !name.endsWith("/")).limit(limit).toList());
+    return call(
+        () ->
+            client.listObjectsV2Paginator(request).contents().stream()
+                .map(object -> object.key().substring(root.length()))
+                .filter(name -> !name.isEmpty() && !name.endsWith("/"))
+                .limit(limit)
+                .toList());
   }
 
   @Override
   public void delete(String name) throws IOException {
-    call(() -> client.deleteObject(delete -> delete.bucket(bucket).key(root + name).overrideConfiguration(timeout(0))));
+    call(
+        () ->
+            client.deleteObject(
+                delete ->
+                    delete.bucket(bucket).key(root + name).overrideConfiguration(timeout(0))));
   }
 
   /** Socket timeouts do not end a write to a server that has stopped reading. */
   private AwsRequestOverrideConfiguration timeout(long uploadBytes) {
-    return AwsRequestOverrideConfiguration.builder().apiCallTimeout(clientTimeout.orElse(TIMEOUT.plusSeconds(uploadBytes >> 20))).build();
+    return AwsRequestOverrideConfiguration.builder()
+        .apiCallTimeout(clientTimeout.orElse(TIMEOUT.plusSeconds(uploadBytes >> 20)))
+        .build();
   }
 
   private static <T> T call(Supplier<T> request) throws IOException {
-    try { return request.get(); } catch (SdkException failed) { throw new IOException(failed.getMessage(), failed); }
+    try {
+      return request.get();
+    } catch (SdkException failed) {
+      throw new IOException(failed.getMessage(), failed);
+    }
   }
 
   /** Closes the client. */
   @Override
-  public void close() { client.close(); }
+  public void close() {
+    client.close();
+  }
 
   @Override
-  public String toString() { return "s3://" + bucket + "/" + root; }
+  public String toString() {
+    return "s3://" + bucket + "/" + root;
+  }
 }

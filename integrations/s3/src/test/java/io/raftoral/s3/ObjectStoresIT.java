@@ -17,13 +17,15 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Both object stores keep the same contract. */
 class ObjectStoresIT {
-  @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory;
+  @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+  Path directory;
 
   @Test
   void aBucketKeepsObjectsAndDoesNotReportThemMissingWhenItFails() throws IOException {
     try (SeaweedFs server = SeaweedFs.start(directory.resolve("weed"));
         S3ObjectStore store = server.store("/some/folder");
-        S3ObjectStore denied = S3ObjectStore.of(SeaweedFs.client(server.endpoint(), "wrong"), SeaweedFs.BUCKET, "")) {
+        S3ObjectStore denied =
+            S3ObjectStore.of(SeaweedFs.client(server.endpoint(), "wrong"), SeaweedFs.BUCKET, "")) {
       assertContract(store);
       assertUnavailable(denied);
       server.kill();
@@ -57,7 +59,9 @@ class ObjectStoresIT {
     assertThat(store.get("a/1").orElseThrow()).isEqualTo(content);
     assertThat(store.get("a/1.unused-5").orElseThrow()).isEmpty();
     List<String> names = new ArrayList<>();
-    for (List<String> page = store.list("a/", "", 1); !page.isEmpty(); page = store.list("a/", page.getLast(), 1)) {
+    for (List<String> page = store.list("a/", "", 1);
+        !page.isEmpty();
+        page = store.list("a/", page.getLast(), 1)) {
       assertThat(page).hasSize(1).doesNotContain(names.isEmpty() ? "" : names.getLast());
       names.addAll(page);
     }

@@ -19,12 +19,25 @@ class PayloadStoreConfiguration implements DisposableBean {
   @Bean
   @ConditionalOnMissingBean
   @Nullable PayloadStore raftoralPayloadStore(PayloadStoreProperties properties) {
-    objects = new ObjectStoreProperties(properties.directory(), properties.s3()).open(PayloadStoreProperties.PREFIX);
-    return objects == null ? null : PayloadStore.of(objects).withThresholdBytes(bytes(properties.threshold())).withMaxValueBytes(bytes(properties.maxValueSize())).withBackupWindow(properties.backupWindow());
+    objects =
+        new ObjectStoreProperties(properties.directory(), properties.s3())
+            .open(PayloadStoreProperties.PREFIX);
+    return objects == null
+        ? null
+        : PayloadStore.of(objects)
+            .withThresholdBytes(bytes(properties.threshold()))
+            .withMaxValueBytes(bytes(properties.maxValueSize()))
+            .withBackupWindow(properties.backupWindow());
   }
 
-  private static int bytes(DataSize size) { return Math.clamp(size.toBytes(), 0, Integer.MAX_VALUE); }
+  private static int bytes(DataSize size) {
+    return Math.clamp(size.toBytes(), 0, Integer.MAX_VALUE);
+  }
 
   @Override
-  public void destroy() throws Exception { if (objects instanceof AutoCloseable open) { open.close(); } }
+  public void destroy() throws Exception {
+    if (objects instanceof AutoCloseable open) {
+      open.close();
+    }
+  }
 }

@@ -18,6 +18,11 @@ import org.springframework.util.unit.DataSize;
  * @param backupWindow how long objects are kept for backups after their run was deleted
  */
 @ConfigurationProperties(PayloadStoreProperties.PREFIX)
-record PayloadStoreProperties(@Nullable Path directory, @NestedConfigurationProperty ObjectStoreProperties.@Nullable S3 s3, @DefaultValue("1MB") DataSize threshold, @DefaultValue("32MB") DataSize maxValueSize, @DefaultValue("30d") Duration backupWindow) {
+record PayloadStoreProperties(
+    @Nullable Path directory,
+    @NestedConfigurationProperty ObjectStoreProperties.@Nullable S3 s3,
+    @DefaultValue("1MB") DataSize threshold,
+    @DefaultValue("32MB") DataSize maxValueSize,
+    @DefaultValue("30d") Duration backupWindow) {
   static final String PREFIX = "raftoral.payload-store";
 }

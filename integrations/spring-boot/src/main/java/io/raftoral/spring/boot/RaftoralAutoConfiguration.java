@@ -1,11 +1,10 @@
 package io.raftoral.spring.boot;
 
-import org.springframework.context.annotation.Import;
-import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.ClientInterceptor;
 import io.raftoral.workflow.ClientOptions;
 import io.raftoral.workflow.NodeBuilder;
+import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.Queues;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
@@ -28,6 +27,7 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.core.env.Environment;
 
 /**
@@ -134,10 +134,12 @@ public final class RaftoralAutoConfiguration {
         ObjectProvider<Workflows> workflows,
         ObjectProvider<WorkflowInterceptor> interceptors,
         ObjectProvider<ClientInterceptor> clientInterceptors,
-        ObjectProvider<ValueCodec> codec, ObjectProvider<PayloadStore> payloadStore,
+        ObjectProvider<ValueCodec> codec,
+        ObjectProvider<PayloadStore> payloadStore,
         ObjectProvider<NodeBuilderCustomizer> customizers) {
       NodeBuilder node = settings.node();
-      codec.ifAvailable(node::valueCodec); payloadStore.ifAvailable(node::payloadStore);
+      codec.ifAvailable(node::valueCodec);
+      payloadStore.ifAvailable(node::payloadStore);
       clientInterceptors.orderedStream().forEach(node::clientInterceptor);
       return new NodeLifecycle(
           node,
@@ -176,14 +178,18 @@ public final class RaftoralAutoConfiguration {
     RaftoralClient raftoralClient(
         PropertyMapping settings,
         ObjectProvider<ClientInterceptor> interceptors,
-        ObjectProvider<ValueCodec> codec, ObjectProvider<PayloadStore> payloadStore) {
+        ObjectProvider<ValueCodec> codec,
+        ObjectProvider<PayloadStore> payloadStore) {
       ClientOptions options = settings.client();
       ValueCodec own = codec.getIfAvailable();
       options = own == null ? options : options.withValueCodec(own);
       for (ClientInterceptor each : interceptors.orderedStream().toList()) {
         options = options.withInterceptor(each);
       }
-      PayloadStore store = payloadStore.getIfAvailable(); return store == null ? RaftoralClient.connect(options) : RaftoralClient.connect(options, store);
+      PayloadStore store = payloadStore.getIfAvailable();
+      return store == null
+          ? RaftoralClient.connect(options)
+          : RaftoralClient.connect(options, store);
     }
   }
 }

@@ -14,9 +14,17 @@ final class S3Stores {
 
   static ObjectStore open(String bucket, ObjectStoreProperties.S3 s3) {
     S3ClientBuilder client = S3Client.builder();
-    if (s3.endpoint() != null) { client.endpointOverride(s3.endpoint()).forcePathStyle(true).region(Region.US_EAST_1); }
-    if (s3.region() != null) { client.region(Region.of(s3.region())); }
-    if (s3.accessKey() != null) { client.credentialsProvider(StaticCredentialsProvider.create(AwsBasicCredentials.create(s3.accessKey(), s3.secretKey()))); }
+    if (s3.endpoint() != null) {
+      client.endpointOverride(s3.endpoint()).forcePathStyle(true).region(Region.US_EAST_1);
+    }
+    if (s3.region() != null) {
+      client.region(Region.of(s3.region()));
+    }
+    if (s3.accessKey() != null) {
+      client.credentialsProvider(
+          StaticCredentialsProvider.create(
+              AwsBasicCredentials.create(s3.accessKey(), s3.secretKey())));
+    }
     return S3ObjectStore.of(client.build(), bucket, s3.prefix());
   }
 }

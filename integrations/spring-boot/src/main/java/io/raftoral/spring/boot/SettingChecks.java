@@ -46,7 +46,8 @@ final class SettingChecks {
     add(ALL, RaftoralProperties.class);
     add(ALL, MembershipProperties.class);
     add(ALL.append("transactions"), TransactionsProperties.class);
-    add(ALL.append("worker"), WorkerProperties.class); add(ALL.append("payload-store"), PayloadStoreProperties.class);
+    add(ALL.append("worker"), WorkerProperties.class);
+    add(ALL.append("payload-store"), PayloadStoreProperties.class);
     if (ClassUtils.isPresent(OF_AGENTS, SettingChecks.class.getClassLoader())) {
       add(
           ALL.append("ai"),
