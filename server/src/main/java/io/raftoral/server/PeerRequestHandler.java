@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.raftoral.node.ClusterMember;
 import io.raftoral.node.MemberTable;
+import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.proto.v1.ServerProto;
 import io.raftoral.raft.ProposalResult;
 import io.raftoral.raft.Status;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * Serves the requests of other servers, on an I/O thread. With TLS, only members may propose
@@ -27,6 +29,7 @@ record PeerRequestHandler(
     ReadQueue reads,
     AdminRequests admin)
     implements RequestHandler {
+  private static final Logger AUDIT = QueuedLog.of("io.raftoral.audit");
 
   @Override
   public void handle(byte[] body, long timeoutMs, Reply reply) {
@@ -55,16 +58,29 @@ record PeerRequestHandler(
                   || members.isMember(sender, members.nameOf(request.getPropose().getOrigin()))
               ? propose(request.getPropose())
               : invalid(sender + " is not the member that the commands name");
-      case ADMIN ->
-          sender == null || members.isMember(sender, sender.name())
-              ? admin.execute(request.getAdmin())
-              : invalid(
-                  sender
-                      + " is not a member; changing the cluster requires a member's certificate");
+      case ADMIN -> administer(request.getAdmin(), sender);
       case BODY_NOT_SET ->
           invalid(
               identity.node() + " is a Raft server whose release does not support this request");
     };
+  }
+
+  private CompletableFuture<ServerProto.PeerResponse> administer(
+      ServerProto.Admin request, @Nullable CertificateIdentity sender) {
+    if (sender == null) {
+      return admin.execute(request);
+    }
+    String entry =
+        "%s asks %s for %s of %.128s"
+            .formatted(sender.uri(), identity.node(), request.getKind(), request.getName())
+            .replaceAll("[^ -~]", "?");
+    if (!members.isMember(sender, sender.name())) {
+      AUDIT.warn("{}: denied", entry);
+      return invalid(
+          sender + " is not a member; changing the cluster requires a member's certificate");
+    }
+    AUDIT.info("{}", entry);
+    return admin.execute(request);
   }
 
   private CompletableFuture<ServerProto.PeerResponse> getStatus() {

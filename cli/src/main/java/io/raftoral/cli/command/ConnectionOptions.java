@@ -99,13 +99,17 @@ final class ConnectionOptions {
   }
 
   RaftoralClient connect() {
+    return connect(codec());
+  }
+
+  RaftoralClient connect(@Nullable ValueCodec codec) {
     Logging.quiet();
     return RaftoralClient.connect(
             io.raftoral.workflow.ClientOptions.of(seeds())
                 .withTimeout(timeout)
                 .withTls(certificates())
                 .withInsecure(insecure)
-                .withValueCodec(codec()))
+                .withValueCodec(codec))
         .strict();
   }
 

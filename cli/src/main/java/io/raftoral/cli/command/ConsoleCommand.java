@@ -2,6 +2,7 @@ package io.raftoral.cli.command;
 
 import io.raftoral.cli.text.Screen;
 import io.raftoral.console.ConsoleStarter;
+import io.raftoral.workflow.ConsoleOptions;
 import io.raftoral.workflow.ConsoleProvider;
 import io.raftoral.workflow.RaftoralClient;
 import java.nio.file.Path;
@@ -48,14 +49,20 @@ public final class ConsoleCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
+    Logging.showAudit();
+    ConsoleOptions options = flags.options(listen);
+    boolean showsValues = options.values() || flags.accessFile() == null;
     try (RaftoralClient cluster = client.connect();
+        RaftoralClient users = client.connect(showsValues ? client.codec() : null);
         ConsoleProvider.Console console =
             new ConsoleStarter()
                 .open(
-                    flags.options(listen),
-                    cluster,
+                    options,
+                    users,
                     new ConsoleProvider.Home(cluster.clusterStatus(false).cluster(), data)
-                        .withCodec(client.codec()))) {
+                        .withCodec(client.codec()),
+                    flags.accessFile(),
+                    cluster)) {
       screen.line("The console is at " + console.url());
       // Until the process ends.
       new CountDownLatch(1).await();

@@ -8,7 +8,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Who may use a console that others than this machine can reach. */
+/** The console and access control options of {@code node} and {@code console}. */
 final class ConsoleFlags {
   /** How {@code certs --console} calls the files. */
   static final String CERTIFICATE = "console";
@@ -30,14 +30,16 @@ final class ConsoleFlags {
       names = "--console-tokens",
       paramLabel = "FILE",
       description =
-          "Access tokens, one per line as \"ROLE NAME TOKEN\". ROLE is operator, reader or worker.")
+          "Access tokens, one per line as \"ROLE NAME TOKEN\". ROLE is operator, reader, starter or worker.")
   private @Nullable Path tokens;
 
   @Option(
       names = "--console-readers",
       paramLabel = "NAMES",
       split = ",",
-      description = "Names of client certificates that have read-only access to the console.")
+      description =
+          "Names of client certificates that have read-only access to the console. All others are"
+              + " operators, so prefer --access-file.")
   private List<String> readers = List.of();
 
   @Option(
@@ -49,8 +51,20 @@ final class ConsoleFlags {
 
   @Option(
       names = "--console-values",
-      description = "Show decrypted values to all console users. Applies to a node with --keys.")
+      description = "Show decrypted values to all console users. Needs --keys.")
   private boolean values;
+
+  @Option(
+      names = "--access-file",
+      paramLabel = "FILE",
+      description =
+          "Grant roles to certificates, tokens and single sign-on users, and deny all others;"
+              + " see docs/access.md.")
+  private @Nullable Path accessFile;
+
+  @Nullable Path accessFile() {
+    return accessFile;
+  }
 
   ConsoleOptions options(String listen) {
     return new ConsoleOptions(

@@ -3,8 +3,8 @@ package io.raftoral.cli.command;
 import java.nio.file.Path;
 
 /**
- * Where log lines go. To be called before anything logs: SLF4J's simple provider reads its settings once.
- * {@code simplelogger.properties} has the others.
+ * Where log lines go. To be called before anything logs: SLF4J's simple provider reads its settings
+ * once. {@code simplelogger.properties} has the others.
  */
 public final class Logging {
   private static final String PREFIX = "org.slf4j.simpleLogger.";
@@ -14,6 +14,13 @@ public final class Logging {
   /** Errors only: for commands that answer a question. */
   public static void quiet() {
     setUnlessSet("defaultLogLevel", "error");
+  }
+
+  /** Keeps a console's audit log and access warnings visible despite {@link #quiet}. */
+  static void showAudit() {
+    setUnlessSet("log.io.raftoral.console", "warn");
+    setUnlessSet("log.io.raftoral.console.audit", "info");
+    setUnlessSet("log.io.raftoral.workflow.access", "info");
   }
 
   /** Everything into a file: for the demo, whose screen has better use. */

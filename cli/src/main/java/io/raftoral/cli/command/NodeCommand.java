@@ -278,6 +278,10 @@ public final class NodeCommand implements Callable<Integer> {
     if (insecure) {
       builder.insecure();
     }
+    Path accessFile = consoleFlags.accessFile();
+    if (accessFile != null) {
+      builder.accessFile(accessFile);
+    }
     if (console != null) {
       builder.console(consoleFlags.options(console));
     }

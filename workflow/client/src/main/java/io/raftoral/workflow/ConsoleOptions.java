@@ -8,15 +8,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * The listen address and access control settings of the web console; see {@link
  * NodeBuilder#console(ConsoleOptions)}. On loopback, every local process has full access unless
- * tokens are configured. Any other address requires TLS, and clients must present a certificate or
- * a token. The {@code with…} methods return a modified copy.
+ * tokens or an access file are configured. Any other address requires TLS, and clients must present
+ * a certificate or a token. The {@code with…} methods return a modified copy.
  *
  * @param listen the listen address as {@code host:port}; port 0 picks a free port
  * @param tls the console's certificate, which must match its host name for browsers, and the CA of
  *     client certificates. Null for plaintext, which is allowed only on loopback
  * @param tokens a file with one token per line, as {@code ROLE NAME TOKEN} where the role is
- *     operator, reader or worker; null for none
- * @param readers the names of clients whose certificates grant read-only access
+ *     operator, reader, starter or worker; null for none. Changes apply without a restart
+ * @param readers the names of clients whose certificates grant read-only access to the console. All
+ *     others are operators, so prefer {@link NodeBuilder#accessFile}
  * @param hosts additional host names through which browsers reach the console, such as that of a
  *     reverse proxy
  * @param values whether to show values encrypted by the node's {@link ValueCodec}; if false, they

@@ -4,8 +4,9 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts web consoles on behalf of {@link NodeBuilder#console}. This is a service provider interface, implemented by
- * the {@code raftoral-console} artifact and not intended for applications.
+ * Starts web consoles on behalf of {@link NodeBuilder#console}. This is a service provider
+ * interface, implemented by the {@code raftoral-console} artifact and not intended for
+ * applications.
  */
 public interface ConsoleProvider {
   /** A running console. */
@@ -23,12 +24,16 @@ public interface ConsoleProvider {
    * @param cluster the cluster name
    * @param node the name of the node that embeds the console; null for a standalone console
    * @param host that node's advertised host; null for a standalone console
-   * @param directory where the results of batch operations are stored, created on demand; null to keep them only in
-   *     memory
+   * @param directory where the results of batch operations are stored, created on demand; null to
+   *     keep them only in memory
    * @param codec encrypts the data in that directory; null to store it unencrypted
    */
   record Home(
-      String cluster, @Nullable String node, @Nullable String host, @Nullable Path directory, @Nullable ValueCodec codec) {
+      String cluster,
+      @Nullable String node,
+      @Nullable String host,
+      @Nullable Path directory,
+      @Nullable ValueCodec codec) {
     /** Creates the settings of a standalone console. */
     public Home(String cluster, @Nullable Path directory) {
       this(cluster, null, null, directory, null);
@@ -47,4 +52,24 @@ public interface ConsoleProvider {
    * @throws ConfigurationException if the port or a file is unavailable; no resources are left open
    */
   Console open(ConsoleOptions options, RaftoralClient client, Home home);
+
+  /**
+   * Starts a console with access control.
+   *
+   * @param accessFile see {@link NodeBuilder#accessFile}; null for none
+   * @param workerClient serves the tasks of callers with the worker role, and decrypts values even
+   *     if {@code client} does not
+   */
+  default Console open(
+      ConsoleOptions options,
+      RaftoralClient client,
+      Home home,
+      @Nullable Path accessFile,
+      RaftoralClient workerClient) {
+    if (accessFile != null) {
+      throw new ConfigurationException(
+          "this console cannot enforce an access file: upgrade raftoral-console");
+    }
+    return open(options, client, home);
+  }
 }

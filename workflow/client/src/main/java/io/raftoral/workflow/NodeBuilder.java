@@ -40,6 +40,7 @@ public final class NodeBuilder {
   private @Nullable Duration bootstrapWait;
   private @Nullable Path dataDir;
   private @Nullable TlsSource tls;
+  private @Nullable Path accessFile;
   private boolean insecure;
   private boolean safeMode;
   private ReplayCheck replayCheck = ReplayCheck.ENFORCE;
@@ -644,6 +645,18 @@ public final class NodeBuilder {
     return this;
   }
 
+  /**
+   * Enforces roles on the node port and the console. Each line of the file grants roles, such as
+   * {@code operator certificate mia}; all other clients are denied. Changes apply without a
+   * restart. Give every member the same file. Requires TLS. See {@code docs/access.md}.
+   *
+   * <p>Without a file, every client certificate has full access. {@link #client()} always has.
+   */
+  public NodeBuilder accessFile(Path file) {
+    accessFile = Objects.requireNonNull(file, "file");
+    return this;
+  }
+
   /** Sets a listener for events on this node, for monitoring displays and tests. */
   public NodeBuilder listener(NodeListener listener) {
     this.listener = listener;
@@ -687,6 +700,7 @@ public final class NodeBuilder {
                 join,
                 required(dataDir, "dataDir", "a directory for the node's log and state"),
                 tls,
+                accessFile,
                 insecure,
                 electionTimeout,
                 clientTimeout,
@@ -729,7 +743,9 @@ public final class NodeBuilder {
             settings.dataDir().resolve("console"),
             valueCodec);
     ConsoleProvider.Console open =
-        Providers.consoles().open(console, client(console.values() ? valueCodec : null), home);
+        Providers.consoles()
+            .open(
+                console, client(console.values() ? valueCodec : null), home, accessFile, client());
     try {
       return Providers.nodes().start(settings, open);
     } catch (RuntimeException e) {

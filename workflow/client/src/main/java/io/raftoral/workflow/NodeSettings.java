@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param join the nodes to contact in order to join an existing cluster; empty for an initial
  *     member
  * @param tls the source of certificates; null for plaintext
+ * @param accessFile see {@code NodeBuilder.accessFile}; null for none
  * @param insecure whether unencrypted connections to other hosts are allowed
  * @param electionTimeout see {@code NodeBuilder.electionTimeout}
  * @param clientTimeout the request timeout of the node's own client
@@ -57,6 +58,7 @@ public record NodeSettings(
     List<HostPort> join,
     Path dataDir,
     @Nullable TlsSource tls,
+    @Nullable Path accessFile,
     boolean insecure,
     Duration electionTimeout,
     Duration clientTimeout,
@@ -150,6 +152,11 @@ public record NodeSettings(
     }
     checkPorts(name, listen, advertise, peers, join);
     checkPrivacy(tls, insecure, listen, advertise, peers, join);
+    if (accessFile != null && tls == null) {
+      throw new ConfigurationException(
+          "an access file needs TLS, because the node port identifies clients by their certificates:"
+              + " configure tls(...) (--tls)");
+    }
     addresses = Collections.unmodifiableSortedMap(new TreeMap<>(addresses));
     checkPrivacy(tls, insecure, listen, advertise, addresses, List.of());
     if (bootstrapWait != null) {

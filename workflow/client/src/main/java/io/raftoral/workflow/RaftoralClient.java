@@ -325,8 +325,9 @@ public interface RaftoralClient extends AutoCloseable {
 
   /**
    * Returns a client that attributes its operations on runs to the named user. They are recorded
-   * under that name in {@link RunDescription#actions}. The cluster does not verify the name. The
-   * two clients share connections, so closing either closes both.
+   * under that name in {@link RunDescription#actions}. The cluster does not verify the name, but a
+   * node with an access file prefixes it with the name in the client's certificate. The two clients
+   * share connections, so closing either closes both.
    *
    * @param somebody the user's name, truncated to 200 characters
    */

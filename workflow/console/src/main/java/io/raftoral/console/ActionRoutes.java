@@ -3,7 +3,6 @@ package io.raftoral.console;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.raftoral.console.Values.Payload;
 import io.raftoral.console.web.Call;
-import io.raftoral.console.web.Caller.Role;
 import io.raftoral.console.web.Json;
 import io.raftoral.console.web.Problem.ProblemException;
 import io.raftoral.console.web.Route;
@@ -19,6 +18,7 @@ import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.StartOptions;
+import io.raftoral.workflow.access.Permission;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,10 +47,14 @@ final class ActionRoutes {
 
   List<Route> routes() {
     return List.of(
-        Route.post("/runs", this::start),
-        Route.post("/runs/{id}/signals/{name}", this::signal).with("run"),
-        Route.post("/runs/{id}/updates/{name}", this::update).with("run"),
-        Route.post("/runs/{id}/queries/{name}", this::query).alsoFor(Role.READER),
+        Route.post("/runs", this::start).requiring(Permission.START),
+        Route.post("/runs/{id}/signals/{name}", this::signal)
+            .with("run")
+            .requiring(Permission.START),
+        Route.post("/runs/{id}/updates/{name}", this::update)
+            .with("run")
+            .requiring(Permission.UPDATE),
+        Route.post("/runs/{id}/queries/{name}", this::query).requiring(Permission.READ),
         Route.post("/runs/{id}/cancel", this::cancel).with("run"),
         Route.post("/runs/{id}/terminate", this::terminate).with("run"),
         Route.post("/runs/{id}/restart", this::restart).with("run"),

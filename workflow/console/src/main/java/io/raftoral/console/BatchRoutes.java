@@ -5,7 +5,6 @@ import io.raftoral.console.Batch.BatchView.Result;
 import io.raftoral.console.Batch.BatchView.State;
 import io.raftoral.console.BatchTask.BatchAction;
 import io.raftoral.console.web.Call;
-import io.raftoral.console.web.Caller.Role;
 import io.raftoral.console.web.Json;
 import io.raftoral.console.web.Problem.ProblemException;
 import io.raftoral.console.web.Route;
@@ -15,6 +14,7 @@ import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunMatches;
 import io.raftoral.workflow.RunSearch;
 import io.raftoral.workflow.RunSummary;
+import io.raftoral.workflow.access.Permission;
 import io.raftoral.workflow.wire.Format;
 import java.time.Instant;
 import java.util.HashMap;
@@ -54,7 +54,7 @@ final class BatchRoutes {
         Route.get("/batches", _ -> Json.ok(new BatchView.All(batches.latest()))),
         Route.post("/batches", this::start),
         Route.get("/batches/{batch}", call -> Json.ok(batches.find(call.path("batch")).view())),
-        new Route("DELETE", "/batches/{batch}", Role.OPERATOR, this::stop, Set.of()),
+        new Route("DELETE", "/batches/{batch}", Permission.OPERATE, this::stop, Set.of()),
         Route.post("/batches/{batch}/continue", this::goOn),
         Route.get("/batches/{batch}/outcomes", this::outcomes, "outcome", "limit", "pageToken"));
   }

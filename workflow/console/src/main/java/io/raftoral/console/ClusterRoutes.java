@@ -4,7 +4,6 @@ import com.fasterxml.jackson.annotation.JsonRawValue;
 import io.raftoral.console.RunRoutes.DoingView;
 import io.raftoral.console.RunRoutes.RunsView.IndexView;
 import io.raftoral.console.web.Call;
-import io.raftoral.console.web.Caller.Role;
 import io.raftoral.console.web.Json;
 import io.raftoral.console.web.Route;
 import io.raftoral.transport.http.HttpAnswer;
@@ -25,6 +24,7 @@ import io.raftoral.workflow.RunStatistics.Second;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.TypeDescription;
+import io.raftoral.workflow.access.Permission;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
@@ -129,7 +129,7 @@ final class ClusterRoutes {
 
   private record Session(
       String user,
-      Role role,
+      String role,
       String cluster,
       String version,
       @Nullable String node,
@@ -140,7 +140,7 @@ final class ClusterRoutes {
     return Json.ok(
         new Session(
             call.caller().user(),
-            call.caller().role(),
+            call.caller().has(Permission.OPERATE) ? "operator" : "reader",
             home.cluster(),
             Objects.requireNonNullElse(version, UNPACKAGED),
             home.node(),

@@ -1,10 +1,10 @@
 package io.raftoral.console;
 
+import io.raftoral.console.web.ConsoleAccess;
 import io.raftoral.console.web.Guard;
 import io.raftoral.console.web.Page;
 import io.raftoral.console.web.Route;
 import io.raftoral.console.web.Router;
-import io.raftoral.console.web.Tokens;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.transport.TransportException;
 import io.raftoral.transport.http.HttpServer;
@@ -18,7 +18,9 @@ import io.raftoral.workflow.HostPort;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.Tls;
+import io.raftoral.workflow.access.AccessFile;
 import io.raftoral.workflow.payload.Envelopes;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -43,31 +45,36 @@ final class ConsoleServer implements ConsoleProvider.Console {
 
   private static final Logger LOG = QueuedLog.of(ConsoleServer.class);
 
+  private final List<AccessFile> files;
   private final Batches batches;
   private final HttpServer server;
   private final String url;
   private final Thread warming;
 
-  ConsoleServer(ConsoleOptions options, RaftoralClient client, ConsoleProvider.Home home) {
+  ConsoleServer(
+      ConsoleOptions options,
+      RaftoralClient client,
+      ConsoleProvider.Home home,
+      @Nullable Path accessFile,
+      RaftoralClient workerClient) {
     HostPort address = HostPort.parse("console", options.listen());
-    Tokens tokens = options.tokens() == null ? null : Tokens.read(options.tokens());
+    ConsoleAccess access = access(options, home, accessFile);
+    files =
+        Stream.concat(Stream.ofNullable(access.tokens()), Stream.ofNullable(access.file()))
+            .toList();
     TlsContext https = https(options.tls());
-    Guard guard =
-        new Guard(
-            hosts(options, address, https),
-            https == null && tokens == null,
-            home.cluster(),
-            options.readers(),
-            tokens);
+    Guard guard = new Guard(hosts(options, address, https));
     ClusterRoutes whole = new ClusterRoutes(client, home);
     batches = new Batches(client.strict(), home.directory(), Envelopes.of(home.codec()));
-    // A standalone console decrypts with whatever keys its client was given.
-    boolean hidesValues = home.node() != null && home.codec() != null && !options.values();
+    // A standalone console without an access file decrypts for all its users.
+    boolean hidesValues =
+        (home.node() != null || accessFile != null) && home.codec() != null && !options.values();
     Router router =
         new Router(
             BASE,
-            routes(client, batches, whole, hidesValues),
+            routes(client, workerClient, batches, whole, hidesValues),
             guard,
+            access,
             new Page(ConsoleServer.class, "page"));
     try {
       server =
@@ -83,8 +90,30 @@ final class ConsoleServer implements ConsoleProvider.Console {
     url =
         (https == null ? "http://" : "https://")
             + new HostPort(reachedAt(address, options, https, home), server.port());
+    files.forEach(AccessFile::watch);
     LOG.info("The console is at {}", url);
     warming = Thread.ofVirtual().name("raftoral-console-index").start(() -> warm(client, whole));
+  }
+
+  private static ConsoleAccess access(
+      ConsoleOptions options, ConsoleProvider.Home home, @Nullable Path accessFile) {
+    if (accessFile != null && !options.readers().isEmpty()) {
+      throw new ConfigurationException(
+          "console: --console-readers (withReaders) cannot be combined with an access file:"
+              + " write \"reader certificate NAME\" in "
+              + accessFile);
+    }
+    if (accessFile == null && options.tls() != null) {
+      LOG.warn(
+          "The console has no access file, so every certificate that is not a listed reader is an operator."
+              + " Grant roles with accessFile(...) (--access-file, raftoral.access-file)");
+    }
+    return new ConsoleAccess(
+        options.tls() != null,
+        home.cluster(),
+        options.readers(),
+        options.tokens() == null ? null : AccessFile.readTokens(options.tokens()),
+        accessFile == null ? null : AccessFile.read(accessFile));
   }
 
   /** Has the index of runs built before the first list is opened. */
@@ -106,7 +135,11 @@ final class ConsoleServer implements ConsoleProvider.Console {
 
   /** Everything that the interface offers; {@code openapi.yaml} has the same. */
   static List<Route> routes(
-      RaftoralClient client, Batches batches, ClusterRoutes whole, boolean hidesValues) {
+      RaftoralClient client,
+      RaftoralClient workerClient,
+      Batches batches,
+      ClusterRoutes whole,
+      boolean hidesValues) {
     RaftoralClient strict = client.strict();
     return Stream.of(
             whole.routes(),
@@ -117,7 +150,7 @@ final class ConsoleServer implements ConsoleProvider.Console {
             new ActionRoutes(strict).routes(),
             new ScheduleRoutes(strict).routes(),
             new QueueRoutes(client).routes(),
-            new TaskRoutes(client, hidesValues).routes())
+            new TaskRoutes(client, workerClient, hidesValues).routes())
         .flatMap(List::stream)
         .toList();
   }
@@ -172,5 +205,6 @@ final class ConsoleServer implements ConsoleProvider.Console {
     warming.interrupt();
     batches.stop();
     server.close();
+    files.forEach(AccessFile::close);
   }
 }

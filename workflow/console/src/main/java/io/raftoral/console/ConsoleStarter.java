@@ -3,6 +3,8 @@ package io.raftoral.console;
 import io.raftoral.workflow.ConsoleOptions;
 import io.raftoral.workflow.ConsoleProvider;
 import io.raftoral.workflow.RaftoralClient;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /** Opens consoles, for {@link io.raftoral.workflow.NodeBuilder}. */
 public final class ConsoleStarter implements ConsoleProvider {
@@ -11,6 +13,16 @@ public final class ConsoleStarter implements ConsoleProvider {
 
   @Override
   public Console open(ConsoleOptions options, RaftoralClient client, Home home) {
-    return new ConsoleServer(options, client, home);
+    return open(options, client, home, null, client);
+  }
+
+  @Override
+  public Console open(
+      ConsoleOptions options,
+      RaftoralClient client,
+      Home home,
+      @Nullable Path accessFile,
+      RaftoralClient workerClient) {
+    return new ConsoleServer(options, client, home, accessFile, workerClient);
   }
 }

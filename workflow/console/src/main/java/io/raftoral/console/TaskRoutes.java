@@ -2,7 +2,6 @@ package io.raftoral.console;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.raftoral.console.web.Call;
-import io.raftoral.console.web.Caller.Role;
 import io.raftoral.console.web.Json;
 import io.raftoral.console.web.Problem.ProblemException;
 import io.raftoral.console.web.Route;
@@ -15,6 +14,8 @@ import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.TaskStatus;
 import io.raftoral.workflow.Tasks;
 import io.raftoral.workflow.Worker;
+import io.raftoral.workflow.access.AccessRole;
+import io.raftoral.workflow.access.Permission;
 import io.raftoral.workflow.payload.Envelopes;
 import java.time.Duration;
 import java.util.List;
@@ -53,29 +54,32 @@ final class TaskRoutes {
   private static final Logger LOG = QueuedLog.of(TaskRoutes.class);
 
   private final RaftoralClient client;
+  private final RaftoralClient workerClient;
   private final boolean hidesValues;
   private final Semaphore polls = new Semaphore(MAX_POLLS);
 
   /**
    * Creates the routes.
    *
-   * @param hidesValues whether the cluster encrypts values and this console may not decrypt them
+   * @param workerClient decrypts values, for callers with the worker role
+   * @param hidesValues whether the cluster encrypts values and {@code client} cannot decrypt them
    */
-  TaskRoutes(RaftoralClient client, boolean hidesValues) {
+  TaskRoutes(RaftoralClient client, RaftoralClient workerClient, boolean hidesValues) {
     this.client = client;
+    this.workerClient = workerClient;
     this.hidesValues = hidesValues;
   }
 
   List<Route> routes() {
     return List.of(
-        Route.get("/tasks", this::list, "task").alsoFor(Role.WORKER),
+        Route.get("/tasks", this::list, "task").requiring(Permission.READ_TASKS),
         workerRoute("/tasks/take", this::take).asLongPoll(),
         workerRoute("/tasks/{execution}/heartbeat", this::heartbeat),
         workerRoute("/tasks/{execution}/result", this::result),
         workerRoute(
-            "/tasks/{execution}/release", call -> answer(tasks().release(call.path("execution")))),
-        new Route("POST", "/completions/{token}", Role.OPERATOR, this::complete, Set.of())
-            .alsoFor(Role.WORKER));
+            "/tasks/{execution}/release",
+            call -> answer(tasks(call).release(call.path("execution")))),
+        new Route("POST", "/completions/{token}", Permission.COMPLETE, this::complete, Set.of()));
   }
 
   /**
@@ -96,13 +100,16 @@ final class TaskRoutes {
         });
   }
 
-  private Tasks tasks() {
+  private Tasks tasks(Call call) {
+    if (call.caller().roles().contains(AccessRole.WORKER)) {
+      return workerClient.tasks();
+    }
     if (hidesValues) {
       throw new ProblemException(
           403,
           "FORBIDDEN",
-          "the cluster encrypts values, and this console may not decrypt them: HTTP workers need a console that was"
-              + " started with --console-values or ConsoleOptions.withValues()");
+          "the cluster encrypts values, and this console decrypts them only for workers: use a token with the"
+              + " worker role, or show values to all users with --console-values");
     }
     return client.tasks();
   }
@@ -141,7 +148,7 @@ final class TaskRoutes {
       @Nullable Long waitMs) {}
 
   private HttpAnswer take(Call call) {
-    Tasks tasks = tasks();
+    Tasks tasks = tasks(call);
     TakeBody body = call.body(TakeBody.class);
     if (body.worker() == null) {
       throw ProblemException.badRequest(
@@ -153,6 +160,10 @@ final class TaskRoutes {
     }
     String worker = body.worker();
     List<String> names = body.tasks().stream().map(Objects::requireNonNull).toList();
+    String denial = call.caller().taskDenial(names);
+    if (denial != null) {
+      throw new ProblemException(403, "FORBIDDEN", denial);
+    }
     int max = (int) inRange("max", body.max(), 1, MAX_EXECUTIONS, 1);
     Duration wait =
         Duration.ofMillis(inRange("waitMs", body.waitMs(), 0, MAX_WAIT_MS, DEFAULT_WAIT_MS));
@@ -224,7 +235,7 @@ final class TaskRoutes {
   private HttpAnswer heartbeat(Call call) {
     JsonNode progress = call.body(HeartbeatBody.class).progress();
     String json = progress == null || progress.isNull() ? null : progress.toString();
-    return answer(tasks().heartbeat(call.path("execution"), json));
+    return answer(tasks(call).heartbeat(call.path("execution"), json));
   }
 
   private record FailureBody(
@@ -274,8 +285,8 @@ final class TaskRoutes {
     String execution = call.path("execution");
     return answer(
         body.failure() == null
-            ? tasks().complete(execution, String.valueOf(body.value()))
-            : tasks().fail(execution, body.failure().toFailure()));
+            ? tasks(call).complete(execution, String.valueOf(body.value()))
+            : tasks(call).fail(execution, body.failure().toFailure()));
   }
 
   private record CompletionBody(@Nullable JsonNode value, @Nullable Reason failure) {

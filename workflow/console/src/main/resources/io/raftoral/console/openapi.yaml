@@ -24,8 +24,9 @@ info:
     **Errors** are `application/problem+json` (RFC 9457). `code` is machine-readable, and `detail` tells a person what to do.
     If `retryable` is true, the request was not applied and may succeed later: see `Retry-After`.
 
-    **Access control.** On loopback, everyone has access. Elsewhere the console requires TLS, and a client certificate or a token. A reader may send
-    `GET` requests, queries and dry runs. A worker token is valid only for `/tasks` and `/completions`. Browser requests must be same-origin.
+    **Access control.** A loopback console without tokens or an access file is open to everyone. Otherwise callers need a token, a client certificate
+    or a trusted proxy. A reader may send `GET` requests, queries and dry runs, and a starter may send starts, signals and completions. An update needs both roles.
+    A worker may use only `/tasks` and `/completions`. Browser requests must be same-origin.
 
     **Compatibility.** Later releases add paths, parameters, fields, event names and codes: ignore those that you do not know.
 servers:
@@ -940,7 +941,7 @@ paths:
 
 components:
   securitySchemes:
-    token: {type: http, scheme: bearer, description: "An operator, reader or worker token configured for the console"}
+    token: {type: http, scheme: bearer, description: "A token configured for the console"}
     certificate: {type: mutualTLS, description: "A client certificate signed by the cluster's certificate authority"}
 
   parameters:

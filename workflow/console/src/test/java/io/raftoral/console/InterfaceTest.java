@@ -213,6 +213,7 @@ class InterfaceTest {
     Map<String, Set<String>> served =
         ConsoleServer.routes(
                 console.client(),
+                console.client(),
                 new Batches(console.client(), null, Envelopes.NONE),
                 new ClusterRoutes(console.client(), new ConsoleProvider.Home("test", null)),
                 false)

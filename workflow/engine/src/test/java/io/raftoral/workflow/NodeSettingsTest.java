@@ -135,6 +135,7 @@ class NodeSettingsTest {
         List.of(),
         Path.of("x"),
         null,
+        null,
         false,
         Duration.ofSeconds(1),
         Duration.ofSeconds(1),

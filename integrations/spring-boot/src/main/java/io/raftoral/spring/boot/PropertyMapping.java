@@ -22,16 +22,19 @@ final class PropertyMapping {
 
   private final RaftoralProperties properties;
   private final MembershipProperties membership;
+  private final AccessProperties access;
   private final Environment environment;
   private final BundleCertificates certificates;
 
   PropertyMapping(
       RaftoralProperties properties,
       MembershipProperties membership,
+      AccessProperties access,
       Environment environment,
       BundleCertificates certificates) {
     this.properties = properties;
     this.membership = membership;
+    this.access = access;
     this.environment = environment;
     this.certificates = certificates;
     SettingChecks.of(environment).forEach(log::warn);
@@ -111,9 +114,7 @@ final class PropertyMapping {
     if (StringUtils.hasText(properties.advertise())) {
       builder.advertise(properties.advertise());
     }
-    if (StringUtils.hasText(properties.console())) {
-      builder.console(properties.console());
-    }
+    access.applyTo(builder, properties.console());
     TlsSource tls = certificates.source();
     if (tls != null) {
       builder.tls(tls);

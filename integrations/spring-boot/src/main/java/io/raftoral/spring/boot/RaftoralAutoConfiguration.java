@@ -40,6 +40,7 @@ import org.springframework.core.env.Environment;
 @EnableConfigurationProperties({
   RaftoralProperties.class,
   MembershipProperties.class,
+  AccessProperties.class,
   WorkerProperties.class
 })
 public final class RaftoralAutoConfiguration {
@@ -59,9 +60,10 @@ public final class RaftoralAutoConfiguration {
   PropertyMapping raftoralPropertyMapping(
       RaftoralProperties properties,
       MembershipProperties membership,
+      AccessProperties access,
       Environment environment,
       BundleCertificates certificates) {
-    return new PropertyMapping(properties, membership, environment, certificates);
+    return new PropertyMapping(properties, membership, access, environment, certificates);
   }
 
   /** Encrypts values, if there are keys. */

@@ -45,6 +45,7 @@ final class SettingChecks {
   private SettingChecks() {
     add(ALL, RaftoralProperties.class);
     add(ALL, MembershipProperties.class);
+    add(ALL, AccessProperties.class);
     add(ALL.append("transactions"), TransactionsProperties.class);
     add(ALL.append("worker"), WorkerProperties.class);
     add(ALL.append("payload-store"), PayloadStoreProperties.class);

@@ -487,7 +487,10 @@ public final class ClientCodec {
                   .setNext(wrap(backup.next())));
       case Answer.Members members -> out.setMembers(ClusterCodec.encode(members));
       case Answer.Cluster cluster -> out.setCluster(ClusterCodec.encode(cluster.status()));
-      case Answer.Node node -> out.setNode(ClusterCodec.encode(node.status()));
+      case Answer.Node node ->
+          out.setNode(ClusterCodec.encode(node.status()))
+              .getNodeBuilder()
+              .setAccessDigest(node.accessDigest());
       case Answer.TaskBatch batch -> out.setTaskBatch(TaskCodec.encode(batch));
       case Answer.OpenTasks open -> out.setTaskStatus(TaskCodec.encode(open.status()));
       case Answer.Types types -> out.setTypes(ClusterCodec.encode(types.types()));
@@ -545,7 +548,8 @@ public final class ClientCodec {
                   in.getBackupPart().getNext().toByteArray());
           case MEMBERS -> ClusterCodec.decode(in.getMembers());
           case CLUSTER -> new Answer.Cluster(ClusterCodec.decode(in.getCluster()));
-          case NODE -> new Answer.Node(ClusterCodec.decode(in.getNode()));
+          case NODE ->
+              new Answer.Node(ClusterCodec.decode(in.getNode()), in.getNode().getAccessDigest());
           case TASK_BATCH -> TaskCodec.decode(in.getTaskBatch());
           case TASK_STATUS -> new Answer.OpenTasks(TaskCodec.decode(in.getTaskStatus()));
           case TYPES -> new Answer.Types(ClusterCodec.decode(in.getTypes()));

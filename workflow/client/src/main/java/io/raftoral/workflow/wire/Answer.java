@@ -359,5 +359,10 @@ public sealed interface Answer {
   }
 
   /** Answers {@link Request.AskNode}. */
-  record Node(NodeStatus status) implements Answer {}
+  record Node(NodeStatus status, String accessDigest) implements Answer {
+    /** Creates a response without the digest of an access file, which only members receive. */
+    public Node(NodeStatus status) {
+      this(status, "");
+    }
+  }
 }

@@ -1,7 +1,7 @@
 package io.raftoral.console.web;
 
-import io.raftoral.console.web.Caller.Role;
 import io.raftoral.transport.http.HttpAnswer;
+import io.raftoral.workflow.access.Permission;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * What answers a method and a path.
  *
  * @param template such as {@code /runs/{id}/journal}, as {@code openapi.yaml} has it
- * @param roles the roles that may call it; all others are rejected, except for a reader's dry run
+ * @param permission what a caller needs, except for a reader's dry run
  * @param parameters of the query that it knows; others are refused, since a misspelt filter would
  *     show everything
  * @param traffic how the route is used
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 public record Route(
     String method,
     String template,
-    Set<Role> roles,
+    Permission permission,
     Action action,
     Set<String> parameters,
     Traffic traffic) {
@@ -39,15 +39,14 @@ public record Route(
     LONG_POLL
   }
 
-  /** Creates an audited route for operators and for {@code role}. */
-  public Route(String method, String template, Role role, Action action, Set<String> parameters) {
-    this(
-        method,
-        template,
-        Set.copyOf(List.of(role, Role.OPERATOR)),
-        action,
-        parameters,
-        Traffic.AUDITED);
+  /** Creates an audited route. */
+  public Route(
+      String method,
+      String template,
+      Permission permission,
+      Action action,
+      Set<String> parameters) {
+    this(method, template, permission, action, parameters, Traffic.AUDITED);
   }
 
   /** Answers calls. */
@@ -59,49 +58,48 @@ public record Route(
 
   /** Something that readers may ask. */
   public static Route get(String template, Action action, String... parameters) {
-    return new Route("GET", template, Role.READER, action, Set.of(parameters));
+    return new Route("GET", template, Permission.READ, action, Set.of(parameters));
   }
 
   /** Something that changes something, unless it is a dry run. */
   public static Route post(String template, Action action) {
-    return new Route("POST", template, Role.OPERATOR, action, Set.of("dryRun"));
+    return new Route("POST", template, Permission.OPERATE, action, Set.of("dryRun"));
   }
 
   /** Returns a route of the worker protocol, which has no dry run. */
   public static Route worker(String template, Action action) {
-    return new Route(
-        "POST", template, Set.of(Role.WORKER, Role.OPERATOR), action, Set.of(), Traffic.ROUTINE);
+    return new Route("POST", template, Permission.WORK, action, Set.of(), Traffic.ROUTINE);
   }
 
   /** Returns a copy that is a long poll. */
   public Route asLongPoll() {
-    return new Route(method, template, roles, action, parameters, Traffic.LONG_POLL);
+    return new Route(method, template, permission, action, parameters, Traffic.LONG_POLL);
   }
 
   /** The same with one more parameter. */
   public Route with(String parameter) {
     Set<String> more = new HashSet<>(parameters);
     more.add(parameter);
-    return new Route(method, template, roles, action, Set.copyOf(more), traffic);
+    return new Route(method, template, permission, action, Set.copyOf(more), traffic);
   }
 
   /** The same with another method. */
   public Route withMethod(String changed) {
-    return new Route(changed, template, roles, action, parameters, traffic);
+    return new Route(changed, template, permission, action, parameters, traffic);
   }
 
-  /** Returns a copy that another role may call too. */
-  public Route alsoFor(Role role) {
-    Set<Role> more = new HashSet<>(roles);
-    more.add(role);
-    return new Route(method, template, Set.copyOf(more), action, parameters, traffic);
+  /** Returns a copy that requires another permission. */
+  public Route requiring(Permission changed) {
+    return new Route(method, template, changed, action, parameters, traffic);
   }
 
   /** Returns whether the caller is authorized. */
   boolean allows(Call call) {
-    Role role = call.caller().role();
-    return roles.contains(role)
-        || role == Role.READER && parameters.contains("dryRun") && call.dryRun();
+    return call.caller().has(permission) || call.caller().has(Permission.READ) && isDryRun(call);
+  }
+
+  boolean isDryRun(Call call) {
+    return parameters.contains("dryRun") && call.dryRun();
   }
 
   /**

@@ -6,6 +6,9 @@ import io.raftoral.transport.http.HttpAnswer;
 import io.raftoral.transport.http.HttpRequest;
 import io.raftoral.transport.http.HttpServer;
 import io.raftoral.workflow.RaftoralException;
+import io.raftoral.workflow.access.AuditText;
+import io.raftoral.workflow.access.Caller;
+import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -43,6 +46,7 @@ public final class Router implements HttpServer.Handler {
   private final List<Route> routes;
   private final List<String> longPolls;
   private final Guard guard;
+  private final ConsoleAccess access;
   private final HttpServer.Handler page;
 
   /**
@@ -51,7 +55,8 @@ public final class Router implements HttpServer.Handler {
    * @param base before the path of each route
    * @param page answers everything else; it needs no token or certificate
    */
-  public Router(String base, List<Route> routes, Guard guard, HttpServer.Handler page) {
+  public Router(
+      String base, List<Route> routes, Guard guard, ConsoleAccess access, HttpServer.Handler page) {
     this.base = base;
     this.routes = List.copyOf(routes);
     longPolls =
@@ -60,6 +65,7 @@ public final class Router implements HttpServer.Handler {
             .map(route -> base + route.template())
             .toList();
     this.guard = guard;
+    this.access = access;
     this.page = page;
   }
 
@@ -86,7 +92,7 @@ public final class Router implements HttpServer.Handler {
       LOG.error("{} {} has failed", request.method(), request.path(), e);
       answer = answer(Problem.defect());
     }
-    audit(request, caller[0], call[0], answer.status());
+    audit(request, caller[0], call[0], answer);
     return (answer.body() instanceof HttpAnswer.Streamed ? answer.withHeaders(UNBUFFERED) : answer)
         .withHeaders(HEADERS);
   }
@@ -103,7 +109,7 @@ public final class Router implements HttpServer.Handler {
   private HttpAnswer route(HttpRequest request, @Nullable Caller[] caller, @Nullable Call[] call) {
     guard.checkHost(request);
     guard.checkOrigin(request);
-    Caller known = guard.caller(request);
+    Caller known = access.caller(request);
     caller[0] = known;
     if (request.isTooLarge()) {
       throw new ProblemException(
@@ -128,11 +134,11 @@ public final class Router implements HttpServer.Handler {
       }
       Call found = new Call(request, known, parts, query);
       if (!route.allows(found)) {
-        throw forbidden(known);
+        throw new ProblemException(403, "FORBIDDEN", known.denial(route.permission()));
       }
       checkParameters(route, query);
-      call[0] = route.traffic() == Route.Traffic.AUDITED ? found : null;
-      return route.action().answer(found);
+      call[0] = route.traffic() == Route.Traffic.AUDITED && !route.isDryRun(found) ? found : null;
+      return whileAuthorized(request, known, route.action().answer(found));
     }
     if (others.isEmpty()) {
       throw ProblemException.notFound(
@@ -145,12 +151,29 @@ public final class Router implements HttpServer.Handler {
         .withHeaders(Map.of("Allow", String.join(", ", others)));
   }
 
-  private static ProblemException forbidden(Caller caller) {
-    String why =
-        caller.role() == Caller.Role.WORKER
-            ? " has a worker token, which is valid only for /tasks and /completions: use a reader or operator token"
-            : " has read-only access: use an operator's token or certificate";
-    return new ProblemException(403, "FORBIDDEN", caller.user() + why);
+  /** Aborts a streamed response when its caller's credential or roles change. */
+  private HttpAnswer whileAuthorized(HttpRequest request, Caller caller, HttpAnswer answer) {
+    if (!(answer.body() instanceof HttpAnswer.Streamed(HttpAnswer.Writer writer))) {
+      return answer;
+    }
+    HttpAnswer.Writer checked =
+        sink ->
+            writer.write(
+                bytes -> {
+                  checkUnchanged(request, caller);
+                  sink.write(bytes);
+                });
+    return new HttpAnswer(answer.status(), answer.headers(), new HttpAnswer.Streamed(checked));
+  }
+
+  private void checkUnchanged(HttpRequest request, Caller caller) throws IOException {
+    try {
+      if (!access.caller(request).equals(caller)) {
+        throw new IOException("the caller's roles have changed");
+      }
+    } catch (ProblemException | RaftoralException revoked) {
+      throw new IOException("the caller is no longer authenticated", revoked);
+    }
   }
 
   private static void checkParameters(Route route, Map<String, List<String>> query) {
@@ -179,28 +202,37 @@ public final class Router implements HttpServer.Handler {
     return Json.answer(problem.status(), "application/problem+json", problem).withHeaders(headers);
   }
 
-  /**
-   * Requests that may have changed something, and clients that were refused. The path is logged as
-   * it came: without line ends.
-   */
+  /** Logs changes, exports and denied requests. */
   private static void audit(
-      HttpRequest request, @Nullable Caller caller, @Nullable Call call, int status) {
+      HttpRequest request, @Nullable Caller caller, @Nullable Call call, HttpAnswer answer) {
+    int status = answer.status();
     boolean changes = !request.method().equals("GET") && !request.method().equals("HEAD");
+    boolean exports =
+        answer.body() instanceof HttpAnswer.Streamed
+            && !"text/event-stream".equals(answer.headers().get("Content-Type"));
     if (status == 401 || status == 403 || status == 421) {
-      AUDIT.warn(
-          "{} {} {} was refused with {}",
-          name(request, caller),
-          request.method(),
-          request.path(),
-          status);
-    } else if (changes && call != null && !request.query().contains("dryRun=true")) {
-      AUDIT.info("{} {} {} {}", name(request, caller), request.method(), request.path(), status);
+      AUDIT.warn("{} was refused with {}", describe(request, caller), status);
+    } else if (call != null && (changes || exports)) {
+      // The path of a start or a new batch does not name what it creates.
+      String created = answer.headers().get("Location");
+      AUDIT.info(
+          "{} {} ({}){}{}",
+          describe(request, caller),
+          status,
+          call.caller().credential(),
+          request.query().isEmpty() ? "" : " ?" + AuditText.line(request.query()),
+          created == null ? "" : " " + created);
     }
   }
 
-  private static String name(HttpRequest request, @Nullable Caller caller) {
-    return (caller == null ? "somebody" : caller.user())
-        + " at "
-        + request.from().getAddress().getHostAddress();
+  private static String describe(HttpRequest request, @Nullable Caller caller) {
+    return AuditText.line(
+        (caller == null ? "somebody" : caller.user())
+            + " at "
+            + request.from().getAddress().getHostAddress()
+            + " "
+            + request.method()
+            + " "
+            + request.path());
   }
 }

@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftoral.transport.http.HttpAnswer;
 import io.raftoral.transport.http.HttpRequest;
 import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.access.AccessFile;
+import io.raftoral.workflow.access.AccessRole;
+import io.raftoral.workflow.access.Caller;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -28,9 +31,11 @@ class RouterTest {
   private static final String OPERATOR = "0123456789abcdef-operator";
   private static final String READER = "0123456789abcdef-reader";
 
+  private static final ConsoleAccess OPEN = new ConsoleAccess(false, "test", Set.of(), null, null);
+
   private final AtomicInteger changes = new AtomicInteger();
 
-  private Router router(Guard guard) {
+  private Router router(Set<String> hosts, ConsoleAccess access) {
     List<Route> routes =
         List.of(
             Route.get("/runs/{id}", call -> Json.ok(Map.of("id", call.path("id"))), "limit"),
@@ -43,10 +48,10 @@ class RouterTest {
                   changes.addAndGet(call.dryRun() ? 0 : 1);
                   return Json.ok(Map.of());
                 }));
-    return new Router("/api", routes, guard, new Page(RouterTest.class, "page"));
+    return new Router("/api", routes, new Guard(hosts), access, new Page(RouterTest.class, "page"));
   }
 
-  private final Router open = router(new Guard(Guard.LOOPBACK, true, "test", Set.of(), null));
+  private final Router open = router(Guard.LOOPBACK, OPEN);
 
   private static HttpRequest request(String method, String target, String... headers) {
     Map<String, List<String>> all = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
@@ -63,6 +68,10 @@ class RouterTest {
         new byte[0],
         new InetSocketAddress(InetAddress.getLoopbackAddress(), 1),
         null);
+  }
+
+  private static ConsoleAccess tokens(Path file) {
+    return new ConsoleAccess(false, "test", Set.of(), AccessFile.readTokens(file), null);
   }
 
   private static String text(HttpAnswer answer) {
@@ -137,7 +146,7 @@ class RouterTest {
     HttpRequest without =
         new HttpRequest("GET", "/api/runs/a", "", Map.of(), plain.body(), plain.from(), null);
     assertThat(open.handle(without).status()).isEqualTo(421);
-    Router proxied = router(new Guard(Set.of("*.example.com"), true, "test", Set.of(), null));
+    Router proxied = router(Set.of("*.example.com"), OPEN);
     assertThat(proxied.handle(request("GET", "/api/runs/a", "Host", "ops.example.com")).status())
         .isEqualTo(200);
     assertThat(proxied.handle(request("GET", "/api/runs/a", "Host", "a.b.example.com")).status())
@@ -149,7 +158,7 @@ class RouterTest {
     Path file = directory.resolve("tokens");
     Files.writeString(
         file, "# people\noperator mia " + OPERATOR + "\n\nreader wall " + READER + "\n");
-    Router router = router(new Guard(Guard.LOOPBACK, false, "test", Set.of(), Tokens.read(file)));
+    Router router = router(Guard.LOOPBACK, tokens(file));
     HttpAnswer nobody = router.handle(request("GET", "/api/runs/a"));
     assertThat(nobody.status()).isEqualTo(401);
     assertThat(nobody.headers()).containsKey("WWW-Authenticate");
@@ -193,9 +202,10 @@ class RouterTest {
         List.of(StandardCharsets.UTF_8, StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE)) {
       Files.writeString(
           file, "\ufeffoperator mia " + OPERATOR + "\r\nreader wall " + READER + "\r\n", charset);
-      assertThat(Tokens.read(file).find(OPERATOR))
-          .isEqualTo(new Caller("mia", Caller.Role.OPERATOR));
-      assertThat(Tokens.read(file).find(READER)).isEqualTo(new Caller("wall", Caller.Role.READER));
+      assertThat(tokens(file).caller(request("GET", "/", "Authorization", "Bearer " + OPERATOR)))
+          .isEqualTo(new Caller("mia", "token", Set.of(AccessRole.OPERATOR), null));
+      assertThat(tokens(file).caller(request("GET", "/", "Authorization", "Bearer " + READER)))
+          .isEqualTo(new Caller("wall", "token", Set.of(AccessRole.READER), null));
     }
   }
 
@@ -211,7 +221,7 @@ class RouterTest {
             "operator mia short",
             "worker py " + OPERATOR + "\noperator mia " + OPERATOR)) {
       Files.writeString(file, text);
-      assertThatThrownBy(() -> Tokens.read(file))
+      assertThatThrownBy(() -> tokens(file))
           .isInstanceOf(ConfigurationException.class)
           .hasMessageContaining("tokens");
     }

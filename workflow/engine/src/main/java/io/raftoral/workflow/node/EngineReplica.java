@@ -86,6 +86,7 @@ final class EngineReplica implements Replica {
   private final DiskSpaceMonitor disk;
   private final ClockSkewMonitor clock;
   private final CertificateMonitor certificates;
+  private final AccessMonitor access;
   private final NettyTransport transport;
   private final @Nullable String console;
   private final List<String> labels;
@@ -107,6 +108,7 @@ final class EngineReplica implements Replica {
       DiskSpaceMonitor disk,
       ClockSkewMonitor clock,
       CertificateMonitor certificates,
+      AccessMonitor access,
       NettyTransport transport,
       @Nullable String console,
       Set<String> labels,
@@ -120,6 +122,7 @@ final class EngineReplica implements Replica {
     this.disk = disk;
     this.clock = clock;
     this.certificates = certificates;
+    this.access = access;
     this.transport = transport;
     this.console = console;
     this.labels = labels.stream().sorted().toList();
@@ -464,6 +467,7 @@ final class EngineReplica implements Replica {
             disk.warnings(),
             clock.warnings(),
             certificates.warnings(),
+            access.warnings(),
             members.warnings(),
             transport.impostors(),
             logStallWarnings())

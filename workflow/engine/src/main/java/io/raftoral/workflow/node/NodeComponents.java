@@ -29,6 +29,7 @@ import io.raftoral.workflow.NodeSettings;
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.QueueDescription;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.access.AccessFile;
 import io.raftoral.workflow.bytecode.CodePrint;
 import io.raftoral.workflow.bytecode.CodeRelease;
 import io.raftoral.workflow.client.Certificates;
@@ -109,6 +110,7 @@ final class NodeComponents {
       Consumer<Throwable> onFailure) {
     boolean complete = false;
     try {
+      AccessFile accessFile = openAccessFile(settings);
       NodeIdentity self = MembershipRequests.identity(settings);
       long id = self.identity().nodeId();
       storage =
@@ -174,6 +176,7 @@ final class NodeComponents {
               "request threads",
               new RequestThreads(settings.name(), settings.maxConcurrentRequests() + maxWaits),
               RequestThreads::close);
+      AccessMonitor access = new AccessMonitor(members, accessFile);
       EngineMembership membership = new EngineMembership(engine);
       MemberChanges changes =
           new MemberChanges(membership, group, members, founders, requestThreads::schedule);
@@ -223,6 +226,7 @@ final class NodeComponents {
               disk,
               clock,
               certificates,
+              access,
               transport,
               console,
               settings.labels(),
@@ -231,6 +235,12 @@ final class NodeComponents {
           new RequestServer(
               replica,
               members,
+              new NodeAccess(
+                  members,
+                  accessFile,
+                  accessFile == null
+                      ? NodeAudit.bestEffort(settings.name())
+                      : NodeAudit.mandatory(settings.name())),
               requestThreads,
               settings.maxConcurrentRequests(),
               maxWaits,
@@ -252,6 +262,7 @@ final class NodeComponents {
                   requestThreads::schedule,
                   requests));
       transport.start(driver, server);
+      access.start(requestThreads);
       if (settings.owners().equals(Owners.EVERY_NODE)) {
         transport.connectAhead();
       }
@@ -422,5 +433,15 @@ final class NodeComponents {
     return BootstrapGuard.Settings.of(
         settings.bootstrap(),
         settings.listen().port() == 0 ? Duration.ZERO : settings.bootstrapWait());
+  }
+
+  private @Nullable AccessFile openAccessFile(NodeSettings settings) {
+    if (settings.accessFile() == null) {
+      return null;
+    }
+    AccessFile file =
+        open("access file", AccessFile.read(settings.accessFile()), AccessFile::close);
+    file.watch();
+    return file;
   }
 }

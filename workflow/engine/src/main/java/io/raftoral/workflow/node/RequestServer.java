@@ -4,7 +4,6 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.raftoral.node.ClusterMember;
 import io.raftoral.raft.message.Message;
 import io.raftoral.transport.RequestHandler;
-import io.raftoral.transport.tls.CertificateIdentity;
 import io.raftoral.workflow.NodeStoppedException;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RequestOutcomeUnknownException;
@@ -77,6 +76,7 @@ final class RequestServer implements RequestHandler {
 
   private final Replica replica;
   private final Members members;
+  private final NodeAccess access;
   private final RequestThreads threads;
   private final ReadRequests reads;
   private final GatedReads gatedReads;
@@ -120,12 +120,14 @@ final class RequestServer implements RequestHandler {
   RequestServer(
       Replica replica,
       Members members,
+      NodeAccess access,
       RequestThreads threads,
       int maxRequests,
       int maxWaits,
       LatencyRecorder latencies) {
     this.replica = replica;
     this.members = members;
+    this.access = access;
     this.threads = threads;
     this.maxRequests = maxRequests;
     this.maxWaits = maxWaits;
@@ -146,22 +148,20 @@ final class RequestServer implements RequestHandler {
       send(reply, new Answer.Refused(Refusal.BAD_REQUEST, why));
       return;
     }
-    CertificateIdentity caller = reply.asker();
-    if (caller != null && !members.isAuthorized(caller, call.request().plain())) {
-      String why =
-          caller
-              + " is not authorized: this request requires the certificate of the member that sends it";
-      send(reply, new Answer.Refused(Refusal.BAD_REQUEST, why));
-      return;
-    }
     long boundedMs = Math.min(timeoutMs, MAX_TIMEOUT_MS);
     long marginMs = Math.min(boundedMs / REPLY_MARGIN_DIVISOR, MAX_REPLY_MARGIN_MS);
     Deadline deadline = Deadline.afterMs(Math.max(1, boundedMs - marginMs));
     Futures.whenDone(
-        // The node that relays a request has counted it.
-        call.relayed()
-            ? admit(call.request(), false, deadline)
-            : serve(call.request(), call.forwarded(), deadline),
+        access.serve(
+            reply.asker(),
+            call,
+            body.length,
+            deadline,
+            // The node that relays a request has counted it.
+            request ->
+                call.relayed()
+                    ? admit(request, false, deadline)
+                    : serve(request, call.forwarded(), deadline)),
         answer -> send(reply, call.knowsReferences() ? answer : withoutReference(answer)),
         failure -> send(reply, RequestThreads.refusal(failure)));
   }
@@ -508,7 +508,7 @@ final class RequestServer implements RequestHandler {
         "the thread was interrupted while it waited for " + describe(request), e);
   }
 
-  private static String describe(Request request) {
+  static String describe(Request request) {
     return switch (request) {
       case Request.Strict strict -> describe(strict.asked());
       case Request.Command command -> command.shown();

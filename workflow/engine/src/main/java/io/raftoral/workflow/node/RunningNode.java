@@ -143,6 +143,12 @@ final class RunningNode implements RaftoralNode, MetricsSource {
       NodeEnvironment environment,
       ConsoleProvider.@Nullable Console console) {
     RunningNode node = new RunningNode(settings, environment, console);
+    if (settings.tls() != null && settings.accessFile() == null) {
+      log.warn(
+          "Node {} has no access file, so every client certificate has full access to its port."
+              + " Grant roles with accessFile(...) (--access-file, raftoral.access-file)",
+          settings.name());
+    }
     log.info(
         "Node {} of cluster {} listens on {}, is reached at {}, and keeps its data in {}",
         settings.name(),

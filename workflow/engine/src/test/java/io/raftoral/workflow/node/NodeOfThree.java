@@ -40,7 +40,14 @@ abstract class NodeOfThree {
   final Queue<Supplier<CompletableFuture<byte[]>>> others = new ArrayDeque<>();
   final Queue<ClientCodec.Call> forwarded = new ArrayDeque<>();
   final RequestServer server =
-      new RequestServer(replica, members(), threads, 2, 3, new LatencyRecorder.Composite());
+      new RequestServer(
+          replica,
+          members(),
+          new NodeAccess(members(), null, NodeAudit.bestEffort("n1")),
+          threads,
+          2,
+          3,
+          new LatencyRecorder.Composite());
 
   Members members() {
     List<Roster.Node> nodes = new ArrayList<>();

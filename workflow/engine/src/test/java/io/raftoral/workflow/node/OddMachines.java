@@ -55,6 +55,7 @@ final class OddMachines implements AutoCloseable {
                   List.of(),
                   directory.resolve(name),
                   null,
+                  null,
                   false,
                   TestCluster.ELECTION_TIMEOUT,
                   Duration.ofSeconds(5),

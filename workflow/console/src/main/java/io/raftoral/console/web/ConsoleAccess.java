@@ -1,0 +1,149 @@
+package io.raftoral.console.web;
+
+import io.raftoral.console.web.Problem.ProblemException;
+import io.raftoral.transport.http.HttpRequest;
+import io.raftoral.transport.tls.CertificateIdentity;
+import io.raftoral.transport.tls.CertificateProblemException;
+import io.raftoral.workflow.access.AccessFile;
+import io.raftoral.workflow.access.AccessPolicy;
+import io.raftoral.workflow.access.AccessRole;
+import io.raftoral.workflow.access.Caller;
+import io.raftoral.workflow.access.Grant;
+import java.nio.charset.StandardCharsets;
+import java.security.cert.X509Certificate;
+import java.util.Base64;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Authenticates HTTP requests, and finds their roles.
+ *
+ * @param tls whether the console uses TLS; without it and without files, everyone is an operator
+ * @param cluster the cluster whose certificates are accepted
+ * @param readers without an access file, the certificates that are not operators
+ */
+public record ConsoleAccess(
+    boolean tls,
+    String cluster,
+    Set<String> readers,
+    @Nullable AccessFile tokens,
+    @Nullable AccessFile file) {
+
+  /** Returns the caller. A token takes precedence over a certificate, which may be a proxy's. */
+  Caller caller(HttpRequest request) {
+    AccessPolicy policy = file == null ? null : file.policy();
+    String bearer = credentials(request, "Bearer ");
+    if (bearer != null && (policy != null || tokens != null)) {
+      return ofToken(bearer, policy, request);
+    }
+    // oauth2-proxy sends its secret as the password of basic authentication.
+    String password = basicPassword(request);
+    if (policy != null && password != null) {
+      Grant grant = policy.token(password);
+      if (grant != null && grant.proxy() != null) {
+        return resolve(grant, policy, request);
+      }
+    }
+    if (request.certificate() != null) {
+      return ofCertificate(identity(request.certificate()), policy, request);
+    }
+    if (!tls && tokens == null && file == null) {
+      return new Caller("loopback", "unauthenticated", Set.of(AccessRole.OPERATOR), null);
+    }
+    throw unauthenticated(
+        "authentication is required: use a token (Authorization: Bearer …) or a client certificate");
+  }
+
+  private Caller ofToken(String token, @Nullable AccessPolicy policy, HttpRequest request) {
+    Grant grant = policy == null ? null : policy.token(token);
+    if (policy != null && grant != null) {
+      return resolve(grant, policy, request);
+    }
+    grant = tokens == null ? null : tokens.policy().token(token);
+    if (grant != null) {
+      return grant.caller();
+    }
+    throw unauthenticated("the access token is not valid");
+  }
+
+  private Caller ofCertificate(
+      CertificateIdentity identity, @Nullable AccessPolicy policy, HttpRequest request) {
+    if (policy == null) {
+      AccessRole role = readers.contains(identity.name()) ? AccessRole.READER : AccessRole.OPERATOR;
+      return new Caller(identity.name(), "certificate", Set.of(role), null);
+    }
+    if (identity.role() != CertificateIdentity.Role.CLIENT) {
+      throw unauthenticated(
+          "the certificate belongs to " + identity + ": use a client certificate");
+    }
+    return resolve(policy.certificate(identity.name()), policy, request);
+  }
+
+  private CertificateIdentity identity(X509Certificate certificate) {
+    CertificateIdentity identity;
+    try {
+      identity = CertificateIdentity.of(certificate);
+    } catch (CertificateProblemException e) {
+      throw unauthenticated(String.valueOf(e.getMessage()));
+    }
+    if (!identity.cluster().equals(cluster)) {
+      throw unauthenticated(
+          "the certificate belongs to cluster "
+              + identity.cluster()
+              + ", but this is cluster "
+              + cluster);
+    }
+    return identity;
+  }
+
+  /** Returns the holder of a credential or, if that is a proxy, the user in its headers. */
+  private static Caller resolve(Grant grant, AccessPolicy policy, HttpRequest request) {
+    Grant.ProxyHeaders headers = grant.proxy();
+    if (headers == null) {
+      return grant.caller();
+    }
+    String proxy = grant.caller().user();
+    List<String> users = values(request, headers.user());
+    // Several values mean that the proxy has appended to a header that the browser sent.
+    if (users.size() != 1 || users.getFirst().isEmpty()) {
+      throw unauthenticated("proxy " + proxy + " must send exactly one user in " + headers.user());
+    }
+    return policy.user(users.getFirst(), values(request, headers.groups()), proxy);
+  }
+
+  /** Proxies send UTF-8, which the HTTP server has decoded as Latin-1. */
+  private static List<String> values(HttpRequest request, String header) {
+    return request.headers().getOrDefault(header, List.of()).stream()
+        .map(raw -> new String(raw.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8))
+        .flatMap(list -> Stream.of(list.split(",", -1)))
+        .map(String::trim)
+        .toList();
+  }
+
+  private static @Nullable String credentials(HttpRequest request, String scheme) {
+    String header = request.header("Authorization");
+    return header != null && header.regionMatches(true, 0, scheme, 0, scheme.length())
+        ? header.substring(scheme.length()).strip()
+        : null;
+  }
+
+  private static @Nullable String basicPassword(HttpRequest request) {
+    String encoded = credentials(request, "Basic ");
+    if (encoded == null) {
+      return null;
+    }
+    try {
+      String pair = new String(Base64.getDecoder().decode(encoded), StandardCharsets.UTF_8);
+      // The user is an OIDC subject, which may contain colons.
+      return pair.substring(pair.lastIndexOf(':') + 1);
+    } catch (IllegalArgumentException notBase64) {
+      return null;
+    }
+  }
+
+  private static ProblemException unauthenticated(String why) {
+    return new ProblemException(401, "UNAUTHENTICATED", why);
+  }
+}

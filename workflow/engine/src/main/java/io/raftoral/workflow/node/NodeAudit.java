@@ -1,0 +1,166 @@
+package io.raftoral.workflow.node;
+
+import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.proto.log.Workers;
+import io.raftoral.transport.tls.CertificateIdentity;
+import io.raftoral.workflow.access.AuditText;
+import io.raftoral.workflow.access.Permission;
+import io.raftoral.workflow.base.Futures;
+import io.raftoral.workflow.client.Deadline;
+import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.CompletionToken;
+import io.raftoral.workflow.wire.Request;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/** The audit log of the node port. It names requests and their senders, but holds no payloads. */
+final class NodeAudit {
+  private static final String LOGGER = "io.raftoral.audit";
+
+  /** The memory of requests that wait for their entries. */
+  static final int MAX_WAITING_BYTES = 64 << 20;
+
+  /** Charged for each waiting request in addition to its size, which bounds their number. */
+  private static final int OVERHEAD_BYTES = 8 << 10;
+
+  private static final Answer.Refused BEHIND =
+      new Answer.Refused(
+          Answer.Refusal.OVERLOADED,
+          "the node cannot write its audit log fast enough: try again later");
+
+  private final String node;
+  private final Logger operations;
+  private final Logger routine;
+  private final Logger refusals;
+  private final @Nullable Executor writer;
+  private final Semaphore capacity = new Semaphore(MAX_WAITING_BYTES);
+
+  /**
+   * Creates the log.
+   *
+   * @param loggers returns loggers by name; they may block only if there is a writer
+   * @param refusals must not block
+   * @param writer writes each entry before its request is executed; null to log without waiting
+   */
+  NodeAudit(
+      String node, Function<String, Logger> loggers, Logger refusals, @Nullable Executor writer) {
+    this.node = node;
+    this.operations = loggers.apply(LOGGER);
+    this.routine = loggers.apply(LOGGER + ".routine");
+    this.refusals = refusals;
+    this.writer = writer;
+  }
+
+  /** Returns a log that never delays a request, and has routine requests at debug level. */
+  static NodeAudit bestEffort(String node) {
+    return new NodeAudit(node, QueuedLog::of, QueuedLog.of(LOGGER), null);
+  }
+
+  /** Returns a log that refuses requests instead of dropping entries. Its thread ends when idle. */
+  static NodeAudit mandatory(String node) {
+    return new NodeAudit(
+        node,
+        LoggerFactory::getLogger,
+        QueuedLog.of(LOGGER),
+        Workers.occasional(
+            Integer.MAX_VALUE, Thread.ofPlatform().daemon().name(node + "-audit").factory()));
+  }
+
+  void denied(@Nullable CertificateIdentity sender, Request request, Answer.Refused denial) {
+    refusals.warn("{}: denied: {}", entry(sender, request), denial.message());
+  }
+
+  /** Logs a request if it is a change or an export, and executes it. Does not block. */
+  CompletableFuture<Answer> record(
+      @Nullable CertificateIdentity sender,
+      Request request,
+      int bytes,
+      Deadline deadline,
+      Supplier<CompletableFuture<Answer>> execution) {
+    Logger log = loggerOf(request);
+    Level level = writer == null && routine.equals(log) ? Level.DEBUG : Level.INFO;
+    if (log == null || !log.isEnabledForLevel(level)) {
+      return execution.get();
+    }
+    int cost = bytes + OVERHEAD_BYTES;
+    if (!capacity.tryAcquire(cost)) {
+      return CompletableFuture.completedFuture(BEHIND);
+    }
+    String entry = entry(sender, request);
+    Supplier<CompletableFuture<Answer>> logged =
+        () -> {
+          try {
+            if (level == Level.DEBUG) {
+              log.debug("{}", entry);
+            } else {
+              log.info("{}", entry);
+            }
+          } finally {
+            capacity.release(cost);
+          }
+          return writer != null && deadline.isOver()
+              ? CompletableFuture.completedFuture(BEHIND)
+              : execution.get();
+        };
+    CompletableFuture<Answer> answer =
+        writer == null
+            ? logged.get()
+            : CompletableFuture.completedFuture(logged).thenComposeAsync(Supplier::get, writer);
+    Futures.whenDone(
+        answer,
+        done -> {
+          if (done instanceof Answer.Refused refused) {
+            refusals.info("{}: ended with {}", entry, refused.refusal());
+          }
+        },
+        failure -> refusals.warn("{}: failed", entry, failure));
+    return answer;
+  }
+
+  private @Nullable Logger loggerOf(Request request) {
+    return switch (Permission.of(request)) {
+      case OPERATE ->
+          request instanceof Request.TakeBackup part && !part.view().isEmpty() ? null : operations;
+      case START, UPDATE, COMPLETE -> routine;
+      // A node cannot tell whether the client shows these pages or exports them.
+      case READ ->
+          request instanceof Request.History
+                  || request instanceof Request.ListRuns
+                  || request instanceof Request.Search
+              ? routine
+              : null;
+      case DISCOVER, READ_TASKS, WORK, MEMBER -> null;
+    };
+  }
+
+  private String entry(@Nullable CertificateIdentity sender, Request request) {
+    return (sender == null ? "an unauthenticated client" : sender.uri())
+        + " asks "
+        + node
+        + " for "
+        + AuditText.line(describe(request));
+  }
+
+  private static String describe(Request request) {
+    return switch (request) {
+      // The signal's name and request ID would reveal the completion token.
+      case Request.Signal signal when CompletionToken.isResponse(signal.name()) ->
+          "a completion in \"" + signal.workflowId() + "\"";
+      case Request.ChangeQueue change -> change.shown() + " (" + change.kind() + ")";
+      case Request.ChangeSchedule change -> change.shown() + " (" + change.kind() + ")";
+      case Request.PutQueue put -> "new limits of " + put.shown();
+      case Request.CreateSchedule create -> "the definition of " + create.shown();
+      case Request.Replicas replicas ->
+          RequestServer.describe(replicas) + " (" + replicas.decision() + ")";
+      case Request.TakeBackup _ -> "a backup or export of the state";
+      default -> RequestServer.describe(request);
+    };
+  }
+}
