@@ -2,6 +2,7 @@ package io.raftoral.transactions;
 
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.access.Caller;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -191,7 +192,9 @@ public final class StartDispatcher implements AutoCloseable {
           refused.code() == RefusedException.Code.UNKNOWN_TYPE
               || refused.code() == RefusedException.Code.UNKNOWN_WORKFLOW;
       boolean mayCome = isMissing && age(row).compareTo(UPGRADE_PATIENCE) < 0;
-      return new Answer(row, refused.getMessage(), !refused.retryable() && !mayCome);
+      // A missing role is no fault of the row, which is sent once the access file is corrected.
+      boolean denied = Caller.isDenial(String.valueOf(refused.getMessage()));
+      return new Answer(row, refused.getMessage(), !refused.retryable() && !mayCome && !denied);
     } catch (RuntimeException failed) {
       return new Answer(row, String.valueOf(failed), false);
     }

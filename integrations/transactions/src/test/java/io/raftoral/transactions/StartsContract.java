@@ -6,6 +6,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.raftoral.workflow.ClientCall;
+import io.raftoral.workflow.ClientInterceptor;
+import io.raftoral.workflow.ClientOptions;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.EffectProgress;
@@ -16,18 +19,25 @@ import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.access.AccessRole;
+import io.raftoral.workflow.access.Caller;
+import io.raftoral.workflow.access.Permission;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
@@ -255,6 +265,38 @@ abstract class StartsContract {
       assertThat(transactions.failedStarts()).isEmpty();
       assertThat(dispatcher.counts().failed()).isZero();
     }
+  }
+
+  @Test
+  void aDeniedStartIsSentOnceTheRoleIsGranted() {
+    AtomicBoolean granted = new AtomicBoolean();
+    Caller reader = new Caller("shop", "certificate", Set.of(AccessRole.READER), null);
+    ClientInterceptor roles =
+        new ClientInterceptor() {
+          @Override
+          public <T extends @Nullable Object> T intercept(ClientCall call, Supplier<T> next) {
+            if (call.operation().equals("start") && !granted.get()) {
+              throw new RefusedException(
+                  RefusedException.Code.BAD_REQUEST, reader.denial(Permission.START));
+            }
+            return next.get();
+          }
+        };
+    try (RaftoralClient limited =
+            RaftoralClient.connect(
+                ClientOptions.of(List.of(node.address())).withInterceptor(roles));
+        StartDispatcher _ = transactions.dispatch(limited)) {
+      transactions.<@Nullable Void, RuntimeException>inTransaction(
+          connection -> {
+            transactions.start(DOUBLE, "denied", 4);
+            return null;
+          });
+      await().until(() -> database.number("SELECT count(problem) FROM raftoral_starts") == 1);
+      assertThat(transactions.failedStarts()).isEmpty();
+      granted.set(true);
+      awaitAllSent();
+    }
+    assertThat(client.handle("denied", Integer.class).result()).isEqualTo(8);
   }
 
   @Test

@@ -31,6 +31,7 @@ import java.security.spec.PKCS8EncodedKeySpec;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
@@ -44,29 +45,47 @@ class PageTest {
   private static final Duration YEAR = Duration.ofDays(365);
 
   /** Nothing is asked of the cluster here. */
-  private static final RaftoralClient NOBODY = RaftoralClient.connect(List.of("127.0.0.1:1"), Duration.ofSeconds(1));
+  private static final RaftoralClient NOBODY =
+      RaftoralClient.connect(List.of("127.0.0.1:1"), Duration.ofSeconds(1));
 
   private static final ConsoleProvider.Home ALONE = new ConsoleProvider.Home("test", null);
 
   @TempDir private Path directory;
 
-  private static HttpResponse<String> get(HttpClient http, String url, String... headers) throws IOException, InterruptedException {
-    HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(url)).timeout(Duration.ofSeconds(60));
-    return http.send((headers.length == 0 ? request : request.headers(headers)).build(), BodyHandlers.ofString());
+  private static HttpResponse<String> get(HttpClient http, String url, String... headers)
+      throws IOException, InterruptedException {
+    HttpRequest.Builder request =
+        HttpRequest.newBuilder(URI.create(url)).timeout(Duration.ofSeconds(60));
+    return http.send(
+        (headers.length == 0 ? request : request.headers(headers)).build(),
+        BodyHandlers.ofString());
   }
 
   @Test
   void aNodeOpensItsConsoleAndClosesItAgain() throws Exception {
     RaftoralNode node =
-        Raftoral.node("n1").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(directory).console("127.0.0.1:0").start();
+        Raftoral.node("n1")
+            .listen("127.0.0.1:0")
+            .peers("n1=127.0.0.1:0")
+            .dataDir(directory)
+            .console("127.0.0.1:0")
+            .start();
     assertThat(node.client().clusterStatus().nodes())
         .singleElement()
-        .satisfies(one -> assertThat(String.valueOf(one.console())).startsWith("http://127.0.0.1:"));
+        .satisfies(
+            one -> assertThat(String.valueOf(one.console())).startsWith("http://127.0.0.1:"));
     node.close();
-    try (ConsoleProvider.Console other = new ConsoleStarter().open(ConsoleOptions.on("127.0.0.1:0"), NOBODY, ALONE)) {
+    try (ConsoleProvider.Console other =
+        new ConsoleStarter().open(ConsoleOptions.on("127.0.0.1:0"), NOBODY, ALONE)) {
       String taken = other.url().substring("http://".length());
       assertThatThrownBy(
-              () -> Raftoral.node("n1").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(directory).console(taken).start())
+              () ->
+                  Raftoral.node("n1")
+                      .listen("127.0.0.1:0")
+                      .peers("n1=127.0.0.1:0")
+                      .dataDir(directory)
+                      .console(taken)
+                      .start())
           .isInstanceOf(ConfigurationException.class)
           .hasMessageContaining(taken);
     }
@@ -74,7 +93,8 @@ class PageTest {
 
   @Test
   void thePageLoadsNothingFromElsewhereAndIsReadOnceOnly() throws Exception {
-    try (ConsoleProvider.Console console = new ConsoleStarter().open(ConsoleOptions.on("127.0.0.1:0"), NOBODY, ALONE);
+    try (ConsoleProvider.Console console =
+            new ConsoleStarter().open(ConsoleOptions.on("127.0.0.1:0"), NOBODY, ALONE);
         HttpClient http = HttpClient.newHttpClient()) {
       HttpResponse<String> page = get(http, console.url() + "/");
       assertThat(page.statusCode()).isEqualTo(200);
@@ -82,10 +102,17 @@ class PageTest {
           .contains("default-src 'none'", "frame-ancestors 'none'")
           .doesNotContain("unsafe");
       assertThat(page.body()).contains("app.js");
-      assertThat(get(http, console.url() + "/app.js").headers().firstValue("Content-Type").orElseThrow()).startsWith("text/javascript");
+      assertThat(
+              get(http, console.url() + "/app.js")
+                  .headers()
+                  .firstValue("Content-Type")
+                  .orElseThrow())
+          .startsWith("text/javascript");
       String tag = page.headers().firstValue("ETag").orElseThrow();
       assertThat(get(http, console.url() + "/", "If-None-Match", tag).statusCode()).isEqualTo(304);
-      for (String path : List.of("/nothing.js", "/../openapi.yaml", "/%2e%2e/openapi.yaml", "/ConsoleServer.class")) {
+      for (String path :
+          List.of(
+              "/nothing.js", "/../openapi.yaml", "/%2e%2e/openapi.yaml", "/ConsoleServer.class")) {
         assertThat(get(http, console.url() + path).statusCode()).as(path).isEqualTo(404);
       }
     }
@@ -119,8 +146,44 @@ class PageTest {
       assertThat(get(client(own, mia), session).body()).contains("\"mia\"", "operator");
       assertThat(get(client(own, wall), session).body()).contains("\"wall\"", "reader");
       assertThat(get(client(own, stranger), session).statusCode()).isEqualTo(401);
-      assertThat(get(client(own, null), session, "Authorization", "Bearer 0123456789abcdef0123").body()).contains("\"tom\"");
-      assertThat(get(HttpClient.newHttpClient(), session.replace("https", "http")).body()).contains("https://");
+      assertThat(
+              get(client(own, null), session, "Authorization", "Bearer 0123456789abcdef0123")
+                  .body())
+          .contains("\"tom\"");
+      assertThat(get(HttpClient.newHttpClient(), session.replace("https", "http")).body())
+          .contains("https://");
+    }
+  }
+
+  @Test
+  void withAnAccessFileAnUnlistedCertificateHasNoAccess() throws Exception {
+    TestAuthority authority = new TestAuthority(directory);
+    TlsFiles own = authority.issueServer("console");
+    Path access =
+        Files.writeString(
+            directory.resolve("access"),
+            "reader certificate wal\noperator certificate n1\nproxy certificate nginx\nreader user ada");
+    ConsoleOptions options =
+        ConsoleOptions.on("127.0.0.1:0", new Tls(own.authority(), own.certificate(), own.key()));
+    assertThatThrownBy(
+            () ->
+                new ConsoleStarter()
+                    .open(options.withReaders(Set.of("wall")), NOBODY, ALONE, access, NOBODY))
+        .hasMessageContaining("reader certificate NAME");
+    try (ConsoleProvider.Console console =
+        new ConsoleStarter().open(options, NOBODY, ALONE, access, NOBODY)) {
+      for (var expected :
+          Map.of(
+                  CertificateIdentity.client("test", "wal"), "\"reader\"",
+                  CertificateIdentity.client("test", "wall"), "FORBIDDEN",
+                  CertificateIdentity.client("test", "nginx"), "\"ada\"",
+                  CertificateIdentity.node("test", "n1"), "UNAUTHENTICATED")
+              .entrySet()) {
+        try (HttpClient http = client(own, authority.issue(expected.getKey(), YEAR))) {
+          assertThat(get(http, console.url() + "/api/v1/session", "X-Forwarded-User", "ada").body())
+              .contains(expected.getValue());
+        }
+      }
     }
   }
 
@@ -135,8 +198,11 @@ class PageTest {
     keys.load(null, null);
     if (shown != null) {
       String pem = Files.readString(shown.key()).replaceAll("-----[A-Z ]+-----|\\s", "");
-      PrivateKey key = KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(Base64.getDecoder().decode(pem)));
-      keys.setKeyEntry("own", key, new char[0], new Certificate[] {certificate(shown.certificate())});
+      PrivateKey key =
+          KeyFactory.getInstance("EC")
+              .generatePrivate(new PKCS8EncodedKeySpec(Base64.getDecoder().decode(pem)));
+      keys.setKeyEntry(
+          "own", key, new char[0], new Certificate[] {certificate(shown.certificate())});
     }
     KeyManagerFactory showing = KeyManagerFactory.getInstance("PKIX");
     showing.init(keys, new char[0]);

@@ -86,6 +86,27 @@ class RaftoralAutoConfigurationTest {
   }
 
   @Test
+  void accessControlThatCannotBeEnforcedStopsTheApplication() {
+    application()
+        .withPropertyValues("raftoral.access-file=access")
+        .run(
+            context ->
+                assertThat(advice(context.getStartupFailure())).contains("access file needs TLS"));
+    application()
+        .withPropertyValues("raftoral.access-file=")
+        .run(
+            context ->
+                assertThat(advice(context.getStartupFailure()))
+                    .contains("raftoral.access-file is empty"));
+    application()
+        .withPropertyValues("raftoral.console=127.0.0.1:0", "raftoral.console-tls=no-certificates")
+        .run(
+            context ->
+                assertThat(advice(context.getStartupFailure()))
+                    .contains("console", "no-certificates"));
+  }
+
+  @Test
   void aConsoleIsOpenedWhereThePropertySays() throws IOException {
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       String address = "127.0.0.1:" + taken.getLocalPort();

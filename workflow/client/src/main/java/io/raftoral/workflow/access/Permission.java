@@ -86,6 +86,7 @@ public enum Permission {
 
       case Request.AcceptBuild ignored -> OPERATE;
       case Request.Cancel ignored -> OPERATE;
+      case Request.ChangeExporter ignored -> OPERATE;
       case Request.ChangeMember ignored -> OPERATE;
       case Request.ChangeQueue ignored -> OPERATE;
       case Request.ChangeSchedule ignored -> OPERATE;

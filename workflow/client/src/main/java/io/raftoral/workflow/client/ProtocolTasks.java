@@ -11,6 +11,7 @@ import io.raftoral.workflow.RetryLaterException;
 import io.raftoral.workflow.TaskStatus;
 import io.raftoral.workflow.Tasks;
 import io.raftoral.workflow.Worker;
+import io.raftoral.workflow.access.Caller;
 import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.payload.Envelopes;
@@ -104,7 +105,11 @@ final class ProtocolTasks implements Tasks {
     List<String> unresponsive = new ArrayList<>();
     answers.forEach(
         (node, answer) -> {
-          if (await(answer, deadline.leftMs()) instanceof Answer.OpenTasks open) {
+          Answer response = await(answer, deadline.leftMs());
+          if (response instanceof Answer.Refused refused && Caller.isDenial(refused.message())) {
+            throw refused.refusal().toException(refused.message());
+          }
+          if (response instanceof Answer.OpenTasks open) {
             open.status()
                 .tasks()
                 .forEach(task -> tasks.merge(task.name(), task, ProtocolTasks::merge));
@@ -209,6 +214,10 @@ final class ProtocolTasks implements Tasks {
         if (!wanted.getAsBoolean()) {
           return List.of();
         }
+        if (poll.isCompletedExceptionally()) {
+          throw new RefusedException(
+              RefusedException.Code.BAD_REQUEST, String.valueOf(poll.exceptionNow().getMessage()));
+        }
         if (poll.join()) {
           Request.ExchangeTasks take =
               new Request.ExchangeTasks(
@@ -242,7 +251,9 @@ final class ProtocolTasks implements Tasks {
     Futures.whenDone(
         requester.askNode(address, request, TaskProtocol.POLL_MS),
         answer -> {
-          if (answer instanceof Answer.Refused) {
+          if (answer instanceof Answer.Refused refused && Caller.isDenial(refused.message())) {
+            poll.completeExceptionally(refused.refusal().toException(refused.message()));
+          } else if (answer instanceof Answer.Refused) {
             poll.completeOnTimeout(false, PAUSE_MS, TimeUnit.MILLISECONDS);
           } else {
             // Read first, because the take that waits for this poll may end at any time after it.

@@ -153,6 +153,8 @@ final class NodeAudit {
       // The signal's name and request ID would reveal the completion token.
       case Request.Signal signal when CompletionToken.isResponse(signal.name()) ->
           "a completion in \"" + signal.workflowId() + "\"";
+      case Request.ChangeExporter change ->
+          change.shown() + " (" + (change.kind() + " " + change.workflowId()).strip() + ")";
       case Request.ChangeQueue change -> change.shown() + " (" + change.kind() + ")";
       case Request.ChangeSchedule change -> change.shown() + " (" + change.kind() + ")";
       case Request.PutQueue put -> "new limits of " + put.shown();

@@ -45,6 +45,7 @@ class NodeAccessTest extends NodeOfThree {
       Announce: member
       AskCluster: member operator reader service
       AskCluster brief: joiner member operator reader service starter worker
+      AskExtensionAge: member
       AskMembers: joiner member operator reader service starter worker
       AskNode: member operator reader service
       AskNode brief: joiner member operator reader service starter worker
@@ -59,6 +60,7 @@ class NodeAccessTest extends NodeOfThree {
       AwaitUpdate: member operator reader service
       Bundle: member
       Cancel: member operator
+      ChangeExporter: member operator
       ChangeMember: member operator
       ChangeQueue: member operator
       ChangeSchedule: member operator
@@ -67,6 +69,7 @@ class NodeAccessTest extends NodeOfThree {
       Describe: member operator reader service
       Diverged: member
       ExchangeTasks: member operator worker
+      ExtendLease: member
       History: member operator reader service
       ListRuns: member operator reader service
       PutQueue: member operator
