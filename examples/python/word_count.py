@@ -4,7 +4,7 @@ import logging
 import os
 import time
 
-from raftoral_worker import TaskError, Worker
+from raftoral import Task, TaskError, Worker
 
 logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s %(message)s")
 
@@ -17,7 +17,7 @@ worker = Worker(
 
 
 @worker.task("count-words")
-def count_words(task):
+def count_words(task: Task) -> int:
     pages = task.input["pages"]
     if not pages:
         raise TaskError("the document has no pages", retryable=False)
@@ -29,7 +29,7 @@ def count_words(task):
         time.sleep(0.1)  # Stands for real work.
         done, words = done + 1, words + len(page.split())
         task.report([done, words])
-    return words
+    return int(words)
 
 
 if __name__ == "__main__":

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import java.math.BigDecimal;
 import io.raftoral.transport.testing.FreePorts;
 import io.raftoral.transport.testing.TestAuthority;
 import io.raftoral.transport.tls.TlsFiles;
@@ -40,8 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(180)
 class PythonWorkerIT {
-  private static final Path SCRIPT =
-      Path.of(System.getProperty("raftoral.root"), "examples/python/word_count.py");
+  private static final Path ROOT = Path.of(System.getProperty("raftoral.root"));
   private static final String TOKEN = "0123456789abcdef-worker";
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
@@ -61,7 +61,14 @@ class PythonWorkerIT {
           (context, pages) ->
               context.task(COUNT_WORDS, new Book(Collections.nCopies(pages, "één two 三"))).call());
 
-  @TempDir private Path directory;
+  record Price(long itemId, BigDecimal amount) {}
+
+/** Calls the task that has the name of the workflow ID, with a heartbeat timeout below the heartbeat interval. */
+private static final WorkflowType<Price, Price> PRICE = WorkflowType.of("price", 1, Price.class, Price.class, (context, price) -> {
+ var _ = context.receive("go", Boolean.class);
+ return context.task(TaskType.of(context.workflowId(), Price.class, Price.class).withRetry(RetryPolicy.NONE), price).withHeartbeatTimeout(Duration.ofMillis(1_500)).call(); });
+
+@TempDir private Path directory;
   private final List<RaftoralNode> nodes = new ArrayList<>();
   private final List<Process> processes = new ArrayList<>();
   private List<String> consoles = List.of();
@@ -86,7 +93,7 @@ class PythonWorkerIT {
 
   @BeforeEach
   void startCluster() throws IOException {
-    Path tokens = Files.writeString(directory.resolve("tokens"), "worker py " + TOKEN);
+    Path tokens = Files.writeString(directory.resolve("tokens"), "worker py " + TOKEN + "\noperator ops " + TOKEN + "-ops");
     Map<String, String> peers = new TreeMap<>();
     List.of("n1", "n2", "n3").forEach(name -> peers.put(name, "127.0.0.1:" + FreePorts.next()));
     peers.forEach(
@@ -98,7 +105,7 @@ class PythonWorkerIT {
                     .dataDir(directory.resolve(name))
                     .owners(Owners.EVERY_NODE)
                     .console(ConsoleOptions.on("127.0.0.1:0").withTokens(tokens))
-                    .register(COUNT)
+                    .register(COUNT).register(PRICE)
                     .start()));
     await()
         .atMost(PATIENCE)
@@ -131,9 +138,11 @@ class PythonWorkerIT {
 
   private PythonProcess startWorker(String token, Map<String, String> environment)
       throws IOException {
-    Path output = directory.resolve("worker-" + processes.size() + ".log");
+    return startPython("examples/python/word_count.py", token, environment); }
+
+private PythonProcess startPython(String script, String token, Map<String, String> environment) throws IOException { Path output = directory.resolve("worker-" + processes.size() + ".log");
     ProcessBuilder builder =
-        new ProcessBuilder("python3", "-B", SCRIPT.toString())
+        new ProcessBuilder("python3", "-B", ROOT.resolve(script).toString())
             .redirectErrorStream(true)
             .redirectOutput(output.toFile());
     builder
@@ -146,7 +155,8 @@ class PythonWorkerIT {
                 token,
                 "RAFTORAL_LEASE_SECONDS",
                 "3"));
-    builder.environment().putAll(environment);
+    builder.environment().put("PYTHONPATH", ROOT.resolve("python/src").toString());
+builder.environment().putAll(environment);
     processes.add(builder.start());
     return new PythonProcess(processes.getLast(), output);
   }
@@ -191,7 +201,11 @@ class PythonWorkerIT {
     assertThat(successor.log()).contains("Counting next from page 0, attempt 1");
   }
 
-  @Test
+  @Test void valuesHeadersAndFailuresPassBetweenThePythonClientAndWorker() throws Exception {
+PythonProcess script = startPython("python/tests/against_cluster.py", TOKEN + "-ops", Map.of());
+assertThat(script.process().waitFor()).as(script.log()).isZero(); }
+
+@Test
   void aWorkerUsesTlsOnlyWithAConsoleThatItTrusts() throws Exception {
     TlsFiles files = new TestAuthority(directory).issueServer("console");
     ConsoleOptions options =

@@ -1,0 +1,101 @@
+"""Starts workflows and communicates with them."""
+
+from __future__ import annotations
+
+import math
+import time
+import uuid
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from . import _json
+from ._consoles import RETRY_SECONDS, Consoles, path
+from ._errors import Unavailable, WorkflowFailed
+
+_WAIT_SECONDS = 20
+
+
+class Client:
+    """A blocking, thread-safe client.
+
+    A request without a definite response is repeated with the same idempotency key for `timeout_seconds`, and then
+    raises `Unavailable`. Pass a `request_id` to make your own retries safe too.
+    """
+
+    def __init__(
+        self,
+        consoles: str | Sequence[str],
+        token: str | None = None,
+        ca_file: str | None = None,
+        timeout_seconds: float = 30,
+    ) -> None:
+        if timeout_seconds <= 0:
+            raise ValueError(f"the timeout must be positive, but is {timeout_seconds}")
+        self._consoles = Consoles(consoles, token, ca_file)
+        self._timeout = timeout_seconds
+
+    def start(
+        self, workflow_type: str, workflow_id: str, input: object = None, *, headers: Mapping[str, str] | None = None
+    ) -> None:
+        """Starts a run, unless this ID has one with the same type and input. `headers` may have a `traceparent`."""
+        body = {"type": workflow_type, "id": workflow_id, "input": input}
+        if headers:
+            body["headers"] = headers
+        self._post("/runs", body)
+
+    def result(self, workflow_id: str, timeout_seconds: float | None = None) -> Any:
+        """Waits for a run's result. Raises `WorkflowFailed`, or `TimeoutError` if it is still running."""
+        deadline = math.inf if timeout_seconds is None else time.monotonic() + timeout_seconds
+        while True:
+            wait = math.ceil(max(0, min(_WAIT_SECONDS, deadline - time.monotonic())))
+            run = self._send(path("runs", workflow_id, "result") + f"?waitSeconds={wait}", None, {}, wait)
+            if run["status"] == "COMPLETED":
+                return run["result"]
+            if run["status"] != "RUNNING":
+                failure = run["failure"]
+                raise WorkflowFailed(
+                    workflow_id, run["status"], failure["type"], failure["message"] or "", failure["trace"] or ""
+                )
+            if time.monotonic() >= deadline:
+                raise TimeoutError(f"workflow {workflow_id} is still running after {timeout_seconds} s")
+
+    def signal(self, workflow_id: str, name: str, value: object = None, *, request_id: str | None = None) -> None:
+        """Returns once the signal is committed."""
+        self._post(path("runs", workflow_id, "signals", name), value, request_id)
+
+    def update(self, workflow_id: str, name: str, value: object = None, *, request_id: str | None = None) -> Any:
+        """Sends an update, and returns its result."""
+        return self._post(path("runs", workflow_id, "updates", name), value, request_id)["answer"]
+
+    def query(self, workflow_id: str, name: str, argument: object = None) -> Any:
+        """Returns the result of a query, or the value of a replicated variable."""
+        return self._post(path("runs", workflow_id, "queries", name), argument)["answer"]
+
+    def cancel(self, workflow_id: str, reason: str) -> None:
+        """Requests cancellation, which lets the workflow compensate."""
+        self._post(path("runs", workflow_id, "cancel"), {"reason": reason})
+
+    def complete(self, token: str, value: object) -> None:
+        """Delivers the result of a completion. The first response wins."""
+        self._post(path("completions", token), {"value": value})
+
+    def fail(self, token: str, message: str) -> None:
+        """Fails a completion."""
+        self._post(path("completions", token), {"failure": {"message": message}})
+
+    def _post(self, target: str, body: object, request_id: str | None = None) -> Any:
+        key = str(uuid.uuid4()) if request_id is None else request_id
+        if not (key.isascii() and key.isprintable()):
+            raise ValueError(f"a request ID must be printable ASCII, but is {key!r}")
+        return self._send(target, _json.encode(body), {"Idempotency-Key": key})
+
+    def _send(self, target: str, body: bytes | None, headers: Mapping[str, str], wait: float = 0) -> Any:
+        deadline = time.monotonic() + wait + self._timeout
+        while True:
+            try:
+                # One unresponsive console must leave time for the others.
+                return self._consoles.send(target, body, wait + self._timeout / 3, headers)
+            except Unavailable:
+                if time.monotonic() >= deadline:
+                    raise
+                time.sleep(RETRY_SECONDS)

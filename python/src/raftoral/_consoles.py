@@ -1,0 +1,84 @@
+"""HTTP requests with failover between consoles."""
+
+from __future__ import annotations
+
+import http.client
+import ssl
+import urllib.parse
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from . import _json
+from ._errors import Rejected, Unavailable
+
+RETRY_SECONDS = 0.25
+
+
+def path(*segments: str) -> str:
+    return "".join("/" + urllib.parse.quote(segment, safe="") for segment in segments)
+
+
+class Consoles:
+    """Sends each request to one console, and moves on to the next console after an error. Thread-safe."""
+
+    def __init__(self, urls: str | Sequence[str], token: str | None, ca_file: str | None) -> None:
+        each = urls.split(",") if isinstance(urls, str) else urls
+        self._urls = [urllib.parse.urlsplit(url.strip()) for url in each]
+        if not self._urls or any(
+            url.scheme not in ("http", "https") or not url.hostname or url.port == 0 for url in self._urls
+        ):
+            raise ValueError(f"expected console URLs such as http://127.0.0.1:7180, but got {urls}")
+        self._headers = {"Content-Type": "application/json"}
+        if token:
+            if not token.strip().isprintable():
+                raise ValueError("the token must be one line of printable characters")
+            self._headers["Authorization"] = "Bearer " + token.strip()
+        secure = any(url.scheme == "https" for url in self._urls)
+        self._tls = ssl.create_default_context(cafile=ca_file) if secure else None
+        self._current = 0
+
+    def send(self, target: str, body: bytes | None, timeout: float, headers: Mapping[str, str] | None = None) -> Any:
+        """Sends a POST, or a GET if there is no body. Raises `Rejected` or `Unavailable`."""
+        current = self._current
+        url = self._urls[current]
+        connection = (
+            http.client.HTTPSConnection(url.netloc, timeout=timeout, context=self._tls)
+            if url.scheme == "https"
+            else http.client.HTTPConnection(url.netloc, timeout=timeout)
+        )
+        try:
+            connection.request(
+                "GET" if body is None else "POST",
+                url.path.rstrip("/") + "/api/v1" + target,
+                body,
+                {**self._headers, **(headers or {})},
+            )
+            response = connection.getresponse()
+            data = response.read()
+            if response.status in (200, 202):
+                return _json.decode(data)
+            rejected = _problem(response.status, data)
+            if _is_final(rejected):
+                raise rejected
+            problem = str(rejected)
+        except (OSError, http.client.HTTPException, ValueError) as error:
+            problem = repr(error)
+        finally:
+            connection.close()
+        self._current = (current + 1) % len(self._urls)
+        raise Unavailable(f"{url.netloc}: {problem}")
+
+
+def _problem(status: int, data: bytes) -> Rejected:
+    try:
+        problem = _json.decode(data)
+        return Rejected(status, problem["code"], problem["detail"])
+    except (ValueError, KeyError, TypeError):
+        return Rejected(status, "", data[:1000].decode(errors="replace"))
+
+
+def _is_final(problem: Rejected) -> bool:
+    if problem.status == 404:
+        # A proxy without a backend, or a console of an older release, does not know the route.
+        return problem.code not in ("", "NOT_FOUND")
+    return problem.status < 500 and problem.status not in (408, 429)

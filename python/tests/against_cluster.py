@@ -1,0 +1,57 @@
+"""Tests that need real nodes. PythonWorkerIT starts the nodes, and runs this file."""
+
+import asyncio
+import os
+import threading
+import unittest
+from collections.abc import Callable
+from decimal import Decimal
+from typing import Any
+
+from raftoral import Client, Rejected, Task, TaskError, Worker, WorkflowFailed
+
+CONSOLES, TOKEN = os.environ["RAFTORAL_CONSOLES"], os.environ["RAFTORAL_TOKEN"]
+PRICE = {"itemId": 9007199254740993, "amount": Decimal("0.10000000000000000001")}
+client = Client(CONSOLES, TOKEN)
+
+
+class ClusterTest(unittest.TestCase):
+    def call(self, name: str, handler: Callable[[Task], object], decode: Callable[[Any], object] = dict) -> object:
+        worker = Worker(CONSOLES, TOKEN)
+        worker.task(name, decode=decode)(handler)
+        threading.Thread(target=worker.run).start()
+        self.addCleanup(worker.stop)
+        client.start("price", name, PRICE, headers={"factor": "3"})
+        client.signal(name, "go", True)
+        return client.result(name, 60)
+
+    def test_an_async_handler_meets_a_short_heartbeat_timeout_and_keeps_all_digits(self) -> None:
+        async def multiply(task: Task) -> object:
+            for step in range(30):
+                task.report(step)
+                await asyncio.sleep(0.1)
+            return {**task.input, "amount": task.input["amount"] * int(task.headers["factor"])}
+
+        self.assertEqual(self.call("multiply", multiply), {**PRICE, "amount": Decimal("0.30000000000000000003")})
+
+    def test_snake_case_is_rejected(self) -> None:
+        with self.assertRaisesRegex(WorkflowFailed, '"item_id", but Price declares "itemId"'):
+            self.call("snake", lambda task: {"item_id": 1, "amount": 1})
+
+    def test_a_failure_keeps_its_type_and_stack(self) -> None:
+        def busy(task: Task) -> None:
+            raise TaskError("later", retry_after_seconds=1)
+
+        with self.assertRaisesRegex(WorkflowFailed, "TaskError: later") as raised:
+            self.call("busy", busy)
+        self.assertIn("__main__.busy(against_cluster.py:", raised.exception.trace)
+
+    def test_a_cancelled_run_takes_no_signals(self) -> None:
+        client.start("price", "a/ü 1", PRICE)
+        client.cancel("a/ü 1", "test")
+        self.assertRaisesRegex(WorkflowFailed, "CANCELLED", client.result, "a/ü 1")
+        self.assertRaisesRegex(Rejected, "409", client.signal, "a/ü 1", "go", True)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,42 @@
+import unittest
+from decimal import Decimal
+
+from raftoral import Client, Rejected, Unavailable, WorkflowFailed
+from scripted_console import ScriptedConsole, problem
+
+
+class ClientTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.first, self.second = ScriptedConsole(), ScriptedConsole()
+        self.addCleanup(self.first.close)
+        self.addCleanup(self.second.close)
+        self.client = Client([self.first.url, self.second.url], timeout_seconds=180)
+
+    def test_a_request_is_repeated_at_the_next_console_with_the_same_key(self) -> None:
+        self.first.script("paid", (502, "Bad Gateway"))
+        self.client.signal("a/ü", "paid", 1)
+        request = self.first.next("paid")
+        self.assertEqual(request.path, "/api/v1/runs/a%2F%C3%BC/signals/paid")
+        self.assertTrue(request.key)
+        self.assertEqual(self.second.next("paid"), request)
+
+    def test_a_rejection_is_not_repeated(self) -> None:
+        self.first.script("paid", problem(404, "UNKNOWN_WORKFLOW"))
+        with self.assertRaises(Rejected) as raised:
+            self.client.signal("a", "paid")
+        self.assertEqual(raised.exception.code, "UNKNOWN_WORKFLOW")
+
+    def test_retries_end_at_the_timeout(self) -> None:
+        self.first.script("paid", *[problem(503, "NO_LEADER")] * 9)
+        with self.assertRaises(Unavailable):
+            Client(self.first.url, timeout_seconds=0.2).signal("a", "paid")
+
+    def test_result_waits_until_the_run_ends(self) -> None:
+        running = (202, {"status": "RUNNING"})
+        failed = (200, {"status": "FAILED", "failure": {"type": "Oops", "message": None, "trace": None}})
+        self.first.script("result", running, running, (200, {"status": "COMPLETED", "result": 0.1}), failed)
+        with self.assertRaises(TimeoutError):
+            self.client.result("a", timeout_seconds=0)
+        self.assertEqual(self.client.result("a"), Decimal("0.1"))
+        with self.assertRaisesRegex(WorkflowFailed, "FAILED: Oops"):
+            self.client.result("b")

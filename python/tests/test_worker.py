@@ -1,0 +1,149 @@
+from __future__ import annotations
+
+import asyncio
+import logging
+import sys
+import threading
+import unittest
+from collections.abc import Callable, Iterator
+from typing import Any
+from unittest.mock import patch
+
+from raftoral import Rejected, Task, TaskError, Worker
+from scripted_console import PATIENCE, ScriptedConsole, problem
+
+logging.disable()
+
+
+class WorkerTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.console, self.other = ScriptedConsole(), ScriptedConsole()
+        self.addCleanup(self.console.close)
+        self.addCleanup(self.other.close)
+        self.worker = Worker([self.console.url, self.other.url], concurrency=1)
+
+    def start(self, handler: Callable[[Task], object], decode: Callable[[Any], object] | None = None) -> None:
+        execution = dict(
+            id="n1.a.1", task="t", input="in", workflow="w", attempt=1, operationKey="o", idempotencyKey="i",
+            fencingToken=1, headers={}, leaseMs=600_000,
+        )
+        self.console.script("take", (200, {"executions": [execution]}))
+        self.worker.task("t", decode=decode)(handler)
+        thread = threading.Thread(target=self.worker.run)
+        thread.start()
+        self.addCleanup(thread.join)
+        self.addCleanup(self.worker.stop)
+
+    def failure(self) -> Any:
+        return self.console.next("result").body["failure"]
+
+    def test_a_coroutine_is_awaited(self) -> None:
+        self.start(lambda task: asyncio.sleep(0, task.input))
+        self.assertEqual(self.console.next("result").body, {"value": "in"})
+
+    @patch("raftoral._lease._MAX_HEARTBEAT_SECONDS", 600)
+    def test_progress_does_not_wait_for_the_next_heartbeat(self) -> None:
+        def handler(task: Task) -> object:
+            task.report(1)
+            return self.console.next("heartbeat").body
+
+        self.start(handler)
+        self.assertEqual(self.console.next("result").body, {"value": {"progress": 1}})
+
+    def test_progress_is_flushed_before_a_failure_even_if_a_console_fails(self) -> None:
+        def handler(task: Task) -> None:
+            task.report(7)
+            raise TaskError("busy", retry_after_seconds=2)
+
+        self.console.script("heartbeat", problem(503, "UNAVAILABLE"))
+        self.start(handler)
+        failure = self.other.next("result").body["failure"]
+        self.assertEqual(self.other.order[0], "heartbeat")
+        self.assertEqual(self.other.next("heartbeat").body, {"progress": 7})
+        self.assertEqual((failure["type"], failure["retryAfterMs"]), ("TaskError", 2000))
+        self.assertRegex("".join(failure["stack"]), r"^test_worker\.handler\(test_worker\.py:\d+\)$")
+
+    def test_a_result_is_resent_until_it_has_a_verdict(self) -> None:
+        self.console.script("result", (502, "Bad Gateway"), problem(409, "DUPLICATE_RESULT"))
+        self.other.script("result", problem(503, "UNAVAILABLE"))
+        self.start(lambda task: 1)
+        for console in (self.console, self.other, self.console):
+            self.assertEqual(console.next("result").body, {"value": 1})
+
+    def test_a_stop_request_cancels_the_handler_and_the_lease_covers_its_cleanup(self) -> None:
+        async def handler(task: Task) -> None:
+            task.report("working")
+            try:
+                await asyncio.Event().wait()
+            finally:
+                task.report("cleaning")
+                while (await asyncio.to_thread(self.console.next, "heartbeat")).body != {"progress": "cleaning"}:
+                    pass
+                cleaned.set()
+
+        cleaned = threading.Event()
+        self.console.script("heartbeat", *[problem(410, "STOP_REQUESTED")] * 9)
+        self.start(handler)
+        self.assertTrue(self.failure()["timedOut"])
+        self.assertTrue(cleaned.is_set())
+
+    def test_an_undecodable_input_is_released_with_its_failure(self) -> None:
+        started: list[Task] = []
+        self.start(started.append, decode=int)
+        self.assertEqual(self.console.next("release").body["failure"]["type"], "ValueError")
+        self.assertEqual(started, [])
+
+    @patch("raftoral._worker._STATUS_SECONDS", 0.01)
+    def test_a_handler_that_ignores_its_cancellation_is_reported(self) -> None:
+        def handler(task: Task) -> None:
+            task.report(1)
+            released.wait(PATIENCE)
+
+        released = threading.Event()
+        self.console.script("heartbeat", problem(410, "EXECUTION_GONE"))
+        self.start(handler)
+        self.addCleanup(released.set)
+        self.console.next("take")
+        self.assertEqual(self.console.next("take").body["abandoned"], 1)
+
+    def test_an_unserializable_result_is_not_retried(self) -> None:
+        self.start(lambda task: object())
+        self.assertFalse(self.failure()["retryable"])
+
+    def test_a_result_that_a_proxy_rejects_fails_the_task_also_at_an_older_console(self) -> None:
+        self.console.script("result", (413, "too large"), problem(400, "BAD_REQUEST"))
+        self.start(lambda task: 1)
+        self.console.next("result")
+        self.assertFalse(self.failure()["retryable"])
+        self.assertNotIn("stack", self.failure())
+
+    def test_the_timeout_of_a_library_leaves_the_outcome_unknown(self) -> None:
+        class ReadTimeout(OSError):
+            pass
+
+        def handler(task: Task) -> None:
+            raise ReadTimeout()
+
+        self.start(handler)
+        self.assertTrue(self.failure()["timedOut"])
+
+    def test_an_exit_fails_only_its_attempt(self) -> None:
+        async def handler(task: Task) -> None:
+            sys.exit(1)
+
+        self.start(handler)
+        self.assertEqual(self.failure()["type"], "SystemExit")
+
+    def test_handlers_that_would_never_run_are_rejected(self) -> None:
+        def generator(task: Task) -> Iterator[int]:
+            yield 1
+
+        self.assertRaises(TypeError, self.worker.task("t"), generator)
+        self.assertRaises(TypeError, self.worker.task, generator)
+        self.worker.task("t")(str)
+        self.assertRaises(ValueError, self.worker.task("t"), str)
+
+    def test_a_rejected_token_ends_the_worker(self) -> None:
+        self.console.script("take", problem(401, "UNAUTHORIZED"))
+        self.worker.task("t")(str)
+        self.assertRaises(Rejected, self.worker.run)
