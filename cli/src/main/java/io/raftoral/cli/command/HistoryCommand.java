@@ -1,7 +1,9 @@
 package io.raftoral.cli.command;
 
 import io.raftoral.cli.text.Screen;
+import io.raftoral.workflow.HistoryDetails;
 import io.raftoral.workflow.HistoryEntry;
+import io.raftoral.workflow.HistoryPage;
 import io.raftoral.workflow.RaftoralClient;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -44,20 +46,30 @@ final class HistoryCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    long[] shown = {0};
+    long shown = 0;
     try (RaftoralClient cluster = client.connect()) {
-      (run == 0 ? cluster.history(id) : cluster.history(id, run))
-          .limit(Math.max(0, limit))
-          .forEach(
-              entry -> {
-                shown[0]++;
-                screen.line(client.json() ? Json.text(json(entry)) : entry.text());
-              });
+      String token = run == 0 ? "" : run + ".";
+      do {
+        HistoryDetails details = cluster.historyDetails(id, token, HistoryPage.MAX_PAGE_SIZE);
+        for (HistoryEntry entry : details.page().entries()) {
+          if (shown++ < limit) {
+            screen.line(line(entry, details.worker(entry).orElse("")));
+          }
+        }
+        token = details.page().nextPageToken();
+      } while (!token.isEmpty() && shown < limit);
     }
-    if (shown[0] == 0 && limit > 0 && !client.json()) {
+    if (shown == 0 && limit > 0 && !client.json()) {
       screen.line("no checkpoints yet");
     }
     return ExitCode.OK;
+  }
+
+  private String line(HistoryEntry entry, String worker) {
+    if (client.json()) {
+      return Json.text(worker.isEmpty() ? json(entry) : json(entry).put("worker", worker));
+    }
+    return entry.text() + (worker.isEmpty() ? "" : "  (worker " + worker + ")");
   }
 
   private static ObjectNode json(HistoryEntry entry) {

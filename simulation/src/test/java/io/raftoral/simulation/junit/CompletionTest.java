@@ -6,11 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.Completion;
 import io.raftoral.workflow.EncryptionKeys;
+import io.raftoral.workflow.IdReuse;
+import io.raftoral.workflow.LaterSignals;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RefusedException.Code;
 import io.raftoral.workflow.RunLimits;
 import io.raftoral.workflow.SideEffectFailedException;
+import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.Workflow;
@@ -142,11 +145,44 @@ class CompletionTest {
     cluster.advance(Duration.ofSeconds(150));
     assertThat(run.describe().signals()).isEmpty();
     client.complete(token("job0"), new Report(0));
-    client.complete(token("job1"), new Report(1));
+    assertRefused(
+        Code.RUN_ENDED, "continued as new", () -> client.complete(token("job1"), new Report(1)));
+    assertRefused(Code.RUN_ENDED, "continued as new", () -> client.fail(token("job1"), "no"));
     cluster.restartAll();
     client.complete(token("job2"), new Report(2));
 
     assertThat(run.result()).isEqualTo("Report[findings=2]");
+  }
+
+  @Test
+  void aRestartKeepsOnlyTheTokensThatItsJournalHas() {
+    WorkflowHandle<String> run =
+        start(
+            (context, input) -> {
+              Completion<Report> first = submit(context, "a");
+              Completion<Report> second = submit(context, "b");
+              return first.await().findings() + " " + second.await().findings();
+            });
+    String dropped = token("b");
+    client.restart(run.id(), 2, LaterSignals.DROP, "restart");
+    cluster.advance(Duration.ofSeconds(1));
+
+    assertRefused(Code.RUN_ENDED, "restarted", () -> client.complete(dropped, new Report(9)));
+    client.complete(token("a"), new Report(1));
+    client.complete(token("b"), new Report(2));
+
+    assertThat(client.handle(run.id()).result()).isEqualTo("\"1 2\"");
+  }
+
+  @Test
+  void aTokenIsRefusedAfterItsWorkflowIdWasReused() {
+    WorkflowHandle<String> run =
+        start((context, input) -> submit(context, "job" + input).await().toString());
+    client.terminate(run.id(), "test");
+    var _ = client.start("scan", run.id(), "1", StartOptions.DEFAULT.withIdReuse(IdReuse.IF_ENDED));
+
+    assertRefused(
+        Code.RUN_ENDED, "started again", () -> client.complete(token("job0"), new Report(1)));
   }
 
   @Test
@@ -197,6 +233,10 @@ class CompletionTest {
         Code.BAD_REQUEST, "findings", () -> client.completeJson(token, "{\"findings\":\"many\"}"));
     assertRefused(
         Code.BAD_REQUEST, "JSON", () -> client.completeJson(token, "{},\"failure\":\"x\""));
+    assertRefused(
+        Code.BAD_REQUEST,
+        "declares \"findings\"",
+        () -> client.completeJson(token, "{\"Findings\":1}"));
     assertRefused(Code.BAD_REQUEST, "null", () -> client.completeJson(token, "null"));
     assertRefused(
         Code.BAD_REQUEST,

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.simulation.workflow.SimRuntime;
 import io.raftoral.workflow.Delivery;
+import io.raftoral.workflow.HistoryDetails;
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RetryPolicy;
@@ -91,6 +92,54 @@ class SimulatedWorkersTest {
             .worker(worker -> worker.handle(RENDER, (title, effect) -> title + ".pdf"))
             .open();
     assertThat(cluster.start(Report::run, "w", "sales").result()).isEqualTo("sales.pdf");
+  }
+
+  @Test
+  void aHandlerThatIgnoresItsInterruptIsListedAsRunningAndNamedInTheHistory() {
+    var type =
+        open(
+            (context, title) ->
+                context
+                    .task(RENDER, title)
+                    .withRetry(RetryPolicy.NONE)
+                    .withTimeout(Duration.ofSeconds(1))
+                    .call());
+    var _ =
+        cluster
+            .client()
+            .worker()
+            .name("stuck")
+            .handle(
+                RENDER,
+                (title, effect) -> {
+                  try {
+                    Objects.requireNonNull(SimRuntime.ofEffect())
+                        .sleep(Duration.ofHours(1).toNanos());
+                  } catch (InterruptedException ignored) {
+                    SimRuntime runtime = Objects.requireNonNull(SimRuntime.ofEffect());
+                    runtime.sleep(Duration.ofSeconds(25).toNanos());
+                    begun.add("still hangs");
+                    runtime.sleep(Duration.ofSeconds(1).toNanos());
+                    runtime.schedule(8_000, () -> begun.add("has returned"));
+                  }
+                  return title;
+                })
+            .start();
+    assertThatThrownBy(cluster.client().start(type, "w", "sales")::result)
+        .hasMessageContaining("TimeoutException");
+
+    awaitBegun(1);
+    assertThat(cluster.client().tasks().status().workers())
+        .extracting(TaskStatus.ConnectedWorker::running)
+        .containsExactly(1);
+    awaitBegun(2);
+    assertThat(cluster.client().tasks().status().workers())
+        .extracting(TaskStatus.ConnectedWorker::running)
+        .containsExactly(0);
+    HistoryDetails history = cluster.client().historyDetails("w", "", 10);
+    assertThat(history.page().entries())
+        .map(entry -> history.worker(entry).orElse("none"))
+        .containsExactly("stuck", "none");
   }
 
   private static WorkflowCode<String, String> renderAndWait(String... titles) {

@@ -7,7 +7,10 @@ import io.micrometer.observation.ObservationHandler;
 import io.micrometer.observation.ObservationRegistry;
 import io.micrometer.observation.transport.ReceiverContext;
 import io.micrometer.observation.transport.SenderContext;
+import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.StartOptions;
+import io.raftoral.workflow.TaskType;
+import io.raftoral.workflow.Worker;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.tracing.RaftoralTraces;
@@ -22,13 +25,20 @@ class TracesTest {
   private final RaftoralTraces traces = new RaftoralTraces(registry());
 
   private final WorkflowType<String, String> order =
-      WorkflowType.of("order", 1, String.class, String.class, (context, none) -> {
-        context.sideEffect("charge", String.class, effect -> "receipt").call();
-        context.receive("paid", String.class);
-        return context.sideEffect("ship", String.class, effect -> "label").call();
-      });
+      WorkflowType.of(
+          "order",
+          1,
+          String.class,
+          String.class,
+          (context, none) -> {
+            context.sideEffect("charge", String.class, effect -> "receipt").call();
+            context.receive("paid", String.class);
+            return context.sideEffect("ship", String.class, effect -> "label").call();
+          });
 
-  /** What a tracer does: hands a context over with what is sent, and takes it from what is received. */
+  /**
+   * What a tracer does: hands a context over with what is sent, and takes it from what is received.
+   */
   private ObservationRegistry registry() {
     ObservationRegistry registry = ObservationRegistry.create();
     registry
@@ -40,7 +50,11 @@ class TracesTest {
                 if (context instanceof SenderContext<?> sender) {
                   send(sender);
                 }
-                spans.add(context.getContextualName() + (context instanceof ReceiverContext<?> from ? " in " + received(from) : ""));
+                spans.add(
+                    context.getContextualName()
+                        + (context instanceof ReceiverContext<?> from
+                            ? " in " + received(from)
+                            : ""));
               }
 
               @Override
@@ -56,28 +70,73 @@ class TracesTest {
   }
 
   private static <C> String received(ReceiverContext<C> receiver) {
-    return "trace " + receiver.getGetter().get(Objects.requireNonNull(receiver.getCarrier()), "traceparent");
+    return "trace "
+        + receiver.getGetter().get(Objects.requireNonNull(receiver.getCarrier()), "traceparent");
   }
 
   @Test
   void whatRunsOnAnotherNodeAfterAFailoverBelongsToTheTraceOfTheStart() {
     try (SimulatedCluster cluster =
-        SimulatedCluster.of(3).register(order).interceptor(traces).clientInterceptor(traces).build().open()) {
+        SimulatedCluster.of(3)
+            .register(order)
+            .interceptor(traces)
+            .clientInterceptor(traces)
+            .build()
+            .open()) {
       WorkflowHandle<String> run = cluster.client().start(order, "o-1", "");
       cluster.advance(Duration.ofDays(1));
       cluster.restartAll();
       run.signal("paid", "");
       assertThat(run.result()).isEqualTo("label");
     }
-    assertThat(spans).containsExactly("start order", "effect charge in trace 7", "signal paid", "effect ship in trace 7");
+    assertThat(spans)
+        .containsExactly(
+            "start order", "effect charge in trace 7", "signal paid", "effect ship in trace 7");
+  }
+
+  @Test
+  void theTraceOfAGatewaysCallerSpansTheStartTheAttemptAndTheWorker() {
+    TaskType<String, String> render =
+        TaskType.of("render", String.class, String.class).withRetry(RetryPolicy.NONE);
+    WorkflowType<String, String> report =
+        WorkflowType.of(
+            "report",
+            1,
+            String.class,
+            String.class,
+            (context, title) -> context.task(render, title).call());
+    try (SimulatedCluster cluster =
+            SimulatedCluster.of(1)
+                .register(report)
+                .interceptor(traces)
+                .clientInterceptor(traces)
+                .build()
+                .open();
+        Worker _ = cluster.client().worker().handle(render, (title, effect) -> title).start()) {
+      assertThat(
+              cluster
+                  .client()
+                  .start(report, "r", "sales", StartOptions.DEFAULT.withHeader("traceparent", "9"))
+                  .result())
+          .isEqualTo("sales");
+    }
+    assertThat(spans)
+        .containsExactly(
+            "start report in trace 9", "effect render in trace 9", "task render in trace 9");
   }
 
   @Test
   void aRunWithoutRoomForTheTraceBeginsWithout() {
     try (SimulatedCluster cluster =
-        SimulatedCluster.of(1).register(order).interceptor(traces).clientInterceptor(traces).build().open()) {
+        SimulatedCluster.of(1)
+            .register(order)
+            .interceptor(traces)
+            .clientInterceptor(traces)
+            .build()
+            .open()) {
       String full = "x".repeat(StartOptions.MAX_HEADER_BYTES - 1);
-      var _ = cluster.client().with(StartOptions.DEFAULT.withHeader("x", full)).start(order, "o-1", "");
+      var _ =
+          cluster.client().with(StartOptions.DEFAULT.withHeader("x", full)).start(order, "o-1", "");
       cluster.advance(Duration.ofMinutes(1));
     }
     assertThat(spans).containsExactly("start order", "effect charge in trace null");

@@ -10,8 +10,8 @@ import java.util.Optional;
  *
  * <p>The first response wins. It is kept if it arrives before the wait, and it never completes
  * another completion, even one with the same name. Like a signal, it is delivered to one branch,
- * which may read it repeatedly. A completion ends with its run: it does not survive
- * continue-as-new.
+ * which may read it repeatedly. A completion ends with its run: after continue-as-new, a response
+ * is refused with {@code RUN_ENDED}.
  *
  * @param <T> the result type
  * @see WorkflowContext#completion(String, Class)

@@ -634,6 +634,14 @@ public interface RaftoralClient extends AutoCloseable {
   }
 
   /**
+   * Like {@link #history(String, String, int)}, and also returns which worker executed each task.
+   */
+  default HistoryDetails historyDetails(String id, String pageToken, int limit) {
+    HistoryPage page = history(id, pageToken, limit);
+    return () -> page;
+  }
+
+  /**
    * Streams a run's entire journal, fetching pages lazily.
    *
    * @throws RefusedException with code {@code UNKNOWN_WORKFLOW} if no run has this ID; thrown when

@@ -43,7 +43,8 @@ public record TaskStatus(
    * A connected worker.
    *
    * @param tasks the names of the tasks that it handles, sorted
-   * @param running how many executions are leased to it
+   * @param running how many executions are leased to it, plus its handlers that have not returned
+   *     since their executions ended
    * @param lastSeen the time since its last request
    */
   public record ConnectedWorker(String name, List<String> tasks, int running, Duration lastSeen) {

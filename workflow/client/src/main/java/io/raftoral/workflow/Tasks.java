@@ -110,6 +110,21 @@ public interface Tasks {
   Receipt fail(String execution, TaskFailure failure);
 
   /**
+   * Ends an execution with a failure and its stack trace.
+   *
+   * @param stack the frames, innermost first. The first 12 are kept, and are never encrypted
+   */
+  default Receipt fail(String execution, TaskFailure failure, List<String> stack) {
+    return fail(execution, failure);
+  }
+
+  /**
+   * Reports how many of a worker's handlers still run although their executions have ended. {@link
+   * #status} counts them as running for the next 15 seconds. Does not wait for the nodes.
+   */
+  default void reportAbandoned(String worker, List<String> names, int handlers) {}
+
+  /**
    * Returns an execution that was never started. Another worker receives the task, in the same
    * attempt.
    */

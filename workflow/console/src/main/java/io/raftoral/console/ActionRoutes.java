@@ -47,14 +47,14 @@ final class ActionRoutes {
 
   List<Route> routes() {
     return List.of(
-        Route.post("/runs", this::start).requiring(Permission.START),
+        Route.post("/runs", this::start).with("values").requiring(Permission.START),
         Route.post("/runs/{id}/signals/{name}", this::signal)
             .with("run")
             .requiring(Permission.START),
-        Route.post("/runs/{id}/updates/{name}", this::update)
+        Route.post("/runs/{id}/updates/{name}", this::update).with("values")
             .with("run")
             .requiring(Permission.UPDATE),
-        Route.post("/runs/{id}/queries/{name}", this::query).requiring(Permission.READ),
+        Route.post("/runs/{id}/queries/{name}", this::query).with("values").requiring(Permission.READ),
         Route.post("/runs/{id}/cancel", this::cancel).with("run"),
         Route.post("/runs/{id}/terminate", this::terminate).with("run"),
         Route.post("/runs/{id}/restart", this::restart).with("run"),
@@ -73,13 +73,14 @@ final class ActionRoutes {
       @Nullable Long delayMs,
       @Nullable IdReuse again,
       @Nullable Signal signal,
-      @Nullable QueueBody queue) {}
+      @Nullable QueueBody queue,
+      @Nullable Map<String, @Nullable String> headers) {}
 
   private HttpAnswer start(Call call) {
     Start start = call.body(Start.class);
     String type = required("type", start.type());
     String id = required("id", start.id());
-    String input = String.valueOf(Objects.requireNonNullElse(start.input(), "null"));
+    String input = call.value("/input");
     IdReuse again = Objects.requireNonNullElse(start.again(), IdReuse.NEVER);
     StartOptions options =
         new StartOptions(start.timeoutMs() == null ? null : Duration.ofMillis(start.timeoutMs()))
@@ -98,13 +99,15 @@ final class ActionRoutes {
     Signal signal = start.signal();
     if (signal != null) {
       String name = required("signal.name", signal.name());
-      String value = String.valueOf(Objects.requireNonNullElse(signal.value(), "null"));
+      String value = call.value("/signal/value");
       options = options.withSignalJson(name, value);
       shell.option("signal", name + "=" + value);
     }
     if (start.queue() != null) {
       options = options.withQueue(start.queue().entry(shell));
     }
+    options = StartHeaders.addTo(options, start.headers(), call);
+    options.headers().forEach((name, value) -> shell.option("header", name + "=" + value));
     String command = shell.about(type, id);
     if (call.dryRun()) {
       return Json.ok(new DoneView(false, command));
@@ -160,6 +163,7 @@ final class ActionRoutes {
   }
 
   private HttpAnswer update(Call call) {
+    Values values = Values.whole(call);
     String id = call.path("id");
     String name = call.path("name");
     String value = call.json();
@@ -170,8 +174,7 @@ final class ActionRoutes {
             new DoneView(
                 true,
                 command,
-                Values.AS_JSON.show(
-                    clientFor(call).update(id, name, call.idempotencyKey(), value))));
+                values.show(clientFor(call).update(id, name, call.idempotencyKey(), value))));
   }
 
   private HttpAnswer query(Call call) {
@@ -182,7 +185,7 @@ final class ActionRoutes {
     return call.dryRun()
         ? Json.ok(new DoneView(false, command))
         : Json.ok(
-            new DoneView(true, command, Values.AS_JSON.show(client.query(id, name, argument))));
+            new DoneView(true, command, Values.whole(call).show(client.query(id, name, argument))));
   }
 
   private record Reason(@Nullable String reason) {

@@ -8,6 +8,7 @@ import io.raftoral.console.web.Json;
 import io.raftoral.console.web.Problem.ProblemException;
 import io.raftoral.console.web.Route;
 import io.raftoral.transport.http.HttpAnswer;
+import io.raftoral.workflow.HistoryDetails;
 import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.HistoryPage;
 import io.raftoral.workflow.RaftoralClient;
@@ -64,15 +65,14 @@ final class JournalRoutes {
     if (!call.wantsLines()) {
       String token = Objects.requireNonNullElse(call.text("pageToken"), beginning);
       return Json.ok(
-          JournalView.of(
-              page(
-                  id,
-                  token,
-                  call.number("limit", 1, HistoryPage.MAX_PAGE_SIZE, HistoryPage.MAX_PAGE_SIZE)),
+          page(
+              id,
+              token,
+              call.number("limit", 1, HistoryPage.MAX_PAGE_SIZE, HistoryPage.MAX_PAGE_SIZE),
               values));
     }
     // Asked for now, so that a run which does not exist is a problem and not an empty stream.
-    HistoryPage first = client.history(id, beginning);
+    HistoryDetails first = fullPage(id, beginning);
     return new HttpAnswer(
         200,
         Map.of(
@@ -80,9 +80,12 @@ final class JournalRoutes {
             "Content-Disposition", "attachment; filename=\"journal.ndjson\""),
         new HttpAnswer.Streamed(
             sink -> {
-              for (HistoryPage page = first; ; page = client.history(id, page.nextPageToken())) {
+              for (HistoryDetails details = first;
+                  ;
+                  details = fullPage(id, details.page().nextPageToken())) {
+                HistoryPage page = details.page();
                 for (HistoryEntry entry : page.entries()) {
-                  sink.write(Json.line(EntryView.of(entry, values)));
+                  sink.write(Json.line(EntryView.of(entry, details, values)));
                 }
                 if (page.nextPageToken().isEmpty()) {
                   return;
@@ -95,25 +98,33 @@ final class JournalRoutes {
    * A page of so many positions at most. Nodes of release 0.2.0 and older give whole pages all the
    * same: the token of a part of one names the last position that was told.
    */
-  private HistoryPage page(String id, String token, int limit) {
+  private JournalView page(String id, String token, int limit, Values values) {
     int told = token.indexOf(TOLD);
     String of = told < 0 ? token : token.substring(0, told);
     String last = told < 0 ? "" : token.substring(told + 1);
-    HistoryPage page = client.history(id, of, last.isEmpty() ? limit : HistoryPage.MAX_PAGE_SIZE);
+    HistoryDetails details =
+        client.historyDetails(id, of, last.isEmpty() ? limit : HistoryPage.MAX_PAGE_SIZE);
+    HistoryPage page = details.page();
     int from = last.isEmpty() ? 0 : after(page, last);
     while (from < 0 && !page.nextPageToken().isEmpty()) {
       of = page.nextPageToken();
-      page = client.history(id, of);
+      details = fullPage(id, of);
+      page = details.page();
       from = after(page, last);
     }
     if (from < 0) {
       throw ProblemException.badRequest("\"" + token + "\" is not a page token of this journal");
     }
     int to = Math.min(page.entries().size(), from + limit);
-    return to == page.entries().size()
-        ? new HistoryPage(page.entries().subList(from, to), page.nextPageToken())
-        : new HistoryPage(
-            page.entries().subList(from, to), of + TOLD + place(page.entries().get(to - 1)));
+    String next =
+        to == page.entries().size()
+            ? page.nextPageToken()
+            : of + TOLD + place(page.entries().get(to - 1));
+    return JournalView.of(new HistoryPage(page.entries().subList(from, to), next), details, values);
+  }
+
+  private HistoryDetails fullPage(String id, String token) {
+    return client.historyDetails(id, token, HistoryPage.MAX_PAGE_SIZE);
   }
 
   private static int after(HistoryPage page, String last) {
@@ -248,9 +259,10 @@ final class JournalRoutes {
         String name,
         Payload value,
         @Nullable String key,
-        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Payload input) {
+        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Payload input,
+        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String worker) {
       /** A position as the client says it. */
-      static EntryView of(HistoryEntry entry, Values values) {
+      static EntryView of(HistoryEntry entry, HistoryDetails details, Values values) {
         return new EntryView(
             entry.branch(),
             entry.position(),
@@ -260,14 +272,15 @@ final class JournalRoutes {
             entry.name(),
             values.show(entry.value()),
             entry.key().isEmpty() ? null : entry.key(),
-            entry.input().isEmpty() ? null : values.show(entry.input()));
+            entry.input().isEmpty() ? null : values.show(entry.input()),
+            details.worker(entry).orElse(null));
       }
     }
 
     /** A page as the client says it. */
-    static JournalView of(HistoryPage page, Values values) {
+    static JournalView of(HistoryPage page, HistoryDetails details, Values values) {
       return new JournalView(
-          page.entries().stream().map(entry -> EntryView.of(entry, values)).toList(),
+          page.entries().stream().map(entry -> EntryView.of(entry, details, values)).toList(),
           page.nextPageToken().isEmpty() ? null : page.nextPageToken());
     }
   }

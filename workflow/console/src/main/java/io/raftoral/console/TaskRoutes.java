@@ -33,7 +33,6 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.util.RawValue;
 
 /**
  * The worker protocol over HTTP, and the list of open tasks. The console keeps no state about
@@ -73,13 +72,13 @@ final class TaskRoutes {
   List<Route> routes() {
     return List.of(
         Route.get("/tasks", this::list, "task").requiring(Permission.READ_TASKS),
-        workerRoute("/tasks/take", this::take).asLongPoll(),
-        workerRoute("/tasks/{execution}/heartbeat", this::heartbeat),
-        workerRoute("/tasks/{execution}/result", this::result),
+        workerRoute("/tasks/take", this::take).with("values").asLongPoll(),
+        workerRoute("/tasks/{execution}/heartbeat", this::heartbeat).with("values"),
+        workerRoute("/tasks/{execution}/result", this::result).with("values"),
         workerRoute(
             "/tasks/{execution}/release",
             call -> answer(tasks(call).release(call.path("execution")))),
-        new Route("POST", "/completions/{token}", Permission.COMPLETE, this::complete, Set.of()));
+        new Route("POST", "/completions/{token}", Permission.COMPLETE, this::complete, Set.of()).with("values"));
   }
 
   /**
@@ -144,6 +143,7 @@ final class TaskRoutes {
       @Nullable String worker,
       @Nullable List<@Nullable String> tasks,
       @Nullable Long max,
+      @Nullable Long abandoned,
       @Nullable Long leaseMs,
       @Nullable Long waitMs) {}
 
@@ -164,14 +164,23 @@ final class TaskRoutes {
     if (denial != null) {
       throw new ProblemException(403, "FORBIDDEN", denial);
     }
-    int max = (int) inRange("max", body.max(), 1, MAX_EXECUTIONS, 1);
+    Values values = Values.whole(call);
+    int max = (int) inRange("max", body.max(), body.abandoned() == null ? 1 : 0, MAX_EXECUTIONS, 1);
+    if (body.abandoned() != null) {
+      tasks.reportAbandoned(
+          worker, names, (int) inRange("abandoned", body.abandoned(), 0, Integer.MAX_VALUE, 0));
+    }
+    if (max == 0) {
+      return Json.ok(new TakenView(List.of()));
+    }
     Duration wait =
         Duration.ofMillis(inRange("waitMs", body.waitMs(), 0, MAX_WAIT_MS, DEFAULT_WAIT_MS));
     Duration lease =
         body.leaseMs() == null ? Worker.DEFAULT_LEASE : Duration.ofMillis(body.leaseMs());
     List<Tasks.Execution> taken =
         whileConnected(connected -> tasks.take(worker, names, max, lease, wait, connected));
-    return Json.ok(new TakenView(taken.stream().map(ExecutionView::of).toList()));
+    return Json.ok(
+        new TakenView(taken.stream().map(each -> ExecutionView.of(each, values)).toList()));
   }
 
   /**
@@ -234,7 +243,7 @@ final class TaskRoutes {
 
   private HttpAnswer heartbeat(Call call) {
     JsonNode progress = call.body(HeartbeatBody.class).progress();
-    String json = progress == null || progress.isNull() ? null : progress.toString();
+    String json = progress == null || progress.isNull() ? null : call.value("/progress");
     return answer(tasks(call).heartbeat(call.path("execution"), json));
   }
 
@@ -244,7 +253,14 @@ final class TaskRoutes {
       @Nullable Boolean retryable,
       @Nullable Long retryAfterMs,
       @Nullable Boolean timedOut,
+      @Nullable List<@Nullable String> stack,
       @Nullable Map<String, JsonNode> fields) {
+
+    List<String> frames() {
+      return stack == null
+          ? List.of()
+          : stack.stream().map(frame -> Objects.requireNonNullElse(frame, "")).toList();
+    }
 
     Tasks.TaskFailure toFailure() {
       if (type == null || type.isBlank()) {
@@ -285,8 +301,8 @@ final class TaskRoutes {
     String execution = call.path("execution");
     return answer(
         body.failure() == null
-            ? tasks(call).complete(execution, String.valueOf(body.value()))
-            : tasks(call).fail(execution, body.failure().toFailure()));
+            ? tasks(call).complete(execution, call.value("/value"))
+            : tasks(call).fail(execution, body.failure().toFailure(), body.failure().frames()));
   }
 
   private record CompletionBody(@Nullable JsonNode value, @Nullable Reason failure) {
@@ -298,7 +314,7 @@ final class TaskRoutes {
     requireValueOrFailure(body.value(), body.failure());
     RaftoralClient acting = client.strict().actingFor(call.caller().user());
     if (body.failure() == null) {
-      acting.completeJson(call.path("token"), String.valueOf(body.value()));
+      acting.completeJson(call.path("token"), call.value("/value"));
     } else if (body.failure().message() == null) {
       throw ProblemException.badRequest("the body needs \"failure.message\"");
     } else {
@@ -377,8 +393,8 @@ final class TaskRoutes {
   record ExecutionView(
       String id,
       String task,
-      RawValue input,
-      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable RawValue progress,
+      Values.Payload input,
+      @JsonInclude(JsonInclude.Include.NON_NULL) Values.@Nullable Payload progress,
       String workflow,
       String workflowType,
       int attempt,
@@ -387,13 +403,13 @@ final class TaskRoutes {
       long fencingToken,
       Map<String, String> headers,
       long leaseMs) {
-    static ExecutionView of(Tasks.Execution execution) {
+    static ExecutionView of(Tasks.Execution execution, Values values) {
       EffectContext effect = execution.effect();
       return new ExecutionView(
           execution.id(),
           effect.effect(),
-          new RawValue(execution.inputJson()),
-          execution.progressJson() == null ? null : new RawValue(execution.progressJson()),
+          values.verbatim(execution.inputJson()),
+          execution.progressJson() == null ? null : values.verbatim(execution.progressJson()),
           effect.workflowId(),
           effect.workflowType(),
           effect.attempt(),

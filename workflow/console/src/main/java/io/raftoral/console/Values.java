@@ -4,13 +4,13 @@ import com.fasterxml.jackson.annotation.JsonValue;
 import io.raftoral.console.web.Call;
 import io.raftoral.console.web.Json;
 import io.raftoral.workflow.payload.Envelopes;
-import java.util.List;
 import tools.jackson.databind.util.RawValue;
 
 /**
  * How a client wants the values of workflows.
  *
- * @param asText whether as text in place of JSON, since not every language keeps the digits of every number
+ * @param asText whether as text in place of JSON, since not every language keeps the digits of
+ *     every number
  * @param chars how much of each text
  */
 public record Values(boolean asText, int chars) {
@@ -19,19 +19,31 @@ public record Values(boolean asText, int chars) {
   /** For answers that are values. */
   public static final Values AS_JSON = new Values(false, MOST);
 
-  /** As the request says. */
-  public static Values of(Call call) {
-    return new Values(
-        call.word("values", List.of("json", "text"), "json").equals("text"), call.number("valueChars", 0, MOST, MOST));
+  /** For values that a program processes, and which are therefore never truncated. */
+  static Values whole(Call call) {
+    return new Values(call.hasTextValues(), Integer.MAX_VALUE);
   }
 
-  /** A value, spelled as it was stored; a text if it is no JSON, such as the trace of a failure, or if it is encrypted. */
+  /** As the request says. */
+  public static Values of(Call call) {
+    return new Values(call.hasTextValues(), call.number("valueChars", 0, MOST, MOST));
+  }
+
+  /**
+   * A value, spelled as it was stored; a text if it is no JSON, such as the trace of a failure, or
+   * if it is encrypted.
+   */
   public Payload show(String value) {
     String stored = Envelopes.NONE.show(value);
     if (asText) {
       return new Payload(new Payload.ValueText(cut(stored, chars), stored.length()));
     }
     return new Payload(Json.isJson(stored) ? new RawValue(stored) : stored);
+  }
+
+  /** Returns plain JSON unchanged. */
+  Payload verbatim(String json) {
+    return new Payload(asText ? new Payload.ValueText(json, json.length()) : new RawValue(json));
   }
 
   /** The beginning of a text, without half a character at its end. */

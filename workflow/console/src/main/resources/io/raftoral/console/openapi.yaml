@@ -13,6 +13,7 @@ info:
     **Values** of workflows (inputs, results, variables, signals, update and query results) are JSON and are embedded in responses.
     To preserve their exact text, such as numbers with more digits than your language supports, pass `values=text`:
     each value is then an object `{"text": "…", "length": 12}` with the JSON as a string, truncated after `valueChars` characters.
+    Values in the fields of the request then have this form too, and may omit `length`. A body that is itself a value stays plain JSON.
 
     **Idempotency.** A start, signal, update, cancellation, termination, restart, purge or batch with the same `Idempotency-Key` is
     applied once, however often and at whichever node it arrives (for a batch: at the same console). A request without the header
@@ -217,6 +218,9 @@ paths:
       summary: Start a run, or return the existing one
       description: The same ID identifies the same run. Once this responds, the run survives the failure of any minority of nodes.
       parameters:
+        - {name: traceparent, in: header, description: "W3C trace context. It becomes a header of the run, unless the body has one", schema: {type: string}}
+        - {name: tracestate, in: header, description: "Stored together with `traceparent`", schema: {type: string}}
+        - {$ref: "#/components/parameters/values"}
         - {$ref: "#/components/parameters/idempotencyKey"}
         - {$ref: "#/components/parameters/dryRun"}
       requestBody:
@@ -436,6 +440,7 @@ paths:
         If the workflow rejects the update, the error code is `UPDATE_REFUSED`. On a timeout it is `OUTCOME_UNKNOWN`:
         repeat the request with the same `Idempotency-Key` to continue waiting.
       parameters:
+        - {$ref: "#/components/parameters/values"}
         - {$ref: "#/components/parameters/idempotencyKey"}
         - {$ref: "#/components/parameters/meantRun"}
         - {$ref: "#/components/parameters/dryRun"}
@@ -454,6 +459,7 @@ paths:
       summary: Query a run; allowed for readers
       description: The name is a query of the workflow type or a replicated variable. Suspended and finished runs can be queried too.
       parameters:
+        - {$ref: "#/components/parameters/values"}
         - {$ref: "#/components/parameters/dryRun"}
       requestBody: {$ref: "#/components/requestBodies/Value"}
       responses:
@@ -866,6 +872,7 @@ paths:
     post:
       tags: [tasks]
       operationId: takeTasks
+      parameters: [{$ref: "#/components/parameters/values"}]
       summary: Wait for tasks and lease them
       description: |
         A long poll. Nothing is leased after the caller has disconnected. The lease starts before the response is sent, so
@@ -884,6 +891,7 @@ paths:
     post:
       tags: [tasks]
       operationId: sendHeartbeat
+      parameters: [{$ref: "#/components/parameters/values"}]
       summary: Renew an execution's lease, and optionally report progress
       description: |
         Status 410 means that the worker must stop the task.
@@ -899,6 +907,7 @@ paths:
     post:
       tags: [tasks]
       operationId: sendResult
+      parameters: [{$ref: "#/components/parameters/values"}]
       summary: End an execution with a value or a failure
       description: |
         The first result wins, and sending it again is safe. An accepted result is in the node's memory and not committed
@@ -928,10 +937,11 @@ paths:
     post:
       tags: [tasks]
       operationId: sendCompletion
+      parameters: [{$ref: "#/components/parameters/values"}]
       summary: Respond to a completion that a workflow waits for
       description: |
         The response is committed when this returns. The first response wins: the same one again succeeds, and a different
-        one is rejected with `ID_IN_USE`.
+        one is rejected with `ID_IN_USE`. If the token's run has ended or continued as new, the code is `RUN_ENDED`.
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: "#/components/schemas/CompletionResponse"}}}
@@ -1244,7 +1254,7 @@ components:
             properties:
               worker: {type: string}
               tasks: {type: array, items: {type: string}}
-              running: {type: integer}
+              running: {type: integer, description: "Leased executions, plus handlers that have not returned since theirs ended"}
               lastSeenMs: {type: integer, format: int64, description: "The time since its last request"}
         unresponsiveNodes: {type: array, items: {type: string}, description: "Nodes that did not respond or run an older release"}
 
@@ -1254,7 +1264,8 @@ components:
       properties:
         worker: {type: string, description: "The name of this process: 1 to 128 ASCII letters, digits, dots, underscores and dashes"}
         tasks: {type: array, minItems: 1, maxItems: 256, items: {type: string}, description: "The names of the tasks that it handles"}
-        max: {type: integer, minimum: 1, maximum: 1000, default: 1, description: "The worker's free capacity"}
+        max: {type: integer, minimum: 0, maximum: 1000, default: 1, description: "The worker's free capacity. 0 needs `abandoned`, and returns immediately"}
+        abandoned: {type: integer, minimum: 0, description: "Handlers that still run although their executions have ended. They are listed as running for 15 s"}
         leaseMs: {type: integer, minimum: 1000, maximum: 600000, default: 10000, description: "How long the node waits for each heartbeat"}
         waitMs: {type: integer, minimum: 0, maximum: 30000, default: 20000, description: "How long to wait for a task"}
 
@@ -1307,6 +1318,7 @@ components:
                 True if a call timed out and may still take effect. The failure is recorded as `java.util.concurrent.TimeoutException`,
                 and the outcome of an at-most-once task is unknown. Cannot be combined with `retryAfterMs`.
             fields: {type: object, additionalProperties: true, description: "Further details, by name"}
+            stack: {type: array, items: {type: string}, description: "Stack frames, innermost first. The first 12 are kept, and are never encrypted"}
 
     CompletionResponse:
       type: object
@@ -1625,6 +1637,7 @@ components:
         value: {$ref: "#/components/schemas/Value", description: "A failure's stack trace is a string"}
         key: {type: [string, "null"], description: "The idempotency key of a side effect's attempt; the first attempt's key identifies the side effect"}
         input: {$ref: "#/components/schemas/Value", description: "The side effect's arguments, if it records them; only on the first attempt"}
+        worker: {type: string, description: "The worker that executed this attempt of a task"}
 
     JournalPage:
       type: object
@@ -1779,6 +1792,7 @@ components:
         input: {description: "The workflow's input; defaults to null"}
         timeoutMs: {type: [integer, "null"], format: int64, minimum: 1, description: "How long the run may take"}
         delayMs: {type: [integer, "null"], format: int64, minimum: 0, description: "The delay before the workflow code starts"}
+        headers: {type: object, additionalProperties: {type: string}, description: "The run's headers, which its side effects, tasks and children receive"}
         again: {type: string, enum: [NEVER, IF_FAILED, IF_ENDED], default: NEVER, description: "Whether to start a new run if the latest run of this workflow ID has ended"}
         signal:
           description: A signal sent atomically with the start, whether the run is new or already exists

@@ -1,6 +1,7 @@
 package io.raftoral.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftoral.console.TestConsole.Reply;
@@ -9,6 +10,7 @@ import io.raftoral.workflow.Completion;
 import io.raftoral.workflow.ConsoleOptions;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.EncryptionKeys;
+import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
@@ -26,6 +28,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -48,6 +51,7 @@ import tools.jackson.databind.JsonNode;
 class HttpWorkerTest {
   private static final String WORKER_TOKEN = "0123456789abcdef-worker";
   private static final String READER_TOKEN = "0123456789abcdef-reader";
+  private static final String OPERATOR_TOKEN = "0123456789abcdef-operator";
   private static final String[] WORKER = {"Authorization", "Bearer " + WORKER_TOKEN};
   private static final String[] READER = {"Authorization", "Bearer " + READER_TOKEN};
   private static final BlockingQueue<String> COMPLETION_TOKENS = new LinkedBlockingQueue<>();
@@ -103,6 +107,20 @@ class HttpWorkerTest {
             }
           });
 
+  private static final WorkflowType<Object, Object> RELAY =
+      WorkflowType.of(
+          "relay",
+          1,
+          Object.class,
+          Object.class,
+          (context, input) ->
+              context
+                  .task(
+                      TaskType.of(context.workflowId(), Object.class, Object.class)
+                          .withRetry(RetryPolicy.NONE),
+                      input)
+                  .call());
+
   @TempDir private static Path directory;
   private static TestConsole console;
 
@@ -111,11 +129,16 @@ class HttpWorkerTest {
     Path tokens =
         Files.writeString(
             directory.resolve("tokens"),
-            "worker py " + WORKER_TOKEN + "\nreader wall " + READER_TOKEN);
+            "worker py "
+                + WORKER_TOKEN
+                + "\nreader wall "
+                + READER_TOKEN
+                + "\noperator ops "
+                + OPERATOR_TOKEN);
     console =
         TestConsole.open(
             directory.resolve("n1"),
-            List.of(RENDER, SCAN, PAY),
+            List.of(RENDER, SCAN, PAY, RELAY),
             ConsoleOptions.on("127.0.0.1:0").withTokens(tokens));
   }
 
@@ -194,6 +217,115 @@ class HttpWorkerTest {
         "DUPLICATE_RESULT",
         execution.get("id").asString());
     assertThat(resultOf("plain")).isEqualTo("first");
+  }
+
+  private static String json(String singleQuoted) {
+    return singleQuoted.replace('\'', '"');
+  }
+
+  @Test
+  void aMisspelledPropertyIsRejectedWithBothNames() {
+    start("misspelled");
+    assertProblem(
+        send(take("misspelled"), "result", json("{'value': {'Text': 'a'}}")),
+        422,
+        "RESULT_MALFORMED",
+        json("has 'Text', but Page declares 'text'"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"json", "text"})
+  void numbersKeepTheirDigitsAndTheHistoryNamesTheWorker(String form) {
+    String numbers = "[9007199254740993,0.10000000000000000001e0,-0.0]";
+    String value =
+        form.equals("json")
+            ? numbers
+            : json("{'text':'" + numbers + "','length':" + numbers.length() + "}");
+    String query = "?values=" + form;
+    String start = json("{'type': 'relay', 'id': '" + form + "', 'input': " + value + "}");
+    assertThat(
+            console
+                .post("/runs" + query, start, "Authorization", "Bearer " + OPERATOR_TOKEN)
+                .status())
+        .isEqualTo(200);
+
+    Reply taken = console.post("/tasks/take" + query, takeBody(form, 600_000), WORKER);
+    assertThat(taken.body()).contains("\"input\":" + value);
+    JsonNode execution = taken.json().at("/executions/0");
+    for (String invalid : List.of("1", "{'text': '[1'}", "{'text': '1', 'page': 2}")) {
+      assertProblem(
+          send(execution, "result?values=text", json("{'value': " + invalid + "}")),
+          400,
+          "BAD_REQUEST",
+          "string of JSON");
+    }
+    assertThat(send(execution, "result" + query, "{\"value\": " + value + "}").status())
+        .isEqualTo(200);
+
+    assertThat(console.get("/runs/" + form + "/result" + query, READER).body()).contains(value);
+    assertThat(
+            console
+                .get("/runs/" + form + "/journal", READER)
+                .json()
+                .at("/entries/0/worker")
+                .asString())
+        .isEqualTo("w-" + form);
+  }
+
+  @Test
+  void aFailureWithARetryDelayKeepsItsTypeAndStack() {
+    String failure =
+        json(
+            "{'failure': {'type': 'Busy', 'message': 'later', 'retryAfterMs': 3600000, 'stack': ['jobs.pay(jobs.py:7)']}}");
+    var run = console.client().start(RELAY, "busy-once", 1);
+    assertThat(send(take("busy-once"), "result", failure).status()).isEqualTo(200);
+    assertThatThrownBy(run::result)
+        .hasMessageContaining("Busy: later")
+        .hasMessageNotContaining("RetryLater")
+        .hasStackTraceContaining("jobs.pay(jobs.py:7)");
+
+    start("delayed");
+    assertThat(send(take("delayed"), "result", failure).status()).isEqualTo(200);
+    HistoryEntry timer =
+        await()
+            .until(
+                () -> console.client().history("delayed").toList(), entries -> entries.size() > 1)
+            .get(1);
+    assertThat(Instant.parse(timer.value())).isAfter(timer.time().plus(Duration.ofMinutes(50)));
+  }
+
+  @Test
+  void aTaskReceivesTheHeadersAndTheTraceContextOfTheFirstStart() {
+    String start =
+        json("{'type': 'relay', 'id': 'traced', 'input': 1, 'headers': {'tenant': 'a'}}");
+    String trace = "00-" + "a".repeat(32) + "-" + "b".repeat(16) + "-01";
+    for (String parent : List.of(trace, trace.replace('b', 'c'), "invalid")) {
+      assertThat(
+              console
+                  .post(
+                      "/runs",
+                      start,
+                      "Authorization",
+                      "Bearer " + OPERATOR_TOKEN,
+                      "traceparent",
+                      parent,
+                      "tracestate",
+                      "v=1")
+                  .status())
+          .isEqualTo(200);
+    }
+    assertThat(take("traced").get("headers").toString())
+        .isEqualTo(json("{'tenant':'a','traceparent':'" + trace + "','tracestate':'v=1'}"));
+  }
+
+  @Test
+  void abandonedHandlersAreListedAsRunning() {
+    for (int count : new int[] {3, 0}) {
+      String report =
+          json("{'worker': 'hung', 'tasks': ['hang'], 'max': 0, 'abandoned': " + count + "}");
+      assertThat(console.post("/tasks/take", report, WORKER).status()).isEqualTo(200);
+      await().until(() -> list("hang").at("/workers/0/running").asInt(-1) == count);
+    }
   }
 
   @Test

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import java.math.BigDecimal;
 import io.raftoral.transport.testing.FreePorts;
 import io.raftoral.transport.testing.TestAuthority;
 import io.raftoral.transport.tls.TlsFiles;
@@ -20,6 +19,7 @@ import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.Tls;
 import io.raftoral.workflow.WorkflowType;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -63,12 +63,28 @@ class PythonWorkerIT {
 
   record Price(long itemId, BigDecimal amount) {}
 
-/** Calls the task that has the name of the workflow ID, with a heartbeat timeout below the heartbeat interval. */
-private static final WorkflowType<Price, Price> PRICE = WorkflowType.of("price", 1, Price.class, Price.class, (context, price) -> {
- var _ = context.receive("go", Boolean.class);
- return context.task(TaskType.of(context.workflowId(), Price.class, Price.class).withRetry(RetryPolicy.NONE), price).withHeartbeatTimeout(Duration.ofMillis(1_500)).call(); });
+  /**
+   * Calls the task that has the name of the workflow ID, with a heartbeat timeout below the
+   * heartbeat interval.
+   */
+  private static final WorkflowType<Price, Price> PRICE =
+      WorkflowType.of(
+          "price",
+          1,
+          Price.class,
+          Price.class,
+          (context, price) -> {
+            var _ = context.receive("go", Boolean.class);
+            return context
+                .task(
+                    TaskType.of(context.workflowId(), Price.class, Price.class)
+                        .withRetry(RetryPolicy.NONE),
+                    price)
+                .withHeartbeatTimeout(Duration.ofMillis(1_500))
+                .call();
+          });
 
-@TempDir private Path directory;
+  @TempDir private Path directory;
   private final List<RaftoralNode> nodes = new ArrayList<>();
   private final List<Process> processes = new ArrayList<>();
   private List<String> consoles = List.of();
@@ -93,7 +109,9 @@ private static final WorkflowType<Price, Price> PRICE = WorkflowType.of("price",
 
   @BeforeEach
   void startCluster() throws IOException {
-    Path tokens = Files.writeString(directory.resolve("tokens"), "worker py " + TOKEN + "\noperator ops " + TOKEN + "-ops");
+    Path tokens =
+        Files.writeString(
+            directory.resolve("tokens"), "worker py " + TOKEN + "\noperator ops " + TOKEN + "-ops");
     Map<String, String> peers = new TreeMap<>();
     List.of("n1", "n2", "n3").forEach(name -> peers.put(name, "127.0.0.1:" + FreePorts.next()));
     peers.forEach(
@@ -105,7 +123,8 @@ private static final WorkflowType<Price, Price> PRICE = WorkflowType.of("price",
                     .dataDir(directory.resolve(name))
                     .owners(Owners.EVERY_NODE)
                     .console(ConsoleOptions.on("127.0.0.1:0").withTokens(tokens))
-                    .register(COUNT).register(PRICE)
+                    .register(COUNT)
+                    .register(PRICE)
                     .start()));
     await()
         .atMost(PATIENCE)
@@ -138,9 +157,12 @@ private static final WorkflowType<Price, Price> PRICE = WorkflowType.of("price",
 
   private PythonProcess startWorker(String token, Map<String, String> environment)
       throws IOException {
-    return startPython("examples/python/word_count.py", token, environment); }
+    return startPython("examples/python/word_count.py", token, environment);
+  }
 
-private PythonProcess startPython(String script, String token, Map<String, String> environment) throws IOException { Path output = directory.resolve("worker-" + processes.size() + ".log");
+  private PythonProcess startPython(String script, String token, Map<String, String> environment)
+      throws IOException {
+    Path output = directory.resolve("worker-" + processes.size() + ".log");
     ProcessBuilder builder =
         new ProcessBuilder("python3", "-B", ROOT.resolve(script).toString())
             .redirectErrorStream(true)
@@ -156,7 +178,7 @@ private PythonProcess startPython(String script, String token, Map<String, Strin
                 "RAFTORAL_LEASE_SECONDS",
                 "3"));
     builder.environment().put("PYTHONPATH", ROOT.resolve("python/src").toString());
-builder.environment().putAll(environment);
+    builder.environment().putAll(environment);
     processes.add(builder.start());
     return new PythonProcess(processes.getLast(), output);
   }
@@ -201,11 +223,13 @@ builder.environment().putAll(environment);
     assertThat(successor.log()).contains("Counting next from page 0, attempt 1");
   }
 
-  @Test void valuesHeadersAndFailuresPassBetweenThePythonClientAndWorker() throws Exception {
-PythonProcess script = startPython("python/tests/against_cluster.py", TOKEN + "-ops", Map.of());
-assertThat(script.process().waitFor()).as(script.log()).isZero(); }
+  @Test
+  void valuesHeadersAndFailuresPassBetweenThePythonClientAndWorker() throws Exception {
+    PythonProcess script = startPython("python/tests/against_cluster.py", TOKEN + "-ops", Map.of());
+    assertThat(script.process().waitFor()).as(script.log()).isZero();
+  }
 
-@Test
+  @Test
   void aWorkerUsesTlsOnlyWithAConsoleThatItTrusts() throws Exception {
     TlsFiles files = new TestAuthority(directory).issueServer("console");
     ConsoleOptions options =

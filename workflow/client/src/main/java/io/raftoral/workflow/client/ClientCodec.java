@@ -474,7 +474,7 @@ public final class ClientCodec {
               RunCodec.encode(described.description()).toBuilder()
                   .setCooperative(described.cooperative()));
       case Answer.Listed listed -> out.setPage(RunCodec.encode(listed));
-      case Answer.Told told -> out.setHistory(RunCodec.encode(told.page()));
+      case Answer.Told told -> out.setHistory(RunCodec.encode(told));
       case Answer.Replicas replicas -> out.setReplicas(RunCodec.encode(replicas.replicas()));
       case Answer.Queues queues -> out.setQueues(QueueMessages.encode(queues));
       case Answer.Schedules schedules -> out.setSchedules(ClusterCodec.encode(schedules));
@@ -492,7 +492,7 @@ public final class ClientCodec {
               .getNodeBuilder()
               .setAccessDigest(node.accessDigest());
       case Answer.TaskBatch batch -> out.setTaskBatch(TaskCodec.encode(batch));
-      case Answer.OpenTasks open -> out.setTaskStatus(TaskCodec.encode(open.status()));
+      case Answer.OpenTasks open -> out.setTaskStatus(TaskCodec.encode(open));
       case Answer.Types types -> out.setTypes(ClusterCodec.encode(types.types()));
       case Answer.Matches matches -> out.setMatches(RunCodec.encode(matches));
       case Answer.Statistics statistics ->
@@ -536,7 +536,7 @@ public final class ClientCodec {
               new Answer.Described(
                   RunCodec.decode(in.getDescription()), in.getDescription().getCooperative());
           case PAGE -> RunCodec.decode(in.getPage());
-          case HISTORY -> new Answer.Told(RunCodec.decode(in.getHistory()));
+          case HISTORY -> RunCodec.decode(in.getHistory());
           case REPLICAS -> new Answer.Replicas(RunCodec.decode(in.getReplicas()));
           case QUEUES -> QueueMessages.decode(in.getQueues());
           case SCHEDULES -> ClusterCodec.decode(in.getSchedules());
@@ -551,7 +551,7 @@ public final class ClientCodec {
           case NODE ->
               new Answer.Node(ClusterCodec.decode(in.getNode()), in.getNode().getAccessDigest());
           case TASK_BATCH -> TaskCodec.decode(in.getTaskBatch());
-          case TASK_STATUS -> new Answer.OpenTasks(TaskCodec.decode(in.getTaskStatus()));
+          case TASK_STATUS -> TaskCodec.decode(in.getTaskStatus());
           case TYPES -> new Answer.Types(ClusterCodec.decode(in.getTypes()));
           case MATCHES -> RunCodec.decode(in.getMatches());
           case STATISTICS -> new Answer.Statistics(ClusterCodec.decode(in.getStatistics()));

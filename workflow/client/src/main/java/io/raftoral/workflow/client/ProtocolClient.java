@@ -5,6 +5,7 @@ import io.raftoral.workflow.ClientCall;
 import io.raftoral.workflow.ClientInterceptor;
 import io.raftoral.workflow.ClusterStatus;
 import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.HistoryDetails;
 import io.raftoral.workflow.HistoryPage;
 import io.raftoral.workflow.HostPort;
 import io.raftoral.workflow.LaterSignals;
@@ -668,7 +669,12 @@ public final class ProtocolClient implements RaftoralClient {
 
   @Override
   public HistoryPage history(String id, String pageToken, int limit) {
-    return ask(new Request.History(id, pageToken, limit), Answer.Told.class).page();
+    return historyDetails(id, pageToken, limit).page();
+  }
+
+  @Override
+  public HistoryDetails historyDetails(String id, String pageToken, int limit) {
+    return ask(new Request.History(id, pageToken, limit), Answer.Told.class);
   }
 
   @Override
@@ -723,7 +729,7 @@ public final class ProtocolClient implements RaftoralClient {
 
   @Override
   public Worker.Builder worker() {
-    return new WorkerBuilder(requester()::newWorkerRuntime, envelopes());
+    return new WorkerBuilder(requester()::newWorkerRuntime, envelopes()).tracedBy(interceptors);
   }
 
   @Override

@@ -7,7 +7,6 @@ import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.Names;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RefusedException;
-import io.raftoral.workflow.RetryLaterException;
 import io.raftoral.workflow.TaskStatus;
 import io.raftoral.workflow.Tasks;
 import io.raftoral.workflow.Worker;
@@ -17,6 +16,7 @@ import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.GatewayFailures;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.SealedResults;
@@ -103,6 +103,7 @@ final class ProtocolTasks implements Tasks {
     Map<String, TaskStatus.Demand> tasks = new TreeMap<>();
     Map<String, TaskStatus.ConnectedWorker> workers = new TreeMap<>();
     List<String> unresponsive = new ArrayList<>();
+    Map<String, Integer> abandoned = new TreeMap<>();
     answers.forEach(
         (node, answer) -> {
           Answer response = await(answer, deadline.leftMs());
@@ -110,6 +111,7 @@ final class ProtocolTasks implements Tasks {
             throw refused.refusal().toException(refused.message());
           }
           if (response instanceof Answer.OpenTasks open) {
+            open.abandoned().forEach((worker, count) -> abandoned.merge(worker, count, Math::max));
             open.status()
                 .tasks()
                 .forEach(task -> tasks.merge(task.name(), task, ProtocolTasks::merge));
@@ -120,7 +122,30 @@ final class ProtocolTasks implements Tasks {
             unresponsive.add(node);
           }
         });
+    workers.replaceAll(
+        (name, worker) ->
+            new TaskStatus.ConnectedWorker(
+                name,
+                worker.tasks(),
+                worker.running() + abandoned.getOrDefault(name, 0),
+                worker.lastSeen()));
     return new TaskStatus(List.copyOf(tasks.values()), List.copyOf(workers.values()), unresponsive);
+  }
+
+  @Override
+  public void reportAbandoned(String worker, List<String> names, int handlers) {
+    Names.check("worker", worker);
+    List<String> sorted = TaskProtocol.checkNames(names);
+    int count = Math.clamp(handlers, 0, TaskProtocol.MAX_CONCURRENCY);
+    nodes(false)
+        .forEach(
+            (node, address) -> {
+              var ignored =
+                  requester.askNode(
+                      address,
+                      new Request.ReportAbandoned(node, worker, sorted, count),
+                      REQUEST_MS);
+            });
   }
 
   /**
@@ -341,25 +366,12 @@ final class ProtocolTasks implements Tasks {
 
   @Override
   public Receipt fail(String execution, TaskFailure failure) {
-    Result.Failure recorded =
-        new Result.Failure(
-            Texts.storable(Texts.cut(failure.type(), 256)),
-            Texts.storable(Texts.cut(failure.message(), Result.Failure.MAX_MESSAGE)),
-            failure.retryable() ? List.of() : List.of(TaskProtocol.NOT_RETRYABLE),
-            new Result.Origin(List.of(), null, List.of(), new TreeMap<>(failure.fields())));
-    if (failure.retryable() && failure.retryAfter().isPositive()) {
-      recorded =
-          new Result.Failure(
-              RetryLaterException.class.getName(),
-              "retry after " + failure.retryAfter() + ": " + recorded.text(),
-              List.of(RuntimeException.class.getName(), Exception.class.getName()),
-              new Result.Origin(
-                  List.of(),
-                  recorded,
-                  List.of(),
-                  new TreeMap<>(
-                      Map.of("delayMs", Long.toString(failure.retryAfter().toMillis())))));
-    }
+    return fail(execution, failure, List.of());
+  }
+
+  @Override
+  public Receipt fail(String execution, TaskFailure failure, List<String> stack) {
+    Result.Failure recorded = GatewayFailures.encode(failure, stack, envelopes.areSecret());
     TaskReport report = TaskReport.of(execution, SealedResults.seal(envelopes, recorded));
     if (report.maxBytes() > TaskProtocol.MAX_FAILURE_BYTES) {
       throw new RefusedException(

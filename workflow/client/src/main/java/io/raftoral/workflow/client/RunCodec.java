@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Runs as the client protocol has them: how they are searched for, and what is shown of them. */
@@ -75,16 +76,22 @@ final class RunCodec {
           "page size must be 1 to " + RunFilter.MAX_PAGE_SIZE + ", but is " + in.getPageSize());
     }
     if (in.getVariablesCount() > RunFilter.MAX_VARIABLES) {
-      throw new InvalidProtocolBufferException("a filter with " + in.getVariablesCount() + " conditions on variables");
+      throw new InvalidProtocolBufferException(
+          "a filter with " + in.getVariablesCount() + " conditions on variables");
     }
     List<VariableCondition> variables = new ArrayList<>();
     for (ClientProto.VariableCondition condition : in.getVariablesList()) {
       variables.add(
-          new VariableCondition(condition.getName(), comparison(condition.getComparison()), condition.getValueJson()));
+          new VariableCondition(
+              condition.getName(),
+              comparison(condition.getComparison()),
+              condition.getValueJson()));
     }
     return new RunFilter(
         in.getType().isEmpty() ? null : in.getType(),
-        in.getStatus() == ClientProto.RunStatus.RUN_STATUS_UNSPECIFIED ? null : status(in.getStatus()),
+        in.getStatus() == ClientProto.RunStatus.RUN_STATUS_UNSPECIFIED
+            ? null
+            : status(in.getStatus()),
         in.hasStartedFromMs() ? Instant.ofEpochMilli(in.getStartedFromMs()) : null,
         in.hasStartedBeforeMs() ? Instant.ofEpochMilli(in.getStartedBeforeMs()) : null,
         variables,
@@ -155,7 +162,8 @@ final class RunCodec {
     }
     RunSearch.@Nullable Order order = ClusterCodec.known(RunSearch.Order.class, in.getOrder());
     if (order == null) {
-      throw new InvalidProtocolBufferException("an order of runs that this version does not know: " + in.getOrder());
+      throw new InvalidProtocolBufferException(
+          "an order of runs that this version does not know: " + in.getOrder());
     }
     return new RunSearch(
         filter(in.getFilter()),
@@ -188,8 +196,12 @@ final class RunCodec {
                       .setRun(encode(match.run()))
                       .setParent(match.parent())
                       .setFailure(match.failure());
-              match.values()
-                  .forEach((name, json) -> found.addValues(ClientProto.Variable.newBuilder().setName(name).setValueJson(json)));
+              match
+                  .values()
+                  .forEach(
+                      (name, json) ->
+                          found.addValues(
+                              ClientProto.Variable.newBuilder().setName(name).setValueJson(json)));
               out.addMatches(found);
             });
     for (RunMatches.Group group : page.groups()) {
@@ -202,7 +214,12 @@ final class RunCodec {
               .setTookMs(group.tookMs()));
     }
     page.failures()
-        .forEach(count -> out.addFailures(ClientProto.FailureCount.newBuilder().setFailure(count.failure()).setRuns(count.runs())));
+        .forEach(
+            count ->
+                out.addFailures(
+                    ClientProto.FailureCount.newBuilder()
+                        .setFailure(count.failure())
+                        .setRuns(count.runs())));
     return out.build();
   }
 
@@ -214,9 +231,18 @@ final class RunCodec {
             in.getTotal(),
             in.getExamined(),
             ClusterCodec.decode(in.getIndex()),
-            in.getFailuresList().stream().map(count -> new RunMatches.FailureCount(count.getFailure(), count.getRuns())).toList(),
+            in.getFailuresList().stream()
+                .map(count -> new RunMatches.FailureCount(count.getFailure(), count.getRuns()))
+                .toList(),
             in.getGroupsList().stream()
-                .map(group -> new RunMatches.Group(group.getValue(), group.getRuns(), group.getOpen(), group.getFailed(), group.getTookMs()))
+                .map(
+                    group ->
+                        new RunMatches.Group(
+                            group.getValue(),
+                            group.getRuns(),
+                            group.getOpen(),
+                            group.getFailed(),
+                            group.getTookMs()))
                 .toList());
     return new Answer.Matches(page, Math.max(in.getKnows(), SearchConditions.SECOND));
   }
@@ -262,7 +288,10 @@ final class RunCodec {
         in.getSuccessor());
   }
 
-  /** A status that only later releases know is open, or over without success: {@link RunStatus} gets no new constants. */
+  /**
+   * A status that only later releases know is open, or over without success: {@link RunStatus} gets
+   * no new constants.
+   */
   private static RunStatus shown(ClientProto.RunSummary in) {
     try {
       return status(in.getStatus());
@@ -296,7 +325,8 @@ final class RunCodec {
         .variables()
         .forEach(
             (name, value) ->
-                out.addVariables(ClientProto.Variable.newBuilder().setName(name).setValueJson(value)));
+                out.addVariables(
+                    ClientProto.Variable.newBuilder().setName(name).setValueJson(value)));
     for (RunDescription.Checkpoint checkpoint : description.journal()) {
       out.addJournal(
           ClientProto.Checkpoint.newBuilder()
@@ -307,8 +337,12 @@ final class RunCodec {
               .setTerm(checkpoint.term()));
     }
     description.activities().forEach(activity -> out.addActivities(WireCodec.encode(activity)));
-    out.setPrevious(description.previous()).addAllSignals(description.signals()).setParent(description.parent());
-    description.divergences().forEach(divergence -> out.addDivergences(WireCodec.encode(divergence)));
+    out.setPrevious(description.previous())
+        .addAllSignals(description.signals())
+        .setParent(description.parent());
+    description
+        .divergences()
+        .forEach(divergence -> out.addDivergences(WireCodec.encode(divergence)));
     for (RunAction action : description.actions()) {
       out.addActions(
           ClientProto.RunAction.newBuilder()
@@ -356,7 +390,13 @@ final class RunCodec {
         in.getParent(),
         in.hasOwner() ? in.getOwner() : null,
         in.getActionsList().stream()
-            .map(action -> new RunAction(Instant.ofEpochMilli(action.getAtMs()), action.getKind(), action.getAbout(), action.getBy()))
+            .map(
+                action ->
+                    new RunAction(
+                        Instant.ofEpochMilli(action.getAtMs()),
+                        action.getKind(),
+                        action.getAbout(),
+                        action.getBy()))
             .toList());
   }
 
@@ -376,7 +416,8 @@ final class RunCodec {
       runs.add(decode(run));
     }
     int least = in.getKnowsAll() ? SearchConditions.SECOND : SearchConditions.FIRST;
-    return new Answer.Listed(new RunPage(runs, in.getNextPageToken()), Math.max(in.getKnows(), least));
+    return new Answer.Listed(
+        new RunPage(runs, in.getNextPageToken()), Math.max(in.getKnows(), least));
   }
 
   static ClientProto.RunStatus status(RunStatus status) {
@@ -401,11 +442,13 @@ final class RunCodec {
       case RUN_STATUS_TIMED_OUT -> RunStatus.TIMED_OUT;
       case RUN_STATUS_CONTINUED_AS_NEW -> RunStatus.CONTINUED_AS_NEW;
       case RUN_STATUS_UNSPECIFIED, UNRECOGNIZED ->
-          throw new InvalidProtocolBufferException("the status of a run is one that this version does not know");
+          throw new InvalidProtocolBufferException(
+              "the status of a run is one that this version does not know");
     };
   }
 
-  static ClientProto.HistoryPage encode(HistoryPage page) {
+  static ClientProto.HistoryPage encode(Answer.Told told) {
+    HistoryPage page = told.page();
     ClientProto.HistoryPage.Builder out =
         ClientProto.HistoryPage.newBuilder().setNextPageToken(page.nextPageToken());
     for (HistoryEntry entry : page.entries()) {
@@ -419,12 +462,14 @@ final class RunCodec {
               .setValue(entry.value())
               .setTerm(entry.term())
               .setKey(entry.key())
-              .setInput(entry.input()));
+              .setInput(entry.input())
+              .setWorker(told.worker(entry).orElse("")));
     }
     return out.build();
   }
 
-  static HistoryPage decode(ClientProto.HistoryPage in) {
+  static Answer.Told decode(ClientProto.HistoryPage in) {
+    Map<String, String> workers = new TreeMap<>();
     List<HistoryEntry> entries = new ArrayList<>(in.getEntriesCount());
     for (ClientProto.HistoryEntry entry : in.getEntriesList()) {
       entries.add(
@@ -438,8 +483,11 @@ final class RunCodec {
               entry.getTerm(),
               entry.getKey(),
               entry.getInput()));
+      if (!entry.getWorker().isEmpty()) {
+        workers.put(Answer.Told.key(entries.getLast()), entry.getWorker());
+      }
     }
-    return new HistoryPage(entries, in.getNextPageToken());
+    return new Answer.Told(new HistoryPage(entries, in.getNextPageToken()), workers);
   }
 
   static ClientProto.RunReplicas encode(List<RunReplica> replicas) {
@@ -479,10 +527,14 @@ final class RunCodec {
       replicas.add(
           new RunReplica(
               replica.getNode(),
-              ClusterCodec.known(RunReplica.State.class, replica.getState(), RunReplica.State.UNKNOWN),
+              ClusterCodec.known(
+                  RunReplica.State.class, replica.getState(), RunReplica.State.UNKNOWN),
               replica.hasProblem() ? problem(replica.getProblem()) : null,
               replica.getThreadsList().stream()
-                  .map(thread -> new RunThread(WireCodec.decode(thread.getActivity()), thread.getStackList()))
+                  .map(
+                      thread ->
+                          new RunThread(
+                              WireCodec.decode(thread.getActivity()), thread.getStackList()))
                   .toList(),
               replica.getPosition()));
     }
@@ -490,7 +542,8 @@ final class RunCodec {
   }
 
   private static RunProblem problem(ClientProto.RunProblem in) {
-    RunProblem.Kind kind = ClusterCodec.known(RunProblem.Kind.class, in.getKind(), RunProblem.Kind.ENGINE_FAILURE);
+    RunProblem.Kind kind =
+        ClusterCodec.known(RunProblem.Kind.class, in.getKind(), RunProblem.Kind.ENGINE_FAILURE);
     return new RunProblem(
         kind,
         kind.name().equals(in.getKind()) ? in.getMessage() : in.getKind() + ": " + in.getMessage(),

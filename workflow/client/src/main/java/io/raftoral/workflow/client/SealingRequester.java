@@ -174,7 +174,7 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
       }
       case Answer.Described described ->
           new Answer.Described(shown(envelopes, described.description()), described.cooperative());
-      case Answer.Told told -> new Answer.Told(shown(told.page()));
+      case Answer.Told told -> new Answer.Told(shown(told.page()), told.workers());
       case Answer.Listed listed ->
           new Answer.Listed(
               new RunPage(

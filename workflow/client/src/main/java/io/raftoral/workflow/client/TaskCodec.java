@@ -10,6 +10,7 @@ import io.raftoral.workflow.EffectProgress;
 import io.raftoral.workflow.Names;
 import io.raftoral.workflow.TaskStatus;
 import io.raftoral.workflow.Tasks;
+import io.raftoral.workflow.Worker;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Result;
@@ -36,6 +37,13 @@ final class TaskCodec {
     ClientProto.TaskRequest.Builder out =
         ClientProto.TaskRequest.newBuilder().setNode(request.node());
     return switch (request) {
+      case Request.ReportAbandoned report ->
+          out.setWorker(report.worker())
+              .addAllNames(report.names())
+              .setAbandoned(report.handlers())
+              .setExchange(
+                  ClientProto.TaskExchange.newBuilder().setLeaseMs(Worker.DEFAULT_LEASE.toMillis()))
+              .build();
       case Request.AskTasks ask -> out.setStatus(true).build();
       case Request.AwaitTasks await ->
           out.setWorker(await.worker()).addAllNames(await.names()).setAwait(true).build();
@@ -62,7 +70,7 @@ final class TaskCodec {
                 node,
                 Names.check("worker", in.getWorker()),
                 TaskProtocol.checkNames(in.getNamesList()));
-        case EXCHANGE -> exchange(node, in);
+        case EXCHANGE -> in.hasAbandoned() ? abandoned(node, in) : exchange(node, in);
         case KIND_NOT_SET ->
             throw new InvalidProtocolBufferException(
                 "a task request of a newer release: upgrade this node");
@@ -87,6 +95,15 @@ final class TaskCodec {
         exchange.getTakeId(),
         exchange.getMax(),
         TaskProtocol.checkLease(Duration.ofMillis(exchange.getLeaseMs())));
+  }
+
+  private static Request.ReportAbandoned abandoned(String node, ClientProto.TaskRequest in) {
+    checkRange("the number of abandoned handlers", in.getAbandoned(), TaskProtocol.MAX_CONCURRENCY);
+    return new Request.ReportAbandoned(
+        node,
+        Names.check("worker", in.getWorker()),
+        TaskProtocol.checkNames(in.getNamesList()),
+        in.getAbandoned());
   }
 
   private static void checkRange(String what, int value, int max) {
@@ -200,8 +217,10 @@ final class TaskCodec {
         in.getMaxPayloadBytes());
   }
 
-  static ClientProto.TaskStatus encode(TaskStatus status) {
-    ClientProto.TaskStatus.Builder out = ClientProto.TaskStatus.newBuilder();
+  static ClientProto.TaskStatus encode(Answer.OpenTasks open) {
+    TaskStatus status = open.status();
+    ClientProto.TaskStatus.Builder out =
+        ClientProto.TaskStatus.newBuilder().putAllAbandoned(open.abandoned());
     for (TaskStatus.Demand task : status.tasks()) {
       out.addTasks(
           ClientProto.TaskStatus.Demand.newBuilder()
@@ -223,7 +242,7 @@ final class TaskCodec {
     return out.build();
   }
 
-  static TaskStatus decode(ClientProto.TaskStatus in) {
+  static Answer.OpenTasks decode(ClientProto.TaskStatus in) {
     List<TaskStatus.Demand> tasks = new ArrayList<>();
     for (ClientProto.TaskStatus.Demand task : in.getTasksList()) {
       tasks.add(
@@ -244,6 +263,7 @@ final class TaskCodec {
               worker.getRunning(),
               Duration.ofMillis(worker.getLastSeenMs())));
     }
-    return new TaskStatus(tasks, workers, List.of());
+    return new Answer.OpenTasks(
+        new TaskStatus(tasks, workers, List.of()), new TreeMap<>(in.getAbandonedMap()));
   }
 }

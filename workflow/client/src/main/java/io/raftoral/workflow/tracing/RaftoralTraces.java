@@ -14,9 +14,12 @@ import io.raftoral.workflow.WorkflowInterceptor;
 import io.raftoral.workflow.base.Discreet;
 import io.raftoral.workflow.base.DiscreetException;
 import io.raftoral.workflow.base.Futures;
+import io.raftoral.workflow.worker.TaskTracer;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -25,7 +28,8 @@ import org.slf4j.Logger;
  * for each side effect attempt that is executed. The trace context of the start is stored in the
  * run's headers. An attempt therefore belongs to the trace that started the run, whichever node
  * executes it and however much later. Calls made by the side effect's body are children of the
- * attempt's span.
+ * attempt's span. A worker whose client has this interceptor adds a span for each task to the same
+ * trace.
  *
  * <pre>{@code
  * RaftoralTraces traces = new RaftoralTraces(observationRegistry);
@@ -37,7 +41,8 @@ import org.slf4j.Logger;
  * <p>IDs and names that applications choose appear only on spans, as high-cardinality values,
  * because Micrometer derives metrics from the same observations.
  */
-public final class RaftoralTraces implements ClientInterceptor, WorkflowInterceptor, Discreet {
+public final class RaftoralTraces
+    implements ClientInterceptor, WorkflowInterceptor, Discreet, TaskTracer {
   private static final Logger LOG = QueuedLog.of(RaftoralTraces.class);
 
   private final ObservationRegistry registry;
@@ -99,6 +104,11 @@ public final class RaftoralTraces implements ClientInterceptor, WorkflowIntercep
     Observation.Context context =
         switch (call.operation()) {
           case "start" -> {
+            if (call.headers().containsKey("traceparent")
+                && registry.getCurrentObservation() == null) {
+              // A gateway passes on its caller's trace, which a new root span would replace.
+              yield receiver(call, call.headers(), Kind.SERVER);
+            }
             SenderContext<ClientCall> sender =
                 new SenderContext<>(
                     (carrier, name, value) -> header(call, name, value), Kind.PRODUCER) {
@@ -138,16 +148,33 @@ public final class RaftoralTraces implements ClientInterceptor, WorkflowIntercep
   @Override
   public <T extends @Nullable Object> T effect(EffectContext effect, Callable<T> attempt)
       throws Exception {
-    ReceiverContext<EffectContext> context =
-        new ReceiverContext<>((carrier, name) -> effect.headers().get(name), Kind.CONSUMER) {
+    return observeAttempt("effect", effect, attempt);
+  }
+
+  @Override
+  @ApiStatus.Internal
+  public <T extends @Nullable Object> T traceTask(EffectContext effect, Callable<T> handler)
+      throws Exception {
+    return observeAttempt("task", effect, handler);
+  }
+
+  private <C> ReceiverContext<C> receiver(C carrier, Map<String, String> headers, Kind kind) {
+    ReceiverContext<C> context =
+        new ReceiverContext<>((source, name) -> headers.get(name), kind) {
           @Override
           public void setError(Throwable failed) {
             super.setError(told(failed));
           }
         };
-    context.setCarrier(effect);
-    return Observation.createNotStarted("raftoral.effect", () -> context, registry)
-        .contextualName("effect " + effect.effect())
+    context.setCarrier(carrier);
+    return context;
+  }
+
+  private <T extends @Nullable Object> T observeAttempt(
+      String kind, EffectContext effect, Callable<T> attempt) throws Exception {
+    return Observation.createNotStarted(
+            "raftoral." + kind, () -> receiver(effect, effect.headers(), Kind.CONSUMER), registry)
+        .contextualName(kind + " " + effect.effect())
         .highCardinalityKeyValue("workflow.id", effect.workflowId())
         .highCardinalityKeyValue("workflow.type", effect.workflowType())
         .highCardinalityKeyValue("effect.attempt", Integer.toString(effect.attempt()))

@@ -4,6 +4,8 @@ import io.raftoral.proto.Roster;
 import io.raftoral.workflow.BranchFailedException;
 import io.raftoral.workflow.ClusterStatus;
 import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.HistoryDetails;
+import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.HistoryPage;
 import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.NodeStatus;
@@ -30,6 +32,7 @@ import io.raftoral.workflow.WorkflowFailedException;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -242,7 +245,22 @@ public sealed interface Answer {
   record Statistics(RunStatistics statistics) implements Answer {}
 
   /** Answers {@link Request.History}. */
-  record Told(HistoryPage page) implements Answer {}
+  record Told(HistoryPage page, Map<String, String> workers) implements Answer, HistoryDetails {
+    /** Creates a page without tasks. */
+    public Told(HistoryPage page) {
+      this(page, Map.of());
+    }
+
+    /** Returns an entry's key in {@link #workers}. */
+    public static String key(HistoryEntry entry) {
+      return entry.branch() + entry.position();
+    }
+
+    @Override
+    public Optional<String> worker(HistoryEntry entry) {
+      return Optional.ofNullable(workers.get(key(entry)));
+    }
+  }
 
   /**
    * Answers {@link Request.Replicas}: by one node for itself if it was forwarded, otherwise by all.
@@ -299,8 +317,12 @@ public sealed interface Answer {
       List<TaskExecution> executions, Map<String, Tasks.Receipt> rejections, boolean more)
       implements Answer {}
 
-  /** Answers {@link Request.AskTasks}. */
-  record OpenTasks(TaskStatus status) implements Answer {}
+  /**
+   * Answers {@link Request.AskTasks}.
+   *
+   * @param abandoned see {@link Request.ReportAbandoned}, by worker
+   */
+  record OpenTasks(TaskStatus status, Map<String, Integer> abandoned) implements Answer {}
 
   /**
    * Answers {@link Request.AskPermit}: the process may act for a while from when it asked.

@@ -7,6 +7,7 @@ import java.util.Base64;
 import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The address of a completion. Its response is a signal whose name and request ID both contain
@@ -39,6 +40,33 @@ public record CompletionToken(String workflowId, String name, UUID id) {
           "completion name \""
               + name
               + "\" must have 1 to 64 letters, digits, dots, underscores or dashes");
+    }
+  }
+
+  /**
+   * Returns the ID of a new completion: a UUID of version 8 that begins with 48 bits of the run's
+   * number. The journal records it, so the token stays the same on every release and after a
+   * restart.
+   */
+  public static UUID newId(long run, UUID random) {
+    return new UUID(
+        run << 16 | 0x8000L | random.getMostSignificantBits() & 0xFFFL,
+        random.getLeastSignificantBits());
+  }
+
+  /** Returns the run that created a completion, or 0 if release 0.4.0 created it. */
+  public static long runOf(UUID id) {
+    return id.version() == 8 ? id.getMostSignificantBits() >>> 16 : 0;
+  }
+
+  /** Returns the ID of the completion that a signal responds to, or null for any other signal. */
+  public static @Nullable UUID idOf(String signal) {
+    try {
+      return isResponse(signal)
+          ? UUID.fromString(signal.substring(signal.lastIndexOf(':') + 1))
+          : null;
+    } catch (IllegalArgumentException notAnId) {
+      return null;
     }
   }
 

@@ -235,6 +235,13 @@ public sealed interface Request {
       long leaseMs)
       implements OfWorker {}
 
+  /**
+   * Tells a node how many of a worker's handlers still run although their executions have ended. No
+   * node has a lease for them, but they occupy the worker's capacity.
+   */
+  record ReportAbandoned(String node, String worker, List<String> names, int handlers)
+      implements OfWorker {}
+
   /** Asks for a node's open tasks and connected workers. */
   record AskTasks(String node) implements OfWorker {}
 

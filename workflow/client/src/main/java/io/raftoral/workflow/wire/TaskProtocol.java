@@ -19,6 +19,9 @@ public final class TaskProtocol {
   /** The maximum number of executions in a response, and of reports in a request. */
   public static final int MAX_BATCH = 1_000;
 
+  /** The maximum number of handlers that one worker runs at once. */
+  public static final int MAX_CONCURRENCY = 10_000;
+
   /** The maximum number of task names of one worker. */
   public static final int MAX_NAMES = 256;
 

@@ -33,7 +33,7 @@ final class Thrown {
   /** How many lines are kept of one exception, and how long each may be. */
   static final int MAX_LINES = 12;
 
-  private static final int MAX_LINE = 200;
+  static final int MAX_LINE = 200;
 
   /** How much is kept beside the outermost exception's message and fields, in characters. */
   private static final int MAX_CHARS = 32_000;

@@ -8,6 +8,7 @@ import io.raftoral.workflow.Worker;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.wire.TaskProtocol;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Validates a worker's settings and starts it. */
 public final class WorkerBuilder implements Worker.Builder {
-  private static final int MAX_CONCURRENCY = 10_000;
+  private static final int MAX_CONCURRENCY = TaskProtocol.MAX_CONCURRENCY;
   private static final int MAX_HOST_LENGTH = 100;
 
   private final Supplier<WorkerRuntime> runtimes;
@@ -24,6 +25,7 @@ public final class WorkerBuilder implements Worker.Builder {
   private final Map<String, TaskRunner.Handler<?, ?>> handlers = new TreeMap<>();
   private int concurrency = 8;
   private @Nullable String name;
+  private @Nullable TaskTracer tracer;
   private long leaseMs = Worker.DEFAULT_LEASE.toMillis();
 
   /** Creates a builder that obtains a new runtime for each worker that it starts. */
@@ -32,11 +34,30 @@ public final class WorkerBuilder implements Worker.Builder {
     this.envelopes = envelopes;
   }
 
+  /**
+   * Traces handlers with the first of a client's interceptors that can. Call it before adding any.
+   */
+  public WorkerBuilder tracedBy(List<?> interceptors) {
+    tracer =
+        (TaskTracer)
+            interceptors.stream().filter(TaskTracer.class::isInstance).findFirst().orElse(null);
+    return this;
+  }
+
+  private <I extends @Nullable Object, O extends @Nullable Object> TaskBody<I, O> traced(
+      TaskBody<I, O> body) {
+    TaskTracer spans = tracer;
+    return spans == null
+        ? body
+        : (input, effect) -> spans.traceTask(effect, () -> body.run(input, effect));
+  }
+
   @Override
   public <I extends @Nullable Object, O extends @Nullable Object> Worker.Builder handle(
       TaskType<I, O> type, TaskBody<I, O> body) {
     if (handlers.putIfAbsent(
-            type.name(), new TaskRunner.Handler<>(type, Objects.requireNonNull(body, "body")))
+            type.name(),
+            new TaskRunner.Handler<>(type, traced(Objects.requireNonNull(body, "body"))))
         != null) {
       throw new ConfigurationException(
           type + " already has a handler on this worker: remove one of them");

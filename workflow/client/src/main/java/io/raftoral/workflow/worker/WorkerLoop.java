@@ -81,6 +81,7 @@ final class WorkerLoop implements Worker {
   /** The capacity that takes in flight have promised to nodes. */
   private int promised;
 
+  private final AbandonedHandlers abandoned = new AbandonedHandlers();
   private long takes;
   private long membersDueMs;
   private boolean membersProblemLogged;
@@ -247,7 +248,27 @@ final class WorkerLoop implements Worker {
         }
       }
     }
+    abandoned.check(name, nowMs, this::countAbandoned, this::reportAbandoned);
     setTimer(nowMs);
+  }
+
+  private int countAbandoned() {
+    return running
+        - (int)
+            links.values().stream()
+                .flatMap(link -> link.tasks.values().stream())
+                .filter(task -> task.outcome == null)
+                .count();
+  }
+
+  private void reportAbandoned(int count) {
+    for (NodeLink link : links.values()) {
+      send(
+          link.address,
+          new Request.ReportAbandoned(link.node, name, names, count),
+          requestTimeoutMs,
+          answer -> {});
+    }
   }
 
   private boolean isDrained() {

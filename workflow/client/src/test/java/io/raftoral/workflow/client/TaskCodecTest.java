@@ -31,6 +31,8 @@ class TaskCodecTest {
   private static final List<Request> REQUESTS =
       List.of(
           new Request.AskTasks("n1"),
+          new Request.ReportAbandoned("n1", "w", NAMES, 0),
+          new Request.ReportAbandoned("n1", "w", NAMES, 3),
           new Request.AwaitTasks("n1", "w", NAMES),
           exchange(
               List.of(
@@ -75,7 +77,8 @@ class TaskCodecTest {
               new TaskStatus(
                   List.of(new TaskStatus.Demand("mail", 1, 2, 3, Duration.ofMillis(4), "w")),
                   List.of(new TaskStatus.ConnectedWorker("w", NAMES, 2, Duration.ofMillis(5))),
-                  List.of())));
+                  List.of()),
+              Map.of("w", 3)));
 
   private static Request exchange(List<TaskReport> reports, int max, long leaseMs) {
     return new Request.ExchangeTasks("n1", "w", NAMES, reports, "take", max, leaseMs);

@@ -14,6 +14,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /** A request to a route: its parameters, checked as they are read, and who asks. */
 public final class Call {
@@ -204,6 +205,36 @@ public final class Call {
   public <T> T body(Class<T> type) {
     String text = bodyText();
     return Json.record(text.isBlank() ? "{}" : text, type);
+  }
+
+  /** Returns a request header, or null. */
+  public @Nullable String header(String name) {
+    return request.header(name);
+  }
+
+  /** Returns whether values are objects that hold their JSON as a string. */
+  public boolean hasTextValues() {
+    return word("values", List.of("json", "text"), "json").equals("text");
+  }
+
+  /**
+   * Returns the exact JSON of a workflow value in a body that {@link #body} has accepted; "null" if
+   * it is absent.
+   */
+  public String value(String pointer) {
+    String json = Json.extract(bodyText(), pointer);
+    if (!hasTextValues() || json.equals("null")) {
+      return json;
+    }
+    JsonNode wrapper = Json.tree(json);
+    JsonNode text = wrapper.path("text");
+    if (!text.isString()
+        || !Json.isJson(text.asString())
+        || wrapper.size() != (wrapper.has("length") ? 2 : 1)) {
+      throw ProblemException.badRequest(
+          "with values=text, " + pointer + " must be an object whose \"text\" is a string of JSON");
+    }
+    return text.asString().strip();
   }
 
   private String bodyText() {

@@ -2,16 +2,22 @@ package io.raftoral.console.web;
 
 import io.raftoral.console.web.Problem.ProblemException;
 import io.raftoral.transport.http.HttpAnswer;
+import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonGenerator;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.TokenStreamLocation;
 import tools.jackson.core.exc.StreamConstraintsException;
+import tools.jackson.core.filter.FilteringParserDelegate;
+import tools.jackson.core.filter.JsonPointerBasedFilter;
+import tools.jackson.core.filter.TokenFilter;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.cfg.JsonNodeFeature;
@@ -36,6 +42,8 @@ public final class Json {
           .build();
 
   private static final String TYPE = "application/json";
+
+  private static final Pattern LONE_SURROGATE = Pattern.compile("\\p{Cs}");
 
   private Json() {}
 
@@ -75,6 +83,37 @@ public final class Json {
     } catch (JacksonException malformed) {
       return false;
     }
+  }
+
+  /**
+   * Returns the JSON at a pointer of a valid document, or "null" if there is none. A tree would
+   * respell numbers such as {@code -0.0} and {@code 19.90e0}, and so change what the workflow
+   * reads.
+   */
+  static String extract(String document, String pointer) {
+    StringWriter json = new StringWriter();
+    try (JsonParser parser =
+            new FilteringParserDelegate(
+                MAPPER.createParser(document),
+                new JsonPointerBasedFilter(pointer),
+                TokenFilter.Inclusion.ONLY_INCLUDE_ALL,
+                false);
+        JsonGenerator out = MAPPER.createGenerator(json)) {
+      if (parser.nextToken() == null) {
+        return "null";
+      }
+      do {
+        if (parser.currentToken().isNumeric()) {
+          out.writeNumber(parser.getString());
+        } else {
+          out.copyCurrentEvent(parser);
+        }
+      } while (!out.streamWriteContext().inRoot() && parser.nextToken() != null);
+    }
+    // UTF-8 has no encoding for half of a surrogate pair.
+    return LONE_SURROGATE
+        .matcher(json.toString())
+        .replaceAll(half -> "\\\\u" + Integer.toHexString(half.group().charAt(0)));
   }
 
   /** What a client has sent. */

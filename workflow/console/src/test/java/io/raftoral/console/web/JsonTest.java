@@ -32,6 +32,29 @@ class JsonTest {
   }
 
   @Test
+  void extractingAValueChangesOnlyItsWhitespace() {
+    for (String value :
+        List.of(
+            "null",
+            "{}",
+            "[]",
+            "-0.0",
+            "1e5",
+            "true",
+            "\"\\ud800 😀\"",
+            "{\"value\":[{},[],null,1.50e0],\"b\":{}}")) {
+      assertThat(
+              Json.extract(
+                  "{\"a\": {\"value\": 1}, \"value\": " + value.replace(",", " , ") + ", \"z\": 2}",
+                  "/value"))
+          .isEqualTo(value);
+      assertThat(Json.extract("{\"value\": 1, \"a\": {\"value\": " + value + "}}", "/a/value"))
+          .isEqualTo(value);
+    }
+    assertThat(Json.extract("{\"a\": 1}", "/value")).isEqualTo("null");
+  }
+
+  @Test
   void whatIsNoObjectIsRefused() {
     for (String body : List.of("null", "[]", "1", "\"x\"")) {
       refused(body, "the body must be a JSON object");

@@ -26,6 +26,7 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.payload.PropertyNames;
 import io.raftoral.workflow.payload.UnknownProperties;
 import io.raftoral.workflow.wire.CompletionToken;
 import io.raftoral.workflow.wire.Format;
@@ -196,6 +197,7 @@ final class Commands {
     checkRunTargetSupported(signal, signal.run());
     RunInfo target = reader.info(id);
     if (target != null) {
+      StaleCompletions.check(reader, target, signal);
       checkMessageSchema(target.type(), target.version(), signal.name(), json);
     }
     boolean validated = false;
@@ -342,6 +344,9 @@ final class Commands {
     }
     try {
       var _ = Payloads.of(info.format()).decode("the value of signal " + signal, type, json);
+      if (CompletionToken.isResponse(signal)) {
+        PropertyNames.check("the response", type, json);
+      }
     } catch (PayloadException unreadable) {
       throw new RefusedException(
           RefusedException.Code.BAD_REQUEST,

@@ -45,6 +45,7 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -128,8 +129,8 @@ public final class EngineViews {
             : new Answer.Described(run, isCooperative(run.summary()));
       }
       case Request.History history -> {
-        HistoryPage page = history(history.workflowId(), history.pageToken(), history.limit());
-        yield page == null ? Answer.unknown(history.workflowId()) : new Answer.Told(page);
+        Answer.Told page = history(history.workflowId(), history.pageToken(), history.limit());
+        yield page == null ? Answer.unknown(history.workflowId()) : page;
       }
       case Request.ListRuns list -> new Answer.Listed(list(list.filter()));
       case Request.AskSchedules ask -> schedules(ask.id());
@@ -288,14 +289,15 @@ public final class EngineViews {
 
   /** Returns a page of a run's journal; null if this node has no run with this workflow ID. */
   public @Nullable HistoryPage history(String id, String pageToken) {
-    return history(id, pageToken, HistoryPage.MAX_PAGE_SIZE);
+    Answer.Told told = history(id, pageToken, HistoryPage.MAX_PAGE_SIZE);
+    return told == null ? null : told.page();
   }
 
   /**
    * The token pins the run, so that all pages come from one run even if a newer run takes over the
    * workflow ID.
    */
-  private @Nullable HistoryPage history(String id, String pageToken, int limit) {
+  private Answer.@Nullable Told history(String id, String pageToken, int limit) {
     Matcher token = TOKEN.matcher(pageToken);
     if (!token.matches()) {
       throw new RefusedException(
@@ -310,6 +312,7 @@ public final class EngineViews {
     byte[] from = HexFormat.of().parseHex(token.group(2));
     StateReader.JournalPage page = reader.journalPage(info, from, limit);
     List<HistoryEntry> entries = new ArrayList<>();
+    Map<String, String> workers = new TreeMap<>();
     for (StateReader.JournalPage.BranchEntry filled : page.entries()) {
       entries.add(
           new HistoryEntry(
@@ -326,6 +329,9 @@ public final class EngineViews {
               filled.entry().outcome() instanceof Outcome.EffectDone effect
                   ? Payloads.text(effect.input())
                   : ""));
+      if (filled.entry().outcome() instanceof Outcome.EffectDone task && !task.worker().isEmpty()) {
+        workers.put(Answer.Told.key(entries.getLast()), task.worker());
+      }
     }
     // An older node may serve the next page, and cannot parse a cursor that points past the last
     // entry of a branch.
@@ -333,9 +339,13 @@ public final class EngineViews {
         HexFormat.of()
             .formatHex(
                 capabilities.format() >= Format.THIRD ? page.cursorAfterLastEntry() : page.next());
-    return new HistoryPage(
-        entries,
-        next.isEmpty() || capabilities.format() == Format.FIRST ? next : info.run() + "." + next);
+    return new Answer.Told(
+        new HistoryPage(
+            entries,
+            next.isEmpty() || capabilities.format() == Format.FIRST
+                ? next
+                : info.run() + "." + next),
+        workers);
   }
 
   private static BranchPath branchOf(RunInfo info, StateReader.JournalPage.BranchEntry filled) {

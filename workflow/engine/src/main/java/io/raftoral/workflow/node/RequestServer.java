@@ -233,7 +233,7 @@ final class RequestServer implements RequestHandler {
       case Request.AskQueues _, Request.PutQueue _, Request.ChangeQueue _ -> "queues";
       case Request.AskCluster _, Request.AskNode _, Request.AskTasks _ -> "status";
       case Request.AwaitTasks _ -> "task_poll";
-      case Request.ExchangeTasks _ -> "tasks";
+      case Request.ExchangeTasks _, Request.ReportAbandoned _ -> "tasks";
       // Administrative requests and requests from other nodes.
       default -> "other";
     };

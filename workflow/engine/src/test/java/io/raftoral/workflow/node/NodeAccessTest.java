@@ -79,6 +79,7 @@ class NodeAccessTest extends NodeOfThree {
       Replicas: member operator reader service
       Replicas retry: member operator
       Replicas skip: member operator
+      ReportAbandoned: member operator worker
       Restart: member operator
       Search: member operator reader service
       Signal: member operator service starter
@@ -174,7 +175,7 @@ class NodeAccessTest extends NodeOfThree {
         List.of(List.of("render"), List.of("pay"), List.of("render", "pay"))) {
       assertThat(
               List.<Request>of(
-                  new Request.AwaitTasks("n1", "w", names),
+                  new Request.AwaitTasks("n1", "w", names), new Request.ReportAbandoned("n1", "w", names, 1),
                   new Request.ExchangeTasks("n1", "w", names, List.of(), "t", 1, 1_000)))
           .map(request -> executes(client("worker"), request))
           .containsOnly(!names.contains("pay"));

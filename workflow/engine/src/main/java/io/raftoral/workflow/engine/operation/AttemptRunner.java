@@ -326,6 +326,7 @@ final class AttemptRunner<T extends @Nullable Object> {
                 && context.services().capabilities().format() >= Format.FOURTH
             ? rules.applyRetryPolicy(attempt, failure, rules.canRebuild(failure))
             : null;
+    RemoteBody<T> task = remote;
     return new Outcome.EffectDone(
         options.name(),
         attempt.number,
@@ -333,7 +334,10 @@ final class AttemptRunner<T extends @Nullable Object> {
         prints == null ? ArgumentPrints.UNKNOWN : prints.prints(),
         recordedInputJson,
         counted,
-        decided);
+        decided,
+        task == null || context.services().capabilities().format() < Format.FIFTH
+            ? ""
+            : task.worker());
   }
 
   /**

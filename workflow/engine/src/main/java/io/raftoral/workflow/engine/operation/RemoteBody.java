@@ -110,6 +110,11 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
     return offer.isReserved();
   }
 
+  /** Returns the name of the worker that has executed the attempt; empty if none has. */
+  String worker() {
+    return offer.worker();
+  }
+
   /** Returns the reason for a timeout that the loss of the worker has caused, or null. */
   @Nullable String timeoutReason() {
     return lost;
@@ -127,15 +132,7 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
       return encoded;
     }
     // Merging would add the new name of a renamed property as null, and so hide the rename.
-    boolean renamed =
-        context
-                .services()
-                .capabilities()
-                .deployments()
-                .schemas()
-                .changes(context.info())
-                .checkJson(type.resultType(), original)
-            != null;
+    boolean renamed = TaskResults.isRenamed(context, type, original);
     byte[] merged =
         renamed
             ? original
@@ -298,6 +295,7 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
       if (result instanceof Result.Value value) {
         T decoded =
             (T) context.payloads().decode("the result of " + type, type.resultType(), value.json());
+        TaskResults.check(context, type, input, value.json());
         returned = value.json();
         return decoded;
       }
@@ -307,7 +305,7 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
     } catch (RuntimeException | Error invalid) {
       throw malformed(invalid);
     }
-    throw new WorkerFailure((Result.Failure) result);
+    throw new WorkerFailure(TaskResults.toRecord(context, (Result.Failure) result));
   }
 
   /**

@@ -6,6 +6,7 @@ import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
 import io.raftoral.workflow.weave.ExceptionRebuilder;
 import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.GatewayFailures;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.TaskProtocol;
 import java.io.InterruptedIOException;
@@ -61,7 +62,7 @@ record RetryRules(RunContext context, EffectOptions<?> options) {
             && failure.type().equals(RetryLaterException.class.getName())
             && context.info().format() >= Format.THIRD
         ? Long.parseLong(delayMs)
-        : 0;
+        : GatewayFailures.retryAfterMs(failure);
   }
 
   /**

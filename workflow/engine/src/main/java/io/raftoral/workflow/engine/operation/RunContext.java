@@ -37,6 +37,7 @@ import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.weave.RunOfFormat;
+import io.raftoral.workflow.wire.CompletionToken;
 import io.raftoral.workflow.wire.Result;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
@@ -430,8 +431,17 @@ public final class RunContext implements RunOfFormat {
 
   @Override
   public UUID randomUuid() {
+    return recordUuid(this::generateUuid);
+  }
+
+  UUID newCompletionId() {
+    return recordUuid(() -> CompletionToken.newId(info.run(), generateUuid()));
+  }
+
+  private UUID recordUuid(Supplier<UUID> generator) {
     Outcome outcome =
-        branch().perform(new Operation.GenerateUuid(), () -> new Outcome.UuidDrawn(generateUuid()));
+        branch()
+            .perform(new Operation.GenerateUuid(), () -> new Outcome.UuidDrawn(generator.get()));
     if (outcome instanceof Outcome.UuidDrawn drawn) {
       return drawn.uuid();
     }

@@ -36,7 +36,7 @@ final class SignalCompletion<T> implements Completion<T> {
           "completion " + name + " needs a result; use Boolean or String, not Void");
     }
     this.context = context;
-    token = new CompletionToken(context.workflowId(), name, context.randomUuid());
+    token = new CompletionToken(context.workflowId(), name, context.newCompletionId());
     responseType = CompletionResponse.typeOf(resultType);
     // Lets the node reject a malformed response that arrives before the wait, or while the run
     // sleeps.

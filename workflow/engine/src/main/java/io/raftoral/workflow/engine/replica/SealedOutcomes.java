@@ -124,7 +124,14 @@ final class SealedOutcomes {
         yield result == e.result() && arguments == e.arguments() && input == e.input()
             ? e
             : new Outcome.EffectDone(
-                e.name(), e.attempt(), result, arguments, input, e.counts(), e.handling());
+                e.name(),
+                e.attempt(),
+                result,
+                arguments,
+                input,
+                e.counts(),
+                e.handling(),
+                e.worker());
       }
       case Outcome.Computed c -> {
         Result result = results.apply(c.result());

@@ -290,6 +290,8 @@ public final class TaskBoard {
     /** Written under the lock. */
     private volatile State state = State.WAITING;
 
+    private volatile String worker = "";
+
     // Guarded by the lock.
     private long number;
     private @Nullable TaskQueue queue;
@@ -324,6 +326,11 @@ public final class TaskBoard {
 
     private Request.ExchangeTasks lessee() {
       return Objects.requireNonNull(take).request;
+    }
+
+    /** Returns the name of the worker that last leased the offer; empty if none has. */
+    public String worker() {
+      return worker;
     }
 
     /** Returns whether a worker wants the task, so that the attempt should proceed to its body. */
@@ -487,7 +494,12 @@ public final class TaskBoard {
       }
     }
     return switch (request) {
-      case Request.AskTasks _ -> CompletableFuture.completedFuture(new Answer.OpenTasks(status()));
+      case Request.AskTasks _ ->
+          CompletableFuture.completedFuture(new Answer.OpenTasks(status(), abandoned()));
+      case Request.ReportAbandoned report -> {
+        update(() -> workers.onAbandoned(report, nowMs()));
+        yield CompletableFuture.completedFuture(new Answer.Accepted());
+      }
       case Request.AwaitTasks poll -> poll(poll);
       case Request.ExchangeTasks wanted -> {
         Exchange exchange = new Exchange(wanted);
@@ -756,6 +768,7 @@ public final class TaskBoard {
     renew(offer);
     if (offer.state == State.READY) {
       offer.state = State.RUNNING;
+      offer.worker = offer.lessee().worker();
       offer.execution =
           offer.execution().withId(TaskExecution.id(node, processNumber(), ++executions));
       offer.queue().running++;
@@ -910,6 +923,12 @@ public final class TaskBoard {
               tasks.add(
                   demand(queues.getOrDefault(name, new TaskQueue(name, false)), count, clockMs)));
       return new TaskStatus(tasks, connected, List.of());
+    }
+  }
+
+  private Map<String, Integer> abandoned() {
+    try (ShortLock _ = lock.hold()) {
+      return workers.abandoned(nowMs());
     }
   }
 

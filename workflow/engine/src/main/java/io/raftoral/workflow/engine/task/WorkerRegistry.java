@@ -1,12 +1,14 @@
 package io.raftoral.workflow.engine.task;
 
 import io.raftoral.workflow.TaskStatus;
+import io.raftoral.workflow.wire.Request;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * The workers that have recently contacted this node. Only operators and meters read it, so a
@@ -27,14 +29,41 @@ final class WorkerRegistry {
 
   private int names;
 
-  private record Contact(List<String> tasks, long seenMs) {}
+  private record Contact(List<String> tasks, long seenMs, Abandoned abandoned) {}
+
+  /** A report expires by itself, because a restarted worker may reuse the name. */
+  private record Abandoned(int handlers, long reportedMs) {
+    static final Abandoned NONE = new Abandoned(0, 0);
+  }
 
   /** Records a request of a worker that handles the given tasks. */
   void seen(String worker, List<String> tasks, long nowMs) {
+    Contact known = workers.get(worker);
+    put(worker, tasks, known == null ? Abandoned.NONE : known.abandoned(), nowMs);
+  }
+
+  void onAbandoned(Request.ReportAbandoned report, long nowMs) {
+    put(report.worker(), report.names(), new Abandoned(report.handlers(), nowMs), nowMs);
+  }
+
+  /** Returns the number of abandoned handlers of each worker that has any. */
+  Map<String, Integer> abandoned(long nowMs) {
+    Map<String, Integer> counts = new TreeMap<>();
+    workers.forEach(
+        (name, contact) -> {
+          Abandoned report = contact.abandoned();
+          if (report.handlers() > 0 && nowMs - report.reportedMs() <= EXPIRY_MS) {
+            counts.put(name, report.handlers());
+          }
+        });
+    return counts;
+  }
+
+  private void put(String worker, List<String> tasks, Abandoned abandoned, long nowMs) {
     forget(worker);
     expire(nowMs);
     if (!worker.isEmpty() && names + tasks.size() <= MAX_NAMES) {
-      workers.put(worker, new Contact(tasks, nowMs));
+      workers.put(worker, new Contact(tasks, nowMs, abandoned));
       names += tasks.size();
     }
   }

@@ -111,6 +111,7 @@ public final class OutcomeCodec {
       case EffectDone e ->
           builder.setEffect(
               effectBuilder(e.handling())
+                  .setWorker(e.worker())
                   .setName(e.name())
                   .setAttempt(e.attempt())
                   .setResult(Result.encode(e.result()))
@@ -223,7 +224,8 @@ public final class OutcomeCodec {
             e.getArguments().isEmpty() ? ArgumentPrints.UNKNOWN : e.getArguments().toByteArray(),
             e.getInput().isEmpty() ? EffectDone.NO_INPUT : e.getInput().toByteArray(),
             RecordCodec.counts(e.getCountsList()),
-            e.hasHandling() ? handling(e.getHandling()) : null);
+            e.hasHandling() ? handling(e.getHandling()) : null,
+            e.getWorker());
       }
       case INTENT -> new Outcome.EffectIntent(outcome.getIntent().getName());
       case COMPUTED -> {

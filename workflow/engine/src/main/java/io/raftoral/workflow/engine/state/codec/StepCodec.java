@@ -185,6 +185,7 @@ public final class StepCodec {
                 writeValue(out, EffectDone.RESULT_FIELD_NUMBER, value);
                 out.writeBytes(EffectDone.ARGUMENTS_FIELD_NUMBER, e.arguments());
                 out.writeBytes(EffectDone.INPUT_FIELD_NUMBER, e.input());
+                out.writeString(EffectDone.WORKER_FIELD_NUMBER, e.worker());
                 out.endMessage(effect);
               });
       default -> null;
@@ -220,6 +221,7 @@ public final class StepCodec {
     Result value = readValue(in, EffectDone.RESULT_FIELD_NUMBER);
     byte[] arguments = in.readBytes(EffectDone.ARGUMENTS_FIELD_NUMBER);
     byte[] input = in.readBytes(EffectDone.INPUT_FIELD_NUMBER);
+    String worker = in.readString(EffectDone.WORKER_FIELD_NUMBER);
     in.endMessage(outer);
     if (value == null || !in.isFullyRead()) {
       return null;
@@ -230,7 +232,9 @@ public final class StepCodec {
         value,
         arguments.length == 0 ? ArgumentPrints.UNKNOWN : arguments,
         input.length == 0 ? Outcome.EffectDone.NO_INPUT : input,
-        Map.of());
+        Map.of(),
+        null,
+        worker);
   }
 
   // ------------------------------------------------------------------------------------------------ journal

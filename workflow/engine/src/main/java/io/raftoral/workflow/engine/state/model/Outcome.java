@@ -111,6 +111,7 @@ public sealed interface Outcome {
    * @param counts the {@linkplain io.raftoral.workflow.EffectCounts counters} that it reported,
    *     sorted by name
    * @param handling null unless the attempt failed, and before format 4
+   * @param worker the worker that executed a task; empty if none did, and before format 5
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record EffectDone(
@@ -120,7 +121,8 @@ public sealed interface Outcome {
       byte[] arguments,
       byte[] input,
       Map<String, Long> counts,
-      @Nullable FailureHandling handling)
+      @Nullable FailureHandling handling,
+      String worker)
       implements Outcome {
     /** Marks an input that was not recorded. */
     public static final byte[] NO_INPUT = {};
@@ -133,7 +135,7 @@ public sealed interface Outcome {
         byte[] arguments,
         byte[] input,
         Map<String, Long> counts) {
-      this(name, attempt, result, arguments, input, counts, null);
+      this(name, attempt, result, arguments, input, counts, null, "");
     }
 
     /** Creates an attempt without recorded arguments. */

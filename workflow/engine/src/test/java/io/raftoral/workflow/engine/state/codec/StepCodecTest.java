@@ -95,7 +95,8 @@ class StepCodecTest {
     Result value = new Result.Value(bytes());
     return random.nextBoolean()
         ? new Outcome.Assigned(text(), value)
-        : new Outcome.EffectDone(text(), random.nextInt(200), value, bytes(), bytes(), Map.of());
+        : new Outcome.EffectDone(
+            text(), random.nextInt(200), value, bytes(), bytes(), Map.of(), null, text());
   }
 
   private static Command commandByProtoc(ByteString bytes) {

@@ -1,0 +1,54 @@
+package io.raftoral.workflow.engine;
+
+import io.raftoral.workflow.HistoryPage;
+import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.store.StateReader;
+import io.raftoral.workflow.wire.CompletionToken;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Request;
+import java.util.UUID;
+
+/**
+ * Refuses the response to a completion of an earlier run, which the current run of the workflow ID
+ * would never receive. Run numbers only grow, so a node whose state lags refuses no valid response.
+ */
+final class StaleCompletions {
+  private StaleCompletions() {}
+
+  static void check(StateReader reader, RunInfo current, Request.Signal signal) {
+    UUID id = CompletionToken.idOf(signal.name());
+    if (id != null
+        && isOfEarlierRun(id, current)
+        && !reader.request(current, signal.requestId()).known()
+        && !isKeptByRestart(reader, current, id)) {
+      throw new RefusedException(
+          RefusedException.Code.RUN_ENDED,
+          "the response was not delivered: the run that created the completion has ended, and workflow \""
+              + current.workflowId()
+              + "\" has since continued as new, been restarted or been started again");
+    }
+  }
+
+  private static boolean isOfEarlierRun(UUID id, RunInfo current) {
+    long run = CompletionToken.runOf(id);
+    return run == 0 ? current.format() >= Format.FIFTH : run < current.run();
+  }
+
+  private static boolean isKeptByRestart(StateReader reader, RunInfo current, UUID id) {
+    if (current.origin().restartOf() == RunInfo.Origin.NO_RUN) {
+      return false;
+    }
+    Outcome created = new Outcome.UuidDrawn(id);
+    byte[] cursor = {};
+    do {
+      StateReader.JournalPage page = reader.journalPage(current, cursor, HistoryPage.MAX_PAGE_SIZE);
+      if (page.entries().stream().anyMatch(each -> created.equals(each.entry().outcome()))) {
+        return true;
+      }
+      cursor = page.next();
+    } while (cursor.length > 0);
+    return false;
+  }
+}

@@ -1,0 +1,60 @@
+package io.raftoral.workflow.engine.operation;
+
+import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.workflow.TaskType;
+import io.raftoral.workflow.payload.PropertyNames;
+import io.raftoral.workflow.payload.RoundedIntegers;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.GatewayFailures;
+import io.raftoral.workflow.wire.Result;
+import org.slf4j.Logger;
+
+/** Checks a worker's result before it is recorded. Replay never repeats these checks. */
+final class TaskResults {
+  private static final Logger LOG = QueuedLog.of(TaskResults.class);
+
+  private TaskResults() {}
+
+  /**
+   * Rejects a decodable result whose data would not reach the workflow, and logs a suspicious one
+   * that may be correct.
+   */
+  static void check(RunContext context, TaskType<?, ?> type, byte[] input, byte[] result) {
+    // The result of another build is recorded instead, and blocks the run until the code is fixed.
+    if (!isRenamed(context, type, result)) {
+      PropertyNames.check("the result of " + type, type.resultType(), result);
+    }
+    if (PropertyNames.isEmptyBean(type.resultType(), result)) {
+      LOG.warn(
+          "The result of {} of {} has none of the properties of {}, so the workflow receives only zeros and nulls",
+          type,
+          context.workflowId(),
+          type.resultType().getTypeName());
+    }
+    if (RoundedIntegers.occurIn(result, input)) {
+      LOG.warn(
+          "The result of {} of {} has an integer of its input rounded to a double. If the worker parses JSON numbers as doubles, it must use values=text",
+          type,
+          context.workflowId());
+    }
+  }
+
+  /** Returns whether a result has a property under the name that another build gives it. */
+  static boolean isRenamed(RunContext context, TaskType<?, ?> type, byte[] result) {
+    return context
+            .services()
+            .capabilities()
+            .deployments()
+            .schemas()
+            .changes(context.info())
+            .checkJson(type.resultType(), result)
+        != null;
+  }
+
+  /** Before format 4 every replica computes the backoff, and older ones need the wrapper for it. */
+  static Result.Failure toRecord(RunContext context, Result.Failure failure) {
+    return context.services().capabilities().format() >= Format.FOURTH
+        ? GatewayFailures.unwrap(failure)
+        : failure;
+  }
+}
