@@ -51,10 +51,13 @@ final class ActionRoutes {
         Route.post("/runs/{id}/signals/{name}", this::signal)
             .with("run")
             .requiring(Permission.START),
-        Route.post("/runs/{id}/updates/{name}", this::update).with("values")
+        Route.post("/runs/{id}/updates/{name}", this::update)
+            .with("values")
             .with("run")
             .requiring(Permission.UPDATE),
-        Route.post("/runs/{id}/queries/{name}", this::query).with("values").requiring(Permission.READ),
+        Route.post("/runs/{id}/queries/{name}", this::query)
+            .with("values")
+            .requiring(Permission.READ),
         Route.post("/runs/{id}/cancel", this::cancel).with("run"),
         Route.post("/runs/{id}/terminate", this::terminate).with("run"),
         Route.post("/runs/{id}/restart", this::restart).with("run"),

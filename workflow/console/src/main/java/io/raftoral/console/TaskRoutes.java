@@ -78,7 +78,8 @@ final class TaskRoutes {
         workerRoute(
             "/tasks/{execution}/release",
             call -> answer(tasks(call).release(call.path("execution")))),
-        new Route("POST", "/completions/{token}", Permission.COMPLETE, this::complete, Set.of()).with("values"));
+        new Route("POST", "/completions/{token}", Permission.COMPLETE, this::complete, Set.of())
+            .with("values"));
   }
 
   /**

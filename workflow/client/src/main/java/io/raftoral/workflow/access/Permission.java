@@ -82,7 +82,7 @@ public enum Permission {
 
       case Request.AskTasks ignored -> READ_TASKS;
       case Request.AwaitTasks ignored -> WORK;
-case Request.ReportAbandoned ignored -> WORK;
+      case Request.ReportAbandoned ignored -> WORK;
       case Request.ExchangeTasks ignored -> WORK;
 
       case Request.AcceptBuild ignored -> OPERATE;

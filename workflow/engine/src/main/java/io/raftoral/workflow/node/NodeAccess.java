@@ -109,7 +109,7 @@ final class NodeAccess {
     String why =
         switch (request) {
           case Request.AwaitTasks poll -> caller.taskDenial(poll.names());
-case Request.ReportAbandoned report -> caller.taskDenial(report.names());
+          case Request.ReportAbandoned report -> caller.taskDenial(report.names());
           case Request.ExchangeTasks exchange -> caller.taskDenial(exchange.names());
           default -> null;
         };

@@ -175,7 +175,8 @@ class NodeAccessTest extends NodeOfThree {
         List.of(List.of("render"), List.of("pay"), List.of("render", "pay"))) {
       assertThat(
               List.<Request>of(
-                  new Request.AwaitTasks("n1", "w", names), new Request.ReportAbandoned("n1", "w", names, 1),
+                  new Request.AwaitTasks("n1", "w", names),
+                  new Request.ReportAbandoned("n1", "w", names, 1),
                   new Request.ExchangeTasks("n1", "w", names, List.of(), "t", 1, 1_000)))
           .map(request -> executes(client("worker"), request))
           .containsOnly(!names.contains("pay"));
