@@ -620,6 +620,7 @@
             <include>io/raftoral/workflow/*.java</include>
             <include>io/raftoral/workflow/annotation/*.java</include>
             <include>io/raftoral/workflow/metrics/*.java</include>
+            <include>io/raftoral/workflow/export/*.java</include>
             <include>io/raftoral/workflow/tracing/*.java</include>
             <include>io/raftoral/simulation/junit/*.java</include>
             <include>io/raftoral/simulation/server/*.java</include>

@@ -144,6 +144,14 @@ groups:
           summary: "{{ $labels.node }} of {{ $labels.cluster }} cannot execute workflows: {{ $labels.kind }}"
           action: "raftoral cluster status names the cause and what to do. Degraded nodes raise RaftoralWarns instead."
 
+      - alert: RaftoralExportLags
+        expr: max by (cluster, exporter) (raftoral_export_lag_seconds) > 300
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Exporter {{ $labels.exporter }} of {{ $labels.cluster }} is more than 5 minutes behind"
+          action: "raftoral cluster status names the cause. Finished runs fill the disks until you repair the destination, skip the run or detach the exporter."
+
       - alert: RaftoralRunsStuck
         expr: raftoral_engine_runs_stuck > 0
         for: 10m

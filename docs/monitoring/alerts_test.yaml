@@ -339,3 +339,17 @@ tests:
         exp_samples:
           - {labels: '{task="render"}', value: 1}
           - {labels: '{task="cut"}', value: 1}
+
+  - interval: 1m
+    input_series:
+      - {series: 'raftoral_export_lag_seconds{cluster="c", node="n1", exporter="jdbc"}', values: "0+60x10"}
+      - {series: 'raftoral_export_lag_seconds{cluster="c", node="n2", exporter="jdbc"}', values: "0+0x10"}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: RaftoralExportLags, exp_alerts: []}
+      - eval_time: 9m
+        alertname: RaftoralExportLags
+        exp_alerts:
+          - exp_labels: {cluster: c, exporter: jdbc, severity: warning}
+            exp_annotations:
+              summary: "Exporter jdbc of c is more than 5 minutes behind"
+              action: "raftoral cluster status names the cause. Finished runs fill the disks until you repair the destination, skip the run or detach the exporter."

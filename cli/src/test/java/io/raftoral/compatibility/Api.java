@@ -20,6 +20,7 @@ final class Api {
           "io/raftoral/workflow/",
           "io/raftoral/workflow/annotation/",
           "io/raftoral/workflow/metrics/",
+          "io/raftoral/workflow/export/",
           "io/raftoral/workflow/tracing/",
           "io/raftoral/simulation/junit/",
           "io/raftoral/simulation/server/",

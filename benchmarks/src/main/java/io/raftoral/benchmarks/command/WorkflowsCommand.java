@@ -1,5 +1,6 @@
 package io.raftoral.benchmarks.command;
 
+import io.raftoral.benchmarks.cluster.CountedExporter;
 import io.raftoral.benchmarks.cluster.StepWorkflows;
 import io.raftoral.benchmarks.cluster.WorkflowLoad;
 import io.raftoral.benchmarks.load.ClosedLoop;
@@ -7,12 +8,14 @@ import io.raftoral.benchmarks.load.ScratchDirectories;
 import io.raftoral.benchmarks.load.StatusLine;
 import io.raftoral.benchmarks.load.TextTable;
 import io.raftoral.benchmarks.load.Usage;
+import io.raftoral.workflow.NodeBuilder;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -74,6 +77,14 @@ final class WorkflowsCommand implements Callable<Integer> {
       description = "Initial JIT warm-up, in seconds (default: ${DEFAULT-VALUE}).")
   private int prewarmSeconds;
 
+  @Option(
+      names = "--export",
+      split = ",",
+      defaultValue = "none",
+      description =
+          "Where finished runs are exported: none, jsonl, or a PostgreSQL JDBC URL if the driver is on the class path; one run per value (default: ${DEFAULT-VALUE}).")
+  private List<String> exports = List.of();
+
   @Override
   public Integer call() throws IOException, InterruptedException {
     common.checked("--steps", steps, 1, 40_000);
@@ -108,14 +119,17 @@ final class WorkflowsCommand implements Callable<Integer> {
           StepWorkflows.Kind.MIXED,
           Math.min(256, Collections.max(concurrent)),
           prewarmSeconds,
-          0.1);
+          0.1,
+          exports.getLast());
     }
     for (StepWorkflows.Kind kind : chosen) {
       for (int each : concurrent) {
         progress.now(kind + ", " + each + " concurrent: " + (warmSeconds + seconds) + " s");
-        ClosedLoop.Outcome outcome = measure(kind, each, warmSeconds, seconds);
-        progress.clear();
-        report(table, kind, each, outcome);
+        for (String export : exports) {
+          ClosedLoop.Outcome outcome = measure(kind, each, warmSeconds, seconds, export);
+          progress.clear();
+          report(table, kind, each, outcome, export);
+        }
       }
     }
     common.print("");
@@ -138,19 +152,33 @@ final class WorkflowsCommand implements Callable<Integer> {
 
   /** In a cluster of its own: the workflows that are open at the end may be ten thousand. */
   private ClosedLoop.Outcome measure(
-      StepWorkflows.Kind kind, int each, double warm, double measured)
+      StepWorkflows.Kind kind, int each, double warm, double measured, String export)
       throws IOException, InterruptedException {
     Path directory = common.newDirectory();
+    CountedExporter exporter =
+        export.equals("none") ? null : new CountedExporter(export, directory);
+    Consumer<NodeBuilder> settings =
+        exporter == null ? _ -> {} : node -> node.exporter("benchmark", exporter);
     try (WorkflowLoad load =
-        new WorkflowLoad(common.nodes(), directory, kind, steps, valueBytes, true)) {
-      return load.runLast(each, warm, measured);
+        new WorkflowLoad(
+            common.nodes(), directory, new StepWorkflows(valueBytes).type(kind), steps, settings)) {
+      ClosedLoop.Outcome outcome = load.runLast(each, warm, measured);
+      if (exporter != null) {
+        common.print(
+            "With export ("
+                + exporter.exported()
+                + " of "
+                + load.runs()
+                + " started runs exported by the end):");
+      }
+      return outcome;
     } finally {
       ScratchDirectories.delete(directory);
     }
   }
 
   private void report(
-      TextTable table, StepWorkflows.Kind kind, int each, ClosedLoop.Outcome outcome)
+      TextTable table, StepWorkflows.Kind kind, int each, ClosedLoop.Outcome outcome, String export)
       throws IOException {
     long done = outcome.steps();
     double perSecond = outcome.stepsPerSecond();
@@ -171,6 +199,7 @@ final class WorkflowsCommand implements Callable<Integer> {
         CommonOptions.figures("workflows")
             .put("nodes", common.nodes())
             .put("kind", name)
+            .put("export", export.startsWith("jdbc:") ? "jdbc" : export)
             .put("concurrent", each)
             .put("steps", steps)
             .put("value_bytes", valueBytes)

@@ -149,6 +149,7 @@ class MonitoringTest {
     PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     try (RaftoralNode node =
         Raftoral.node("n1")
+            .exporter("archive", _ -> {})
             .listen("127.0.0.1:0")
             .peers("n1=127.0.0.1:0")
             .dataDir(directory)

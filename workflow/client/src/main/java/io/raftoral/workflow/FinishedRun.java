@@ -57,7 +57,10 @@ public interface FinishedRun {
   /** Returns the result as JSON; null unless the run completed. */
   @Nullable String resultJson();
 
-  /** Returns the final values of the replicated variables as JSON, by name. */
+  /**
+   * Returns the final values of the replicated variables as JSON, by name. To bound their memory, a
+   * value in the payload store is only named by a string; the history has its content.
+   */
   Map<String, String> variables();
 
   /** Returns the class name of the exception that ended the run; null if there is none. */
@@ -70,8 +73,8 @@ public interface FinishedRun {
   @Nullable String failureMessage();
 
   /**
-   * Opens the complete run in the file format of {@link Replayer#ofExport}. It may be larger than
-   * the heap.
+   * Opens the complete run, including its large values, in the file format of {@link
+   * Replayer#ofExport}. It may be larger than the heap.
    */
   InputStream openHistory();
 }

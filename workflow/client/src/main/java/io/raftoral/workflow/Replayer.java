@@ -45,7 +45,10 @@ public final class Replayer {
     return new Replayer(file, false);
   }
 
-  /** Replays the run, open or finished, in a file written by {@code raftoral workflow export}. */
+  /**
+   * Replays the run, open or finished, in a file written by {@code raftoral workflow export} or
+   * copied from {@link FinishedRun#openHistory}.
+   */
   public static Replayer ofExport(Path file) {
     return new Replayer(file, true);
   }

@@ -39,6 +39,7 @@ import org.springframework.core.env.Environment;
 @Import(PayloadStoreConfiguration.class)
 @EnableConfigurationProperties({
   RaftoralProperties.class,
+  ExportProperties.class,
   MembershipProperties.class,
   AccessProperties.class,
   WorkerProperties.class
@@ -151,6 +152,12 @@ public final class RaftoralAutoConfiguration {
             customizers.orderedStream().forEach(each -> each.customize(builder));
           },
           properties.shutdown().drainTimeout());
+    }
+
+    @Bean
+    ExporterSetup raftoralExporterSetup(
+        ExportProperties properties, ConfigurableListableBeanFactory beans) {
+      return new ExporterSetup(properties, beans);
     }
 
     /** The node that runs: there is none yet when beans are made. */

@@ -44,6 +44,7 @@ final class SettingChecks {
 
   private SettingChecks() {
     add(ALL, RaftoralProperties.class);
+    add(ALL.append("export"), ExportProperties.class);
     add(ALL, MembershipProperties.class);
     add(ALL, AccessProperties.class);
     add(ALL.append("transactions"), TransactionsProperties.class);

@@ -5,6 +5,7 @@ import io.raftoral.proto.Directories;
 import io.raftoral.proto.v1.BackupProto;
 import io.raftoral.workflow.Backup;
 import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.ObjectStore;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
@@ -23,9 +24,11 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -40,6 +43,7 @@ import org.jspecify.annotations.Nullable;
  * file   := "raftoral-backup" version:1 record*
  * record := kind:1 length:4 body crc32c:4      the checksum covers all before it
  * kind   := 1 the header, once and first | 2 a part of the state | 3 the end, once and last
+ *         | 4 the name of a large value | 5 its content, after its name; both only in exported runs
  * </pre>
  *
  * <p>A part is what the engine's image of a state gives, whose version is its first byte. A file
@@ -56,6 +60,11 @@ public final class BackupFile {
   private static final byte HEADER = 1;
   private static final byte PART = 2;
   private static final byte END = 3;
+  private static final byte OBJECT_NAME = 4;
+  private static final byte OBJECT = 5;
+
+  /** Twice the largest value, since a codec may expand it. */
+  private static final int MAX_OBJECT_BYTES = 512 << 20;
 
   /** Kind and length. */
   private static final int PREFIX_BYTES = 1 + Integer.BYTES;
@@ -107,21 +116,26 @@ public final class BackupFile {
    *     version; parts may have been told by then
    */
   public static Backup read(Path file, Consumer<byte[]> parts) {
-    return read(file, MAGIC, "is not a cluster backup", parts);
+    return read(file, MAGIC, "is not a cluster backup", parts, null);
   }
 
-  /** Like {@link #read}, for an exported run. */
-  public static Backup readExport(Path file, Consumer<byte[]> parts) {
-    return read(file, EXPORT_MAGIC, "is not an exported run", parts);
+  /** Like {@link #read}, for an exported run. Its large values are written to {@code objects}. */
+  public static Backup readExport(Path file, Consumer<byte[]> parts, ObjectStore objects) {
+    return read(file, EXPORT_MAGIC, "is not an exported run", parts, objects);
   }
 
-  private static Backup read(Path file, byte[] magic, String ifOtherKind, Consumer<byte[]> parts) {
+  private static Backup read(
+      Path file,
+      byte[] magic,
+      String ifOtherKind,
+      Consumer<byte[]> parts,
+      @Nullable ObjectStore objects) {
     try (DataInputStream in =
         new DataInputStream(new BufferedInputStream(Files.newInputStream(file), 1 << 16))) {
       if (!Arrays.equals(in.readNBytes(magic.length), magic)) {
         throw new ConfigurationException("file " + file + " " + ifOtherKind + "; check the path");
       }
-      return read(file, in, parts);
+      return read(file, in, parts, objects);
     } catch (EOFException e) {
       throw damaged(file, "it is truncated", e);
     } catch (InvalidProtocolBufferException e) {
@@ -131,7 +145,8 @@ public final class BackupFile {
     }
   }
 
-  private static Backup read(Path file, DataInputStream in, Consumer<byte[]> parts)
+  private static Backup read(
+      Path file, DataInputStream in, Consumer<byte[]> parts, @Nullable ObjectStore objects)
       throws IOException {
     int version = in.readUnsignedByte();
     if (version != VERSION) {
@@ -147,7 +162,14 @@ public final class BackupFile {
     byte[] header = record(file, in, HEADER).body();
     long count = 0;
     long bytes = 0;
-    for (Content next = record(file, in, PART, END); ; next = record(file, in, PART, END)) {
+    while (true) {
+      Content next =
+          objects == null ? record(file, in, PART, END) : record(file, in, PART, END, OBJECT_NAME);
+      if (objects != null && next.kind() == OBJECT_NAME) {
+        objects.put(
+            new String(next.body(), StandardCharsets.UTF_8), record(file, in, OBJECT).body());
+        continue;
+      }
       if (next.kind() == END) {
         BackupProto.End end = BackupProto.End.parseFrom(next.body());
         if (end.getParts() != count || end.getBytes() != bytes || in.read() >= 0) {
@@ -170,7 +192,7 @@ public final class BackupFile {
     int length = ByteBuffer.wrap(prefix, 1, Integer.BYTES).getInt();
     if (new String(allowed, StandardCharsets.ISO_8859_1).indexOf(kind) < 0
         || length < 0
-        || length > MAX_RECORD_BYTES) {
+        || length > (kind == OBJECT ? MAX_OBJECT_BYTES : MAX_RECORD_BYTES)) {
       throw damaged(
           file, "it has an unexpected record of kind " + kind + " and " + length + " bytes", null);
     }
@@ -270,9 +292,14 @@ public final class BackupFile {
    * Returns the file of an exported run as a stream, which holds one record at a time.
    *
    * @param parts returns the next part, or null at the end
+   * @param objects returns the name and content of the next large value of the parts so far, or
+   *     null if there is none
    */
-  public static InputStream streamExport(Backup header, Supplier<byte @Nullable []> parts) {
-    return new ExportStream(header, parts);
+  public static InputStream streamExport(
+      Backup header,
+      Supplier<byte @Nullable []> parts,
+      Supplier<Map.@Nullable Entry<String, byte[]>> objects) {
+    return new ExportStream(header, parts, objects);
   }
 
   private static List<ByteBuffer> frame(byte kind, byte[] body) {
@@ -285,12 +312,17 @@ public final class BackupFile {
 
   private static final class ExportStream extends InputStream {
     private final Supplier<byte @Nullable []> parts;
+    private final Supplier<Map.@Nullable Entry<String, byte[]>> objects;
     private final Deque<ByteBuffer> unread = new ArrayDeque<>();
     private final BackupProto.End.Builder end = BackupProto.End.newBuilder();
     private boolean ended;
 
-    ExportStream(Backup header, Supplier<byte @Nullable []> parts) {
+    ExportStream(
+        Backup header,
+        Supplier<byte @Nullable []> parts,
+        Supplier<Map.@Nullable Entry<String, byte[]>> objects) {
       this.parts = parts;
+      this.objects = objects;
       unread.add(ByteBuffer.wrap(EXPORT_MAGIC));
       unread.add(ByteBuffer.wrap(new byte[] {VERSION}));
       unread.addAll(frame(HEADER, header(header)));
@@ -324,6 +356,13 @@ public final class BackupFile {
     }
 
     private List<ByteBuffer> nextRecord() {
+      Map.Entry<String, byte[]> object = objects.get();
+      if (object != null) {
+        List<ByteBuffer> records =
+            new ArrayList<>(frame(OBJECT_NAME, object.getKey().getBytes(StandardCharsets.UTF_8)));
+        records.addAll(frame(OBJECT, object.getValue()));
+        return records;
+      }
       byte[] part = parts.get();
       if (part == null) {
         ended = true;

@@ -7,6 +7,8 @@ import io.raftoral.workflow.Backup;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.NodeProvider;
+import io.raftoral.workflow.ObjectStore;
+import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.ReplayReport;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.client.BackupFile;
@@ -39,6 +41,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@link io.raftoral.workflow.Replayer}: replays the runs in a file on an engine without
@@ -93,14 +96,17 @@ final class FileReplay {
     return new ReplayReport(replayedRuns, failedRuns, failures);
   }
 
-  private void replayIn(Path directory) {
-    RocksStateStore store = RocksStateStore.open(directory);
+  private void replayIn(Path directory) throws IOException {
+    ObjectStore embedded =
+        ObjectStore.directory(Files.createDirectory(directory.resolve("objects")));
+    RocksStateStore store = RocksStateStore.open(Files.createDirectory(directory.resolve("state")));
     try (VirtualThreadRuntime runtime = new VirtualThreadRuntime(NODE_NAME)) {
+      Backup header = unpack(store, embedded);
       EngineConfig config =
-          EngineConfig.of(unpack(store).cluster(), NODE_NAME, NodeComponents.GROUP)
+          EngineConfig.of(header.cluster(), NODE_NAME, NodeComponents.GROUP)
               .withLimits(request.limits())
               .withInterceptors(request.interceptors())
-              .withEnvelopes(Envelopes.of(request.valueCodec()).withStore(request.payloadStore()));
+              .withEnvelopes(Envelopes.of(request.valueCodec()).withStore(payloadStore(embedded)));
       WorkflowEngine engine =
           new WorkflowEngine(config, request.types(), store, runtime, NodeListener.NONE);
       try {
@@ -118,12 +124,28 @@ final class FileReplay {
     }
   }
 
-  private Backup unpack(StateStore store) {
+  /**
+   * Prefers the copies in the file, because the cluster's store deletes the values of expired runs.
+   */
+  private @Nullable PayloadStore payloadStore(ObjectStore embedded) throws IOException {
+    PayloadStore given = request.payloadStore();
+    if (embedded.list("", "", 1).isEmpty()) {
+      return given;
+    }
+    PayloadStore copies = PayloadStore.of(embedded);
+    return given == null
+        ? copies
+        : copies
+            .withThresholdBytes(given.thresholdBytes())
+            .withMaxValueBytes(given.maxValueBytes());
+  }
+
+  private Backup unpack(StateStore store, ObjectStore embedded) {
     try (StateImage.Staging staging =
         new StateImage.Staging(keys, store, (StateImage.NewCluster) null)) {
       Backup header =
           request.export()
-              ? BackupFile.readExport(request.file(), staging::add)
+              ? BackupFile.readExport(request.file(), staging::add, embedded)
               : BackupFile.read(request.file(), staging::add);
       staging.install();
       takenMs = header.takenAt().toEpochMilli();

@@ -13,6 +13,7 @@ import io.raftoral.workflow.engine.state.store.RunImage;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.Result;
 import java.io.InputStream;
 import java.time.Instant;
@@ -107,7 +108,7 @@ final class StoredRun implements FinishedRun {
 
   @Override
   public String inputJson() {
-    return json(
+    return inlineJson(
         (info.hasInput() ? info : required(reader.info(info.slot(), run()), run())).input());
   }
 
@@ -115,7 +116,7 @@ final class StoredRun implements FinishedRun {
   public @Nullable String resultJson() {
     return status() == RunStatus.COMPLETED
             && reader.result(info, head) instanceof Result.Value value
-        ? json(value.json())
+        ? inlineJson(value.json())
         : null;
   }
 
@@ -138,7 +139,11 @@ final class StoredRun implements FinishedRun {
     return variables;
   }
 
-  private String json(byte[] stored) {
+  private String inlineJson(byte[] stored) {
+    return json(config.envelopes().inline("a value of " + this, stored));
+  }
+
+  private static String json(byte[] stored) {
     String text = Payloads.text(stored);
     return Envelopes.isSealed(stored) ? JsonMapper.shared().writeValueAsString(text) : text;
   }
@@ -157,7 +162,14 @@ final class StoredRun implements FinishedRun {
             applied.term(),
             applied.term(),
             0);
-    return BackupFile.streamExport(header, new RunImage(reader, info, meta)::nextPart);
+    RunImage image = new RunImage(reader, info, meta);
+    return BackupFile.streamExport(header, image::nextPart, () -> download(image.nextReference()));
+  }
+
+  private Map.@Nullable Entry<String, byte[]> download(@Nullable ValueReference reference) {
+    return reference == null
+        ? null
+        : Map.entry(reference.name(), config.envelopes().fetchObject(reference));
   }
 
   @Override

@@ -1,5 +1,7 @@
 package io.raftoral.workflow.engine.state.codec;
 
+import com.google.protobuf.Message;
+import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
 import io.raftoral.workflow.engine.state.model.RunInfo;
@@ -7,6 +9,7 @@ import io.raftoral.workflow.wire.Holder;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The layout of a group's keys in the state store. All numbers are big-endian.
@@ -358,6 +361,18 @@ public final class KeyLayout {
     return key.length > RUN_PREFIX_BYTES
         && key[SLOT_PREFIX_BYTES] == RUN
         && key[RUN_PREFIX_BYTES] > BRANCH;
+  }
+
+  /** Returns the type of a run's record if it can hold values, otherwise null. */
+  static @Nullable Message valueRecordType(byte[] key) {
+    return switch (key[RUN_PREFIX_BYTES]) {
+      case INFO -> WorkflowProto.RunInfo.getDefaultInstance();
+      case JOURNAL -> WorkflowProto.JournalRecord.getDefaultInstance();
+      case INBOX -> WorkflowProto.InboxRecord.getDefaultInstance();
+      case REQUEST -> WorkflowProto.RequestRecord.getDefaultInstance();
+      case PROGRESS -> WorkflowProto.ProgressRecord.getDefaultInstance();
+      default -> null;
+    };
   }
 
   public byte[] info(int slot, long run) {

@@ -2,9 +2,15 @@ package io.raftoral.workflow.engine.state.store;
 
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
+import io.raftoral.workflow.engine.state.codec.RecordReferences;
 import io.raftoral.workflow.engine.state.model.GroupMetadata;
 import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.payload.ValueReference;
 import java.io.ByteArrayOutputStream;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +23,8 @@ public final class RunImage {
   private final StateReader reader;
   private final RunInfo run;
   private final GroupMetadata meta;
+  private final Set<ValueReference> seen = new HashSet<>();
+  private final Deque<ValueReference> references = new ArrayDeque<>();
 
   /** The first key of the next part; null after the last part. */
   private byte @Nullable [] next;
@@ -50,6 +58,7 @@ public final class RunImage {
             return false;
           }
           StateImage.append(part, key, value);
+          RecordReferences.forEach(key, value, this::addReference);
           return true;
         });
     if (part.size() == emptyBytes) {
@@ -64,6 +73,17 @@ public final class RunImage {
       StateImage.append(part, keys.meta(), RecordCodec.meta(meta));
     }
     return part.toByteArray();
+  }
+
+  private void addReference(ValueReference reference) {
+    if (seen.add(reference)) {
+      references.add(reference);
+    }
+  }
+
+  /** Returns the next large value that the parts so far refer to, or null if there is none. */
+  public @Nullable ValueReference nextReference() {
+    return references.poll();
   }
 
   /** Returns the error for a run that was released for deletion while an exporter still had it. */

@@ -1,0 +1,51 @@
+package io.raftoral.spring.boot;
+
+import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.HistoryExporter;
+import io.raftoral.workflow.NodeBuilder;
+import io.raftoral.workflow.ObjectStore;
+import io.raftoral.workflow.export.JdbcExporter;
+import io.raftoral.workflow.export.JsonLinesExporter;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.ListableBeanFactory;
+
+/**
+ * Adds the exporters of {@link ExportProperties} to the node, and every {@link HistoryExporter}
+ * bean under its bean name.
+ */
+final class ExporterSetup implements NodeBuilderCustomizer, DisposableBean {
+  private final ExportProperties.Jdbc jdbc;
+  private final ListableBeanFactory beans;
+  private final @Nullable ObjectStore files;
+
+  ExporterSetup(ExportProperties properties, ListableBeanFactory beans) {
+    this.beans = beans;
+    jdbc = properties.jdbc();
+    files = properties.jsonLines().open("raftoral.export.json-lines");
+  }
+
+  @Override
+  public void customize(NodeBuilder node) {
+    if (jdbc.enabled()) {
+      DataSource database = beans.getBeanProvider(DataSource.class).getIfUnique();
+      if (database == null) {
+        throw new ConfigurationException(
+            "raftoral.export.jdbc.enabled needs a single or primary DataSource; define one, or define a JdbcExporter bean instead");
+      }
+      node.exporter("jdbc", JdbcExporter.of(database).withCreateTable(jdbc.createTable()));
+    }
+    if (files != null) {
+      node.exporter("json-lines", JsonLinesExporter.of(files));
+    }
+    beans.getBeansOfType(HistoryExporter.class).forEach(node::exporter);
+  }
+
+  @Override
+  public void destroy() throws Exception {
+    if (files instanceof AutoCloseable client) {
+      client.close();
+    }
+  }
+}
