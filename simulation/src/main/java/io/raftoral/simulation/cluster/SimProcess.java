@@ -365,7 +365,7 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
         () -> {
           EngineMachine machine = groups[0].engine();
           if (machine != null
-              && !machine.engine().tryDrain()
+              && !isDrained(machine.engine(), checksLeft)
               && checksLeft > 0
               && !cluster.healed()) {
             drain(checksLeft - 1, downMs);
@@ -383,6 +383,12 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
               EventKind.PROCESS,
               () -> node.crash(false, cluster.healed() ? 1 : downMs, "shuts down"));
         });
+  }
+
+  /** The last checks are reserved for recording the tasks that are still running. */
+  private static boolean isDrained(WorkflowEngine engine, int checksLeft) {
+    boolean drained = engine.tryDrain();
+    return (drained || checksLeft <= 2) && engine.requests().tasks().tryRecordAll() && drained;
   }
 
   void gone(int other) {

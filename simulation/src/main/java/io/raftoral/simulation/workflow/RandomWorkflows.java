@@ -120,6 +120,7 @@ public final class RandomWorkflows implements EngineSetup {
   private final Skills skills;
   private final MemoryPressure memory;
   private final PoisonEffects poison;
+  private final boolean leasesHold;
 
   /** How likely the process of a node wants each node to act for a share of the workflows. */
   private final double shares;
@@ -138,6 +139,9 @@ public final class RandomWorkflows implements EngineSetup {
 
   /** The last entry whose commands were read. */
   private long lastRead;
+
+  /** The node that is applying entries that no other has applied, or 0. */
+  private int firstApplier;
 
   /**
    * Workflows that have not begun.
@@ -164,6 +168,7 @@ public final class RandomWorkflows implements EngineSetup {
     this.cluster = cluster;
     this.marks = marks;
     this.threads = threads;
+    this.leasesHold = leasesHold;
     LogOrder order = new LogOrder();
     this.journals = new JournalChecks(cluster::violated, order, owners);
     this.ledger = new EffectLedger(world, cluster, journals, owners, leasesHold);
@@ -227,7 +232,8 @@ public final class RandomWorkflows implements EngineSetup {
               scene,
               threads,
               () -> !owned ? upgrade.version() : upgrade.isKnown() ? skills.version() : -1,
-              withinMs);
+              withinMs,
+              leasesHold);
     }
     if (count > 0 && !ofQueues && deployments == null && !chronicle.forgets()) {
       sharedState.start(withinMs);
@@ -259,6 +265,9 @@ public final class RandomWorkflows implements EngineSetup {
     }
     QueueWatch watch = new QueueWatch(cluster, marks, ofQueues);
     queueWatch = watch;
+    if (tasks != null) {
+      tasks.omitQueue();
+    }
     if (ofQueues) {
       MixedQueueClient client = new MixedQueueClient(scene, count, watch);
       queue = client;
@@ -549,6 +558,9 @@ public final class RandomWorkflows implements EngineSetup {
   @Override
   public void atEffect(
       int node, SimRuntime runtime, EngineRuntime.EffectRun effect, boolean returned) {
+    if (tasks != null) {
+      tasks.adoption().atEffect(node, effect, returned);
+    }
     if (!returned) {
       if (tasks != null) {
         tasks.beforeEffect(effect);
@@ -634,6 +646,7 @@ public final class RandomWorkflows implements EngineSetup {
 
   @Override
   public void applying(int node, List<Committed> entries) {
+    firstApplier = watchesWrites(entries) ? node : 0;
     chronicle.applying(entries);
     upgrade.applying(node, entries);
     if (queueWatch != null) {
@@ -666,6 +679,10 @@ public final class RandomWorkflows implements EngineSetup {
     ledger.applied(node, entries.getLast().index());
     upgrade.applied(node, entries.getLast().index(), engine);
     memory.check(node, engine);
+    firstApplier = 0;
+    if (tasks != null) {
+      tasks.adoption().onApplied(node, engine);
+    }
     chronicle.applied(entries, engine);
   }
 
@@ -679,6 +696,9 @@ public final class RandomWorkflows implements EngineSetup {
     journals.read(node, entry, command);
     timetable.read(node, entry, command);
     upgrade.read(node, entry, command);
+    if (tasks != null) {
+      tasks.adoption().onCommand(command);
+    }
     if (deployments != null) {
       deployments.read(entry.index(), command);
     }
@@ -702,6 +722,10 @@ public final class RandomWorkflows implements EngineSetup {
   public void recordWritten(
       int node, StateKey key, byte @Nullable [] before, byte @Nullable [] value) {
     upgrade.written(node, key, value);
+    String execution = key.execution();
+    if (tasks != null && execution != null && node == firstApplier) {
+      tasks.adoption().onWritten(execution, value);
+    }
     if (value != null && key.isRunInfo()) {
       owners.begins(key.run(), value);
       journals.runWritten(key.run(), value);

@@ -77,6 +77,11 @@ public final class StateKey {
     return bytes.length == PART_AT + 1 && bytes[KIND_AT] == 'R' && bytes[PART_AT] == 1 && isOfRun();
   }
 
+  /** The ID of the execution whose record it stands for, or null. */
+  @Nullable String execution() {
+    return isOfGroup(bytes) && bytes[KIND_AT] == 'W' ? workflowId() : null;
+  }
+
   /** Whether it lists a finished run in the expiry index. */
   boolean isExpiryEntry() {
     return isOfGroup(bytes) && bytes[KIND_AT] == 'F' && bytes[KIND_AT + 1] >= EXPIRY_ENTRY;

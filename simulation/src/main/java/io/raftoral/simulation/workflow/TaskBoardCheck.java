@@ -53,8 +53,10 @@ final class TaskBoardCheck {
     return cluster.nanoTime(node) / 1_000_000;
   }
 
-  CompletableFuture<Answer> serve(Request.OfWorker request) {
-    checkExpiries();
+  CompletableFuture<Answer> serve(Request.OfWorker request, boolean knowsAllLeases) {
+    if (knowsAllLeases) {
+      checkExpiries();
+    }
     Set<String> ended = new HashSet<>();
     if (request instanceof Request.ExchangeTasks exchange) {
       for (TaskReport report : exchange.reports()) {

@@ -21,6 +21,9 @@ final class TaskProgram {
   /** Starts the input of this workflow. */
   static final String PREFIX = "@";
 
+  /** Starts the IDs of workflows whose tasks may be adopted. */
+  static final String ADOPTABLE = "adoptable";
+
   /** The letters of programs. */
   static final String STEPS = "aaoonftlpb";
 
@@ -57,6 +60,9 @@ final class TaskProgram {
 
   /** The workflow code. */
   static Long run(WorkflowContext context, String program) {
+    if (program.startsWith(LongTaskProgram.PREFIX)) {
+      return LongTaskProgram.run(context, program);
+    }
     for (int i = PREFIX.length(); i < program.length(); i++) {
       String step = context.workflowId() + "/" + i;
       char kind = program.charAt(i);
@@ -74,7 +80,9 @@ final class TaskProgram {
 
   private static Long call(WorkflowContext context, String step, char kind) {
     Input input = new Input(step, kind, context.randomUuid().toString());
-    Effect<String> task = context.task(kind == 'l' ? LATE : WORK, input);
+    TaskType<Input, String> type = kind == 'l' ? LATE : WORK;
+    Effect<String> task =
+        context.task(step.startsWith(ADOPTABLE) ? type : type.withoutAdoption(), input);
     task =
         switch (kind) {
           case 'o', 'l' -> task.withDelivery(Delivery.AT_MOST_ONCE);

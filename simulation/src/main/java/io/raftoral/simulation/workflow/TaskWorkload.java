@@ -8,15 +8,18 @@ import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.EffectContext;
+import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.TaskStatus;
 import io.raftoral.workflow.Worker;
+import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.runtime.EngineRuntime.EffectRun;
 import io.raftoral.workflow.engine.task.TaskBoard;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.TaskExecution;
 import io.raftoral.workflow.worker.WorkerBuilder;
@@ -25,6 +28,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -38,6 +42,9 @@ import org.jspecify.annotations.Nullable;
  * Workflows with tasks, and workers that are killed, frozen, partitioned and shut down, on a
  * network that loses, delays and duplicates their messages. {@link TaskProgram} checks the
  * outcomes; this class checks what workers do.
+ *
+ * <p>In half of the plans no task is adopted, so {@link TaskBoardCheck} can account for every
+ * lease. The others add {@link LongTaskProgram}s, kill their owners, and use {@link AdoptionCheck}.
  */
 final class TaskWorkload implements SimWorker.Environment {
   private static final long NANOS_PER_MS = 1_000_000;
@@ -56,6 +63,12 @@ final class TaskWorkload implements SimWorker.Environment {
   private final long leaseMs;
   private final double lossChance;
   private final double slowChance;
+  private final boolean adopts;
+  private final boolean leasesHold;
+  private final AdoptionCheck adoption;
+  private final Map<SimWorker, LongTaskWorker> longTaskWorkers = new LinkedHashMap<>();
+  private boolean hasQueue;
+  private int ownerKillsLeft = 2;
 
   /** The programs of the workflows that have not ended, by ID. */
   private final Map<String, String> open = new TreeMap<>();
@@ -93,14 +106,22 @@ final class TaskWorkload implements SimWorker.Environment {
    * Plans workflows and workers. {@code version} returns a negative number while workflows must not
    * start yet.
    */
-  TaskWorkload(Scene scene, EngineThreads.Kind threads, IntSupplier version, long withinMs) {
+  TaskWorkload(
+      Scene scene,
+      EngineThreads.Kind threads,
+      IntSupplier version,
+      long withinMs,
+      boolean leasesHold) {
     world = scene.world();
     cluster = scene.cluster();
     marks = scene.marks();
     this.threads = threads;
     this.version = version;
     random = world.random("tasks");
-    leaseMs = random.pick(1_000L, 1_000L, 3_000L);
+    this.leasesHold = leasesHold;
+    adopts = world.random("adoption").chance(0.5);
+    adoption = new AdoptionCheck(scene, leasesHold);
+    leaseMs = random.pick(1_000L, adopts ? 3_000L : 1_000L, 3_000L);
     lossChance = random.pick(0.0, 0.02, 0.1);
     slowChance = random.pick(0.0, 0.1, 0.5);
     for (long number = random.between(2, 6); number > 0; number--) {
@@ -108,14 +129,32 @@ final class TaskWorkload implements SimWorker.Environment {
       for (long steps = random.between(2, 6); steps > 0; steps--) {
         program.append(TaskProgram.STEPS.charAt(random.nextInt(TaskProgram.STEPS.length())));
       }
-      String id = "tasks" + number;
+      String id = (adopts ? TaskProgram.ADOPTABLE : "tasks") + number;
       open.put(id, program.toString());
       later(random.between(0, withinMs * NANOS_PER_MS / 2), () -> poll(id));
     }
     for (long count = random.between(1, 3); count > 0; count--) {
       later(random.exponential(POLL_NANOS), this::startWorker);
     }
+    if (adopts) {
+      for (LongTaskProgram.Kind kind : LongTaskProgram.Kind.values()) {
+        open.put(kind.name(), LongTaskProgram.PREFIX + kind);
+        later(random.between(0, withinMs * NANOS_PER_MS / 2), () -> poll(kind.name()));
+      }
+    }
     planFault();
+  }
+
+  /**
+   * Omits the workflow with a queue, because {@link QueueWatch} attributes all permits to its own
+   * queue.
+   */
+  void omitQueue() {
+    open.remove(LongTaskProgram.Kind.LIMITED.name());
+  }
+
+  AdoptionCheck adoption() {
+    return adoption;
   }
 
   private void later(long delayNanos, Runnable action) {
@@ -149,7 +188,12 @@ final class TaskWorkload implements SimWorker.Environment {
       return;
     }
     RunDescription run = engine.views().describe(id);
-    if (run == null) {
+    if (run == null && !hasQueue && id.equals(LongTaskProgram.Kind.LIMITED.name())) {
+      createQueue(engine);
+      if (healed) {
+        open.remove(id);
+      }
+    } else if (run == null) {
       byte[] input = ("\"" + program + "\"").getBytes(StandardCharsets.UTF_8);
       var _ =
           engine.requests().execute(new Request.Start(Program.TYPE, version.getAsInt(), id, input));
@@ -167,6 +211,36 @@ final class TaskWorkload implements SimWorker.Environment {
           engine
               .requests()
               .execute(new Request.Cancel(id, "end", "no longer needed", random.chance(0.5)));
+    } else if (id.equals(LongTaskProgram.Kind.CANCELLED.name()) && random.chance(0.2)) {
+      askedToEnd.add(id);
+      var _ =
+          engine.requests().execute(new Request.Cancel(id, "cancel", "no longer needed", false));
+    }
+  }
+
+  private void createQueue(WorkflowEngine engine) {
+    if (engine.views().format() >= Format.FIFTH) {
+      QueueLimits limits = QueueLimits.atMost(16).withKeptFor(Duration.ofSeconds(5));
+      Futures.whenDone(
+          engine
+              .requests()
+              .execute(new Request.PutQueue(LongTaskProgram.QUEUE, limits, false, "long-tasks")),
+          _ -> hasQueue = true,
+          _ -> {});
+    }
+  }
+
+  /** Sometimes kills a node soon after it has recorded an execution. */
+  private void maybeKillOwner(int node) {
+    if (ownerKillsLeft > 0 && random.chance(0.3)) {
+      ownerKillsLeft--;
+      later(
+          random.between(950, 2_000) * NANOS_PER_MS,
+          () -> {
+            if (!healed) {
+              cluster.restartNode(node, random.pick(1L, 300L, 1_500L));
+            }
+          });
     }
   }
 
@@ -186,12 +260,17 @@ final class TaskWorkload implements SimWorker.Environment {
           .concurrency(8)
           .handle(TaskProgram.LATE, (input, effect) -> work(process, input, effect));
     }
+    if (adopts) {
+      LongTaskWorker handlers = new LongTaskWorker(world, process, random);
+      handlers.register(builder.concurrency(8));
+      longTaskWorkers.put(process, handlers);
+    }
     workers.add(new WorkerProcess(process, builder.start()));
   }
 
   private void planFault() {
     later(
-        random.exponential(FAULT_NANOS),
+        random.exponential(adopts ? 3 * FAULT_NANOS : FAULT_NANOS),
         () -> {
           if (!healed) {
             workers.removeIf(each -> !each.process().isAlive());
@@ -309,15 +388,30 @@ final class TaskWorkload implements SimWorker.Environment {
 
   @Override
   public CompletableFuture<Answer> serve(int node, TaskBoard board, Request.OfWorker request) {
+    if (adopts && request instanceof Request.ExchangeTasks exchange) {
+      Consumer<Answer.TaskBatch> check = adoption.onRequest(node, board, exchange);
+      CompletableFuture<Answer> response = board.serve(request);
+      Futures.whenDone(
+          response,
+          answer -> {
+            if (answer instanceof Answer.TaskBatch batch) {
+              check.accept(batch);
+            }
+          },
+          _ -> {});
+      return response;
+    }
     return boards
         .computeIfAbsent(board, _ -> new TaskBoardCheck(world, cluster, node, board, leaseMs))
-        .serve(request);
+        .serve(request, !adopts);
   }
 
   @Override
   public void onRequest(SimWorker worker, Request request) {
     if (request instanceof Request.ExchangeTasks exchange) {
-      exchange.reports().forEach(report -> renewedNanos.put(report.execution(), world.nowNanos()));
+      exchange.reports().stream()
+          .filter(report -> adopts || TaskExecution.isIssuedBy(report.execution(), exchange.node()))
+          .forEach(report -> renewedNanos.put(report.execution(), world.nowNanos()));
     }
   }
 
@@ -331,12 +425,19 @@ final class TaskWorkload implements SimWorker.Environment {
               "an execution ID to name one execution",
               execution.id() + " for " + earlier + " and " + execution.effect());
         }
+        LongTaskWorker handlers = longTaskWorkers.get(worker);
+        if (handlers != null
+            && earlier == null
+            && execution.effect().workflowId().equals(execution.effect().effect())) {
+          handlers.onSent(execution);
+          maybeKillOwner(Integer.parseInt(execution.effect().node().substring(1)));
+        }
         renewedNanos.put(execution.id(), world.nowNanos());
         executions
             .computeIfAbsent(execution.effect().idempotencyKey(), _ -> new ArrayList<>())
             .add(execution.id());
       }
-      lastResponse = !batch.executions().isEmpty() && random.chance(0.15);
+      lastResponse = !batch.executions().isEmpty() && random.chance(adopts ? 0.02 : 0.15);
       if (!batch.rejections().isEmpty()) {
         marks.hit(Mark.TASK_REPORT_REJECTED);
       }
@@ -347,6 +448,15 @@ final class TaskWorkload implements SimWorker.Environment {
 
   /** Checks a side effect whose body is about to start on a node. */
   void beforeEffect(EffectRun effect) {
+    if (leasesHold && effect.name().equals(LongTaskProgram.COMPENSATION)) {
+      longTaskWorkers.values().stream()
+          .flatMap(LongTaskWorker::cancellableExecutions)
+          .filter(id -> adoption.wasRecordedIn(id, effect.run()))
+          .forEach(
+              id ->
+                  violated(
+                      "a compensation to wait for the cancelled task", id + " is still running"));
+    }
     if (effect.name().equals(TaskProgram.LATE.name()) && !healed) {
       violated(
           "a task to wait for a worker before its intent and its body",
@@ -356,6 +466,9 @@ final class TaskWorkload implements SimWorker.Environment {
 
   /** Checks a node on which all workflows have ended. */
   void audit(int node, WorkflowEngine engine) {
+    if (engine.status().openRuns() == 0) {
+      adoption.audit(node);
+    }
     if (engine.status().openRuns() == 0 && !engine.requests().tasks().isEmpty()) {
       List<TaskStatus.Demand> left = engine.requests().tasks().status().tasks();
       cluster.violated(

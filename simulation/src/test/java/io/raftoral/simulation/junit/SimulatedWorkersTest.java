@@ -196,7 +196,6 @@ class SimulatedWorkersTest {
                     .task(RENDER, input)
                     .withDelivery(Delivery.AT_MOST_ONCE)
                     .withTimeout(Duration.ofSeconds(1))
-                    .withTotalTimeout(Duration.ofSeconds(1))
                     .call());
     SimulatedRun<String> run = cluster.start(type, "w", "a");
     cluster.advance(Duration.ofDays(1));

@@ -49,6 +49,7 @@ class LanguageTest {
   private static final List<Class<?>> SPEAKERS =
       List.of(
           TaskProgram.class,
+          LongTaskProgram.class,
           ProgramRun.class,
           SharedStateProgram.class,
           CompletionWorkload.class,

@@ -34,8 +34,9 @@ public interface Effect<T extends @Nullable Object> {
 
   /**
    * Sets a timeout for all attempts together, including backoff. When it expires, the current
-   * attempt is interrupted and no further attempt starts. It uses two additional journal positions
-   * to read the clock.
+   * attempt is interrupted and no further attempt starts. The time that a task waits for a worker
+   * counts; the time that an attempt waits for a queue permit does not. It uses two additional
+   * journal positions to read the clock.
    */
   Effect<T> withTotalTimeout(Duration timeout);
 
@@ -45,6 +46,21 @@ public interface Effect<T extends @Nullable Object> {
    * java.util.concurrent.TimeoutException}.
    */
   Effect<T> withHeartbeatTimeout(Duration timeout);
+
+  /**
+   * Makes a cancelled workflow wait for this side effect to end before it continues, so that a
+   * compensation does not overlap with it. The body is still interrupted, and a value that it
+   * returns counts as its result. By default, the workflow waits 250 ms for a local side effect,
+   * and not at all for a task.
+   *
+   * <p>The wait for a task also ends when its worker's lease expires. Other timeouts do not shorten
+   * it. Any release may add or remove this setting.
+   *
+   * @param limit how long to wait at most
+   */
+  default Effect<T> withCancellationWait(Duration limit) {
+    throw new UnsupportedOperationException("this effect does not support a cancellation wait");
+  }
 
   /**
    * Sets a verifier that determines the outcome of an {@link Delivery#AT_MOST_ONCE} side effect

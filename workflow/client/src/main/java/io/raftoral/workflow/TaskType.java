@@ -20,12 +20,19 @@ public final class TaskType<I extends @Nullable Object, O extends @Nullable Obje
   private final Type inputType;
   private final Type resultType;
   private final @Nullable RetryPolicy retry;
+  private final boolean adoptable;
 
-  private TaskType(String name, Type inputType, Type resultType, @Nullable RetryPolicy retry) {
+  private TaskType(
+      String name,
+      Type inputType,
+      Type resultType,
+      @Nullable RetryPolicy retry,
+      boolean adoptable) {
     this.name = Names.check("task", name);
     this.inputType = inputType;
     this.resultType = resultType;
     this.retry = retry;
+    this.adoptable = adoptable;
   }
 
   /**
@@ -36,13 +43,13 @@ public final class TaskType<I extends @Nullable Object, O extends @Nullable Obje
    */
   public static <I extends @Nullable Object, O extends @Nullable Object> TaskType<I, O> of(
       String name, Class<I> input, Class<O> result) {
-    return new TaskType<>(name, input, result, null);
+    return new TaskType<>(name, input, result, null, true);
   }
 
   /** Defines a task with generic types, such as {@code List<Item>}. */
   public static <I extends @Nullable Object, O extends @Nullable Object> TaskType<I, O> of(
       String name, TypeRef<I> input, TypeRef<O> result) {
-    return new TaskType<>(name, input.type(), result.type(), null);
+    return new TaskType<>(name, input.type(), result.type(), null, true);
   }
 
   /**
@@ -51,7 +58,21 @@ public final class TaskType<I extends @Nullable Object, O extends @Nullable Obje
    * RetryPolicy#NONE}.
    */
   public TaskType<I, O> withRetry(RetryPolicy policy) {
-    return new TaskType<>(name, inputType, resultType, policy);
+    return new TaskType<>(name, inputType, resultType, policy, adoptable);
+  }
+
+  /**
+   * Returns a copy whose executions end when their workflow moves to another node. By default the
+   * new owner adopts them, and they keep their old {@linkplain EffectContext#fencingToken fencing
+   * token}. Use this if a service would reject that token once another branch has used a newer one.
+   */
+  public TaskType<I, O> withoutAdoption() {
+    return new TaskType<>(name, inputType, resultType, retry, false);
+  }
+
+  /** Returns false if this type was created by {@link #withoutAdoption}. */
+  public boolean isAdoptable() {
+    return adoptable;
   }
 
   /**

@@ -11,12 +11,22 @@ import org.jspecify.annotations.Nullable;
  * API. Java code that executes tasks should use a {@link Worker}. Methods block, and this interface
  * is thread-safe.
  *
- * <p>Methods that name an execution go to the node that issued it. They throw a {@link
+ * <p>Methods that name an execution go to the node that owns it. They throw a {@link
  * RefusedException} with code {@code BAD_REQUEST} if the ID is malformed, and a {@linkplain
- * RefusedException#retryable retryable} one if that node does not respond. Repeating such a call is
- * safe.
+ * RefusedException#retryable retryable} one if no node confirms the report, for example during a
+ * failover. Repeating such a call is safe.
  */
 public interface Tasks {
+  /**
+   * The response to a heartbeat while a cancelled workflow {@linkplain Effect#withCancellationWait
+   * waits} for the task. Unlike other receipts with the verdict {@code GONE}, it renews the lease.
+   * The worker should interrupt the task, keep sending heartbeats, and report its result or
+   * failure. Otherwise the workflow waits until the lease expires.
+   */
+  Receipt STOP_REQUESTED =
+      new Receipt(
+          Verdict.GONE, "the task was cancelled: stop it, and then send its result or failure");
+
   /**
    * One attempt of a task, leased to a worker.
    *
@@ -36,7 +46,10 @@ public interface Tasks {
 
   /** What a node did with a heartbeat or result. */
   enum Verdict {
-    /** The report was accepted. A result is in the node's memory, and not committed yet. */
+    /**
+     * The report was accepted. The result of a task that ran for less than about a second may not
+     * be committed yet.
+     */
     ACCEPTED,
     /** The execution has ended, so the worker should stop. The report was ignored. */
     GONE,
@@ -129,4 +142,13 @@ public interface Tasks {
    * attempt.
    */
   Receipt release(String execution);
+
+  /**
+   * Returns an execution whose input this worker cannot decode. Another worker receives the task,
+   * in the same attempt. If every connected worker declines, the attempt fails with {@code
+   * failure}.
+   */
+  default Receipt decline(String execution, TaskFailure failure) {
+    return fail(execution, failure);
+  }
 }

@@ -75,9 +75,7 @@ final class TaskRoutes {
         workerRoute("/tasks/take", this::take).with("values").asLongPoll(),
         workerRoute("/tasks/{execution}/heartbeat", this::heartbeat).with("values"),
         workerRoute("/tasks/{execution}/result", this::result).with("values"),
-        workerRoute(
-            "/tasks/{execution}/release",
-            call -> answer(tasks(call).release(call.path("execution")))),
+        workerRoute("/tasks/{execution}/release", this::releaseOrDecline),
         new Route("POST", "/completions/{token}", Permission.COMPLETE, this::complete, Set.of())
             .with("values"));
   }
@@ -306,6 +304,17 @@ final class TaskRoutes {
             : tasks(call).fail(execution, body.failure().toFailure(), body.failure().frames()));
   }
 
+  private record ReleaseBody(@Nullable FailureBody failure) {}
+
+  private HttpAnswer releaseOrDecline(Call call) {
+    FailureBody failure = call.body(ReleaseBody.class).failure();
+    String execution = call.path("execution");
+    return answer(
+        failure == null
+            ? tasks(call).release(execution)
+            : tasks(call).decline(execution, failure.toFailure()));
+  }
+
   private record CompletionBody(@Nullable JsonNode value, @Nullable Reason failure) {
     record Reason(@Nullable String message) {}
   }
@@ -347,7 +356,11 @@ final class TaskRoutes {
   private static HttpAnswer answer(Tasks.Receipt receipt) {
     return switch (receipt.verdict()) {
       case ACCEPTED -> Json.ok(AcceptedView.ACCEPTED);
-      case GONE -> throw new ProblemException(410, "EXECUTION_GONE", receipt.message());
+      case GONE ->
+          throw new ProblemException(
+              410,
+              receipt.equals(Tasks.STOP_REQUESTED) ? "STOP_REQUESTED" : "EXECUTION_GONE",
+              receipt.message());
       case DUPLICATE -> throw new ProblemException(409, "DUPLICATE_RESULT", receipt.message());
       case TOO_LARGE -> throw new ProblemException(413, "RESULT_TOO_LARGE", receipt.message());
       case MALFORMED -> throw new ProblemException(422, "RESULT_MALFORMED", receipt.message());

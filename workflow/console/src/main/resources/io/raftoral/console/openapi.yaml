@@ -910,8 +910,8 @@ paths:
       parameters: [{$ref: "#/components/parameters/values"}]
       summary: End an execution with a value or a failure
       description: |
-        The first result wins, and sending it again is safe. An accepted result is in the node's memory and not committed
-        yet: if the node fails now, the task may be executed again.
+        The first result wins, and sending it again is safe. The result of a task that ran for more than about a second is
+        accepted only once it is committed: repeat it after status 503.
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: "#/components/schemas/TaskResult"}}}
@@ -927,6 +927,10 @@ paths:
       summary: Return an execution that was never started
       description: |
         Another worker receives the task in the same attempt. Never release a task whose code has started.
+        With a `failure`, the worker declines an input that it cannot decode. The attempt fails with it once every connected
+        worker has declined.
+      requestBody:
+        content: {application/json: {schema: {$ref: "#/components/schemas/TaskRelease"}}}
       responses:
         "200": {$ref: "#/components/responses/Accepted"}
         default: {$ref: "#/components/responses/Problem"}
@@ -1192,6 +1196,7 @@ components:
         | 409 | `ID_IN_USE`, `RUN_ENDED` |
         | 409 | `DUPLICATE_RESULT`: the execution already has a result, and this one was ignored |
         | 410 | `EXECUTION_GONE`: the execution has ended; stop the task |
+        | 410 | `STOP_REQUESTED`: the lease was renewed; stop the task, keep sending heartbeats, and then send its result or failure |
         | 413, 422 | `RESULT_TOO_LARGE`, `RESULT_MALFORMED`: the task has failed, and is not retried |
         | 422 | `UPDATE_REFUSED` |
         | 429, 503 | `OVERLOADED`, `NO_LEADER`, `UNAVAILABLE`: not applied; retry |
@@ -1319,6 +1324,17 @@ components:
                 and the outcome of an at-most-once task is unknown. Cannot be combined with `retryAfterMs`.
             fields: {type: object, additionalProperties: true, description: "Further details, by name"}
             stack: {type: array, items: {type: string}, description: "Stack frames, innermost first. The first 12 are kept, and are never encrypted"}
+
+    TaskRelease:
+      type: object
+      properties:
+        failure:
+          type: object
+          description: Why the worker cannot decode the input
+          required: [type]
+          properties:
+            type: {type: string}
+            message: {type: string}
 
     CompletionResponse:
       type: object

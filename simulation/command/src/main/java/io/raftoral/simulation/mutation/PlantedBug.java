@@ -67,10 +67,10 @@ public enum PlantedBug {
       new Skips(Names.ATTEMPT, "awaitWorker")),
   TASK_OFFERED_AGAIN(
       "an execution goes to another worker when its lease expires",
-      new CallsOther(Names.TASK_BOARD, "checkLease", "giveUp", "release")),
+      new CallsOther(Names.TASK_LEASES, "checkLease", "giveUp", "release")),
   TASK_ID_REUSED(
       "a restarted node issues the same execution IDs again",
-      new Returns(Names.TASK_BOARD, "processNumber", 0)),
+      new Returns(Names.TASK_BOARD, "randomIdPart", 0)),
   TASK_LEASE_FROM_RESPONSE(
       "a worker counts its lease from the response instead of the request",
       new VariableAsks(
@@ -89,6 +89,35 @@ public enum PlantedBug {
   TASK_NOT_WITHDRAWN(
       "a waiting task stays on the board when its attempt is discarded",
       new CallAnswers(Names.REMOTE_BODY, "close", "withdraw", 0)),
+  ADOPTER_OFFERS_RELEASED_TASK(
+      "a new owner offers an at-most-once task again that its worker has released",
+      AdoptionPatches.offersAgainAfter("has released it")),
+  ADOPTER_OFFERS_EXPIRED_TASK(
+      "a new owner offers an at-most-once task again when its lease expires",
+      AdoptionPatches.offersAgainAfter("sent no heartbeat")),
+  TASK_ACKNOWLEDGED_BEFORE_COMMIT(
+      "the result of a recorded task is acknowledged from memory",
+      new Returns(Names.TASK_LEASES, "awaitVerdict", 0)),
+  TASK_GONE_WITHOUT_BARRIER(
+      "a lagging node tells a worker that its recorded execution is gone",
+      new CallAnswers(Names.TASK_LEASES, "onReports", "reattaches", 0)),
+  DEPOSED_OWNER_RENEWS_TASK(
+      "a node renews the leases of recorded tasks without its owner lease",
+      Profile.OWNERS,
+      new CallAnswers(Names.TASK_LEASES, "onReport", "holdsLease", 1)),
+  RECORDED_PERMIT_STAYS_CACHED(
+      "a process passes on a permit that has moved to an execution record",
+      new CallAnswers(Names.LIMITER + "EffectPermits$PermitRequest", "uncache", "remove", 0),
+      new Skips(Names.OPERATION + "ExecutionRecorder", "onRecorded")),
+  ADOPTION_RESTARTS_TIMEOUT(
+      "an adopted task gets its whole timeout again",
+      new CallAnswers(Names.ATTEMPT, "adopt", "deadlineMs", Long.MAX_VALUE)),
+  EVICTED_TASK_MISSES_DEADLINE(
+      "an evicted run is not loaded at the total timeout of its task",
+      AdoptionPatches.noAlarmForEvictedTasks()),
+  COMPENSATION_PRECEDES_REPORT(
+      "a cancellation does not wait for the worker's report",
+      new CallAnswers(Names.REMOTE_BODY, "awaitReport", "requestStop", 0)),
   NO_REBUILD_BARRIER(
       "a thread is rebuilt while proposals of the old one are under way",
       new CallAnswers(Names.REPLICA + "RunHost", "rebuildIfResolved", "isResolved", 1),
@@ -371,7 +400,7 @@ public enum PlantedBug {
       new CallAnswers(Names.STATE_WRITER, "load", "clear", 0)),
   TASK_HEARTBEAT_IGNORED(
       "a node expires a lease that its worker has renewed",
-      new CallAnswers("io.raftoral.workflow.engine.task.TaskBoard", "onReport", "renew", 0)),
+      new CallAnswers(Names.TASK_LEASES, "onReport", "renew", 0)),
   TRANSFER_TO_A_LAGGING_VOTER(
       "leadership is transferred before the successor has the whole log",
       new Returns(Names.RAFT + "Replication", "isCaughtUp", 1)),
@@ -843,6 +872,7 @@ public enum PlantedBug {
     static final String ATTEMPT = OPERATION + "AttemptRunner";
     static final String REMOTE_BODY = OPERATION + "RemoteBody";
     static final String TASK_BOARD = ENGINE + "task.TaskBoard";
+    static final String TASK_LEASES = ENGINE + "task.TaskLeases";
     static final String WORKER = "io.raftoral.workflow.worker.";
     static final String LIFECYCLE = ENGINE + "lifecycle.";
     static final String HOLDER = "io.raftoral.workflow.wire.Holder";

@@ -9,103 +9,122 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Marks a workflow method that interacts with an external system. The run's owner executes the method and records its
- * return value or exception. Other replicas read that outcome from the journal.
+ * Marks a workflow method that interacts with an external system. The run's owner executes the
+ * method and records its return value or exception. Other replicas read that outcome from the
+ * journal.
  *
- * <p>An exception thrown by the method reaches the workflow with its original type on every replica. It is
- * reconstructed from its message and fields, which must survive a JSON round trip. If they do not, the exception is
- * reconstructed without its fields, provided that it has a message-only or no-argument constructor. Otherwise the
- * workflow receives a {@link io.raftoral.workflow.SideEffectFailedException}. The lint reports code that catches such
- * an exception type.
+ * <p>An exception thrown by the method reaches the workflow with its original type on every
+ * replica. It is reconstructed from its message and fields, which must survive a JSON round trip.
+ * If they do not, the exception is reconstructed without its fields, provided that it has a
+ * message-only or no-argument constructor. Otherwise the workflow receives a {@link
+ * io.raftoral.workflow.SideEffectFailedException}. The lint reports code that catches such an
+ * exception type.
  *
- * <p>Inside the method, {@link io.raftoral.workflow.Workflow#idempotencyKey()} and related methods provide the keys to
- * pass to the external system. Durable operations are not allowed there. A side effect called from another side effect
- * executes as part of its caller. Outside a run, for example in a unit test, the method behaves as an ordinary method.
+ * <p>Inside the method, {@link io.raftoral.workflow.Workflow#idempotencyKey()} and related methods
+ * provide the keys to pass to the external system. Durable operations are not allowed there. A side
+ * effect called from another side effect executes as part of its caller. Outside a run, for example
+ * in a unit test, the method behaves as an ordinary method.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.METHOD)
 public @interface SideEffect {
-  /** The name of the side effect, as seen in the journal and by external systems. Defaults to the method name. */
+  /**
+   * The name of the side effect, as seen in the journal and by external systems. Defaults to the
+   * method name.
+   */
   String name() default "";
 
-  /** The delivery guarantee, which determines whether the side effect may be executed again after a node failure. */
+  /**
+   * The delivery guarantee, which determines whether the side effect may be executed again after a
+   * node failure.
+   */
   Delivery delivery() default Delivery.AT_LEAST_ONCE;
 
   /** The retry policy. Defaults to a single attempt. */
   Retry retry() default @Retry(attempts = 1, backoff = "0s");
 
   /**
-   * The timeout of each attempt, such as {@code 10s}, {@code 500ms}, {@code 2m}, {@code 1h} or an ISO 8601 duration.
-   * Empty means no timeout.
+   * The timeout of each attempt, such as {@code 10s}, {@code 500ms}, {@code 2m}, {@code 1h} or an
+   * ISO 8601 duration. Empty means no timeout.
    */
   String timeout() default "";
 
   /**
-   * The timeout for all attempts together, including backoff. Empty means no timeout. It uses two additional journal
-   * positions, so adding it requires a new workflow version.
+   * The timeout for all attempts together, including backoff. Empty means no timeout. It uses two
+   * additional journal positions, so adding it requires a new workflow version.
    */
   String totalTimeout() default "";
 
   /**
-   * The time after which an attempt that reports no {@linkplain io.raftoral.workflow.Workflow#progress() progress} is
-   * interrupted. Empty means no timeout.
+   * The time after which an attempt that reports no {@linkplain
+   * io.raftoral.workflow.Workflow#progress() progress} is interrupted. Empty means no timeout.
    */
   String heartbeatTimeout() default "";
 
   /**
-   * Whether the method runs on a platform thread instead of a virtual thread. Set this for CPU-bound work and blocking native calls.
+   * How long a cancelled workflow waits for the interrupted method to return. Empty means 250 ms.
+   *
+   * @see io.raftoral.workflow.Effect#withCancellationWait
+   */
+  String cancellationWait() default "";
+
+  /**
+   * Whether the method runs on a platform thread instead of a virtual thread. Set this for
+   * CPU-bound work and blocking native calls.
    *
    * @see io.raftoral.workflow.Effect#withPlatformThread
    */
   boolean platformThread() default false;
 
   /**
-   * The name of a queue whose cluster-wide concurrency and rate limits apply to this side effect. Empty means no queue.
-   * See {@link io.raftoral.workflow.Effect#withLimit(String)}.
+   * The name of a queue whose cluster-wide concurrency and rate limits apply to this side effect.
+   * Empty means no queue. See {@link io.raftoral.workflow.Effect#withLimit(String)}.
    */
   String limit() default "";
 
   /**
-   * The name of a method in the same class that returns this call's concurrency key in the {@link #limit} queue. Empty
-   * means no key. The method takes either the side effect's parameters or none, and returns a {@code String} such as an
-   * account number, or an empty string for no key. See {@link QueueEntry#key}.
+   * The name of a method in the same class that returns this call's concurrency key in the {@link
+   * #limit} queue. Empty means no key. The method takes either the side effect's parameters or
+   * none, and returns a {@code String} such as an account number, or an empty string for no key.
+   * See {@link QueueEntry#key}.
    *
-   * <p>The key method is workflow code: every replica calls it before the side effect, even if the outcome is already
-   * in the journal. If it throws, the side effect is not executed and its call throws the exception. A key that is null
-   * or longer than {@value QueueEntry#MAX_KEY_BYTES} bytes makes the call throw a
-   * {@link io.raftoral.workflow.ConfigurationException}.
+   * <p>The key method is workflow code: every replica calls it before the side effect, even if the
+   * outcome is already in the journal. If it throws, the side effect is not executed and its call
+   * throws the exception. A key that is null or longer than {@value QueueEntry#MAX_KEY_BYTES} bytes
+   * makes the call throw a {@link io.raftoral.workflow.ConfigurationException}.
    */
   String limitKey() default "";
 
   /**
-   * The priority in the {@link #limit} queue, from {@value QueueEntry#FIRST} (served first) to {@value QueueEntry#LAST}
-   * (served last).
+   * The priority in the {@link #limit} queue, from {@value QueueEntry#FIRST} (served first) to
+   * {@value QueueEntry#LAST} (served last).
    */
   int limitPriority() default QueueEntry.DEFAULT_PRIORITY;
 
   /**
-   * The name of a method in the same class that determines the outcome of an {@link Delivery#AT_MOST_ONCE} side effect
-   * after a node failure or timeout. The method takes either the side effect's parameters or none, and returns a
-   * {@link io.raftoral.workflow.Verified} of the side effect's return type. Inside it,
-   * {@link io.raftoral.workflow.Workflow#idempotencyKey()} returns the key of the attempt whose outcome was lost.
-   * Without a verifier, the workflow receives an {@link io.raftoral.workflow.OutcomeUnknownException}.
+   * The name of a method in the same class that determines the outcome of an {@link
+   * Delivery#AT_MOST_ONCE} side effect after a node failure or timeout. The method takes either the
+   * side effect's parameters or none, and returns a {@link io.raftoral.workflow.Verified} of the
+   * side effect's return type. Inside it, {@link io.raftoral.workflow.Workflow#idempotencyKey()}
+   * returns the key of the attempt whose outcome was lost. Without a verifier, the workflow
+   * receives an {@link io.raftoral.workflow.OutcomeUnknownException}.
    */
   String verify() default "";
 
   /**
-   * Whether to record the method's arguments in the journal, so that operators can see what was sent. Up to 4 KiB are
-   * stored, for as long as the run is retained. Do not enable this if the arguments contain data that operators must
-   * not read.
+   * Whether to record the method's arguments in the journal, so that operators can see what was
+   * sent. Up to 4 KiB are stored, for as long as the run is retained. Do not enable this if the
+   * arguments contain data that operators must not read.
    *
    * @see io.raftoral.workflow.Effect#withRecordedInput
    */
   boolean recordInput() default false;
 
   /**
-   * The name of a method in the same class that a replica calls when it reads the outcome from the journal instead of
-   * executing the side effect. If the method has a parameter, it receives the outcome. Use it for local bookkeeping,
-   * such as warming a cache.
+   * The name of a method in the same class that a replica calls when it reads the outcome from the
+   * journal instead of executing the side effect. If the method has a parameter, it receives the
+   * outcome. Use it for local bookkeeping, such as warming a cache.
    */
   String noOp() default "";
 }

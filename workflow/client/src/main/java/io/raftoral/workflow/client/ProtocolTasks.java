@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -53,6 +54,12 @@ final class ProtocolTasks implements Tasks {
 
   /** The minimum wait of a take, which lets the nodes say whether they have tasks. */
   private static final long MIN_WAIT_MS = 100;
+
+  /**
+   * How long a report waits for the node that issued the execution before it also goes to the
+   * others.
+   */
+  private static final long HEDGE_MS = 250;
 
   private static final Receipt ACCEPTED = new Receipt(Verdict.ACCEPTED, "");
 
@@ -371,6 +378,18 @@ final class ProtocolTasks implements Tasks {
 
   @Override
   public Receipt fail(String execution, TaskFailure failure, List<String> stack) {
+    return report(failureReport(execution, failure, stack));
+  }
+
+  @Override
+  public Receipt decline(String execution, TaskFailure failure) {
+    return report(
+        TaskReport.decline(
+            execution,
+            Objects.requireNonNull(failureReport(execution, failure, List.of()).result())));
+  }
+
+  private TaskReport failureReport(String execution, TaskFailure failure, List<String> stack) {
     Result.Failure recorded = GatewayFailures.encode(failure, stack, envelopes.areSecret());
     TaskReport report = TaskReport.of(execution, SealedResults.seal(envelopes, recorded));
     if (report.maxBytes() > TaskProtocol.MAX_FAILURE_BYTES) {
@@ -380,7 +399,7 @@ final class ProtocolTasks implements Tasks {
               + TaskProtocol.MAX_FAILURE_BYTES
               + " bytes: report it again with fewer fields");
     }
-    return report(report);
+    return report;
   }
 
   @Override
@@ -397,22 +416,68 @@ final class ProtocolTasks implements Tasks {
               + Texts.cut(report.execution(), 80)
               + "\" is not an execution ID: use the ID that came with the task");
     }
-    if (!nodes(false).containsKey(node) && !nodes(true).containsKey(node)) {
-      return new Receipt(
-          Verdict.GONE,
-          "execution " + report.execution() + " names node " + node + ", which is not a member");
+    SortedMap<String, String> nodes = nodes(!nodes(false).containsKey(node));
+    List<CompletableFuture<Receipt>> receipts = new ArrayList<>();
+    if (nodes.containsKey(node)) {
+      receipts.add(send(report, node, nodes.get(node)));
+      Receipt receipt = await(receipts.getFirst(), HEDGE_MS);
+      if (receipt != null && !receipt.equals(TaskProtocol.RETRY)) {
+        return receipt;
+      }
     }
-    Answer answer =
-        exchange(
-            new Request.ExchangeTasks(
-                node, "", List.of(), List.of(report), "", 0, Worker.DEFAULT_LEASE.toMillis()));
-    if (answer instanceof Answer.TaskBatch batch) {
-      return batch.rejections().getOrDefault(report.execution(), ACCEPTED);
+    nodes.forEach(
+        (other, address) -> {
+          if (!other.equals(node)) {
+            receipts.add(send(report, other, address));
+          }
+        });
+    return awaitVerdict(receipts);
+  }
+
+  /** Sends a report to one node, and repeats it once after a network error. */
+  private CompletableFuture<Receipt> send(TaskReport report, String node, String address) {
+    Request request =
+        new Request.ExchangeTasks(
+            node, "", List.of(), List.of(report), "", 0, Worker.DEFAULT_LEASE.toMillis());
+    return requester
+        .askNode(address, request, REQUEST_MS)
+        .exceptionallyCompose(failure -> requester.askNode(address, request, REQUEST_MS))
+        .handle(
+            (answer, failure) ->
+                answer instanceof Answer.TaskBatch batch
+                    ? batch.rejections().getOrDefault(report.execution(), ACCEPTED)
+                    : TaskProtocol.RETRY);
+  }
+
+  /**
+   * Returns the owner's verdict. {@code GONE} counts only after the other responses, because a node
+   * may apply the outcome of a result before the owner acknowledges that result.
+   */
+  private static Receipt awaitVerdict(List<CompletableFuture<Receipt>> receipts) {
+    Deadline deadline = Deadline.afterMs(REQUEST_MS + PAUSE_MS);
+    Receipt gone = null;
+    while (!receipts.isEmpty() && !deadline.isOver()) {
+      var ignored =
+          await(
+              CompletableFuture.anyOf(receipts.toArray(CompletableFuture<?>[]::new)),
+              deadline.leftMs());
+      for (int i = receipts.size() - 1; i >= 0; i--) {
+        Receipt receipt = receipts.get(i).isDone() ? receipts.remove(i).join() : TaskProtocol.RETRY;
+        if (receipt.verdict() != Verdict.GONE || receipt.equals(STOP_REQUESTED)) {
+          return receipt;
+        }
+        if (gone == null && !receipt.equals(TaskProtocol.RETRY)) {
+          gone = receipt;
+          deadline = Deadline.afterMs(PAUSE_MS);
+        }
+      }
     }
-    String why = answer instanceof Answer.Refused refused ? ": " + refused.message() : "";
-    throw new RefusedException(
-        RefusedException.Code.UNAVAILABLE,
-        "node " + node + " did not confirm the report" + why + "; send it again");
+    if (gone == null) {
+      throw new RefusedException(
+          RefusedException.Code.UNAVAILABLE,
+          "no node has confirmed the report: the execution's owner is unreachable or changing, or the result is not committed yet; send it again");
+    }
+    return gone;
   }
 
   /**

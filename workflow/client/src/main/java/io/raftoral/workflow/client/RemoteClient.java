@@ -97,6 +97,16 @@ public final class RemoteClient implements ClientProvider {
       return current().askNode(address, request, timeoutMs);
     }
 
+    @Override
+    public String localNode() {
+      try {
+        return current().localNode();
+      } catch (RuntimeException notRunning) {
+        // Requests report this failure.
+        return "";
+      }
+    }
+
     private Requester current() {
       if (!(node.get().client() instanceof ProtocolClient client)) {
         throw new UnsupportedOperationException("the node was not started by Raftoral");

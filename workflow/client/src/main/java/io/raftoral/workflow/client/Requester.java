@@ -32,6 +32,14 @@ public interface Requester extends AutoCloseable {
     throw new UnsupportedOperationException("this client cannot address node " + address);
   }
 
+  /**
+   * Returns the name of the node that serves requests within this process; empty for a network
+   * client.
+   */
+  default String localNode() {
+    return "";
+  }
+
   /** Returns whether no request can succeed any more. */
   default boolean isClosed() {
     return false;

@@ -47,16 +47,19 @@ final class TaskCodec {
       case Request.AskTasks ask -> out.setStatus(true).build();
       case Request.AwaitTasks await ->
           out.setWorker(await.worker()).addAllNames(await.names()).setAwait(true).build();
-      case Request.ExchangeTasks exchange ->
-          out.setWorker(exchange.worker())
-              .addAllNames(exchange.names())
-              .setExchange(
-                  ClientProto.TaskExchange.newBuilder()
-                      .addAllReports(exchange.reports().stream().map(TaskCodec::encode).toList())
-                      .setTakeId(exchange.takeId())
-                      .setMax(exchange.max())
-                      .setLeaseMs(exchange.leaseMs()))
-              .build();
+      case Request.ExchangeTasks exchange -> {
+        boolean ofIssuer =
+            exchange.reports().stream()
+                .allMatch(report -> TaskExecution.isIssuedBy(report.execution(), exchange.node()));
+        (ofIssuer ? out.getExchangeBuilder() : out.getReattachBuilder())
+            .addAllReports(exchange.reports().stream().map(TaskCodec::encode).toList())
+            .setTakeId(exchange.takeId())
+            .setMax(exchange.max())
+            .setLeaseMs(exchange.leaseMs())
+            .setReattaches(exchange.reattaches())
+            .setEmbedded(exchange.embedded());
+        yield out.setWorker(exchange.worker()).addAllNames(exchange.names()).build();
+      }
     };
   }
 
@@ -71,6 +74,7 @@ final class TaskCodec {
                 Names.check("worker", in.getWorker()),
                 TaskProtocol.checkNames(in.getNamesList()));
         case EXCHANGE -> in.hasAbandoned() ? abandoned(node, in) : exchange(node, in);
+        case REATTACH -> exchange(node, in);
         case KIND_NOT_SET ->
             throw new InvalidProtocolBufferException(
                 "a task request of a newer release: upgrade this node");
@@ -81,7 +85,7 @@ final class TaskCodec {
   }
 
   private static Request.ExchangeTasks exchange(String node, ClientProto.TaskRequest in) {
-    ClientProto.TaskExchange exchange = in.getExchange();
+    ClientProto.TaskExchange exchange = in.hasReattach() ? in.getReattach() : in.getExchange();
     checkRange("the number of reports", exchange.getReportsCount(), TaskProtocol.MAX_BATCH);
     checkRange("the number of tasks to take", exchange.getMax(), TaskProtocol.MAX_BATCH);
     checkRange(
@@ -94,7 +98,9 @@ final class TaskCodec {
         exchange.getReportsList().stream().map(TaskCodec::decode).toList(),
         exchange.getTakeId(),
         exchange.getMax(),
-        TaskProtocol.checkLease(Duration.ofMillis(exchange.getLeaseMs())));
+        TaskProtocol.checkLease(Duration.ofMillis(exchange.getLeaseMs())),
+        exchange.getReattaches(),
+        exchange.getEmbedded());
   }
 
   private static Request.ReportAbandoned abandoned(String node, ClientProto.TaskRequest in) {
@@ -118,7 +124,8 @@ final class TaskCodec {
         ClientProto.TaskReport.newBuilder()
             .setExecution(report.execution())
             .putAllCounts(report.counts())
-            .setReleased(report.released());
+            .setReleased(report.released() && !report.isDeclined())
+            .setDeclined(report.isDeclined());
     byte[] progress = report.progress();
     if (progress != null) {
       out.setProgress(UnsafeByteOperations.unsafeWrap(progress));
@@ -136,7 +143,7 @@ final class TaskCodec {
         in.hasProgress() ? in.getProgress().toByteArray() : null,
         in.hasResult() ? Result.decode(in.getResult()) : null,
         new TreeMap<>(in.getCountsMap()),
-        in.getReleased());
+        in.getReleased() || in.getDeclined());
   }
 
   static ClientProto.TaskBatch encode(Answer.TaskBatch batch) {
@@ -149,7 +156,7 @@ final class TaskCodec {
                 out.addRejections(
                     ClientProto.TaskBatch.Rejection.newBuilder()
                         .setExecution(execution)
-                        .setVerdict(receipt.verdict().name())
+                        .setVerdict(verdictName(receipt))
                         .setMessage(receipt.message())));
     return out.build();
   }
@@ -158,10 +165,22 @@ final class TaskCodec {
     Map<String, Tasks.Receipt> rejections = new LinkedHashMap<>();
     for (ClientProto.TaskBatch.Rejection each : in.getRejectionsList()) {
       rejections.put(
-          each.getExecution(), new Tasks.Receipt(verdict(each.getVerdict()), each.getMessage()));
+          each.getExecution(),
+          switch (each.getVerdict()) {
+            case "RETRY" -> TaskProtocol.RETRY;
+            case "STOP" -> Tasks.STOP_REQUESTED;
+            default -> new Tasks.Receipt(verdict(each.getVerdict()), each.getMessage());
+          });
     }
     return new Answer.TaskBatch(
         in.getExecutionsList().stream().map(TaskCodec::decode).toList(), rejections, in.getMore());
+  }
+
+  private static String verdictName(Tasks.Receipt receipt) {
+    if (receipt.equals(TaskProtocol.RETRY)) {
+      return "RETRY";
+    }
+    return receipt.equals(Tasks.STOP_REQUESTED) ? "STOP" : receipt.verdict().name();
   }
 
   /** A verdict of a newer release also means that the execution has ended. */

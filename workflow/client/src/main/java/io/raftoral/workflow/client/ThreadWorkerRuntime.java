@@ -41,6 +41,11 @@ final class ThreadWorkerRuntime implements WorkerRuntime {
   }
 
   @Override
+  public String localNode() {
+    return requester.localNode();
+  }
+
+  @Override
   public long randomLong() {
     return new SecureRandom().nextLong();
   }

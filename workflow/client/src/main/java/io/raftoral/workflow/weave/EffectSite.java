@@ -58,6 +58,7 @@ final class EffectSite {
   private final @Nullable Duration timeout;
   private final @Nullable Duration totalTimeout;
   private final @Nullable Duration heartbeatTimeout;
+  private final @Nullable Duration cancellationWait;
   private final boolean platformThread;
 
   /** Without its key; null for none. */
@@ -89,6 +90,7 @@ final class EffectSite {
     timeout = duration("timeout", annotation.timeout());
     totalTimeout = duration("totalTimeout", annotation.totalTimeout());
     heartbeatTimeout = duration("heartbeatTimeout", annotation.heartbeatTimeout());
+    cancellationWait = duration("cancellationWait", annotation.cancellationWait());
     platformThread = annotation.platformThread();
     limit = entry(shown, annotation.limit(), annotation.limitKey(), annotation.limitPriority());
     exceptions = new Rebuilder(owner.getClassLoader());
@@ -393,6 +395,9 @@ final class EffectSite {
     }
     if (heartbeatTimeout != null) {
       effect = effect.withHeartbeatTimeout(heartbeatTimeout);
+    }
+    if (cancellationWait != null) {
+      effect = effect.withCancellationWait(cancellationWait);
     }
     if (platformThread) {
       effect = effect.withPlatformThread();

@@ -224,6 +224,10 @@ public sealed interface Request {
    * @param takeId empty to take nothing; a repeated ID returns the same executions
    * @param max how many tasks to take at most
    * @param leaseMs the lease of the tasks that are taken
+   * @param reattaches whether the sender understands {@link TaskProtocol#RETRY}, and looks for the
+   *     new owners of its executions
+   * @param embedded whether the worker runs in the node's process, so that its tasks cannot outlive
+   *     the node
    */
   record ExchangeTasks(
       String node,
@@ -232,8 +236,22 @@ public sealed interface Request {
       List<TaskReport> reports,
       String takeId,
       int max,
-      long leaseMs)
-      implements OfWorker {}
+      long leaseMs,
+      boolean reattaches,
+      boolean embedded)
+      implements OfWorker {
+    /** Creates the request of a worker in another process. */
+    public ExchangeTasks(
+        String node,
+        String worker,
+        List<String> names,
+        List<TaskReport> reports,
+        String takeId,
+        int max,
+        long leaseMs) {
+      this(node, worker, names, reports, takeId, max, leaseMs, true, false);
+    }
+  }
 
   /**
    * Tells a node how many of a worker's handlers still run although their executions have ended. No

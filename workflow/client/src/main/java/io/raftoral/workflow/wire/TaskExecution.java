@@ -9,8 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * One attempt of a task, as a node leases it to a worker.
  *
- * @param id the node's name, a random number of its process, and a counter; see {@link #id(String,
- *     long, long)}
+ * @param id the node's name, a random number, and a counter; see {@link #id(String, long, long)}
  * @param input JSON, sealed if values are encrypted
  * @param progress the latest progress of an earlier attempt, sealed like the input; empty if there
  *     is none
@@ -29,8 +28,8 @@ public record TaskExecution(
   public static final int MAX_ID_LENGTH = 200;
 
   /** Returns an ID that no other execution has, even on a restarted node. */
-  public static String id(String node, long process, long counter) {
-    return node + "." + Long.toHexString(process) + "." + counter;
+  public static String id(String node, long random, long counter) {
+    return node + "." + Long.toHexString(random) + "." + counter;
   }
 
   /** Returns the name of the node that issued an ID, or null if the string is not an ID. */
@@ -39,6 +38,14 @@ public record TaskExecution(
     return id.length() <= MAX_ID_LENGTH && id.matches("[\\w.-]+\\.\\p{XDigit}+\\.\\d+")
         ? id.substring(0, end)
         : null;
+  }
+
+  /**
+   * Returns whether a node has issued an ID. Faster than {@link #nodeOf}, because it does not
+   * validate the ID.
+   */
+  public static boolean isIssuedBy(String id, String node) {
+    return id.startsWith(node) && id.lastIndexOf('.', id.lastIndexOf('.') - 1) == node.length();
   }
 
   /** Returns a copy with another ID. */

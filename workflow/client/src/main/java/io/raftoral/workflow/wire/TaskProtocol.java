@@ -3,6 +3,7 @@ package io.raftoral.workflow.wire;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.Names;
+import io.raftoral.workflow.Tasks;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,6 +34,15 @@ public final class TaskProtocol {
 
   /** Marks a failure, among its supertypes, that no retry policy may retry. */
   public static final String NOT_RETRYABLE = "io.raftoral.workflow.Returned";
+
+  /**
+   * The response of a node that does not own an execution now, or has not committed its result yet.
+   * It renews nothing. The sender repeats the report, and tries the other nodes. Applications never
+   * see it.
+   */
+  public static final Tasks.Receipt RETRY =
+      new Tasks.Receipt(
+          Tasks.Verdict.GONE, "its owner is changing, or its result is not committed yet");
 
   private static final Duration MIN_LEASE = Duration.ofSeconds(1);
   private static final Duration MAX_LEASE = Duration.ofMinutes(10);

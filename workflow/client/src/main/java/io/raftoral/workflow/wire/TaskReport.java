@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
  *     cannot be stored, and null if it reported none
  * @param result the sealed result; {@link Result#UNKNOWN} if the worker interrupted the task
  * @param counts what the attempt has added to the run's counters; only read together with a result
- * @param released whether the worker returns the execution without having started it
+ * @param released whether the worker returns the execution without having started it; the result,
+ *     if any, then says why it cannot decode the input
  */
 public record TaskReport(
     String execution,
@@ -32,6 +33,16 @@ public record TaskReport(
   /** Returns a report that the execution was never started. */
   public static TaskReport release(String execution) {
     return new TaskReport(execution, null, null, Map.of(), true);
+  }
+
+  /** Returns a report that the worker cannot decode the input. */
+  public static TaskReport decline(String execution, Result failure) {
+    return new TaskReport(execution, null, failure, Map.of(), true);
+  }
+
+  /** Returns whether the worker cannot decode the input. */
+  public boolean isDeclined() {
+    return released && result != null;
   }
 
   /** Returns whether this is the last report about its execution. */

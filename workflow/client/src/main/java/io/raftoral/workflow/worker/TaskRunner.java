@@ -16,6 +16,7 @@ import io.raftoral.workflow.wire.TaskExecution;
 import io.raftoral.workflow.wire.TaskProtocol;
 import java.lang.reflect.Type;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -55,6 +56,7 @@ final class TaskRunner implements EffectProgress, EffectCounts {
   private volatile byte[] progress = new byte[0];
 
   private volatile boolean dropLogged;
+  private boolean declined;
   private volatile Map<String, Long> counted = Map.of();
 
   /**
@@ -90,6 +92,13 @@ final class TaskRunner implements EffectProgress, EffectCounts {
       Result plain = result instanceof Result.Value value ? offload(value, stopped) : result;
       return plain == null ? null : withCodec(() -> SealedResults.seal(envelopes, plain), stopped);
     } catch (InterruptedException | PayloadException unsealed) {
+      if (declined && result != null) {
+        // A worker without the key cannot seal its reason, which may quote the input.
+        return new Result.Failure(
+            PayloadException.class.getName(),
+            "the worker cannot read the input of " + handler.type() + ": see its log",
+            List.of());
+      }
       return result == null ? null : Result.UNKNOWN;
     }
   }
@@ -116,7 +125,8 @@ final class TaskRunner implements EffectProgress, EffectCounts {
       progress =
           withCodec(() -> envelopes.open("the progress of " + type, execution.progress()), stopped);
     } catch (RuntimeException | Error unreadable) {
-      return stopped.getAsBoolean() ? null : logged(Result.Failure.of(unreadable));
+      declined = true;
+      return stopped.getAsBoolean() ? null : logged("is declined", Result.Failure.of(unreadable));
     }
     if (!mayStart.getAsBoolean()) {
       return null;
@@ -171,12 +181,22 @@ final class TaskRunner implements EffectProgress, EffectCounts {
     }
   }
 
+  /** Returns whether the result of {@link #run} is the failure to decode the input. */
+  boolean hasDeclined() {
+    return declined;
+  }
+
   private Result.Failure logged(Result.Failure failure) {
+    return logged("failed", failure);
+  }
+
+  private Result.Failure logged(String what, Result.Failure failure) {
     LOG.warn(
-        "attempt {} of {} of {} failed: {}",
+        "attempt {} of {} of {} {}: {}",
         execution.effect().attempt(),
         handler.type(),
         execution.effect().workflowId(),
+        what,
         (envelopes.areSecret() ? SealedResults.discreet(failure) : failure).causes());
     return failure;
   }

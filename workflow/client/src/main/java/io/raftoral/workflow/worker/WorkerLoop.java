@@ -35,6 +35,9 @@ import org.slf4j.Logger;
  * <p>Rule <b>Lease</b>: the worker counts 85% of a lease from before it sent a request, and the
  * node counts all of it from when it received that request. Unless the worker is paused, it has
  * therefore interrupted a task before the node gives up on it.
+ *
+ * <p>If a node does not confirm a report, the worker also sends heartbeats for that task to all
+ * other nodes. The node that accepts one has adopted the task, and gets its further reports.
  */
 final class WorkerLoop implements Worker {
   private static final Logger LOG = QueuedLog.of(WorkerLoop.class);
@@ -42,6 +45,7 @@ final class WorkerLoop implements Worker {
   private static final int LEASE_PERCENT = 85;
   private static final long MAX_HEARTBEAT_MS = 2_000;
   private static final long PROGRESS_COALESCE_MS = 100;
+  private static final long MAX_RETRY_MS = 250;
   private static final long MEMBERS_REFRESH_MS = 10_000;
   private static final long FIRST_BACKOFF_MS = 50;
   private static final long MAX_BACKOFF_MS = 1_000;
@@ -65,6 +69,7 @@ final class WorkerLoop implements Worker {
   private final int concurrency;
   private final long leaseMs;
   private final long heartbeatMs;
+  private final long retryMs;
   private final long requestTimeoutMs;
   private final String takePrefix;
   private final CompletableFuture<@Nullable Void> closed = new CompletableFuture<>();
@@ -117,11 +122,17 @@ final class WorkerLoop implements Worker {
     long pausedUntilMs;
     int failures;
 
+    /** How many requests are in flight that ask whether the node has adopted tasks. */
+    int searches;
+
+    long searchDueMs;
+
     NodeLink(String node, long nowMs) {
       this.node = node;
       lastTakeMs = nowMs;
       lastRequestMs = nowMs;
       pausedUntilMs = nowMs;
+      searchDueMs = nowMs;
     }
   }
 
@@ -133,6 +144,13 @@ final class WorkerLoop implements Worker {
     long lastReportMs;
     long reportDueMs;
     boolean reportInFlight;
+
+    /** Whether its node has not confirmed the last report, so that another node may own it. */
+    boolean unconfirmed;
+
+    /** The progress that was sent last. A failed node may not have replicated it. */
+    byte @Nullable [] sentProgress;
+
     byte @Nullable [] progress;
 
     /** The last report; null while the task runs. */
@@ -163,6 +181,7 @@ final class WorkerLoop implements Worker {
     this.leaseMs = leaseMs;
     names = List.copyOf(handlers.keySet());
     heartbeatMs = Math.min(MAX_HEARTBEAT_MS, leaseMs / 5);
+    retryMs = Math.min(MAX_RETRY_MS, heartbeatMs / 4);
     requestTimeoutMs = Math.min(TaskProtocol.POLL_MS, leaseMs / 4);
     takePrefix = Long.toHexString(runtime.randomLong()) + ".";
     membersDueMs = runtime.nowMs();
@@ -249,6 +268,7 @@ final class WorkerLoop implements Worker {
       }
     }
     abandoned.check(name, nowMs, this::countAbandoned, this::reportAbandoned);
+    searchOwners(nowMs);
     setTimer(nowMs);
   }
 
@@ -323,7 +343,7 @@ final class WorkerLoop implements Worker {
           earliest(earliest(nextMs, shutdownMs, nowMs), shutdownMs + INTERRUPT_GRACE_MS, nowMs);
     }
     for (NodeLink link : links.values()) {
-      nextMs = earliest(nextMs, link.pausedUntilMs, nowMs);
+      nextMs = earliest(earliest(nextMs, link.pausedUntilMs, nowMs), link.searchDueMs, nowMs);
       for (LeasedTask task : link.tasks.values()) {
         nextMs = earliest(earliest(nextMs, task.reportDueMs, nowMs), task.leaseEndMs, nowMs);
       }
@@ -494,7 +514,16 @@ final class WorkerLoop implements Worker {
       link.lastTakeMs = nowMs;
     }
     Request.ExchangeTasks request =
-        new Request.ExchangeTasks(link.node, name, names, reports, takeId, max, leaseMs);
+        new Request.ExchangeTasks(
+            link.node,
+            name,
+            names,
+            reports,
+            takeId,
+            max,
+            leaseMs,
+            true,
+            link.node.equals(runtime.localNode()));
     send(
         link.address,
         request,
@@ -524,6 +553,7 @@ final class WorkerLoop implements Worker {
         bytes += size;
         reports.add(report);
         task.reportInFlight = true;
+        task.sentProgress = task.progress == null ? task.sentProgress : task.progress;
         task.progress = null;
         task.lastReportMs = nowMs;
         task.reportDueMs = nowMs + heartbeatMs;
@@ -565,12 +595,18 @@ final class WorkerLoop implements Worker {
       long sentMs,
       Answer.@Nullable TaskBatch batch) {
     task.reportInFlight = false;
-    if (batch == null) {
+    Tasks.Receipt rejection = batch == null ? TaskProtocol.RETRY : batch.rejections().get(task.id);
+    task.unconfirmed = TaskProtocol.RETRY.equals(rejection);
+    if (task.unconfirmed) {
       task.progress = task.progress == null ? report.progress() : task.progress;
-      task.reportDueMs = sentMs;
+      task.reportDueMs = batch == null ? sentMs : sentMs + retryMs;
       return;
     }
-    Tasks.Receipt rejection = batch.rejections().get(task.id);
+    if (Tasks.STOP_REQUESTED.equals(rejection)) {
+      stop(task);
+      renew(task, sentMs);
+      return;
+    }
     if (rejection != null && rejection.verdict() != Tasks.Verdict.DUPLICATE) {
       LOG.info(
           "Node {} rejected a report of worker {} about {}: {}",
@@ -589,6 +625,65 @@ final class WorkerLoop implements Worker {
 
   private void renew(LeasedTask task, long sentMs) {
     task.leaseEndMs = sentMs + leaseMs * LEASE_PERCENT / 100;
+  }
+
+  // Adoption
+
+  /** Sends heartbeats for the unconfirmed tasks of each node to the other nodes. */
+  private void searchOwners(long nowMs) {
+    for (NodeLink link : links.values()) {
+      if (!link.member || link.searches > 0 || nowMs < link.searchDueMs) {
+        continue;
+      }
+      List<TaskReport> heartbeats = new ArrayList<>();
+      for (NodeLink other : links.values()) {
+        for (LeasedTask task : other.tasks.values()) {
+          if (task.unconfirmed && other != link) {
+            heartbeats.add(TaskReport.heartbeat(task.id, null));
+          }
+        }
+      }
+      for (int from = 0; from < heartbeats.size(); from += TaskProtocol.MAX_BATCH) {
+        search(
+            link,
+            heartbeats.subList(from, Math.min(heartbeats.size(), from + TaskProtocol.MAX_BATCH)),
+            nowMs);
+      }
+    }
+  }
+
+  private void search(NodeLink link, List<TaskReport> heartbeats, long nowMs) {
+    link.searches++;
+    link.searchDueMs = nowMs + retryMs;
+    send(
+        link.address,
+        new Request.ExchangeTasks(link.node, name, names, heartbeats, "", 0, leaseMs),
+        requestTimeoutMs,
+        answer -> {
+          link.searches--;
+          if (answer instanceof Answer.TaskBatch batch && link.member) {
+            heartbeats.stream()
+                .filter(
+                    report ->
+                        !TaskProtocol.RETRY.equals(batch.rejections().get(report.execution())))
+                .forEach(report -> moveTask(link, report, nowMs, batch));
+          }
+        });
+  }
+
+  /** Moves a task to the node that has given a verdict on its heartbeat. */
+  private void moveTask(NodeLink owner, TaskReport heartbeat, long sentMs, Answer.TaskBatch batch) {
+    for (NodeLink link : links.values()) {
+      LeasedTask task = link.tasks.get(heartbeat.execution());
+      if (task != null && task.unconfirmed && link != owner) {
+        link.tasks.remove(task.id);
+        owner.tasks.put(task.id, task);
+        task.progress = task.progress == null ? task.sentProgress : task.progress;
+        task.reportDueMs = sentMs;
+        onReported(owner, task, heartbeat, sentMs, batch);
+        return;
+      }
+    }
   }
 
   // Tasks
@@ -624,7 +719,7 @@ final class WorkerLoop implements Worker {
                 result = runner.run(() -> mayStart(task), () -> task.stopped);
               } finally {
                 Result outcome = result;
-                update(() -> onFinished(task, outcome, runner.counted()));
+                update(() -> onFinished(task, outcome, runner.counted(), runner.hasDeclined()));
               }
             });
   }
@@ -649,17 +744,18 @@ final class WorkerLoop implements Worker {
     }
   }
 
-  private void onFinished(LeasedTask task, @Nullable Result result, Map<String, Long> counts) {
+  private void onFinished(
+      LeasedTask task, @Nullable Result result, Map<String, Long> counts, boolean declined) {
     running--;
     TaskReport report =
         result == null
             ? TaskReport.release(task.id)
-            : new TaskReport(task.id, task.progress, result, counts, false);
+            : new TaskReport(task.id, task.progress, result, counts, declined);
     // Progress and a result that are both large do not fit into one request.
     task.outcome =
         report.maxBytes() <= TaskProtocol.MAX_BATCH_BYTES
             ? report
-            : new TaskReport(task.id, null, result, counts, false);
+            : new TaskReport(task.id, null, result, counts, declined);
     task.reportDueMs = runtime.nowMs();
   }
 }

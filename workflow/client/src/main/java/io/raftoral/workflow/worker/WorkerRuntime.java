@@ -9,6 +9,11 @@ public interface WorkerRuntime {
   /** Returns the time on a monotonic clock. */
   long nowMs();
 
+  /** Returns the name of the node that the worker is embedded in; empty if there is none. */
+  default String localNode() {
+    return "";
+  }
+
   /** Returns a random number. */
   long randomLong();
 

@@ -19,6 +19,7 @@ import io.raftoral.workflow.NodeStoppedException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.ReplayCheck;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.bytecode.CodePrint;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
 import io.raftoral.workflow.engine.cluster.Deployments;
@@ -294,7 +295,8 @@ public final class WorkflowEngine implements StateMachine {
             clock,
             latencies,
             applier.meta().clusterId(),
-            crashGuard);
+            crashGuard,
+            this::readBarrier);
     components =
         new BoundComponents(
             group,
@@ -361,6 +363,33 @@ public final class WorkflowEngine implements StateMachine {
   /** Returns the entry point for waiting until an event is applied on this node. */
   public Waits waits() {
     return waits;
+  }
+
+  /**
+   * Returns a future that completes once this node has applied everything that is committed now.
+   */
+  public CompletableFuture<@Nullable Void> readBarrier() {
+    CompletableFuture<@Nullable Void> barrier = new CompletableFuture<>();
+    components()
+        .group
+        .read(
+            new Group.ReadListener() {
+              @Override
+              public void confirmed(long index) {
+                CompletableFuture<@Nullable Void> applied = waits.awaitIndex(index);
+                Futures.whenDone(applied, barrier::complete, barrier::completeExceptionally);
+                // A read that has timed out stops waiting for the index.
+                Futures.whenEnded(barrier, () -> applied.cancel(false));
+              }
+
+              @Override
+              public void failed() {
+                barrier.completeExceptionally(
+                    new RefusedException(
+                        RefusedException.Code.NO_LEADER, "no leader confirmed a read in time"));
+              }
+            });
+    return barrier;
   }
 
   /** Returns read access to the state that this node has applied. */

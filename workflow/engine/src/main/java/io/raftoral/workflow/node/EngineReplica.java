@@ -5,7 +5,6 @@ import io.raftoral.node.MemberChanges;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.raft.Status;
 import io.raftoral.raft.driver.Group;
-import io.raftoral.raft.driver.Group.ReadListener;
 import io.raftoral.raft.driver.StateMachine.RoleChange;
 import io.raftoral.raft.driver.StateMachine.SnapshotView;
 import io.raftoral.raft.message.Message;
@@ -332,25 +331,7 @@ final class EngineReplica implements Replica {
 
   @Override
   public CompletableFuture<@Nullable Void> readBarrier() {
-    CompletableFuture<@Nullable Void> barrier = new CompletableFuture<>();
-    group.read(
-        new ReadListener() {
-          @Override
-          public void confirmed(long index) {
-            CompletableFuture<@Nullable Void> applied = engine.waits().awaitIndex(index);
-            Futures.whenDone(applied, barrier::complete, barrier::completeExceptionally);
-            // A read that has timed out stops waiting for the index.
-            Futures.whenEnded(barrier, () -> applied.cancel(false));
-          }
-
-          @Override
-          public void failed() {
-            barrier.completeExceptionally(
-                new RefusedException(
-                    RefusedException.Code.NO_LEADER, "no leader confirmed a read in time"));
-          }
-        });
-    return barrier;
+    return engine.readBarrier();
   }
 
   @Override

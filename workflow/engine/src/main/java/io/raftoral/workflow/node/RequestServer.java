@@ -427,6 +427,11 @@ final class RequestServer implements RequestHandler {
       }
 
       @Override
+      public String localNode() {
+        return members.self().name();
+      }
+
+      @Override
       public boolean isClosed() {
         return stopReason != null;
       }

@@ -319,6 +319,11 @@ final class RunningNode implements RaftoralNode, MetricsSource {
     if (before == State.STOPPED) {
       return;
     }
+    if (before == State.RUNNING) {
+      await(
+          components.engine.requests().tasks()::tryRecordAll,
+          Deadline.after(settings.electionTimeout()));
+    }
     components.server.stop("node " + name() + " was closed");
     if (before == State.RUNNING) {
       // Stop side effects first, so that none is running at close even if the transfer fails.

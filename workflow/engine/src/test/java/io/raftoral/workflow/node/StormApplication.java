@@ -39,7 +39,7 @@ final class StormApplication {
   static final String NEW_TASK = "notify";
 
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(2);
-  private static final Duration LEASE = Duration.ofSeconds(5);
+  private static final Duration LEASE = Duration.ofSeconds(15);
   private static final Duration DRAIN = Duration.ofMinutes(1);
 
   /** How long a pinned task works after its release, so that a shutdown has to wait for it. */

@@ -155,7 +155,7 @@ class WorkerStormIT {
   }
 
   private void kill(String victim) throws Exception {
-    List<Execution> pinned = pinTasks(List.of(victim));
+    List<Execution> pinned = pinRecordedTasks(victim);
     long term = leader().term();
     long startNanos = System.nanoTime();
     process(victim).kill();
@@ -170,7 +170,7 @@ class WorkerStormIT {
   }
 
   private void freeze(String victim) throws Exception {
-    List<Execution> pinned = pinTasks(List.of(victim));
+    List<Execution> pinned = pinRecordedTasks(victim);
     long term = leader().term();
     long startNanos = System.nanoTime();
     process(victim).freeze();
@@ -186,8 +186,34 @@ class WorkerStormIT {
     endOutage(victim, term, startNanos);
   }
 
+  private List<Execution> pinRecordedTasks(String victim) throws IOException {
+    List<Execution> pinned = pinTasks(List.of(victim));
+    Awaitility.await()
+        .during(Duration.ofSeconds(3))
+        .atMost(PATIENCE)
+        .until(process(victim)::isAlive);
+    return pinned;
+  }
+
+  /** Checks that the other nodes adopt the pinned tasks of a failed node. */
+  private void awaitAdoption(List<Execution> pinned) throws IOException {
+    await(
+        "new owners",
+        () ->
+            nodes().stream().filter(NodeStatus::reachable).mapToDouble(NodeStatus::share).sum()
+                > 0.999);
+    unpinTasks();
+    for (Execution execution : pinned) {
+      assertThat(awaitReceipt(execution).execution()).isEqualTo(execution.id());
+    }
+  }
+
   /** Checks that the pinned tasks' workflows complete without the victim, then unpins the tasks. */
   private void awaitFailover(String victim, List<Execution> pinned) throws Exception {
+    if (NODES.contains(victim)) {
+      awaitAdoption(pinned);
+      return;
+    }
     for (Execution execution : pinned) {
       Receipt receipt = awaitReceipt(execution);
       if (execution.task().equals(AT_MOST_ONCE_TASK)) {
@@ -195,11 +221,6 @@ class WorkerStormIT {
       } else {
         assertThat(receipt.execution()).as("the retry").isNotEmpty().isNotEqualTo(execution.id());
       }
-    }
-    if (NODES.contains(victim)) {
-      await(
-          "the interruption of " + pinned,
-          () -> ledger.executionsWith(Event.INTERRUPTED).containsAll(pinned));
     }
     unpinTasks();
   }

@@ -371,6 +371,13 @@ public final class ClusterCapabilities implements Ownership.Policy {
     return announced == null ? "" : announced.name();
   }
 
+  /** Whether a member has this name, or has not announced its name yet. */
+  public boolean mayBeMember(String name) {
+    return members.stream()
+        .map(this::nodeName)
+        .anyMatch(each -> each.isEmpty() || each.equals(name));
+  }
+
   /** The newest version of a type that can be started, {@link #NONE} if there is none. */
   public int newestStartableVersion(String type) {
     Stream<Integer> elsewhere =

@@ -36,6 +36,7 @@ import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.engine.task.TaskBoard;
+import io.raftoral.workflow.engine.task.TaskOwner;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
 import java.lang.reflect.Type;
@@ -44,11 +45,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -111,17 +114,21 @@ public final class Runs {
       GroupClock clock,
       LatencyRecorder.Composite latencies,
       String clusterId,
-      CrashGuard crashGuard) {
+      CrashGuard crashGuard,
+      Supplier<CompletableFuture<?>> readBarriers) {
     types = capabilities.types();
     memory = new RunMemory(runtime, config.limits().maxRunMemoryBytes());
     LingerBuffer lingering = new LingerBuffer(runtime);
+    EffectAdmission admission = new EffectAdmission(runtime, ownership, config.leaseMarginMs());
+    TaskOwner taskOwner =
+        new NodeTaskOwner(ownership, admission, capabilities, proposer, clock, readBarriers);
     services =
         new RunServices(
             config,
             runtime,
             proposer,
             ownership,
-            new EffectAdmission(runtime, ownership, config.leaseMarginMs()),
+            admission,
             new AbandonedEffects(),
             new EffectPermits(
                 runtime,
@@ -131,7 +138,7 @@ public final class Runs {
                 reader,
                 lingering,
                 config.permitCacheThreshold()),
-            new TaskBoard(runtime, config.node(), clock::nowMs, latencies::taskSeen),
+            new TaskBoard(runtime, config.node(), clock::nowMs, taskOwner, latencies::taskSeen),
             new ShadowWakeups(runtime, config.shadowLagMs()),
             lingering,
             latencies,
@@ -163,6 +170,7 @@ public final class Runs {
    */
   public void startReplicas(Map<RunInfo, RunHead> awake) {
     services.permits().reconcileWithState();
+    services.tasks().onRestored(services.reader().executions());
     awake.forEach(this::startReplica);
   }
 
@@ -330,6 +338,8 @@ public final class Runs {
           host.onProgressReported(reported.branch(), reported.atMs());
         }
       }
+      case Applied.ExecutionRecorded recorded -> services.tasks().onRecorded(recorded.record());
+      case Applied.ExecutionDeleted deleted -> services.tasks().onDeleted(deleted);
       case Applied.ChildEnded over -> {
         RunHost host = cachedHost(over.parent().run());
         if (host != null) {
@@ -400,6 +410,7 @@ public final class Runs {
    * their journals.
    */
   public void ownershipChanged() {
+    services.tasks().onOwnershipChanged();
     pendingActivations.clear();
     hosts.forEach(
         (run, host) -> {
@@ -454,6 +465,7 @@ public final class Runs {
    * heads and new runs get replicas. Replicas of finished, sleeping and deleted runs are dropped.
    */
   public void restored(Map<RunInfo, RunHead> awake) {
+    services.tasks().onRestored(services.reader().executions());
     versionProbe.clear();
     Map<Long, RunHost> before = new TreeMap<>(hosts);
     awake.forEach(

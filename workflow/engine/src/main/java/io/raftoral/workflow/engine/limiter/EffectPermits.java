@@ -347,6 +347,20 @@ public final class EffectPermits implements LingerBuffer.Sender {
     }
 
     /**
+     * Takes the permit of a running body out of the cache, so that it can move to an execution
+     * record. Returns its number.
+     */
+    public long uncache() {
+      lock.lock();
+      try {
+        cache.remove(number);
+        return number;
+      } finally {
+        lock.unlock();
+      }
+    }
+
+    /**
      * Delays the release after an interrupt: the remote service may still be processing the call.
      */
     public void releaseAfterInterrupt(long beganMs) {

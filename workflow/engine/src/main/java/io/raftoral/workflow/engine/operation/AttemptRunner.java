@@ -20,8 +20,11 @@ import io.raftoral.workflow.engine.replica.WorkflowLog;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Epoch;
+import io.raftoral.workflow.engine.state.model.ExecutionRecord;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
+import io.raftoral.workflow.engine.state.model.RunHead;
+import io.raftoral.workflow.engine.task.TaskBoard;
 import io.raftoral.workflow.payload.ArgumentPrints;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
@@ -90,9 +93,60 @@ final class AttemptRunner<T extends @Nullable Object> {
     if (attempt.number == 1 && options.input() != null) {
       recordedInputJson = options.input().json(context, options.name());
     }
+    Outcome adopted = options.task() == null ? null : adopt(options.task());
+    if (adopted != null) {
+      return adopted;
+    }
     return options.queueEntry() == null
         ? runWhenThreadIsFree(null, 0)
         : runInQueue(options.queueEntry());
+  }
+
+  /**
+   * Waits for the attempt's recorded execution, which already has its permit, its intent and its
+   * input.
+   *
+   * @return null if there is none or its worker is lost, so that the attempt continues as after any
+   *     failover
+   */
+  private @Nullable Outcome adopt(RemoteBody.Call call) {
+    TaskBoard board = context.services().tasks();
+    ExecutionRecord record =
+        board.findRecord(context.info().run(), branch.path(), attempt.position);
+    if (record == null || !record.task().equals(options.name())) {
+      return null;
+    }
+    branch.journal().awaitOutputCommit();
+    TaskBoard.Offer offer = branch.effects().adopt(record);
+    if (offer == null) {
+      return null;
+    }
+    TaskTimeout timeout =
+        new TaskTimeout(context.services(), options.timeoutMs(), record.deadlineMs());
+    try (RemoteBody<T> body = new RemoteBody<>(context, call.type(), offer, record, timeout)) {
+      remote = body;
+      Execution<T> ran =
+          executeBody(
+              record.deadlineMs() == RunHead.NEVER
+                  ? options.timeoutMs()
+                  : Math.max(1, record.deadlineMs() - record.startedMs()),
+              null);
+      String lost = body.timeoutReason();
+      if (lost == null || ran.cancelled()) {
+        return conclude(ran);
+      }
+      recordLatency(LatencyRecorder.EffectEnd.INTERRUPTED);
+      remote = null;
+      bodyStarted = false;
+      return onAdoptedWorkerLost(lost);
+    }
+  }
+
+  private @Nullable Outcome onAdoptedWorkerLost(String reason) {
+    LOG.warn(
+        "{} of {} has lost its adopted execution: {}", description(), context.workflowId(), reason);
+    // Verifying needs no permit, and the record's is still retained.
+    return options.delivery() == Delivery.AT_MOST_ONCE ? toOutcome(verify()) : null;
   }
 
   /** Waits for a queue permit, then runs the attempt. */
@@ -150,7 +204,7 @@ final class AttemptRunner<T extends @Nullable Object> {
   private Outcome runWhenThreadIsFree(
       EffectPermits.@Nullable PermitRequest request, long waitedMs) {
     if (options.task() != null) {
-      return runWhenWorkerIsFree(options.task(), request);
+      return runWhenWorkerIsFree(options.task(), request, waitedMs);
     }
     if (!options.platformThread()) {
       return run(request, waitedMs);
@@ -166,9 +220,12 @@ final class AttemptRunner<T extends @Nullable Object> {
     }
   }
 
-  /** Runs the attempt of a task, first waiting for a worker. Timeouts exclude that wait. */
+  /**
+   * Runs the attempt of a task, first waiting for a worker. Only the total timeout includes that
+   * wait.
+   */
   private Outcome runWhenWorkerIsFree(
-      RemoteBody.Call call, EffectPermits.@Nullable PermitRequest request) {
+      RemoteBody.Call call, EffectPermits.@Nullable PermitRequest request, long waitedMs) {
     if (options.delivery() == Delivery.AT_MOST_ONCE && branch.journal().hasIntent()) {
       // An earlier owner has started it, so it can only be verified.
       return cancelBeforeStart();
@@ -182,20 +239,32 @@ final class AttemptRunner<T extends @Nullable Object> {
     }
     // The queue has already ordered the attempts that hold its permits.
     long waitingSinceMs = request == null ? attempt.sinceMs : context.services().clock().nowMs();
+    long deadlineMs =
+        attempt.deadlineMs == EffectCall.NO_LIMIT ? RunHead.NEVER : attempt.deadlineMs + waitedMs;
+    TaskTimeout timeout = new TaskTimeout(context.services(), options.timeoutMs(), deadlineMs);
+    ExecutionRecorder recorder =
+        new ExecutionRecorder(context, options.name(), attempt.position, request);
     try (RemoteBody<T> offered =
-        new RemoteBody<>(context, call.type(), json.json(), waitingSinceMs)) {
+        new RemoteBody<>(context, call.type(), json.json(), waitingSinceMs, timeout, recorder)) {
       remote = offered;
       // An evicted run would lose its permit.
-      awaitWorker(offered, request == null);
-      return branch.scope().pendingCancel() == null
-          ? run(request, context.services().clock().nowMs() - attempt.sinceMs)
-          : cancelBeforeStart();
+      awaitWorker(offered, deadlineMs, request == null);
+      if (branch.scope().pendingCancel() != null) {
+        return cancelBeforeStart();
+      }
+      return timeout.isPastFinalDeadline() ? timeOutBeforeStart() : run(request, waitedMs);
     }
   }
 
-  private void awaitWorker(RemoteBody<T> offered, boolean mayEvict) {
+  private void awaitWorker(RemoteBody<T> offered, long deadlineMs, boolean mayEvict) {
     attempt.handleSignalsUntil(
-        () -> offered.hasWorker() || branch.scope().pendingCancel() != null, mayEvict);
+        () -> offered.hasWorker() || branch.scope().pendingCancel() != null, deadlineMs, mayEvict);
+  }
+
+  /** The outcome is known even for an at-most-once task. */
+  private Outcome timeOutBeforeStart() {
+    return toOutcome(
+        logFailure(new TimeoutException("the timeout expired while the task waited for a worker")));
   }
 
   /**
@@ -235,17 +304,31 @@ final class AttemptRunner<T extends @Nullable Object> {
               + unreadable;
       return toOutcome(RetryRules.markNonRetryable(logFailure(new PayloadException(message)), ""));
     }
-    Execution<T> ran;
+    return conclude(executeBody(effectiveTimeoutMs(waitedMs), asked));
+  }
+
+  private Execution<T> executeBody(long limitMs, EffectPermits.@Nullable PermitRequest permit) {
     try {
-      ran =
-          execute(
-              Objects.requireNonNull(options.body() == null ? remote : options.body()),
-              effectiveTimeoutMs(waitedMs),
-              true,
-              asked);
+      return execute(
+          Objects.requireNonNull(options.body() == null ? remote : options.body()),
+          limitMs,
+          true,
+          permit);
     } catch (Incarnation.ThreadDiscarded discarded) {
       recordLatency(LatencyRecorder.EffectEnd.INTERRUPTED);
       throw discarded;
+    }
+  }
+
+  /** Returns the outcome of an attempt whose body has ended. */
+  private Outcome conclude(Execution<T> ran) {
+    RemoteBody<T> task = remote;
+    if (task != null && ran.timedOut() && !ran.cancelled() && task.withdrawUnstarted()) {
+      recordLatency(LatencyRecorder.EffectEnd.TIMED_OUT);
+      return timeOutBeforeStart();
+    }
+    if (task != null && !ran.timedOut() && !(ran.cancelled() && ran.thrown() != null)) {
+      task.markResultUsed();
     }
     if (ran.cancelled() && ran.thrown() != null && options.delivery() == Delivery.AT_LEAST_ONCE) {
       recordLatency(LatencyRecorder.EffectEnd.CANCELLED);
@@ -378,6 +461,7 @@ final class AttemptRunner<T extends @Nullable Object> {
                 description(),
                 cancellable,
                 limitMs,
+                options.cancellationWaitMs(),
                 progress,
                 repeatable ? () -> recordTimeout(overdue.get()) : null,
                 request);
@@ -413,9 +497,7 @@ final class AttemptRunner<T extends @Nullable Object> {
     Runnable work =
         () -> {
           EngineRuntime.@Nullable Cancellable alarm =
-              limitMs == EffectCall.NO_LIMIT
-                  ? null
-                  : runtime.schedule(limitMs, () -> branch.effects().onTimeout(running));
+              startTimeout(what, limitMs, () -> branch.effects().onTimeout(running));
           progress.watchHeartbeat(
               options.heartbeatTimeoutMs(), () -> branch.effects().onTimeout(running));
           if (cancellable) {
@@ -464,6 +546,16 @@ final class AttemptRunner<T extends @Nullable Object> {
         ? new Execution<>(
             null, new InterruptedException("it was cancelled, and did not end"), false, true)
         : new Execution<>(value.get(), thrown.get(), false, running.cancelled());
+  }
+
+  private EngineRuntime.@Nullable Cancellable startTimeout(
+      EffectBody<?> body, long limitMs, Runnable onTimeout) {
+    if (body instanceof RemoteBody<?> task) {
+      return task.timeout().start(onTimeout);
+    }
+    return limitMs == EffectCall.NO_LIMIT
+        ? null
+        : context.services().runtime().schedule(limitMs, onTimeout);
   }
 
   private String timeoutReason(ProgressReporter progress, long limitMs) {

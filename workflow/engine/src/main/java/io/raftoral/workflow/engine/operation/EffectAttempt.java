@@ -176,6 +176,11 @@ final class EffectAttempt<T extends @Nullable Object> {
    * @param maySuspend whether the run may be suspended while it waits
    */
   void handleSignalsUntil(BooleanSupplier condition, boolean maySuspend) {
+    handleSignalsUntil(condition, RunHead.NEVER, maySuspend);
+  }
+
+  /** Also returns at {@code untilMs} on the group's clock. A suspended run is loaded again then. */
+  void handleSignalsUntil(BooleanSupplier condition, long untilMs, boolean maySuspend) {
     RunHost host = branch.incarnation().host();
     while (true) {
       long seen = host.changeCount();
@@ -194,11 +199,10 @@ final class EffectAttempt<T extends @Nullable Object> {
         }
       } else {
         branch.parkUntil(
-            () -> condition.getAsBoolean() || host.changeCount() != seen,
-            RunHead.NEVER,
-            maySuspend);
+            () -> condition.getAsBoolean() || host.changeCount() != seen, untilMs, maySuspend);
         branch.markProgress();
-        if (condition.getAsBoolean()) {
+        if (condition.getAsBoolean()
+            || untilMs != RunHead.NEVER && context.services().clock().nowMs() >= untilMs) {
           return;
         }
       }

@@ -43,6 +43,9 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
   /** An attempt is interrupted if it reports no progress for this long. */
   private long heartbeatTimeoutMs = NO_LIMIT;
 
+  /** How long a cancellation waits for a running attempt; 0 for the default. */
+  private long cancellationWaitMs;
+
   /** The queue from which each attempt needs a permit; null if it needs none. */
   private @Nullable QueueEntry queueEntry;
 
@@ -89,6 +92,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     changed.timeoutMs = timeoutMs;
     changed.totalTimeoutMs = totalTimeoutMs;
     changed.heartbeatTimeoutMs = heartbeatTimeoutMs;
+    changed.cancellationWaitMs = cancellationWaitMs;
     changed.queueEntry = queueEntry;
     changed.verifier = verifier;
     changed.noOp = noOp;
@@ -131,6 +135,11 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
   @Override
   public Effect<T> withHeartbeatTimeout(Duration changed) {
     return with(call -> call.heartbeatTimeoutMs = positiveMs("heartbeat timeout", changed));
+  }
+
+  @Override
+  public Effect<T> withCancellationWait(Duration limit) {
+    return with(call -> call.cancellationWaitMs = positiveMs("cancellation wait", limit));
   }
 
   @Override
@@ -201,6 +210,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
                 timeoutMs,
                 totalTimeoutMs,
                 heartbeatTimeoutMs,
+                cancellationWaitMs,
                 queueEntry,
                 verifier,
                 noOp,

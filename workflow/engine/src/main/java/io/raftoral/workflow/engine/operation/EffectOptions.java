@@ -26,6 +26,7 @@ record EffectOptions<T extends @Nullable Object>(
     long timeoutMs,
     long totalTimeoutMs,
     long heartbeatTimeoutMs,
+    long cancellationWaitMs,
     @Nullable QueueEntry queueEntry,
     @Nullable EffectVerifier<T> verifier,
     Consumer<T> noOp,

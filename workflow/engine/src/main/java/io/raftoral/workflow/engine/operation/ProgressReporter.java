@@ -42,6 +42,7 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
   private byte @Nullable [] latest;
   private boolean finished;
   private long reportedNanos;
+  private boolean heartbeatPaused;
 
   /** Whether a report could not be encoded. The warning is logged only once. */
   private boolean dropLogged;
@@ -248,7 +249,7 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
       if (timeoutMs == EffectCall.NO_LIMIT || finished) {
         return;
       }
-      long elapsedMs = (runtime().nanoTime() - reportedNanos) / NANOS_PER_MS;
+      long elapsedMs = heartbeatPaused ? 0 : (runtime().nanoTime() - reportedNanos) / NANOS_PER_MS;
       if (elapsedMs >= timeoutMs) {
         heartbeatTimedOut = true;
         onTimeout.run();
@@ -256,6 +257,14 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
         var _ =
             runtime().schedule(timeoutMs - elapsedMs, () -> watchHeartbeat(timeoutMs, onTimeout));
       }
+    }
+  }
+
+  /** Pauses or restarts the heartbeat timeout. */
+  void setHeartbeatPaused(boolean paused) {
+    try (ShortLock _ = lock.hold()) {
+      heartbeatPaused = paused;
+      reportedNanos = runtime().nanoTime();
     }
   }
 

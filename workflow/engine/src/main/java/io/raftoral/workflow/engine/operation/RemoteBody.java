@@ -9,6 +9,8 @@ import io.raftoral.workflow.Tasks;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
+import io.raftoral.workflow.engine.state.model.Epoch;
+import io.raftoral.workflow.engine.state.model.ExecutionRecord;
 import io.raftoral.workflow.engine.task.TaskBoard;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.UnknownProperties;
@@ -74,6 +76,11 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
   private final byte[] input;
   private final TaskBoard.Offer offer;
   private final TaskTransfers transfers;
+  private final TaskTimeout timeout;
+  private final ExecutionRecorder recorder;
+
+  /** Whether a worker already has the input, from an earlier owner or incarnation. */
+  private final boolean adopted;
 
   /**
    * Why the worker's result will never come; null unless the attempt has timed out for that reason.
@@ -89,10 +96,19 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
    * @param input the input as plain JSON
    * @param sinceMs since when the attempt has waited, on the group's clock
    */
-  RemoteBody(RunContext context, TaskType<?, ?> type, byte[] input, long sinceMs) {
+  RemoteBody(
+      RunContext context,
+      TaskType<?, ?> type,
+      byte[] input,
+      long sinceMs,
+      TaskTimeout timeout,
+      ExecutionRecorder recorder) {
     this.context = context;
     this.type = type;
     this.input = input;
+    this.timeout = timeout;
+    this.recorder = recorder;
+    adopted = false;
     branch = context.branch();
     envelopes = context.services().config().envelopes();
     branch.incarnation().chargeJsonBytes(input.length);
@@ -103,6 +119,44 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
             .tasks()
             .offer(type.name(), context.workflowId(), sinceMs, branch::wakeUp);
     branch.effects().setAwaitedWorker(offer);
+  }
+
+  /** Waits for an execution that the board has {@linkplain TaskBoard#adopt adopted}. */
+  RemoteBody(
+      RunContext context,
+      TaskType<?, ?> type,
+      TaskBoard.Offer offer,
+      ExecutionRecord record,
+      TaskTimeout timeout) {
+    this.context = context;
+    this.type = type;
+    this.offer = offer;
+    input = new byte[0];
+    branch = context.branch();
+    envelopes = context.services().config().envelopes();
+    this.timeout = timeout;
+    recorder = new ExecutionRecorder(context, record);
+    transfers = new TaskTransfers(context, input);
+    adopted = true;
+  }
+
+  TaskTimeout timeout() {
+    return timeout;
+  }
+
+  /** Withdraws the offer, and returns whether it is certain that no worker has started the task. */
+  boolean withdrawUnstarted() {
+    withdraw();
+    return !offer.mayHaveStarted();
+  }
+
+  private void withdraw() {
+    offer.withdraw(!branch.incarnation().isAlive());
+  }
+
+  /** See {@link TaskBoard.Offer#markResultUsed}. */
+  void markResultUsed() {
+    offer.markResultUsed();
   }
 
   /** Returns whether a worker wants the task. */
@@ -146,7 +200,7 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
   @Override
   public void close() {
     branch.effects().setAwaitedWorker(null);
-    offer.withdraw();
+    withdraw();
     branch.incarnation().chargeJsonBytes(-input.length);
   }
 
@@ -159,7 +213,11 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
       if (self == null) {
         throw interrupted();
       }
-      offer.start(withCodec(progress, self, () -> prepare(effect, progress)), self::wake);
+      if (adopted) {
+        offer.resume(self::wake);
+      } else {
+        start(withCodec(progress, self, () -> prepare(effect, progress)), progress, self);
+      }
       TaskReport report = awaitReport(progress);
       return accept(
           report,
@@ -167,8 +225,23 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
           withCodecOrMalformed(progress, self, Objects.requireNonNull(report.result())));
     } finally {
       transfers.end(progress, returned != null);
-      offer.withdraw();
+
+      withdraw();
     }
+  }
+
+  private void start(
+      TaskExecution execution, ProgressReporter progress, EngineRuntime.EngineThread self)
+      throws InterruptedException {
+    if (timeout.isPastFinalDeadline() || branch.effects().isStopping()) {
+      timeOut(progress);
+      throw interrupted();
+    }
+    offer.start(
+        execution,
+        context.info().ownerSlot(),
+        type.isAdoptable() ? recorder.epoch() : Epoch.NONE,
+        self::wake);
   }
 
   /** Rule <b>Sealed</b>: the input and the progress leave the node only through the value codec. */
@@ -196,14 +269,33 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
   }
 
   private TaskReport awaitReport(ProgressReporter progress) throws InterruptedException {
+    boolean declined = false;
     while (true) {
+      boolean stopping = branch.effects().isStopping();
+      if (stopping && !offer.requestStop()) {
+        throw interrupted();
+      }
       TaskBoard.News news = offer.takeNews();
+      if (news.declined() != declined) {
+        declined = news.declined();
+        timeout.setPaused(declined);
+        progress.setHeartbeatPaused(declined);
+      }
+      if (news.toRecord() != null) {
+        recorder.propose(news.toRecord(), timeout);
+      } else if (news.recorded()) {
+        recorder.onRecorded();
+      }
       if (Arrays.equals(news.progress(), TaskProtocol.uploadingResult())) {
         transfers.onHandlerReturned(progress);
       } else if (news.progress() != null) {
         progress.reportSealed(news.progress());
       }
       if (news.report() != null) {
+        // After an interrupt, a failure leaves open whether the called service is still busy.
+        if (!stopping || news.report().result() instanceof Result.Value) {
+          recorder.onResult();
+        }
         return news.report();
       }
       if (news.lost() != null) {

@@ -389,7 +389,12 @@ public final class Branch implements LingerBuffer.Sender {
       // An effect with a recorded intent may already have run. Record that before the cancellation.
       String cancel =
           operation.isCancellable() && !journal.hasIntent() ? scope.pendingCancel() : null;
-      outcome = cancel != null ? new Outcome.Cancelled(cancel) : scope.execute(operation, action);
+      // Likewise, a recorded task is still running, and the cancellation may have to wait for it.
+      outcome =
+          cancel != null
+                  && services.tasks().findRecord(host.info().run(), path, keyPosition) == null
+              ? new Outcome.Cancelled(cancel)
+              : scope.execute(operation, action);
       if (yielding != null) {
         yielding.acquire();
       }

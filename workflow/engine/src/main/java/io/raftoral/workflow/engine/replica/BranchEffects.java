@@ -7,6 +7,7 @@ import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.model.Epoch;
+import io.raftoral.workflow.engine.state.model.ExecutionRecord;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.task.TaskBoard;
 import java.util.function.Supplier;
@@ -71,6 +72,10 @@ public final class BranchEffects {
     private final String name;
     private final boolean cancellable;
     private final long timeoutMs;
+
+    /** How long a cancellation waits for the body; 0 for the default. */
+    private final long cancellationWaitMs;
+
     private final AttemptReporter progress;
 
     /**
@@ -98,6 +103,11 @@ public final class BranchEffects {
 
     @GuardedByRun private boolean returned;
 
+    /** Whether the effect is cancelled, and the workflow still waits for it to end. */
+    @GuardedByRun private boolean stopping;
+
+    @GuardedByRun private EngineRuntime.@Nullable Cancellable stopTimer;
+
     /**
      * By how long an interrupt may be deferred while the body commits a transaction; null if no
      * commit is in flight.
@@ -111,6 +121,7 @@ public final class BranchEffects {
         String name,
         boolean cancellable,
         long timeoutMs,
+        long cancellationWaitMs,
         AttemptReporter progress,
         @Nullable Supplier<Outcome> timeoutOutcome,
         EffectPermits.@Nullable PermitRequest permit) {
@@ -118,6 +129,7 @@ public final class BranchEffects {
       this.name = name;
       this.cancellable = cancellable;
       this.timeoutMs = timeoutMs;
+      this.cancellationWaitMs = cancellationWaitMs;
       this.progress = progress;
       this.timeoutOutcome = timeoutOutcome;
     }
@@ -268,13 +280,23 @@ public final class BranchEffects {
       String name,
       boolean cancellable,
       long timeoutMs,
+      long cancellationWaitMs,
       AttemptReporter progress,
       @Nullable Supplier<Outcome> timeoutOutcome,
       EffectPermits.@Nullable PermitRequest permit) {
     RunningEffect effect =
-        new RunningEffect(name, cancellable, timeoutMs, progress, timeoutOutcome, permit);
+        new RunningEffect(
+            name, cancellable, timeoutMs, cancellationWaitMs, progress, timeoutOutcome, permit);
     branch.parkUntil(() -> tryBegin(effect));
     return effect;
+  }
+
+  /** See {@link TaskBoard#adopt}. */
+  public TaskBoard.@Nullable Offer adopt(ExecutionRecord record) {
+    try (ShortLock _ = host.hold()) {
+      branch.incarnation().checkAlive();
+      return services.tasks().adopt(record);
+    }
   }
 
   /** Records the queue permit that the next effect is waiting for; null clears it. */
@@ -301,9 +323,19 @@ public final class BranchEffects {
           running != null
               && running.progress.equals(progress)
               && !running.timedOut
-              && !running.cancelled
+              && (!running.cancelled || running.stopping)
               && !running.abandoned;
       return awaited ? branch.workingThread() : null;
+    }
+  }
+
+  /**
+   * Returns whether the running effect is cancelled, and the workflow waits for it to end. Any
+   * thread.
+   */
+  public boolean isStopping() {
+    try (ShortLock _ = host.hold()) {
+      return running != null && running.stopping;
     }
   }
 
@@ -390,6 +422,9 @@ public final class BranchEffects {
     try (ShortLock _ = host.hold()) {
       cutShort = failed && (effect.timedOut || effect.cancelled || effect.abandoned);
       effect.returned = true;
+      if (effect.stopTimer != null) {
+        effect.stopTimer.cancel();
+      }
       if (effect.abandoned) {
         services.abandonedEffects().onReturned();
       }
@@ -507,7 +542,7 @@ public final class BranchEffects {
   /** Interrupts an effect that has exceeded its timeout, if it is still running. */
   public void onTimeout(RunningEffect effect) {
     try (ShortLock _ = host.hold()) {
-      if (running == effect && !effect.timedOut) {
+      if (running == effect && !effect.timedOut && !effect.stopping) {
         effect.timedOut = true;
         stop(effect);
       }
@@ -524,8 +559,25 @@ public final class BranchEffects {
           && running.cancellable
           && !running.cancelled
           && branch.scope().pendingCancel() != null) {
-        running.cancelled = true;
-        stop(running);
+        RunningEffect effect = running;
+        effect.cancelled = true;
+        effect.stopping = effect.cancellationWaitMs > 0 && !effect.timedOut;
+        if (effect.stopping) {
+          effect.stopTimer =
+              services
+                  .runtime()
+                  .schedule(effect.cancellationWaitMs, () -> endCancellationWait(effect));
+        }
+        stop(effect);
+      }
+    }
+  }
+
+  private void endCancellationWait(RunningEffect effect) {
+    try (ShortLock _ = host.hold()) {
+      effect.stopping = false;
+      if (running == effect && !effect.returned) {
+        stop(effect);
       }
     }
   }
@@ -534,7 +586,9 @@ public final class BranchEffects {
   private void stop(RunningEffect effect) {
     if (effect.commitGraceMs == null) {
       interrupt(effect);
-      scheduleAbandon(effect, ABANDON_AFTER_MS);
+      if (!effect.stopping) {
+        scheduleAbandon(effect, ABANDON_AFTER_MS);
+      }
     } else if (!effect.interruptDeferred) {
       effect.interruptDeferred = true;
       services.runtime().schedule(effect.commitGraceMs, () -> endCommit(effect.progress, false));

@@ -102,6 +102,25 @@ public final class EffectAdmission {
     }
   }
 
+  /**
+   * Returns whether running work may continue in a slot, because no other process can own the slot
+   * now.
+   */
+  public boolean holdsLease(int slot, Epoch epoch) {
+    lock.lock();
+    try {
+      boolean transferred =
+          epoch.equals(transferredEpoch) && ownership.execution().followsLeadership();
+      return !stopped
+          && !transferred
+          && !handoffBarrier.blocks(slot)
+          && leaseMonitor.isValid(slot, epoch)
+          && ownership.epoch(slot).equals(epoch);
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /** Returns whether the branch may propose the intent of an at-most-once effect. */
   boolean admitsAtMostOnce(Branch branch) {
     return !drainingAtMostOnce && !handoffBarrier.blocks(branch);

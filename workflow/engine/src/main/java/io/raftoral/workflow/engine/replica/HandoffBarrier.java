@@ -67,9 +67,13 @@ public final class HandoffBarrier {
 
   /** Returns whether no effect may start in the branch's slot. */
   boolean blocks(Branch branch) {
+    return blocks(EffectRegistry.slotOf(branch));
+  }
+
+  boolean blocks(int slot) {
     lock.lock();
     try {
-      return blockedSlots.get(EffectRegistry.slotOf(branch));
+      return blockedSlots.get(slot);
     } finally {
       lock.unlock();
     }

@@ -142,7 +142,7 @@ public final class Incarnation {
   }
 
   /** Whether this incarnation has not been discarded. */
-  boolean isAlive() {
+  public boolean isAlive() {
     return discardReason == null;
   }
 

@@ -108,6 +108,19 @@ final class LeaseMonitor {
     }
   }
 
+  /**
+   * Returns whether the lease for {@code epoch}, its extension or the slot's grace period is valid
+   * now.
+   */
+  boolean isValid(int slot, Epoch epoch) {
+    if (nanosUntil(ownership.execution().leaseExpiryNanos(epoch)) > 0
+        || nanosUntil(ownership.lease().extensionExpiryNanos()) > 0) {
+      return true;
+    }
+    OwnerLease.Grace grace = ownership.lease().grace();
+    return grace.slots().get(slot) && nanosUntil(grace.untilNanos()) > 0;
+  }
+
   /** Schedules a lease check, unless one is scheduled or no effect is running or waiting. */
   void scheduleCheck() {
     lock.lock();

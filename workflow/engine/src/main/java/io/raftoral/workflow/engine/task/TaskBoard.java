@@ -5,9 +5,12 @@ import io.raftoral.workflow.Tasks;
 import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
+import io.raftoral.workflow.engine.state.model.Applied;
+import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.Epoch;
+import io.raftoral.workflow.engine.state.model.ExecutionRecord;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
-import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.TaskExecution;
 import io.raftoral.workflow.wire.TaskProtocol;
 import io.raftoral.workflow.wire.TaskReport;
@@ -34,7 +37,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Matches this node's tasks with workers, oldest task first, and tracks the leases of executions.
+ * Matches this node's tasks with workers, oldest task first. {@link TaskLeases} tracks the
+ * executions from then on.
  *
  * <p>An attempt of a task passes through these states as an {@link Offer}:
  *
@@ -76,8 +80,17 @@ public final class TaskBoard {
    */
   private static final long EVICTION_GRACE_MS = 250;
 
-  /** For how many ended executions a late report gets the exact reason. */
-  private static final int MAX_REMEMBERED = 1_024;
+  /** How often a declined offer checks whether a worker remains that has not declined it. */
+  private static final long DECLINE_CHECK_MS = 1_000;
+
+  /** How long after its first request a node may still lack workers that are reconnecting. */
+  private static final long RECONNECT_MS = 2_000;
+
+  /**
+   * A worker reserves no tasks of a name while this many that it has declined are waiting. They
+   * have committed their intents, so a failover would leave their outcomes unknown.
+   */
+  private static final int MAX_DECLINED = 16;
 
   /** How many task names have meters. Their queues are kept while empty. */
   private static final int MAX_METERED_NAMES = 256;
@@ -94,8 +107,7 @@ public final class TaskBoard {
 
   // Guarded by the lock.
   private final Map<String, TaskQueue> queues = new TreeMap<>();
-  private final Map<String, Offer> running = new HashMap<>();
-  private final LinkedHashMap<String, Tasks.Receipt> ended = new LinkedHashMap<>();
+  private final TaskLeases leases;
 
   /** The takes that are pending or have running executions, by take ID. */
   private final Map<String, Exchange> takes = new HashMap<>();
@@ -110,11 +122,8 @@ public final class TaskBoard {
   private long nextProbeMs;
   private boolean wakeAllScheduled;
   private boolean stopped;
-
-  /**
-   * Distinguishes this process's execution IDs from those of earlier processes. Drawn on first use.
-   */
-  private @Nullable Long process;
+  private boolean closing;
+  private @Nullable Long firstRequestMs;
 
   private enum State {
     WAITING,
@@ -124,6 +133,8 @@ public final class TaskBoard {
     READY,
     RUNNING,
     REPORTED,
+    /** It waits for a recorded execution, and is in no queue. */
+    ADOPTED,
     ENDED
   }
 
@@ -174,7 +185,7 @@ public final class TaskBoard {
   /**
    * A worker's exchange, until it has its response and the executions in that response have ended.
    */
-  private static final class Exchange {
+  private final class Exchange implements TaskLeases.Reporter {
     final Request.ExchangeTasks request;
     final CompletableFuture<Answer> response = new CompletableFuture<>();
     final Map<String, Tasks.Receipt> rejections = new LinkedHashMap<>();
@@ -190,6 +201,43 @@ public final class TaskBoard {
     Exchange(Request.ExchangeTasks request) {
       this.request = request;
     }
+
+    @Override
+    public void setReceipt(String execution, Tasks.@Nullable Receipt receipt) {
+      if (!responded) {
+        rejections.compute(execution, (_, _) -> receipt);
+      }
+    }
+
+    @Override
+    public void hold() {
+      unjudged++;
+    }
+
+    @Override
+    public void resume() {
+      unjudged--;
+      respondIfComplete(this);
+    }
+  }
+
+  private final class LeaseCallbacks implements TaskLeases.Board {
+    @Override
+    public void update(Runnable change) {
+      TaskBoard.this.update(change);
+    }
+
+    @Override
+    public void defer(Runnable action) {
+      afterUnlock.add(action);
+    }
+
+    @Override
+    public void onLeaseExpired(String task) {
+      TaskQueue queue = queue(task);
+      queue.expiredLeases++;
+      removeIfUnused(queue);
+    }
   }
 
   /**
@@ -198,11 +246,16 @@ public final class TaskBoard {
    * @param onNewName is told each task name that should have meters
    */
   public TaskBoard(
-      EngineRuntime runtime, String node, LongSupplier groupClock, Consumer<String> onNewName) {
+      EngineRuntime runtime,
+      String node,
+      LongSupplier groupClock,
+      TaskOwner owner,
+      Consumer<String> onNewName) {
     this.runtime = runtime;
     this.node = node;
     this.groupClock = groupClock;
     this.onNewName = onNewName;
+    leases = new TaskLeases(runtime, node, owner, new LeaseCallbacks());
   }
 
   private long nowMs() {
@@ -247,10 +300,80 @@ public final class TaskBoard {
   public void stop() {
     try (ShortLock _ = lock.hold()) {
       stopped = true;
+      leases.clear();
     }
   }
 
+  /**
+   * Reserves no further tasks, and has the running ones recorded, because the node is about to
+   * close. Returns whether its successors can adopt them all.
+   */
+  public boolean tryRecordAll() {
+    boolean[] done = {true};
+    update(
+        () -> {
+          closing = true;
+          done[0] = takes.values().stream().allMatch(take -> take.responded);
+          List.copyOf(leases.all()).forEach(lease -> done[0] &= !leases.recordNow(lease));
+        });
+    return done[0];
+  }
+
+  // The apply thread's side
+
+  /** Handles a new or changed record. */
+  public void onRecorded(ExecutionRecord record) {
+    update(() -> leases.onRecorded(record));
+  }
+
+  /** Handles a deleted record. */
+  public void onDeleted(Applied.ExecutionDeleted deleted) {
+    update(() -> leases.onDeleted(deleted.id(), deleted.outcomeEpoch()));
+  }
+
+  /** Replaces all records, at startup or after a snapshot. */
+  public void onRestored(List<ExecutionRecord> records) {
+    update(() -> leases.onRestored(records));
+  }
+
+  /**
+   * Takes over the recorded executions of the runs that this process now owns, and forgets the
+   * others.
+   */
+  public void onOwnershipChanged() {
+    update(leases::onOwnershipChanged);
+  }
+
   // The run's side
+
+  /** Returns the record of an attempt, or null. May be called under the run's lock. */
+  public @Nullable ExecutionRecord findRecord(long run, BranchPath branch, long position) {
+    try (ShortLock _ = lock.hold()) {
+      return leases.findRecord(run, branch, position);
+    }
+  }
+
+  /**
+   * Attaches an attempt to its recorded execution. Requires the run's lock, so that a discarded
+   * thread cannot take the execution from its successor.
+   *
+   * @return null if the execution has been given up
+   */
+  public @Nullable Offer adopt(ExecutionRecord record) {
+    try (ShortLock _ = lock.hold()) {
+      boolean exists =
+          leases.findRecord(record.run().run(), record.branch(), record.position()) != null;
+      TaskLease lease = exists ? leases.leaseIfOwned(record) : null;
+      if (lease == null || lease.lost != null) {
+        return null;
+      }
+      Offer offer = new Offer("", record.startedMs(), () -> {});
+      offer.state = State.ADOPTED;
+      offer.attach(lease);
+      lease.resultUsed = false;
+      return offer;
+    }
+  }
 
   /**
    * Offers an attempt of a task to workers.
@@ -277,9 +400,20 @@ public final class TaskBoard {
    * @param progress see {@link TaskReport#progress}
    * @param report the worker's final report, or null
    * @param lost why the worker's result will never come, or null
+   * @param declined whether a worker has declined the task, and no other one has taken it yet
+   * @param toRecord the execution whose record the body must propose now, or null
+   * @param recorded whether that record has been applied
    */
   public record News(
-      byte @Nullable [] progress, @Nullable TaskReport report, @Nullable String lost) {}
+      byte @Nullable [] progress,
+      @Nullable TaskReport report,
+      @Nullable String lost,
+      boolean declined,
+      @Nullable Lessee toRecord,
+      boolean recorded) {}
+
+  /** The worker that runs an execution. */
+  public record Lessee(String execution, String worker, long leaseMs) {}
 
   /** One attempt of a task, from when it waits for a worker until it ends. */
   public final class Offer {
@@ -300,15 +434,38 @@ public final class TaskBoard {
     /** The take that has reserved or received it. */
     private @Nullable Exchange take;
 
-    /** The exchange that waits for the verdict on its result. */
-    private @Nullable Exchange reporter;
-
     private @Nullable TaskExecution execution;
-    private long leaseEndMs;
-    private EngineRuntime.@Nullable Cancellable leaseTimer;
-    private byte @Nullable [] progress;
-    private @Nullable TaskReport report;
-    private @Nullable String lost;
+    private int ownerSlot;
+
+    /** The epoch in which its executions are recorded; none if they are not. */
+    private Epoch epoch = Epoch.NONE;
+
+    /** Its current or last execution; null if it has had none, or only released ones. */
+    private @Nullable TaskLease lease;
+
+    /**
+     * Its released executions that may have a record. They stay attached, because that record holds
+     * the permit.
+     */
+    private List<TaskLease> released = List.of();
+
+    private Set<String> declinedBy = Set.of();
+
+    /** The last report that declined it. */
+    private @Nullable TaskReport decline;
+
+    private final TaskLease.Listener listener =
+        new TaskLease.Listener() {
+          @Override
+          public void onNews() {
+            afterUnlock.add(wake);
+          }
+
+          @Override
+          public void onEnded(TaskLease ended) {
+            onLeaseEnded(Offer.this, ended);
+          }
+        };
 
     private Offer(String workflowId, long sinceMs, Runnable wake) {
       this.workflowId = workflowId;
@@ -324,8 +481,16 @@ public final class TaskBoard {
       return Objects.requireNonNull(execution);
     }
 
-    private Request.ExchangeTasks lessee() {
-      return Objects.requireNonNull(take).request;
+    private void attach(TaskLease attached) {
+      lease = attached;
+      worker = attached.worker;
+      attached.listener = listener;
+    }
+
+    private void detach(@Nullable TaskLease attached, boolean resumable) {
+      if (attached != null && listener.equals(attached.listener)) {
+        leases.detach(attached, resumable);
+      }
     }
 
     /** Returns the name of the worker that last leased the offer; empty if none has. */
@@ -342,12 +507,17 @@ public final class TaskBoard {
      * Makes the execution available to the worker. Only the attempt's body may call this.
      *
      * @param prepared the execution, without an ID
+     * @param recordIn the epoch in which to record a long execution; {@link Epoch#NONE} for no
+     *     record
      * @param onNews wakes the body when it should call {@link #takeNews}
      */
-    public void start(TaskExecution prepared, Runnable onNews) {
+    public void start(TaskExecution prepared, int slot, Epoch recordIn, Runnable onNews) {
       update(
           () -> {
             execution = prepared;
+            ownerSlot = slot;
+            epoch = recordIn;
+            lease = null;
             wake = onNews;
             queue().waiting.remove(this);
             state = State.READY;
@@ -363,21 +533,83 @@ public final class TaskBoard {
           });
     }
 
-    /** Returns what the worker has reported. Progress is returned only once. */
+    /** Like {@link #start}, for an adopted execution, whose worker already has the input. */
+    public void resume(Runnable onNews) {
+      try (ShortLock _ = lock.hold()) {
+        wake = onNews;
+      }
+    }
+
+    /** Returns what the worker has reported. Progress and a due record are returned only once. */
     public News takeNews() {
       try (ShortLock _ = lock.hold()) {
-        News news = new News(progress, report, lost);
-        progress = null;
-        return news;
+        TaskLease current = lease;
+        if (current == null) {
+          return new News(
+              null, state == State.REPORTED ? decline : null, null, decline != null, null, false);
+        }
+        Lessee toRecord = null;
+        if (current.recordDue && current.isRunning()) {
+          current.recordDue = false;
+          current.ownerSlot = ownerSlot;
+          current.epoch = epoch;
+          toRecord = new Lessee(current.id, current.worker, current.leaseMs);
+        }
+        byte[] progress = current.progress;
+        current.progress = null;
+        return new News(
+            progress,
+            current.hasResult() ? current.report : null,
+            current.lost,
+            false,
+            toRecord,
+            leases.isRecorded(current));
+      }
+    }
+
+    /**
+     * Asks the worker to interrupt the task and report its end. Withdraws the offer and returns
+     * false if no worker has it.
+     */
+    public boolean requestStop() {
+      update(
+          () -> {
+            if (lease == null) {
+              end(this, false);
+            } else {
+              lease.stopRequested = true;
+              var _ = leases.recordNow(lease);
+            }
+          });
+      return mayHaveStarted();
+    }
+
+    /**
+     * Returns false if no worker has received the task, or all have returned it. Final once the
+     * offer is withdrawn.
+     */
+    public boolean mayHaveStarted() {
+      try (ShortLock _ = lock.hold()) {
+        return lease != null;
       }
     }
 
     /** Tells the worker that its result is invalid. */
     public void rejectResult(Tasks.Receipt receipt) {
       try (ShortLock _ = lock.hold()) {
-        remember(execution().id(), receipt);
-        if (reporter != null && !reporter.responded) {
-          reporter.rejections.put(execution().id(), receipt);
+        if (lease != null) {
+          lease.rejection = receipt;
+        }
+      }
+    }
+
+    /**
+     * Notes that the attempt's outcome is derived from the worker's result, and so acknowledges it.
+     */
+    public void markResultUsed() {
+      try (ShortLock _ = lock.hold()) {
+        if (lease != null) {
+          lease.resultUsed = lease.hasResult();
         }
       }
     }
@@ -386,14 +618,15 @@ public final class TaskBoard {
      * Removes the offer, whatever its state. Rule <b>Withdraw</b>: every attempt calls this when it
      * ends or is discarded, so a node offers only tasks of runs that it owns. An evicted offer
      * belongs to its run's descriptor, and stays.
+     *
+     * @param resumable whether the attempt was discarded, in which case a recorded execution
+     *     continues
      */
-    public void withdraw() {
+    public void withdraw(boolean resumable) {
       update(
           () -> {
             if (state != State.EVICTED && state != State.LOADING) {
-              end(
-                  this,
-                  "it has timed out or was cancelled, or its workflow has ended or moved to another node");
+              end(this, resumable);
             }
           });
     }
@@ -436,7 +669,7 @@ public final class TaskBoard {
       try (ShortLock _ = lock.hold()) {
         if (state == State.EVICTED || state == State.LOADING) {
           queue().loading -= state == State.LOADING ? 1 : 0;
-          end(this, "");
+          end(this, false);
           if (!queue().polls.isEmpty()) {
             scheduleWakeAll(WAKE_ALL_MS);
           }
@@ -446,15 +679,19 @@ public final class TaskBoard {
   }
 
   /** Ends an offer. It defers nothing unless the offer belongs to an exchange. */
-  private void end(Offer offer, String reason) {
-    if (offer.state == State.ENDED) {
-      return;
-    }
-    TaskQueue queue = offer.queue();
-    if (offer.state == State.RUNNING) {
-      endLease(offer, Tasks.Verdict.GONE, reason);
-    }
+  private void end(Offer offer, boolean resumable) {
+    State before = offer.state;
     offer.state = State.ENDED;
+    if (before != State.ENDED && before != State.ADOPTED) {
+      dequeue(offer, before);
+    }
+    offer.detach(offer.lease, resumable);
+    offer.released.forEach(lease -> offer.detach(lease, false));
+  }
+
+  private void dequeue(Offer offer, State before) {
+    TaskQueue queue = offer.queue();
+    queue.running -= before == State.RUNNING ? 1 : 0;
     queue.waiting.remove(offer);
     queue.evicted.remove(offer);
     queue.ready.remove(offer);
@@ -467,12 +704,6 @@ public final class TaskBoard {
     if (take != null) {
       leaveTake(offer);
       respondIfComplete(take);
-    }
-    Exchange reporter = offer.reporter;
-    if (reporter != null) {
-      offer.reporter = null;
-      reporter.unjudged--;
-      respondIfComplete(reporter);
     }
   }
 
@@ -514,8 +745,8 @@ public final class TaskBoard {
     List<TaskQueue> watched = new ArrayList<>();
     update(
         () -> {
-          workers.seen(request.worker(), request.names(), nowMs());
-          if (hasTasks(request.names())) {
+          onContact(request.worker(), request.names());
+          if (hasTasks(request.names(), request.worker())) {
             afterUnlock.add(poll::wake);
             return;
           }
@@ -536,20 +767,46 @@ public final class TaskBoard {
     return poll.response;
   }
 
-  private boolean hasTasks(List<String> names) {
-    return names.stream().map(queues::get).anyMatch(queue -> queue != null && hasTasks(queue));
+  private void onContact(String worker, List<String> names) {
+    workers.seen(worker, names, nowMs());
+    if (firstRequestMs == null) {
+      firstRequestMs = nowMs();
+    }
   }
 
-  /** Returns whether a take would achieve anything. */
-  private boolean hasTasks(TaskQueue queue) {
-    boolean mayReserve = stalled.isEmpty() || nowMs() >= nextProbeMs;
-    return !queue.ready.isEmpty()
+  private boolean hasTasks(List<String> names, String worker) {
+    return names.stream()
+        .map(queues::get)
+        .anyMatch(queue -> queue != null && hasTasks(queue, worker));
+  }
+
+  /** Returns whether a take of this worker would achieve anything. */
+  private boolean hasTasks(TaskQueue queue, String worker) {
+    boolean mayReserve = (stalled.isEmpty() || nowMs() >= nextProbeMs) && mayReserve(queue, worker);
+    return firstFor(queue.ready, worker) != null
         || mayReserve
             && (!queue.waiting.isEmpty() || !queue.evicted.isEmpty() && queue.loading == 0);
   }
 
+  private boolean mayReserve(TaskQueue queue, String worker) {
+    return !closing
+        && (queue.ready.size() < MAX_DECLINED
+            || queue.ready.stream().filter(offer -> offer.declinedBy.contains(worker)).count()
+                < MAX_DECLINED);
+  }
+
+  /** Returns the oldest offer that a worker has not declined. */
+  private static @Nullable Offer firstFor(NavigableSet<Offer> offers, String worker) {
+    for (Offer offer : offers) {
+      if (!offer.declinedBy.contains(worker)) {
+        return offer;
+      }
+    }
+    return null;
+  }
+
   private void wakeOnePoll(TaskQueue queue) {
-    if (!queue.polls.isEmpty() && hasTasks(queue)) {
+    if (!queue.polls.isEmpty() && hasTasks(queue, queue.polls.getFirst().worker)) {
       Poll poll = queue.polls.removeFirst();
       afterUnlock.add(poll::wake);
       if (!queue.polls.isEmpty()) {
@@ -585,19 +842,31 @@ public final class TaskBoard {
     wakeAllScheduled = false;
     for (TaskQueue queue : queues.values()) {
       queue.woken.clear();
-      if (hasTasks(queue)) {
-        queue.polls.forEach(poll -> afterUnlock.add(poll::wake));
-        queue.polls.clear();
+      for (Poll poll : List.copyOf(queue.polls)) {
+        if (hasTasks(queue, poll.worker)) {
+          queue.polls.remove(poll);
+          afterUnlock.add(poll::wake);
+        }
       }
     }
   }
 
   private void begin(Exchange exchange) {
     Request.ExchangeTasks request = exchange.request;
-    workers.seen(request.worker(), request.names(), nowMs());
-    request.reports().forEach(report -> onReport(exchange, report));
+    onContact(request.worker(), request.names());
+    if (request.worker().isEmpty()) {
+      request.reports().stream()
+          .map(report -> leases.find(report.execution()))
+          .filter(Objects::nonNull)
+          .forEach(lease -> workers.seenAgain(lease.worker, lease.workerTasks, nowMs()));
+    }
+    leases.onReports(request, exchange);
     if (!request.takeId().isEmpty()) {
       Exchange original = takes.get(request.takeId());
+      if (original != null && !original.request.names().equals(request.names())) {
+        // A credential may be limited to other tasks than the original take had.
+        original = null;
+      }
       if (original != null) {
         respond(original);
       }
@@ -624,20 +893,23 @@ public final class TaskBoard {
 
   private void reserve(Exchange take) {
     int max = take.request.max();
+    String worker = take.request.worker();
     long nowMs = nowMs();
     List<TaskQueue> wanted =
         take.request.names().stream().map(queues::get).filter(Objects::nonNull).toList();
     wanted.forEach(queue -> queue.lastTakeMs = nowMs);
     for (Offer offer;
-        take.offers.size() < max && (offer = pollOldest(wanted, queue -> queue.ready)) != null; ) {
+        take.offers.size() < max
+            && (offer = pollOldest(wanted, worker, queue -> queue.ready)) != null; ) {
       join(take, offer);
     }
+    wanted = wanted.stream().filter(queue -> mayReserve(queue, worker)).toList();
     if (!stalled.isEmpty()) {
       if (nowMs < nextProbeMs || max == 0) {
         return;
       }
       nextProbeMs = nowMs + PROBE_INTERVAL_MS;
-      Offer probe = pollOldest(wanted, queue -> queue.waiting);
+      Offer probe = pollOldest(wanted, worker, queue -> queue.waiting);
       if (probe != null) {
         markReserved(probe);
         stalled.add(probe);
@@ -646,7 +918,7 @@ public final class TaskBoard {
     }
     for (Offer offer;
         take.offers.size() < max
-            && (offer = pollOldest(wanted, queue -> queue.waiting)) != null; ) {
+            && (offer = pollOldest(wanted, worker, queue -> queue.waiting)) != null; ) {
       markReserved(offer);
       join(take, offer);
     }
@@ -661,16 +933,18 @@ public final class TaskBoard {
   }
 
   private static @Nullable Offer pollOldest(
-      List<TaskQueue> queues, Function<TaskQueue, NavigableSet<Offer>> offers) {
-    NavigableSet<Offer> oldest = null;
+      List<TaskQueue> queues, String worker, Function<TaskQueue, NavigableSet<Offer>> offers) {
+    Offer oldest = null;
     for (TaskQueue queue : queues) {
-      NavigableSet<Offer> each = offers.apply(queue);
-      if (!each.isEmpty()
-          && (oldest == null || OLDEST_FIRST.compare(each.getFirst(), oldest.getFirst()) < 0)) {
-        oldest = each;
+      Offer first = firstFor(offers.apply(queue), worker);
+      if (first != null && (oldest == null || OLDEST_FIRST.compare(first, oldest) < 0)) {
+        oldest = first;
       }
     }
-    return oldest == null ? null : oldest.removeFirst();
+    if (oldest != null) {
+      offers.apply(oldest.queue()).remove(oldest);
+    }
+    return oldest;
   }
 
   private void markReserved(Offer offer) {
@@ -748,7 +1022,7 @@ public final class TaskBoard {
         requeue(offer);
       } else {
         bytes += size;
-        leased.add(lease(offer));
+        leased.add(lease(offer, exchange.request));
       }
     }
     if (leased.isEmpty() && !late.isEmpty()) {
@@ -756,141 +1030,103 @@ public final class TaskBoard {
       nextProbeMs = nowMs() + PROBE_INTERVAL_MS;
     }
     forgetIfDone(exchange);
+    Request.ExchangeTasks request = exchange.request;
     Answer answer =
-        new Answer.TaskBatch(leased, exchange.rejections, hasTasks(exchange.request.names()));
+        !request.reattaches() && exchange.rejections.containsValue(TaskProtocol.RETRY)
+            ? new Answer.Refused(Answer.Refusal.UNAVAILABLE, TaskProtocol.RETRY.message())
+            : new Answer.TaskBatch(
+                leased, exchange.rejections, hasTasks(request.names(), request.worker()));
     afterUnlock.add(() -> exchange.response.complete(answer));
   }
 
   // Leases
 
   /** Starts or renews an offer's lease, and returns its execution. */
-  private TaskExecution lease(Offer offer) {
-    renew(offer);
-    if (offer.state == State.READY) {
+  private TaskExecution lease(Offer offer, Request.ExchangeTasks request) {
+    if (offer.lease != null) {
+      leases.renew(offer.lease);
+    } else {
+      String id = TaskExecution.id(node, randomIdPart(), ++executions);
+      TaskLease lease =
+          new TaskLease(
+              id, offer.queue().name, request.worker(), request.names(), request.leaseMs());
       offer.state = State.RUNNING;
-      offer.worker = offer.lessee().worker();
-      offer.execution =
-          offer.execution().withId(TaskExecution.id(node, processNumber(), ++executions));
+      offer.execution = offer.execution().withId(id);
       offer.queue().running++;
-      running.put(offer.execution().id(), offer);
-      watchLease(offer);
+      offer.attach(lease);
+      leases.add(lease, !offer.epoch.isNone() && request.reattaches() && !request.embedded());
+      if (offer.decline != null) {
+        afterUnlock.add(offer.wake);
+        scheduleWakeAll(WAKE_ALL_MS);
+      }
     }
     return offer.execution();
   }
 
   /**
    * Rule <b>Exact ID</b>: a result for an execution of an earlier process must not match one of
-   * this process.
+   * this process. The ID also authorizes reports, so it must not be guessable.
    */
-  private long processNumber() {
-    if (process == null) {
-      process = runtime.randomLong();
-    }
-    return process;
+  private long randomIdPart() {
+    return runtime.randomLong();
   }
 
-  private void renew(Offer offer) {
-    offer.leaseEndMs = nowMs() + offer.lessee().leaseMs();
-  }
-
-  private void watchLease(Offer offer) {
-    offer.leaseTimer =
-        runtime.schedule(offer.leaseEndMs - nowMs(), () -> update(() -> checkLease(offer)));
-  }
-
-  private void checkLease(Offer offer) {
+  private void onLeaseEnded(Offer offer, TaskLease lease) {
+    afterUnlock.add(offer.wake);
     if (offer.state != State.RUNNING) {
       return;
     }
-    if (nowMs() < offer.leaseEndMs) {
-      watchLease(offer);
-      return;
+    offer.state = State.REPORTED;
+    offer.queue().running--;
+    leaveTake(offer);
+    TaskReport report = lease.report;
+    if (report != null && report.released()) {
+      onReleased(offer, lease, report);
     }
-    offer.queue().expiredLeases++;
-    Request.ExchangeTasks lessee = offer.lessee();
-    giveUp(
-        offer,
-        "worker "
-            + lessee.worker()
-            + " sent no heartbeat within its lease of "
-            + Duration.ofMillis(lessee.leaseMs()));
-  }
-
-  /**
-   * Ends an attempt without a result. Rule <b>One taker</b>: it may have started, so it is never
-   * offered again.
-   */
-  private void giveUp(Offer offer, String reason) {
-    offer.lost = reason;
-    end(offer, reason);
-    afterUnlock.add(offer.wake);
   }
 
   /** Offers an execution that has never started to the next worker, under a new ID. */
-  private void release(Offer offer, String reason) {
-    endLease(offer, Tasks.Verdict.GONE, reason);
-    requeue(offer);
-  }
-
-  /** Ends a running execution, and remembers what to tell later reports about it. */
-  private void endLease(Offer offer, Tasks.Verdict verdict, String reason) {
-    String id = offer.execution().id();
-    running.remove(id);
-    offer.queue().running--;
-    if (offer.leaseTimer != null) {
-      offer.leaseTimer.cancel();
+  private void onReleased(Offer offer, TaskLease lease, TaskReport report) {
+    offer.lease = null;
+    if (lease.mayBeRecorded()) {
+      offer.released =
+          Stream.concat(offer.released.stream().filter(leases::isCurrent), Stream.of(lease))
+              .toList();
     }
-    leaveTake(offer);
-    remember(id, new Tasks.Receipt(verdict, "execution " + id + " has ended: " + reason));
-  }
-
-  private void remember(String id, Tasks.Receipt receipt) {
-    ended.put(id, receipt);
-    if (ended.size() > MAX_REMEMBERED) {
-      ended.pollFirstEntry();
-    }
-  }
-
-  private void onReport(Exchange exchange, TaskReport report) {
-    String id = report.execution();
-    Offer offer = running.get(id);
-    if (offer == null) {
-      String unknown =
-          "execution "
-              + id
-              + " is not running on "
-              + node
-              + ": it has ended, or the node has restarted";
-      exchange.rejections.put(
-          id, ended.getOrDefault(id, new Tasks.Receipt(Tasks.Verdict.GONE, unknown)));
+    if (lease.stopRequested) {
+      end(offer, false);
       return;
     }
-    renew(offer);
-    if (exchange.request.worker().isEmpty()) {
-      workers.seen(offer.lessee().worker(), offer.lessee().names(), nowMs());
+    if (report.isDeclined()) {
+      offer.decline = report;
+      offer.declinedBy = new HashSet<>(offer.declinedBy);
+      offer.declinedBy.add(lease.worker);
     }
-    byte[] progress = report.progress();
-    if (progress != null && (progress.length > 0 || offer.progress == null)) {
-      offer.progress = progress;
+    requeue(offer);
+    if (report.isDeclined()) {
+      failIfAllDeclined(offer, offer.declinedBy.size());
     }
-    if (report.released()) {
-      release(offer, "its worker has released it");
-    } else if (report.result() instanceof Result.Unknown) {
-      giveUp(
-          offer,
-          "worker "
-              + offer.lessee().worker()
-              + " interrupted it, because it is shutting down or lost its lease");
-    } else if (report.result() != null) {
-      endLease(offer, Tasks.Verdict.DUPLICATE, "it already has a result");
+  }
+
+  /**
+   * Fails an attempt once no connected worker is left to try it, so that an invalid input does not
+   * wait forever.
+   */
+  private void failIfAllDeclined(Offer offer, int declines) {
+    if (stopped || offer.state == State.ENDED || offer.declinedBy.size() != declines) {
+      return;
+    }
+    boolean workersKnown = firstRequestMs != null && nowMs() - firstRequestMs >= RECONNECT_MS;
+    if (workersKnown
+        && !workers.hasOther(offer.queue().name, offer.declinedBy, nowMs())
+        && offer.queue().ready.remove(offer)) {
       offer.state = State.REPORTED;
-      offer.report = report;
-      offer.reporter = exchange;
-      exchange.unjudged++;
       afterUnlock.add(offer.wake);
-    } else if (progress != null) {
-      afterUnlock.add(offer.wake);
+    } else {
+      runtime.schedule(DECLINE_CHECK_MS, () -> update(() -> failIfAllDeclined(offer, declines)));
     }
+    // A worker that had declined too many may reserve again.
+    scheduleWakeAll(WAKE_ALL_MS);
   }
 
   // Status
@@ -898,7 +1134,8 @@ public final class TaskBoard {
   /** Returns whether no task is waiting or running. */
   public boolean isEmpty() {
     try (ShortLock _ = lock.hold()) {
-      return queues.values().stream().allMatch(queue -> queue.open == 0);
+      return leases.all().stream().noneMatch(TaskLease::isRunning)
+          && queues.values().stream().allMatch(queue -> queue.open == 0);
     }
   }
 
@@ -907,9 +1144,13 @@ public final class TaskBoard {
     long clockMs = groupClock.getAsLong();
     try (ShortLock _ = lock.hold()) {
       Map<String, Integer> runningByWorker = new HashMap<>();
-      running
-          .values()
-          .forEach(offer -> runningByWorker.merge(offer.lessee().worker(), 1, Integer::sum));
+      Map<String, Integer> runningByTask = new HashMap<>();
+      for (TaskLease lease : leases.all()) {
+        if (lease.isRunning()) {
+          runningByWorker.merge(lease.worker, 1, Integer::sum);
+          runningByTask.merge(lease.task, 1, Integer::sum);
+        }
+      }
       List<TaskStatus.ConnectedWorker> connected = workers.list(runningByWorker, nowMs());
       Map<String, Integer> workersByTask = new TreeMap<>();
       connected.forEach(
@@ -917,11 +1158,16 @@ public final class TaskBoard {
       queues.values().stream()
           .filter(queue -> queue.open > 0)
           .forEach(queue -> workersByTask.putIfAbsent(queue.name, 0));
+      runningByTask.keySet().forEach(name -> workersByTask.putIfAbsent(name, 0));
       List<TaskStatus.Demand> tasks = new ArrayList<>();
       workersByTask.forEach(
           (name, count) ->
               tasks.add(
-                  demand(queues.getOrDefault(name, new TaskQueue(name, false)), count, clockMs)));
+                  demand(
+                      queues.getOrDefault(name, new TaskQueue(name, false)),
+                      runningByTask.getOrDefault(name, 0),
+                      count,
+                      clockMs)));
       return new TaskStatus(tasks, connected, List.of());
     }
   }
@@ -932,7 +1178,7 @@ public final class TaskBoard {
     }
   }
 
-  private static TaskStatus.Demand demand(TaskQueue queue, int workers, long clockMs) {
+  private static TaskStatus.Demand demand(TaskQueue queue, int running, int workers, long clockMs) {
     Offer oldest =
         Stream.of(queue.ready, queue.waiting, queue.evicted)
             .filter(offers -> !offers.isEmpty())
@@ -942,7 +1188,7 @@ public final class TaskBoard {
     return new TaskStatus.Demand(
         queue.name,
         queue.open - queue.running,
-        queue.running,
+        running,
         workers,
         Duration.ofMillis(oldest == null ? 0 : Math.max(0, clockMs - oldest.sinceMs)),
         oldest == null ? "" : oldest.workflowId);

@@ -8,11 +8,12 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The workers that have recently contacted this node. Only operators and meters read it, so a
- * worker beyond its bounds is served but not listed. Guarded by the board's lock.
+ * The workers that have recently contacted this node. A worker beyond its bounds is served but not
+ * listed. Guarded by the board's lock.
  */
 final class WorkerRegistry {
   /** Three times the longest interval between a worker's requests. */
@@ -66,6 +67,24 @@ final class WorkerRegistry {
       workers.put(worker, new Contact(tasks, nowMs, abandoned));
       names += tasks.size();
     }
+  }
+
+  /**
+   * Records a request that does not list the worker's tasks. {@code tasks} counts only if none are
+   * known.
+   */
+  void seenAgain(String worker, List<String> tasks, long nowMs) {
+    Contact known = workers.get(worker);
+    seen(worker, known == null ? tasks : known.tasks(), nowMs);
+  }
+
+  /** Returns whether a worker other than the excluded ones handles a task. */
+  boolean hasOther(String task, Set<String> excluded, long nowMs) {
+    expire(nowMs);
+    return workers.entrySet().stream()
+        .anyMatch(
+            worker ->
+                !excluded.contains(worker.getKey()) && worker.getValue().tasks().contains(task));
   }
 
   private void forget(String worker) {

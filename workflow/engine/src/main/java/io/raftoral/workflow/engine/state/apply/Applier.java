@@ -62,6 +62,7 @@ public final class Applier {
   private final ScheduleState schedules;
   private final Starts starts;
   private final QueueState queues;
+  private final ExecutionState executions;
   private final DeploymentState deployments;
   private Roster roster = Roster.NONE;
   private boolean groupChanged;
@@ -78,6 +79,7 @@ public final class Applier {
         new QueueState(
             writer,
             (run, reason) -> signals.endAndCloseChildren(run, RunStatus.TERMINATED, reason));
+    executions = new ExecutionState(writer, queues.permits().executions());
     schedules = new ScheduleState(writer, signals, queues);
     starts = new Starts(writer, signals, queues);
     deployments = new DeploymentState(writer);
@@ -87,6 +89,7 @@ public final class Applier {
   private void load() {
     writer.load();
     queues.load();
+    executions.load();
     deployments.load();
     roster = writer.roster();
   }
@@ -232,6 +235,7 @@ public final class Applier {
   }
 
   private void apply(Command command) {
+    int firstEvent = writer.events.size();
     writer.meta = writer.meta.withClockAdvanced(command.timeMs());
     switch (command) {
       case Command.Start start -> starts.start(start);
@@ -240,6 +244,8 @@ public final class Applier {
       case Command.Checkpoint checkpoint -> applyCheckpoint(checkpoint);
       case Command.Intent intent -> applyIntent(intent);
       case Command.Progress progress -> recordProgress(progress);
+      case Command.RecordExecution record -> executions.record(record);
+      case Command.EndExecution end -> executions.end(end);
       case Command.Diverged diverged -> recordDivergence(diverged);
       case Command.Sleep rest -> putToSleep(rest);
       case Command.Wake wake -> {
@@ -291,6 +297,7 @@ public final class Applier {
       case Command.RevokePermits lose -> queues.permits().revokeExpired(lose);
     }
     processEndedRuns();
+    executions.deleteEnded(firstEvent);
   }
 
   /**

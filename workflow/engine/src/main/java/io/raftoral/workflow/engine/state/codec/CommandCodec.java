@@ -153,6 +153,18 @@ public final class CommandCodec {
                   .setPosition(p.position())
                   .setFirst(p.first())
                   .setValue(UnsafeByteOperations.unsafeWrap(p.json())));
+      case Command.RecordExecution r ->
+          builder.setRecordExecution(
+              WorkflowProto.RecordExecution.newBuilder()
+                  .setEpoch(r.epoch().value())
+                  .setHolder(r.holder().encode())
+                  .setRecord(ExecutionCodec.encode(r.record())));
+      case Command.EndExecution e ->
+          builder.setEndExecution(
+              WorkflowProto.EndExecution.newBuilder()
+                  .setEpoch(e.epoch().value())
+                  .setId(e.id())
+                  .setHasResult(e.hasResult()));
       case Command.Diverged d ->
           builder.setDiverged(
               WorkflowProto.Diverged.newBuilder()
@@ -253,6 +265,7 @@ public final class CommandCodec {
   private static int requiredApplierVersion(Command command) {
     return switch (command) {
       case Command.StartWithOptions again when again.update() -> 6;
+      case Command.RecordExecution _, Command.EndExecution _ -> 6;
       case Command.Signal s when s.validated() -> 5;
       case Command.StartWithOptions again when again.validated() -> 5;
       case Command.Restart r when r.input().length + r.startInput().length > 0 -> 5;
@@ -467,6 +480,18 @@ public final class CommandCodec {
             p.getPosition(),
             p.getFirst(),
             p.getValue().toByteArray());
+      }
+      case RECORD_EXECUTION -> {
+        WorkflowProto.RecordExecution r = command.getRecordExecution();
+        yield new Command.RecordExecution(
+            timeMs,
+            Epoch.of(r.getEpoch()),
+            Holder.decode(r.getHolder()),
+            ExecutionCodec.decode(r.getRecord()));
+      }
+      case END_EXECUTION -> {
+        WorkflowProto.EndExecution e = command.getEndExecution();
+        yield new Command.EndExecution(timeMs, Epoch.of(e.getEpoch()), e.getId(), e.getHasResult());
       }
       case ANNOUNCE -> {
         WorkflowProto.Announce a = command.getAnnounce();

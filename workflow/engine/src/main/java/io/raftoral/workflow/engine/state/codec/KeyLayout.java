@@ -44,6 +44,7 @@ import org.jspecify.annotations.Nullable;
  * group:8 0xFFFF 'Q' queue's name                              Queue
  * group:8 0xFFFF 'S' length:1 queue's name                     the queue's contents: see {@link QueueKeys}
  * group:8 0xFFFF 'X'                                           Exporters: their watermarks
+ * group:8 0xFFFF 'W' execution id                              ExecutionRecord: a task that is running on a worker
  * </pre>
  *
  * <p>The slot is a hash of the workflow ID modulo {@value #SLOTS}. All data of a workflow is in its
@@ -78,6 +79,7 @@ public final class KeyLayout {
   private static final byte RUN = 'R';
   private static final byte TIMER = 'T';
   private static final byte EXPORTERS = 'X';
+  private static final byte EXECUTION = 'W';
   private static final byte ASLEEP = 'Z';
 
   // The kinds of record below a run's prefix.
@@ -187,6 +189,15 @@ public final class KeyLayout {
             .put((byte) bytes.length)
             .put(bytes)
             .array());
+  }
+
+  public byte[] execution(String id) {
+    byte[] bytes = bytes(id);
+    return slotKey(GROUP_SLOT, EXECUTION, bytes.length).put(bytes).array();
+  }
+
+  public Range executions() {
+    return all(GROUP_SLOT, EXECUTION);
   }
 
   public byte[] permitHolder(Holder holder) {

@@ -47,6 +47,17 @@ public sealed interface Applied {
   /** An in-flight side effect reported progress. */
   record ProgressReported(long run, BranchPath branch, long atMs) implements Applied {}
 
+  /** The record of a running task was created or changed. */
+  record ExecutionRecorded(ExecutionRecord record) implements Applied {}
+
+  /**
+   * The record of a task was deleted.
+   *
+   * @param outcomeEpoch the epoch in which the attempt's outcome was written; {@link Epoch#NONE} if
+   *     something else deleted the record
+   */
+  record ExecutionDeleted(String id, Epoch outcomeEpoch) implements Applied {}
+
   /** A child of an open run ended. */
   record ChildEnded(RunInfo parent, String child) implements Applied {}
 

@@ -412,6 +412,22 @@ public sealed interface Command {
       implements Command {}
 
   /**
+   * Records a running task, and moves the permit that the record names from {@code holder} to the
+   * record. Needs format 5.
+   */
+  record RecordExecution(long timeMs, Epoch epoch, Holder holder, ExecutionRecord record)
+      implements Command {}
+
+  /**
+   * Reports the end of a recorded execution. Needs format 5.
+   *
+   * @param hasResult true if the worker has sent a result: the permit is released, and the record
+   *     stays until the attempt's outcome. False if the owner has given up: the record is deleted,
+   *     and the permit is retained
+   */
+  record EndExecution(long timeMs, Epoch epoch, String id, boolean hasResult) implements Command {}
+
+  /**
    * Records that a node's replica of a run diverged from the journal. The run may be open or
    * finished.
    */

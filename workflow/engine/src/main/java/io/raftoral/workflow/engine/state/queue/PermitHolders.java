@@ -127,6 +127,17 @@ final class PermitHolders {
     return ++sleepers.lastParkedNumber;
   }
 
+  /** Has the leader check a placeholder's permits no later than {@code dueMs}. */
+  void scheduleCheck(HolderState held, long dueMs) {
+    long sinceMs = dueMs - Applied.HolderHeartbeat.UNCONFIRMED_TIMEOUT_MS;
+    update(
+        held,
+        held.requestCount,
+        held.lastHeartbeatMs,
+        held.timeoutMs,
+        Math.min(held.unconfirmedSinceMs, sinceMs));
+  }
+
   /** Records a check for unclaimed permits, and schedules another one if some remain. */
   void recordUnclaimedCheck(HolderState sleepers, boolean unclaimed) {
     update(

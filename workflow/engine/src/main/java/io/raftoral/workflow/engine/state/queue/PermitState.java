@@ -48,6 +48,7 @@ public final class PermitState {
   private final QueueScheduler scheduler;
   private final PermitHolders holders;
   private final ParkedWaiters parked;
+  private final ExecutionPermits executions;
 
   PermitState(StateWriter writer, QueueState queues, QueueScheduler lines) {
     this.writer = writer;
@@ -55,6 +56,12 @@ public final class PermitState {
     this.scheduler = lines;
     holders = new PermitHolders(writer, queues);
     parked = new ParkedWaiters(writer, queues, lines, holders);
+    executions = new ExecutionPermits(writer, this, holders);
+  }
+
+  /** Returns the permits of recorded tasks. */
+  public ExecutionPermits executions() {
+    return executions;
   }
 
   /**
@@ -92,6 +99,8 @@ public final class PermitState {
     for (Holder holder : l.holders()) {
       if (holder.equals(QueueKeys.PARKED_HOLDER)) {
         revokeUnclaimed();
+      } else if (holder.equals(ExecutionPermits.RETAINED)) {
+        executions.releaseDue();
       } else {
         revokeExpired(holder);
       }
@@ -228,9 +237,14 @@ public final class PermitState {
 
   /** Removes a parked waiter, and releases its permit if it has been granted one. */
   void releaseParked(long number) {
-    HolderState sleepers = holders.find(QueueKeys.PARKED_HOLDER);
-    if (sleepers != null && release(sleepers, number)) {
-      holders.reduceRequestCount(sleepers, 1);
+    releaseOfPlaceholder(QueueKeys.PARKED_HOLDER, number);
+  }
+
+  /** Releases a permit or request of a holder that is no process, and so sends no heartbeats. */
+  void releaseOfPlaceholder(Holder placeholder, long number) {
+    HolderState held = holders.find(placeholder);
+    if (held != null && release(held, number)) {
+      holders.reduceRequestCount(held, 1);
     }
   }
 

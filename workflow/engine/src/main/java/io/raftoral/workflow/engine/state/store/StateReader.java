@@ -10,6 +10,7 @@ import io.raftoral.workflow.QueueWait;
 import io.raftoral.workflow.RunAction;
 import io.raftoral.workflow.RunDivergence;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.engine.state.codec.ExecutionCodec;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.QueueKeys;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
@@ -17,6 +18,7 @@ import io.raftoral.workflow.engine.state.codec.RecordPage;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.ExecutionRecord;
 import io.raftoral.workflow.engine.state.model.GroupMetadata;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
@@ -814,6 +816,13 @@ public sealed class StateReader permits StateWriter {
         : QueueCodec.decode(RecordCodec.parse(WorkflowProto.Queue.parser(), stored).getLimits())
             .keptFor()
             .toMillis();
+  }
+
+  /** Returns the records of the tasks that are running on workers. */
+  public List<ExecutionRecord> executions() {
+    List<ExecutionRecord> records = new ArrayList<>();
+    forEach(keys.executions(), (_, value) -> records.add(ExecutionCodec.decode(value)));
+    return records;
   }
 
   /** Whether there is a queue of this name. */

@@ -1,0 +1,389 @@
+package io.raftoral.simulation.junit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.raftoral.simulation.workflow.SimRuntime;
+import io.raftoral.workflow.Delivery;
+import io.raftoral.workflow.Effect;
+import io.raftoral.workflow.Owners;
+import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.TaskType;
+import io.raftoral.workflow.Tasks;
+import io.raftoral.workflow.Worker;
+import io.raftoral.workflow.WorkflowCode;
+import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.WorkflowType;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Running tasks through changes of their owner, declined inputs, total timeouts and cancellations
+ * that wait.
+ */
+class TaskAdoptionTest {
+  private static final TaskType<String, String> RENDER =
+      TaskType.of("render", String.class, String.class).withRetry(RetryPolicy.NONE);
+
+  private enum OldFormat {
+    PDF
+  }
+
+  private final SimulatedCluster.Builder builder = VirtualCluster.of(3);
+  private final List<String> events = new ArrayList<>();
+
+  @SuppressWarnings("NullAway.Init")
+  private VirtualCluster cluster;
+
+  @SuppressWarnings("NullAway.Init")
+  private WorkflowType<String, String> type;
+
+  @AfterEach
+  void closeCluster() {
+    cluster.close();
+  }
+
+  private void open(WorkflowCode<String, String> code) {
+    type = WorkflowType.of("report", 1, String.class, String.class, code);
+    cluster = builder.register(type).open();
+  }
+
+  private static Effect<String> once(WorkflowContext context, String input) {
+    return context.task(RENDER, input).withDelivery(Delivery.AT_MOST_ONCE);
+  }
+
+  private SimulatedRun<String> start(String id) {
+    return cluster.start(type, id, id);
+  }
+
+  private static void sleep(long ms) throws InterruptedException {
+    Objects.requireNonNull(SimRuntime.ofEffect()).sleep(ms * 1_000_000);
+  }
+
+  private void pass(long ms) {
+    cluster.session().runFor(Duration.ofMillis(ms), () -> false);
+  }
+
+  /** Takes {@code ms}, or six more seconds after an interrupt. */
+  private String work(String input, long ms) throws InterruptedException {
+    events.add("begin " + input);
+    try {
+      sleep(ms);
+    } catch (InterruptedException interrupted) {
+      sleep(6_000);
+      events.add("stopped " + input);
+      if (!input.equals("returns")) {
+        throw interrupted;
+      }
+    }
+    events.add("end " + input);
+    return input;
+  }
+
+  private void startWorker(long taskMs) {
+    startWorker(taskMs, 8);
+  }
+
+  private void startWorker(long taskMs, int concurrency) {
+    cluster
+        .client()
+        .worker()
+        .concurrency(concurrency)
+        .handle(RENDER, (input, _) -> work(input, taskMs))
+        .start();
+  }
+
+  private void startOutdatedWorker() {
+    cluster
+        .client()
+        .worker()
+        .handle(TaskType.of("render", OldFormat.class, String.class), (_, _) -> "old")
+        .start();
+  }
+
+  private void failOver(String id) {
+    String killed = cluster.killOwner(id);
+    pass(5_000);
+    cluster.restart(killed);
+    pass(2_000);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void tasksInBranchesSurviveTwoOwners(boolean everyNode) {
+    builder.owners(everyNode ? Owners.EVERY_NODE : Owners.LEADER);
+    open(
+        (context, _) ->
+            context
+                .all(
+                    List.<Callable<String>>of(
+                        once(context, "a")::call, context.task(RENDER, "b")::call))
+                .toString());
+    startWorker(12_000);
+    var run = start("w");
+    pass(2_000);
+    failOver("w");
+    // The tasks end during this failover.
+    pass(2_500);
+    failOver("w");
+
+    assertThat(run.result()).isEqualTo("[a, b]");
+    assertThat(events).containsExactlyInAnyOrder("begin a", "begin b", "end a", "end b");
+  }
+
+  @Test
+  void aTaskSurvivesARestartOfAllNodes() {
+    open((context, input) -> once(context, input).call());
+    startWorker(10_000);
+    var run = start("w");
+    pass(2_000);
+    cluster.restartAll();
+    pass(5_000);
+
+    assertThat(run.result()).isEqualTo("w");
+  }
+
+  @Test
+  void aTaskWithoutAdoptionStartsAgain() {
+    open((context, input) -> context.task(RENDER.withoutAdoption(), input).call());
+    startWorker(5_000);
+    var run = start("w");
+    pass(2_000);
+    failOver("w");
+
+    assertThat(run.result()).isEqualTo("w");
+    assertThat(events).filteredOn("begin w"::equals).hasSize(2);
+  }
+
+  @Test
+  void losingTheOwnerAndTheWorkerUsesNoAttempt() {
+    open(
+        (context, input) ->
+            (input.equals("once") ? once(context, input) : context.task(RENDER, input)).call());
+    startWorker(5_000);
+    var once = start("once");
+    var again = start("again");
+    pass(2_000);
+    cluster.killWorkers();
+    failOver("once");
+    startWorker(0);
+
+    assertThat(again.result()).isEqualTo("again");
+    assertThatThrownBy(once::result).hasMessageContaining("OutcomeUnknownException");
+    assertThat(events).containsOnlyOnce("begin once");
+  }
+
+  @Test
+  void theAttemptTimeoutCountsFromTheOriginalStart() {
+    open(
+        (context, input) -> context.task(RENDER, input).withTimeout(Duration.ofSeconds(10)).call());
+    startWorker(11_000);
+    var run = start("w");
+    pass(2_000);
+    failOver("w");
+
+    assertThatThrownBy(run::result).hasMessageContaining("no outcome within PT10S");
+  }
+
+  @Test
+  void aPermitOutlivesItsProcessAndIsReleasedWithTheResult() {
+    open((context, input) -> once(context, input).withLimit("printer").call());
+    cluster
+        .client()
+        .queues()
+        .put("printer", QueueLimits.atMost(1).withKeptFor(Duration.ofSeconds(5)));
+    startWorker(15_000);
+    var first = start("a");
+    pass(2_000);
+    start("b");
+    failOver("a");
+
+    assertThat(first.result()).isEqualTo("a");
+    pass(500);
+    assertThat(events).containsExactly("begin a", "end a", "begin b");
+  }
+
+  @Test
+  void thePermitOfATerminatedRunIsRetainedForALease() {
+    open((context, input) -> once(context, input).withLimit("printer").call());
+    cluster
+        .client()
+        .queues()
+        .put("printer", QueueLimits.atMost(1).withKeptFor(Duration.ofSeconds(5)));
+    startWorker(60_000);
+    start("a");
+    pass(3_000);
+    start("b");
+    cluster.client().terminate("a", "test");
+    pass(11_000);
+
+    assertThat(events).containsExactly("begin a", "stopped a", "begin b");
+  }
+
+  @Test
+  void onlyALongTaskCostsACommit() {
+    open(
+        (context, input) ->
+            (input.equals("local")
+                    ? context.sideEffect("render", String.class, _ -> work(input, 900))
+                    : context.task(RENDER, input))
+                .call());
+    cluster
+        .client()
+        .worker()
+        .handle(RENDER, (input, _) -> work(input, input.equals("long") ? 1_500 : 900))
+        .start();
+    pass(1_000);
+
+    long local = entriesOf("local");
+    assertThat(entriesOf("short")).isEqualTo(local);
+    assertThat(entriesOf("long")).isEqualTo(local + 1);
+  }
+
+  private long entriesOf(String id) {
+    var engine = cluster.engine(cluster.actsFor(id));
+    long before = engine.status().appliedIndex();
+    start(id);
+    pass(2_000);
+    return engine.status().appliedIndex() - before;
+  }
+
+  @Test
+  void aGatewayFindsTheNewOwner() {
+    open((context, input) -> once(context, input).call());
+    var run = start("w");
+    Tasks tasks = cluster.client().tasks();
+    String id =
+        tasks
+            .take(
+                "http",
+                List.of("render"),
+                1,
+                Worker.DEFAULT_LEASE,
+                Duration.ofMinutes(1),
+                () -> true)
+            .getFirst()
+            .id();
+    pass(2_000);
+    cluster.killOwner("w");
+
+    assertThatThrownBy(() -> tasks.heartbeat(id, null)).hasMessageContaining("send it again");
+    pass(5_000);
+    assertThat(tasks.heartbeat(id, null).verdict()).isEqualTo(Tasks.Verdict.ACCEPTED);
+    assertThat(tasks.complete(id, "\"first\"").verdict()).isEqualTo(Tasks.Verdict.ACCEPTED);
+    assertThat(tasks.complete(id, "\"second\"").verdict()).isEqualTo(Tasks.Verdict.DUPLICATE);
+    cluster.restartAll();
+    assertThat(run.result()).isEqualTo("first");
+  }
+
+  @Test
+  void declinedTasksWaitForAnotherWorkerWithoutTimingOut() {
+    Duration timeout = Duration.ofMillis(500);
+    open(
+        (context, input) ->
+            once(context, input).withTimeout(timeout).withHeartbeatTimeout(timeout).call());
+    startOutdatedWorker();
+    startWorker(200, 1);
+    var runs = IntStream.range(0, 30).mapToObj(i -> start("SVG" + i)).toList();
+
+    assertThat(runs).allSatisfy(run -> assertThat(run.result()).isEqualTo(run.id()));
+    assertThat(events).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void anInputThatEveryWorkerDeclinesFailsTheAttempt() {
+    open((context, input) -> once(context, input).call());
+    startOutdatedWorker();
+    startOutdatedWorker();
+
+    assertThatThrownBy(start("SVG")::result).hasMessageContaining("the input of task render");
+    assertThat(start("PDF").result()).isEqualTo("old");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theTotalTimeoutEndsTheWaitForAWorker(boolean declined) {
+    open((context, input) -> once(context, input).withTotalTimeout(Duration.ofSeconds(1)).call());
+    if (declined) {
+      startOutdatedWorker();
+    }
+
+    assertThatThrownBy(start("w")::result)
+        .hasMessageContaining("TimeoutException")
+        .hasMessageContaining("waited for a worker");
+    startWorker(0);
+    pass(500);
+    assertThat(events).isEmpty();
+  }
+
+  private SimulatedRun<String> startSaga(String input, int waitSeconds) {
+    open(
+        (context, _) ->
+            context.saga(
+                saga -> {
+                  saga.compensateWith(
+                      () ->
+                          context
+                              .sideEffect("undo", Boolean.class, _ -> events.add("undo"))
+                              .call());
+                  Effect<String> step =
+                      input.equals("local")
+                          ? context.sideEffect("render", String.class, _ -> work(input, 60_000))
+                          : context.task(RENDER, input);
+                  return step.withCancellationWait(Duration.ofSeconds(waitSeconds)).call();
+                }));
+    startWorker(60_000);
+    var run = start(input);
+    pass(300);
+    run.cancel("not needed");
+    pass(100);
+    return run;
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"local", "task", "failover"})
+  void compensationWaitsForTheInterruptedStep(String kind) {
+    var run = startSaga(kind, 30);
+    if (kind.equals("failover")) {
+      failOver(kind);
+    }
+    pass(9_000);
+
+    assertThat(events).containsExactly("begin " + kind, "stopped " + kind, "undo");
+    assertThatThrownBy(run::result).hasMessageContaining("not needed");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"local", "task"})
+  void theCancellationWaitIsLimited(String kind) {
+    var _ = startSaga(kind, 3);
+    pass(2_000);
+    assertThat(events).doesNotContain("undo");
+    pass(2_000);
+
+    assertThat(events).containsExactly("begin " + kind, "undo");
+  }
+
+  @Test
+  void theCancellationWaitEndsWithTheLeaseOfALostWorker() {
+    var _ = startSaga("task", 3_600);
+    cluster.killWorkers();
+    pass(11_000);
+
+    assertThat(events).containsExactly("begin task", "undo");
+  }
+
+  @Test
+  void aValueReturnedDuringTheCancellationWaitIsTheResult() {
+    assertThat(startSaga("returns", 30).result()).isEqualTo("returns");
+  }
+}

@@ -1,0 +1,97 @@
+package io.raftoral.workflow.engine.operation;
+
+import io.raftoral.workflow.engine.limiter.EffectPermits;
+import io.raftoral.workflow.engine.replica.RunServices;
+import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Epoch;
+import io.raftoral.workflow.engine.state.model.ExecutionRecord;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.task.TaskBoard;
+import io.raftoral.workflow.wire.Format;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Proposes the execution records of one attempt, and hands its queue permit over to them. The
+ * body's thread calls it, so these commands precede the attempt's outcome.
+ */
+final class ExecutionRecorder {
+  private final RunContext context;
+  private final RunServices services;
+  private final String task;
+  private final long position;
+  private final Epoch epoch;
+  private final EffectPermits.@Nullable PermitRequest permit;
+
+  /** The executions whose records may hold the permit. */
+  private final Set<String> permitHolders = new LinkedHashSet<>();
+
+  ExecutionRecorder(
+      RunContext context,
+      String task,
+      long position,
+      EffectPermits.@Nullable PermitRequest permit) {
+    this.context = context;
+    this.task = task;
+    this.position = position;
+    this.permit = permit;
+    services = context.services();
+    epoch = context.branch().effects().epoch();
+  }
+
+  /** Continues with an existing record. */
+  ExecutionRecorder(RunContext context, ExecutionRecord adopted) {
+    this(context, adopted.task(), adopted.position(), null);
+    if (adopted.permit() != ExecutionRecord.NO_PERMIT) {
+      permitHolders.add(adopted.id());
+    }
+  }
+
+  /** Returns the epoch of the records, or none if the cluster's format has no records. */
+  Epoch epoch() {
+    return services.capabilities().format() >= Format.FIFTH ? epoch : Epoch.NONE;
+  }
+
+  void propose(TaskBoard.Lessee lessee, TaskTimeout timeout) {
+    long number = ExecutionRecord.NO_PERMIT;
+    if (permit != null) {
+      number = permit.uncache();
+      permitHolders.add(lessee.execution());
+    }
+    RunInfo run = context.info();
+    ExecutionRecord record =
+        new ExecutionRecord(
+            lessee.execution(),
+            new Command.RunRef(run.run(), run.slot()),
+            run.ownerSlot(),
+            context.branch().path(),
+            position,
+            task,
+            lessee.worker(),
+            lessee.leaseMs(),
+            timeout.startedMs(),
+            timeout.deadlineMs(),
+            number);
+    services.propose(
+        new Command.RecordExecution(
+            services.clock().nowMs(), epoch, services.ownership().self(), record));
+  }
+
+  /** Closes the process's request, whose permit now belongs to the record. */
+  void onRecorded() {
+    if (permit != null) {
+      permit.release();
+    }
+  }
+
+  /**
+   * Releases the record's permit. If the command is lost, the permit is retained as after a
+   * timeout.
+   */
+  void onResult() {
+    permitHolders.forEach(
+        id ->
+            services.propose(new Command.EndExecution(services.clock().nowMs(), epoch, id, true)));
+  }
+}
