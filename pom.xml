@@ -280,7 +280,8 @@
     <version.h2>2.4.240</version.h2>
     <version.hdrhistogram>2.2.2</version.hdrhistogram>
     <version.hikaricp>7.0.2</version.hikaricp>
-    <version.jackson>3.2.4</version.jackson>
+    <!-- Stays on 3.1, which accepts the jackson-annotations that other libraries select (decision 0075). -->
+    <version.jackson>3.1.8</version.jackson>
     <version.japicmp>0.27.0</version.japicmp>
     <version.jctools>4.0.7</version.jctools>
     <version.jetbrains-annotations>26.1.0</version.jetbrains-annotations>
@@ -296,9 +297,9 @@
     <version.nullaway>0.14.3</version.nullaway>
     <version.picocli>4.7.7</version.picocli>
     <version.postgresql>42.7.14</version.postgresql>
-    <version.protobuf>4.36.2</version.protobuf>
-    <!-- Generated code runs with its own release of protobuf and later ones, so it is made by an old compiler. -->
-    <version.protoc>4.33.2</version.protoc>
+    <!-- Code that is generated for and compiled against 3.25 also runs on 4.x, but not the reverse (decision 0075). -->
+    <version.protobuf>3.25.9</version.protobuf>
+    <version.protoc>3.25.5</version.protoc>
     <version.rocksdb>11.8.1</version.rocksdb>
     <version.slf4j>2.0.17</version.slf4j>
 

@@ -34,7 +34,8 @@
           <outputDirectory>${project.build.directory}/generated-sources/schema-2</outputDirectory>
         </configuration>
         <executions>
-          <execution><id>schema-2</id><goals><goal>generate</goal></goals></execution>
+          <!-- A new ID makes existing checkouts regenerate the code after a change of protoc. -->
+          <execution><id>schema-2-protoc-3</id><goals><goal>generate</goal></goals></execution>
         </executions>
       </plugin>
       <plugin>

@@ -17,16 +17,7 @@
   <properties>
     <java.version>21</java.version>
     <version.raftoral>0.5.0-SNAPSHOT</version.raftoral>
-    <!-- Spring Boot 3.5 selects Netty 4.1. -->
-    <netty.version>4.2.20.Final</netty.version>
   </properties>
-
-  <dependencyManagement>
-    <dependencies>
-      <!-- Raftoral's Jackson 3 shares its annotations with the application's Jackson 2. -->
-      <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-annotations</artifactId><version>2.22</version></dependency>
-    </dependencies>
-  </dependencyManagement>
 
   <dependencies>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-actuator</artifactId></dependency>
@@ -41,7 +32,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- For the tests: the service's class path, and the jars that it would have without the pinned versions. -->
+        <!-- For the tests: the service's class path, and jars that are too old. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
@@ -59,12 +50,11 @@
               <outputDirectory>${project.build.directory}/old-lib</outputDirectory>
               <artifactItems>
                 <artifactItem><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-annotations</artifactId><version>2.19.2</version></artifactItem>
-                <artifactItem><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-annotations</artifactId><version>2.21</version></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-buffer</artifactId><version>4.1.135.Final</version></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-codec</artifactId><version>4.1.135.Final</version></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-common</artifactId><version>4.1.135.Final</version></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-handler</artifactId><version>4.1.135.Final</version></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-transport</artifactId><version>4.1.135.Final</version></artifactItem>
+                <artifactItem><groupId>io.netty</groupId><artifactId>netty-buffer</artifactId><version>4.1.100.Final</version></artifactItem>
+                <artifactItem><groupId>io.netty</groupId><artifactId>netty-codec</artifactId><version>4.1.100.Final</version></artifactItem>
+                <artifactItem><groupId>io.netty</groupId><artifactId>netty-common</artifactId><version>4.1.100.Final</version></artifactItem>
+                <artifactItem><groupId>io.netty</groupId><artifactId>netty-handler</artifactId><version>4.1.100.Final</version></artifactItem>
+                <artifactItem><groupId>io.netty</groupId><artifactId>netty-transport</artifactId><version>4.1.100.Final</version></artifactItem>
               </artifactItems>
             </configuration>
           </execution>

@@ -1,5 +1,6 @@
 package io.raftoral.server;
 
+import io.raftoral.transport.HostLibraries;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.raftoral.proto.v1.ServerProto;
@@ -42,8 +43,13 @@ public final class RaftServer implements AutoCloseable {
    * Returns a builder for a server.
    *
    * @param name unique in the cluster: 1 to 128 letters, digits, '.', '_' or '-'
+   * @throws RaftServerException if a library on the class path is too old
    */
   public static RaftServerBuilder builder(String name) {
+    List<String> problems = HostLibraries.problems();
+    if (!problems.isEmpty()) {
+      throw new RaftServerException(HostLibraries.message(problems), null);
+    }
     return new RaftServerBuilder(name);
   }
 

@@ -1,14 +1,13 @@
 package io.raftoral.transport;
 
+import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.channel.EventLoop;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Creates and shuts down single-threaded event loops. */
-final class EventLoops {
+public final class EventLoops {
   private static final int SHUTDOWN_MS = 5_000;
 
   private static @Nullable EventLoop shared;
@@ -16,10 +15,10 @@ final class EventLoops {
 
   private EventLoops() {}
 
-  static EventLoop create(String name) {
-    return new MultiThreadIoEventLoopGroup(
-            1, new DefaultThreadFactory(name, true), NioIoHandler.newFactory())
-        .next();
+  /** Creates a loop with its own daemon thread. */
+  @SuppressWarnings("deprecation") // Netty 4.1 lacks the replacement
+  public static EventLoop create(String name) {
+    return new NioEventLoopGroup(1, new DefaultThreadFactory(name, true)).next();
   }
 
   /** Acquires the reference-counted loop shared by all client channels in this process. */

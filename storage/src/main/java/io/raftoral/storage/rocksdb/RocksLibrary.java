@@ -1,5 +1,6 @@
 package io.raftoral.storage.rocksdb;
 
+import java.security.CodeSource;
 import io.raftoral.storage.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,7 +22,8 @@ final class RocksLibrary {
    * Loads the library if necessary. Call before using any RocksDB class, which would load it
    * implicitly.
    *
-   * @throws StorageException if loading fails, as in a container with a read-only root file system
+   * @throws StorageException if loading fails, as in a container with a read-only root file system,
+   *     or if the application has selected an unsupported version
    */
   static synchronized void load() {
     // Skip this if the user chose a directory, or the application has already loaded RocksDB.
@@ -40,6 +42,21 @@ final class RocksLibrary {
               + ", which must be writable and allow execution: mount such a file system there, or choose another directory with -Djava.io.tmpdir=DIR",
           e);
     }
+    RocksDB.Version version = RocksDB.rocksdbVersion();
+    if (!isSupported(version.getMajor(), version.getMinor())) {
+      CodeSource source = RocksDB.class.getProtectionDomain().getCodeSource();
+      throw new StorageException(
+          StorageException.Kind.IO,
+          "org.rocksdb:rocksdbjni 10.1.3 to 11.x is required; found "
+              + version
+              + (source == null ? "" : " through " + source.getLocation())
+              + ". Pin a supported version in your build's dependency management");
+    }
+  }
+
+  /** A new major version may remove options, or write files that a rollback cannot read. */
+  static boolean isSupported(int major, int minor) {
+    return major == 11 || major == 10 && minor >= 1;
   }
 
   private static void loadAndRemove() {

@@ -12,7 +12,7 @@ public final class Raftoral {
    * @param name the node's name, one of those passed to {@link NodeBuilder#peers}; may contain
    *     letters, digits and {@code . _ -}
    * @throws ConfigurationException if the name is empty or contains other characters, if the Java
-   *     version is older than 25, or if Jackson's annotations or Netty are too old
+   *     version is older than 25, or if a library on the class path is too old
    */
   public static NodeBuilder node(String name) {
     if (!JavaRelease.RUNS_NODES) {

@@ -45,8 +45,8 @@ public interface RaftoralClient extends AutoCloseable {
    * Creates a remote client with the given options. It connects on first use.
    *
    * @throws ConfigurationException if an address is malformed, or would be an unencrypted
-   *     connection to another host without {@code insecure}, or if Jackson's annotations or Netty
-   *     are too old
+   *     connection to another host without {@code insecure}, or if a library on the class path is
+   *     too old
    */
   static RaftoralClient connect(ClientOptions options) {
     LibraryCheck.run();

@@ -17,11 +17,11 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the service as a process, with the pinned libraries and with older ones. */
+/** Runs the service as a process, with Spring Boot's libraries and with older ones. */
 class InvoicesIT {
   private static final String NEEDS_JACKSON =
-      "com.fasterxml.jackson.core:jackson-annotations 2.22 or newer is required";
-  private static final String NEEDS_NETTY = "io.netty:netty-bom 4.2.10.Final or newer is required";
+      "com.fasterxml.jackson.core:jackson-annotations 2.21 or newer is required";
+  private static final String NEEDS_NETTY = "io.netty:netty-bom 4.1.115.Final or newer is required";
 
   private static RaftoralNode node;
 
@@ -43,7 +43,7 @@ class InvoicesIT {
   }
 
   @Test
-  void withThePinnedVersionsTheServiceIsAClientAndAWorker() throws Exception {
+  void withSpringBootsVersionsTheServiceIsAClientAndAWorker() throws Exception {
     Run service = run(Invoices.class);
 
     assertThat(service.exitCode).as(service.output).isZero();
@@ -55,17 +55,17 @@ class InvoicesIT {
   }
 
   @Test
-  void withSpringBootsVersionsStartupFailsAndNamesTheRequiredOnes() throws Exception {
-    Run service = run(Invoices.class, "jackson-annotations-2.21", "netty-");
+  void withOlderVersionsStartupFailsAndNamesTheRequiredOnes() throws Exception {
+    Run service = run(Invoices.class, "jackson-annotations-2.19", "netty-");
 
     assertThat(service.exitCode).as(service.output).isOne();
     assertThat(service.output)
         .contains(
             "APPLICATION FAILED TO START",
             NEEDS_JACKSON,
-            "jackson-annotations-2.21.jar",
+            "jackson-annotations-2.19.2.jar",
             NEEDS_NETTY,
-            "netty-transport-4.1.",
+            "netty-handler-4.1.100",
             "Upgrade the libraries")
         .doesNotContain("NoClassDefFoundError", "\tat ");
   }
@@ -88,7 +88,7 @@ class InvoicesIT {
 
   private record Run(int exitCode, String output) {}
 
-  /** Runs a program, with the old jars that match the prefixes instead of the pinned ones. */
+  /** Runs a program, with the old jars that match the prefixes instead of Spring Boot's. */
   private Run run(Class<?> main, String... oldJarPrefixes) throws Exception {
     List<String> classPath = new ArrayList<>(List.of("target/classes", "target/test-classes"));
     classPath.addAll(jars("target/lib", ""));

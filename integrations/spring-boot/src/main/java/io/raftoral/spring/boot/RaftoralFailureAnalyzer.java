@@ -42,7 +42,7 @@ final class RaftoralFailureAnalyzer extends AbstractFailureAnalyzer<Configuratio
       return "Start it with that Java, or set raftoral.mode=client and raftoral.client.addresses.";
     }
     if (problem.startsWith("libraries on the class path are too old")) {
-      return "Upgrade the libraries named in the description. With Spring Boot's parent POM, set the property netty.version, and add jackson-annotations to dependencyManagement.";
+      return "Upgrade the libraries named in the description, by adding them to dependencyManagement.";
     }
     Matcher foreign = FOREIGN.matcher(problem);
     if (!foreign.find()) {
