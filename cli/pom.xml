@@ -15,7 +15,8 @@
     <module.name>io.raftoral.cli</module.name>
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.build.timestamp.format>yyyyMMddHHmm.ss</maven.build.timestamp.format>
-    <!-- The compatibility tests run older releases, which need protobuf 4, on this class path. -->
+    <!-- The compatibility tests run older releases, which need these versions, on this class path. -->
+    <version.jackson>3.2.4</version.jackson>
     <version.protobuf>4.36.2</version.protobuf>
   </properties>
   <dependencies>

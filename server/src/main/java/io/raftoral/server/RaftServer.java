@@ -1,9 +1,9 @@
 package io.raftoral.server;
 
-import io.raftoral.transport.HostLibraries;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.raftoral.proto.v1.ServerProto;
+import io.raftoral.transport.HostLibraries;
 import io.raftoral.transport.NetworkAddress;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.raftoral.transport;
 
-import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.channel.EventLoop;
+import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,7 @@
 package io.raftoral.benchmarks.compare;
 
 import io.raftoral.benchmarks.load.Machine;
+import io.raftoral.workflow.payload.AbsentPrimitives;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,12 +14,17 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Results as JSON, one object a line, so that a comparison can be made in pieces and shown again. */
+/**
+ * Results as JSON, one object a line, so that a comparison can be made in pieces and shown again.
+ */
 public final class ResultFile {
   private static final String BENCHMARK = "compare";
 
   private static final JsonMapper MAPPER =
-      JsonMapper.builder().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES).build();
+      JsonMapper.builder()
+          .addModule(AbsentPrimitives.module())
+          .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+          .build();
 
   private ResultFile() {}
 
@@ -47,7 +53,8 @@ public final class ResultFile {
       if (fields.path("benchmark").asString("").equals(BENCHMARK)) {
         results.add(
             new RoundResult(
-                Entrant.named(fields.path("system").asString()), MAPPER.treeToValue(fields, Figures.class)));
+                Entrant.named(fields.path("system").asString()),
+                MAPPER.treeToValue(fields, Figures.class)));
         if (fields.has("machine")) {
           machines.add(MAPPER.treeToValue(fields.path("machine"), Machine.class).place());
         }

@@ -1,6 +1,7 @@
 package io.raftoral.simulation.plan;
 
 import io.raftoral.workflow.base.TextInput;
+import io.raftoral.workflow.payload.AbsentPrimitives;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -22,6 +23,7 @@ import tools.jackson.databind.node.ObjectNode;
 public final class PlanJson {
   private static final JsonMapper MAPPER =
       JsonMapper.builder()
+          .addModule(AbsentPrimitives.module())
           .enable(SerializationFeature.INDENT_OUTPUT)
           .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
           .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)

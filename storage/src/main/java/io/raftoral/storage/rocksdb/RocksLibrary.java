@@ -1,10 +1,10 @@
 package io.raftoral.storage.rocksdb;
 
-import java.security.CodeSource;
 import io.raftoral.storage.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.CodeSource;
 import java.util.stream.Stream;
 import org.rocksdb.NativeLibraryLoader;
 import org.rocksdb.RocksDB;

@@ -1,6 +1,5 @@
 package io.raftoral.transport.http;
 
-import io.raftoral.transport.EventLoops;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -25,6 +24,7 @@ import io.netty.handler.flow.FlowControlHandler;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.GlobalEventExecutor;
+import io.raftoral.transport.EventLoops;
 import io.raftoral.transport.TransportException;
 import java.net.BindException;
 import java.net.InetSocketAddress;

@@ -42,19 +42,22 @@ final class Mappers {
     texts.addSerializer(Path.class, new PathText());
     texts.addSerializer(File.class, new OwnText<>(File.class, File::getPath));
     // Not by its name, which another machine may know by another address.
-    texts.addSerializer(InetAddress.class, new OwnText<>(InetAddress.class, InetAddress::getHostAddress));
+    texts.addSerializer(
+        InetAddress.class, new OwnText<>(InetAddress.class, InetAddress::getHostAddress));
     return builder(implied, false)
         .addModules(KotlinTypes.MODULES)
         .addModule(texts)
         .disable(EnumFeature.WRITE_ENUMS_USING_TO_STRING, EnumFeature.READ_ENUMS_USING_TO_STRING)
         .enable(EnumFeature.FAIL_ON_NUMBERS_FOR_ENUMS)
         .enable(DateTimeFeature.WRITE_DATES_WITH_ZONE_ID)
-        .disable(DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE, DateTimeFeature.NORMALIZE_DESERIALIZED_ZONE_ID);
+        .disable(
+            DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE,
+            DateTimeFeature.NORMALIZE_DESERIALIZED_ZONE_ID);
   }
 
   /**
-   * The same value gives the same bytes on every replica: properties, keys of maps and elements of sets are sorted, whose
-   * order differs from one JVM to the next.
+   * The same value gives the same bytes on every replica: properties, keys of maps and elements of
+   * sets are sorted, whose order differs from one JVM to the next.
    */
   private static JsonMapper.Builder builder(ImpliedAnnotations implied, boolean first) {
     // Values are limited as a whole, and what was written must be readable.
@@ -67,13 +70,16 @@ final class Mappers {
     return JsonMapper.builder(JsonFactory.builder().streamReadConstraints(constraints).build())
         .annotationIntrospector(implied)
         .addModule(new SimpleModule("raftoral-elements").setSerializerModifier(new Elements(first)))
+        .addModule(AbsentPrimitives.module())
         .addHandler(new EnumTexts())
         .enable(MapperFeature.SORT_PROPERTIES_ALPHABETICALLY)
         .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
         .disable(MapperFeature.SORT_CREATOR_PROPERTIES_FIRST)
         .disable(SerializationFeature.FAIL_ON_ORDER_MAP_BY_INCOMPARABLE_KEY)
         .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
-        .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION, StreamReadFeature.USE_FAST_BIG_NUMBER_PARSER);
+        .enable(
+            StreamReadFeature.STRICT_DUPLICATE_DETECTION,
+            StreamReadFeature.USE_FAST_BIG_NUMBER_PARSER);
   }
 
   /** Something by which elements of a set can be ordered that have no order of their own. */
@@ -81,7 +87,10 @@ final class Mappers {
     return PRESENT.writeValueAsString(element);
   }
 
-  /** A path as it is: Jackson would make it absolute, in the directory that this node was started in. */
+  /**
+   * A path as it is: Jackson would make it absolute, in the directory that this node was started
+   * in.
+   */
   private static final class PathText extends StdScalarSerializer<Path> {
     PathText() {
       super(Path.class);
@@ -90,9 +99,11 @@ final class Mappers {
     @Override
     public void serialize(Path path, JsonGenerator generator, SerializationContext context) {
       // A colon is taken for that of a URI.
-      boolean isPlain = path.getFileSystem().equals(FileSystems.getDefault()) && path.toString().indexOf(':') < 0;
+      boolean isPlain =
+          path.getFileSystem().equals(FileSystems.getDefault()) && path.toString().indexOf(':') < 0;
       if (!isPlain && !path.isAbsolute()) {
-        context.reportBadDefinition(Path.class, "a relative path with a colon cannot be told from a URI: " + path);
+        context.reportBadDefinition(
+            Path.class, "a relative path with a colon cannot be told from a URI: " + path);
       }
       generator.writeString(isPlain ? path.toString() : path.toUri().toString());
     }
@@ -113,7 +124,10 @@ final class Mappers {
     }
   }
 
-  /** Texts that are no proper Unicode, such as one that was cut within an emoji, are kept as they are. */
+  /**
+   * Texts that are no proper Unicode, such as one that was cut within an emoji, are kept as they
+   * are.
+   */
   private static final class AnyText extends StdScalarSerializer<String> {
     AnyText() {
       super(String.class);
@@ -132,7 +146,8 @@ final class Mappers {
       for (int i = 0; i < text.length(); i++) {
         if (Character.isSurrogate(text.charAt(i))) {
           boolean pair =
-              i + 1 < text.length() && Character.isSurrogatePair(text.charAt(i), text.charAt(i + 1));
+              i + 1 < text.length()
+                  && Character.isSurrogatePair(text.charAt(i), text.charAt(i + 1));
           if (!pair) {
             return false;
           }

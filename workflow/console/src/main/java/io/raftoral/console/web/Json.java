@@ -1,5 +1,6 @@
 package io.raftoral.console.web;
 
+import io.raftoral.workflow.payload.AbsentPrimitives;
 import io.raftoral.console.web.Problem.ProblemException;
 import io.raftoral.transport.http.HttpAnswer;
 import java.io.StringWriter;
@@ -33,7 +34,7 @@ import tools.jackson.databind.json.JsonMapper;
 public final class Json {
   /** Reads and writes the records of the interface. */
   public static final JsonMapper MAPPER =
-      JsonMapper.builder()
+      JsonMapper.builder().addModule(AbsentPrimitives.module())
           .enable(
               DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES,
               DeserializationFeature.FAIL_ON_TRAILING_TOKENS,
