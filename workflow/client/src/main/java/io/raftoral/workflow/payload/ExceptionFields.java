@@ -1,5 +1,6 @@
 package io.raftoral.workflow.payload;
 
+import java.io.IOException;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.bytecode.PlatformValues;
@@ -50,7 +51,20 @@ public final class ExceptionFields {
     }
   }
 
-  /** An exception with this message and these fields; null if it cannot be made of them. */
+  /** This JVM forbids rebuilding an exception that another replica's JVM may rebuild. */
+  public static final class RestrictedJvmException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    RestrictedJvmException(Class<?> type, String requirement, Exception cause) {
+      super("rebuilding " + type.getName() + " requires " + requirement, cause);
+    }
+  }
+
+  /**
+   * Returns an exception with this message and these fields, or null if its class does not allow that.
+   *
+   * @throws RestrictedJvmException if only this JVM does not
+   */
   public static @Nullable Exception make(
       Class<? extends Exception> type, String message, Map<String, String> json) {
     try {
@@ -63,21 +77,62 @@ public final class ExceptionFields {
       if (lost || platform == type && !isSql(type)) {
         return null;
       }
-      Exception made = type.cast(create(type, platform, message, json));
-      for (Map.Entry<String, Field> each : fields.entrySet()) {
-        String value = json.get(each.getKey());
+      Map<Field, Object> values = new LinkedHashMap<>();
+      fields.forEach((name, field) -> {
+        String recorded = json.get(name);
+        Object value = recorded == null ? null : value(field.getGenericType(), recorded);
         if (value != null) {
-          each.getValue().set(made, value(each.getValue().getGenericType(), value));
+          values.put(field, value);
         }
+      });
+      if (!isSql(type)) {
+        return create(type, values, platform.getDeclaredConstructor(String.class), message);
       }
-      return made;
+      return create(type, values, platform.getDeclaredConstructor(String.class, String.class, int.class), message,
+          value(String.class, json.getOrDefault(SQL_STATE, "null")), value(int.class, json.getOrDefault(SQL_CODE, "0")));
+    } catch (RestrictedJvmException restricted) {
+      throw restricted;
     } catch (ReflectiveOperationException | RuntimeException | LinkageError otherwise) {
       return null;
     }
   }
 
-  /** Returns whether a recorded field would be lost, because the class has changed since. */
-  public static boolean losesField(Class<? extends Exception> type, Map<String, String> json) {
+  /**
+   * Assigns the recorded fields to an exception that its own constructor created, because {@link #make} could not.
+   *
+   * @return whether every field now has its recorded value
+   * @throws RestrictedJvmException if this JVM forbids an assignment
+   */
+  public static boolean restore(Throwable made, Map<String, String> json) {
+    if (made instanceof RaftoralException) {
+      return true;
+    }
+    Map<String, Field> fields;
+    try {
+      fields = fields(made.getClass());
+    } catch (RuntimeException | LinkageError notSerializable) {
+      return false;
+    }
+    boolean complete = json.keySet().containsAll(fields.keySet());
+    for (Map.Entry<String, String> recorded : json.entrySet()) {
+      Field field = fields.get(recorded.getKey());
+      try {
+        if (field != null) {
+          assign(made, field, value(field.getGenericType(), recorded.getValue()));
+        }
+      } catch (PayloadException unreadable) {
+        complete = false;
+      }
+    }
+    return complete;
+  }
+
+  /**
+   * Returns whether a recorded field would be lost, because the class has changed since.
+   *
+   * @param strict whether every unreadable value counts, which requires that its writer checked it too
+   */
+  public static boolean losesField(Class<? extends Exception> type, Map<String, String> json, boolean strict) {
     // The engine's exceptions are recorded with the fields of the failure that they wrap.
     if (json.isEmpty() || RaftoralException.class.isAssignableFrom(type)) {
       return false;
@@ -96,14 +151,14 @@ public final class ExceptionFields {
         continue;
       }
       Field field = fields.get(name);
-      if (field == null ? hasNewField : misreads(field, recorded.getValue())) {
+      if (field == null ? hasNewField : misreads(field, recorded.getValue(), strict)) {
         return true;
       }
     }
     return false;
   }
 
-  private static boolean misreads(Field field, String json) {
+  private static boolean misreads(Field field, String json, boolean strict) {
     try {
       TypedValue decoded =
           new TypedValue(PAYLOADS, field.getGenericType(), value(field.getGenericType(), json));
@@ -111,21 +166,28 @@ public final class ExceptionFields {
     } catch (PayloadException unreadable) {
       // A value of another type may have been just as unreadable for the build that recorded it.
       Class<?> type = field.getType();
-      return type.isPrimitive() || type.isEnum() || type == String.class;
+      return strict || type.isPrimitive() || type.isEnum() || type == String.class;
     }
   }
 
-  private static Object create(
-      Class<?> type, Class<?> platform, String message, Map<String, String> json)
+  private static Exception create(Class<?> type, Map<Field, Object> values, Constructor<?> ofPlatform, @Nullable Object... arguments)
       throws ReflectiveOperationException {
-    if (isSql(type)) {
-      Constructor<?> constructor =
-          platform.getDeclaredConstructor(String.class, String.class, int.class);
-      Object state = value(String.class, json.getOrDefault(SQL_STATE, "null"));
-      Object code = value(int.class, json.getOrDefault(SQL_CODE, "0"));
-      return without(type, constructor).newInstance(message, state, code);
+    try {
+      Exception base = (Exception) ofPlatform.newInstance(arguments);
+      return base.getClass() == type ? base : ExceptionStream.create(type, base, values);
+    } catch (IOException | ReflectiveOperationException | RuntimeException | LinkageError notDeserializable) {
+      Exception made = (Exception) without(type, ofPlatform).newInstance(arguments);
+      values.forEach((field, value) -> assign(made, field, value));
+      return made;
     }
-    return without(type, platform.getDeclaredConstructor(String.class)).newInstance(message);
+  }
+
+  private static void assign(Throwable made, Field field, @Nullable Object value) {
+    try {
+      field.set(made, value);
+    } catch (IllegalAccessException denied) {
+      throw new RestrictedJvmException(made.getClass(), "the JVM option --enable-final-field-mutation", denied);
+    }
   }
 
   /**
@@ -137,7 +199,12 @@ public final class ExceptionFields {
     if (ofSuperclass.getDeclaringClass() == type) {
       return ofSuperclass;
     }
-    Class<?> factory = Class.forName("sun.reflect.ReflectionFactory");
+    Class<?> factory;
+    try {
+      factory = Class.forName("sun.reflect.ReflectionFactory");
+    } catch (ClassNotFoundException missing) {
+      throw new RestrictedJvmException(type, "--add-modules jdk.unsupported, for jlink or java", missing);
+    }
     Object instance = factory.getMethod("getReflectionFactory").invoke(null);
     return (Constructor<?>)
         factory

@@ -328,8 +328,13 @@ final class EffectSite {
     }
 
     @Override
-    public boolean canRebuild(SideEffectFailedException failure) {
-      return exceptions.canRebuild(failure);
+    public boolean canRebuild(SideEffectFailedException failure, int format) {
+      return exceptions.canRebuild(failure, format);
+    }
+
+    @Override
+    public @Nullable String jvmRestriction(SideEffectFailedException failure) {
+      return exceptions.jvmRestriction(failure);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.weave;
 
+import org.jspecify.annotations.Nullable;
 import io.raftoral.workflow.SideEffectFailedException;
 
 /**
@@ -8,8 +9,11 @@ import io.raftoral.workflow.SideEffectFailedException;
  * code would see.
  */
 public interface ExceptionRebuilder {
-  /** Returns whether this build can recreate the original exception. */
-  boolean canRebuild(SideEffectFailedException failure);
+  /** Returns whether this build can recreate the original exception, in a run of that format. */
+  boolean canRebuild(SideEffectFailedException failure, int format);
+
+  /** Returns what this JVM lacks to recreate the exception and its causes, or null. */
+  @Nullable String jvmRestriction(SideEffectFailedException failure);
 
   /** Returns whether this build has a class of that name. */
   boolean hasClass(String name);

@@ -1,5 +1,7 @@
 package io.raftoral.workflow.weave;
 
+import io.raftoral.workflow.payload.ExceptionFields.RestrictedJvmException;
+import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.RecordedException;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.payload.ExceptionFields;
@@ -66,13 +68,41 @@ final class Rebuilder {
     return made;
   }
 
-  /** Returns whether {@link #rebuild} would return the original exception. */
-  boolean canRebuild(SideEffectFailedException failed) {
-    Map<String, String> fields =
-        failed.getCause() instanceof RecordedException recorded ? recorded.fields() : null;
-    return made(failed.failureType(), failed.failureMessage(), fields, failed)
-            instanceof Exception made
-        && (fields == null || !ExceptionFields.losesField(made.getClass(), fields));
+  /** See {@link ExceptionRebuilder#canRebuild}. */
+  boolean canRebuild(SideEffectFailedException failed, int format) {
+    RecordedException recorded = failed.getCause() instanceof RecordedException known ? known : null;
+    try {
+      if (made(failed.failureType(), failed.failureMessage(), recorded == null ? null : recorded.fields(), failed) == null) {
+        return false;
+      }
+    } catch (RestrictedJvmException restricted) {
+      // The answer is recorded for all replicas. This one blocks: see jvmRestriction.
+      LOG.debug("{} can be rebuilt only on other JVMs", failed.failureType(), restricted);
+    }
+    // Writers of older formats did not check causes and unreadable values, so readers must not.
+    boolean strict = format >= Format.FIFTH;
+    return recorded == null || !(losesField(recorded, strict) || strict && causeLosesField(recorded));
+  }
+
+  private boolean losesField(RecordedException recorded, boolean strict) {
+    Class<? extends Exception> type = exceptionClass(recorded.type());
+    return type != null && ExceptionFields.losesField(type, recorded.fields(), strict);
+  }
+
+  private boolean causeLosesField(RecordedException recorded) {
+    return recorded.getCause() instanceof RecordedException cause && (losesField(cause, false) || causeLosesField(cause));
+  }
+
+  /** See {@link ExceptionRebuilder#jvmRestriction}. */
+  @Nullable String jvmRestriction(SideEffectFailedException failed) {
+    try {
+      if (failed.getCause() instanceof RecordedException recorded) {
+        var unused = whole(recorded);
+      }
+      return null;
+    } catch (RestrictedJvmException restricted) {
+      return restricted.getMessage();
+    }
   }
 
   boolean hasClass(String name) {
@@ -84,8 +114,12 @@ final class Rebuilder {
     }
   }
 
+  private static boolean isFirstWarning(String type) {
+    return SAID.size() < MAX_SAID && SAID.add(type);
+  }
+
   private void complain(String type) {
-    if (exceptionClass(type) != null && SAID.size() < MAX_SAID && SAID.add(type)) {
+    if (exceptionClass(type) != null && isFirstWarning(type)) {
       LOG.warn(
           "{} cannot be rebuilt from the journal: where a side effect throws it, catch SideEffectFailedException and test"
               + " isA({}.class), or throw your own exception with serializable fields",
@@ -141,6 +175,7 @@ final class Rebuilder {
           fields == null
               ? null
               : ExceptionFields.make(type, message == null ? "" : message, fields);
+      boolean hasFields = made != null;
       if (made == null) {
         made = make(type, new Class<?>[] {String.class}, message);
       }
@@ -149,6 +184,10 @@ final class Rebuilder {
       }
       if (made == null) {
         made = make(type, new Class<?>[0]);
+      }
+      if (made != null && !hasFields && fields != null && !ExceptionFields.restore(made, fields) && isFirstWarning(name)) {
+        LOG.warn("{} reaches workflow code without some of its field values: a field is not serializable, the fields exceed 64 KiB, or its module is not open."
+            + " Do not read its fields there, or throw your own exception with serializable fields from the side effect", name);
       }
       if (made != null && made.getCause() == null && cause != null) {
         explain(made, cause);

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine;
 
+import java.text.ParseException;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -66,6 +67,21 @@ class CaughtExceptionsTest {
     }
   }
 
+  /** Its JDK superclass has no constructor that takes only a message. */
+  static final class Malformed extends ParseException {
+    private static final long serialVersionUID = 1L;
+    final int code;
+
+    Malformed(String message) {
+      this(message, 0);
+    }
+
+    Malformed(String message, int code) {
+      super(message, 0);
+      this.code = code;
+    }
+  }
+
   /** Fails in the way that its input names. */
   @DistributedWorkflow
   public static class Shop {
@@ -93,6 +109,8 @@ class CaughtExceptionsTest {
             + declined.waits();
       } catch (SQLIntegrityConstraintViolationException taken) {
         return taken.getMessage() + ", " + taken.getSQLState() + " " + taken.getErrorCode();
+      } catch (Malformed malformed) {
+        return "code " + malformed.code;
       } catch (Broken broken) {
         return "not to be had";
       } catch (SideEffectFailedException failed) {
@@ -115,6 +133,7 @@ class CaughtExceptionsTest {
         }
         case "lost" -> throw new NoSuchElementException("lost", new ConnectException("refused"));
         case "taken" -> throw new SQLIntegrityConstraintViolationException("taken", "23505", 7);
+        case "malformed" -> throw new Malformed("malformed", 51);
         default -> throw new Broken(3);
       }
     }
@@ -142,6 +161,11 @@ class CaughtExceptionsTest {
   @Test
   void oneWithFieldsHasThemAndItsMessage() {
     assertThat(result("declined")).isEqualTo("\"declined with 51, 51 STOLEN [PT3S]\"");
+  }
+
+  @Test
+  void anExceptionThatNeedsItsOwnConstructorStillGetsItsFields() {
+    assertThat(result("malformed")).isEqualTo("\"code 51\"");
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine;
 
+import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.ReplayCheck;
@@ -87,6 +88,7 @@ class TypeChangeTest {
       String [code|reason] = "A"               # [code|reason]       # one of its fields
       Code code = Code.[A|B]                   # code                # one of its fields
       Detail detail = new Detail("A")          # detail.[text|body]  # one of its fields
+      [Detail|Instant] code = [new Detail("A")|null]; String text = "A" # text # one of its fields
       String code = "A"[|, added = "B"]        # code                #
       String code = "A"[, removed = "B"|]      # code                #
       """)
@@ -105,6 +107,20 @@ class TypeChangeTest {
         "1",
         "A",
         problem);
+  }
+
+  @Test
+  void renamedFieldOfACause() {
+    check(
+        """
+        public static class Declined extends RuntimeException { int [code|reason] = 51; }
+        @SideEffect String charge() { throw new IllegalStateException(new Declined()); }
+        public String run(int in) {
+          try { return charge(); }
+          catch (IllegalStateException e) { return finish(((Declined) e.getCause()).[code|reason]); }
+        }
+        """,
+        "1", "51", "one of its fields");
   }
 
   @ParameterizedTest

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.operation;
 
+import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.RunActivity;
@@ -142,7 +143,14 @@ final class EffectRetries<T extends @Nullable Object> {
    * did, for example because its class was renamed. Catch blocks would no longer match it.
    */
   private void checkRebuildable(EffectAttempt<T> failed, Result.Failure failure) {
-    if (failed.ranHere() || !(options.body() instanceof ExceptionRebuilder rebuilder)) {
+    if (!(options.body() instanceof ExceptionRebuilder rebuilder)) {
+      return;
+    }
+    if (RunContext.toException("effect " + options.name(), failure) instanceof SideEffectFailedException thrown
+        && rebuilder.jvmRestriction(thrown) instanceof String restriction) {
+      throw new UnreadableHistory(context, "the failure of effect " + options.name(), restriction).block();
+    }
+    if (failed.ranHere()) {
       return;
     }
     UnreadableHistory history =

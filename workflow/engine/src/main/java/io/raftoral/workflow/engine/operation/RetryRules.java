@@ -49,7 +49,7 @@ record RetryRules(RunContext context, EffectOptions<?> options) {
     return options.body() instanceof ExceptionRebuilder rebuilder
         && RunContext.toException("effect " + options.name(), failure)
             instanceof SideEffectFailedException failed
-        && rebuilder.canRebuild(failed);
+        && rebuilder.canRebuild(failed, context.info().format());
   }
 
   /**
