@@ -27,6 +27,7 @@
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-bom</artifactId><version>${project.version}</version><type>pom</type></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-server</artifactId></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-workflow</artifactId></dependency>
+    <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-console</artifactId></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-simulation</artifactId></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-spring-boot-starter</artifactId></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-spring-boot-starter-test</artifactId></dependency>

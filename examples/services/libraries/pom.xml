@@ -6,13 +6,16 @@
   <groupId>com.example</groupId>
   <artifactId>libraries</artifactId>
   <version>1</version>
-  <description>A service whose own bill of materials pins the libraries that Raftoral shares with it.</description>
+  <description>A service whose pins, BOMs or other dependencies select the libraries that Raftoral shares with it.</description>
 
   <properties>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <version.raftoral>0.5.0-SNAPSHOT</version.raftoral>
     <raftoral.root>${project.basedir}/../../..</raftoral.root>
+    <version.micrometer>1.17.2</version.micrometer>
+    <!-- Selects the test in the package hosts. -->
+    <host>None</host>
   </properties>
 
   <!-- The versions that docs/compatibility.md names. -->
@@ -23,55 +26,186 @@
         <version.jackson>3.1.3</version.jackson>
         <version.jspecify>1.0.0</version.jspecify>
         <version.micrometer>1.16.4</version.micrometer>
-        <version.netty>4.2.10.Final</version.netty>
-        <version.protobuf>4.33.3</version.protobuf>
+        <version.netty>4.1.115.Final</version.netty>
+        <version.protobuf>3.25.5</version.protobuf>
+        <version.rocksdb>10.1.3</version.rocksdb>
         <version.slf4j>2.0.17</version.slf4j>
       </properties>
     </profile>
     <profile>
       <id>newest</id>
-      <activation><activeByDefault>true</activeByDefault></activation>
       <properties>
         <version.jackson>3.3.0</version.jackson>
         <version.jspecify>1.0.1</version.jspecify>
         <version.micrometer>1.18.0</version.micrometer>
         <version.netty>4.2.21.Final</version.netty>
         <version.protobuf>4.36.2</version.protobuf>
+        <version.rocksdb>11.8.1</version.rocksdb>
         <version.slf4j>2.0.20</version.slf4j>
       </properties>
+    </profile>
+    <profile>
+      <!-- Applies the versions of oldest or newest. -->
+      <id>pinned</id>
+      <dependencyManagement>
+        <dependencies>
+          <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-core</artifactId><version>${version.jackson}</version></dependency>
+          <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId><version>${version.jackson}</version></dependency>
+          <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${version.jspecify}</version></dependency>
+          <dependency><groupId>io.netty</groupId><artifactId>netty-bom</artifactId><version>${version.netty}</version><type>pom</type><scope>import</scope></dependency>
+          <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId><version>${version.protobuf}</version></dependency>
+          <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${version.slf4j}</version></dependency>
+          <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId><version>${version.rocksdb}</version></dependency>
+        </dependencies>
+      </dependencyManagement>
+    </profile>
+
+    <profile>
+      <!-- Among equally near versions, Maven selects the first. Profiles add dependencies in the order of this file. -->
+      <id>raftoral-first</id>
+      <dependencies>
+        <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-workflow</artifactId></dependency>
+        <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-server</artifactId></dependency>
+        <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-console</artifactId></dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>grpc</id>
+      <properties><host>Grpc</host></properties>
+      <dependencies>
+        <dependency><groupId>io.grpc</groupId><artifactId>grpc-protobuf</artifactId><version>1.85.1</version></dependency>
+        <dependency><groupId>io.grpc</groupId><artifactId>grpc-netty</artifactId><version>1.85.1</version></dependency>
+        <dependency><groupId>io.grpc</groupId><artifactId>grpc-stub</artifactId><version>1.85.1</version></dependency>
+        <dependency><groupId>io.grpc</groupId><artifactId>grpc-services</artifactId><version>1.85.1</version></dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>aws</id>
+      <properties><host>Aws</host></properties>
+      <dependencies>
+        <dependency><groupId>software.amazon.awssdk</groupId><artifactId>s3</artifactId><version>2.59.7</version></dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>kafka</id>
+      <properties><host>KafkaStreams</host></properties>
+      <dependencies>
+        <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-streams</artifactId><version>4.4.0</version></dependency>
+        <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-streams-test-utils</artifactId><version>4.4.0</version></dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>quarkus</id>
+      <properties><host>Quarkus</host></properties>
+      <dependencyManagement>
+        <dependencies>
+          <dependency><groupId>io.quarkus</groupId><artifactId>quarkus-bom</artifactId><version>3.33.2</version><type>pom</type><scope>import</scope></dependency>
+        </dependencies>
+      </dependencyManagement>
+      <dependencies>
+        <dependency><groupId>io.quarkus</groupId><artifactId>quarkus-vertx</artifactId></dependency>
+        <dependency><groupId>io.quarkus</groupId><artifactId>quarkus-jackson</artifactId></dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <!-- With the one pin that docs/compatibility.md names. -->
+      <id>micronaut</id>
+      <properties><host>Micronaut</host></properties>
+      <dependencyManagement>
+        <dependencies>
+          <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-annotations</artifactId><version>2.21</version></dependency>
+          <dependency><groupId>io.micronaut.platform</groupId><artifactId>micronaut-platform</artifactId><version>4.10.8</version><type>pom</type><scope>import</scope></dependency>
+        </dependencies>
+      </dependencyManagement>
+      <dependencies>
+        <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-http-server-netty</artifactId></dependency>
+        <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-jackson-databind</artifactId></dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <!-- A host that uses Netty 4.1 without HTTP, so that Raftoral's HTTP codec stays on 4.2. -->
+      <id>mixed-netty</id>
+      <dependencies>
+        <dependency><groupId>io.netty</groupId><artifactId>netty-handler</artifactId><version>4.1.135.Final</version></dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <!-- Separate processes with replaced jars, and a jlink image. -->
+      <id>runtimes</id>
+      <properties><host>Runtimes</host></properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <version>3.11.0</version>
+            <executions>
+              <execution>
+                <goals><goal>copy</goal></goals>
+                <configuration>
+                  <artifactItems>
+                    <artifactItem><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId><version>3.21.12</version></artifactItem>
+                    <artifactItem><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId><version>3.24.4</version></artifactItem>
+                    <artifactItem><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId><version>4.26.1</version></artifactItem>
+                    <artifactItem><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId><version>4.28.2</version></artifactItem>
+                    <artifactItem><groupId>io.netty</groupId><artifactId>netty-handler</artifactId><version>4.1.100.Final</version></artifactItem>
+                    <artifactItem><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId><version>9.8.4</version></artifactItem>
+                    <artifactItem><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId><version>10.1.3</version></artifactItem>
+                  </artifactItems>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <id>raftoral-last</id>
+      <activation><activeByDefault>true</activeByDefault></activation>
+      <dependencies>
+        <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-workflow</artifactId></dependency>
+        <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-server</artifactId></dependency>
+        <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-console</artifactId></dependency>
+      </dependencies>
     </profile>
   </profiles>
 
   <dependencyManagement>
     <dependencies>
-      <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-core</artifactId><version>${version.jackson}</version></dependency>
-      <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId><version>${version.jackson}</version></dependency>
-      <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${version.jspecify}</version></dependency>
-      <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>${version.micrometer}</version></dependency>
-      <dependency><groupId>io.netty</groupId><artifactId>netty-bom</artifactId><version>${version.netty}</version><type>pom</type><scope>import</scope></dependency>
-      <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId><version>${version.protobuf}</version></dependency>
-      <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${version.slf4j}</version></dependency>
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-bom</artifactId><version>${version.raftoral}</version><type>pom</type><scope>import</scope></dependency>
+      <dependency><groupId>org.junit</groupId><artifactId>junit-bom</artifactId><version>5.14.1</version><type>pom</type><scope>import</scope></dependency>
+      <dependency><groupId>org.bouncycastle</groupId><artifactId>bc-jdk18on-bom</artifactId><version>1.84</version><type>pom</type><scope>import</scope></dependency>
     </dependencies>
   </dependencyManagement>
 
   <dependencies>
-    <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-workflow</artifactId></dependency>
-    <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId></dependency>
-    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-nop</artifactId><version>${version.slf4j}</version><scope>test</scope></dependency>
-    <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><version>5.14.1</version><scope>test</scope></dependency>
+    <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>${version.micrometer}</version></dependency>
+    <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>
     <plugins>
       <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-resources-plugin</artifactId><version>3.5.0</version></plugin>
-      <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-compiler-plugin</artifactId><version>3.16.0</version></plugin>
+      <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-clean-plugin</artifactId><version>3.5.0</version></plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <version>3.16.0</version>
+        <configuration>
+          <testIncludes>
+            <include>com/example/libraries/*.java</include>
+            <include>com/example/libraries/hosts/${host}Test.java</include>
+          </testIncludes>
+        </configuration>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.5.6</version>
         <configuration>
-          <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</argLine>
+          <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dio.raftoral.bootstrapWaitMs=0</argLine>
+          <forkedProcessTimeoutInSeconds>900</forkedProcessTimeoutInSeconds>
           <systemPropertyVariables><raftoral.root>${raftoral.root}</raftoral.root></systemPropertyVariables>
         </configuration>
       </plugin>

@@ -1,18 +1,26 @@
 package com.example.libraries;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-
+import io.raftoral.server.RaftServer;
+import io.raftoral.workflow.ClientOptions;
+import io.raftoral.workflow.LogStoreType;
 import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.Tls;
+import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.URI;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -24,33 +32,68 @@ class ClusterTest {
   private static final Path KEPT =
       Path.of(System.getProperty("raftoral.root"), "cli/src/test/resources/compatibility/0.1.0");
 
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
   @Test
-  void aWorkflowRunsOnThreeNodesAndSurvivesOne(@TempDir Path directory) throws Exception {
-    List<ServerSocket> free = new ArrayList<>();
-    StringBuilder peers = new StringBuilder();
-    for (int i = 1; i <= 3; i++) {
-      free.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
-      peers.append(i == 1 ? "" : ",").append("n").append(i).append("=127.0.0.1:").append(free.getLast().getLocalPort());
-    }
+  void aWorkflowRunsOnThreeTlsNodesAndSurvivesOne(@TempDir Path directory) throws Exception {
+    Certificates.write(directory);
+    List<String> addresses = freeAddresses(4);
+    String console = addresses.removeLast();
     List<RaftoralNode> nodes = new ArrayList<>();
-    for (int i = 1; i <= 3; i++) {
-      int port = free.get(i - 1).getLocalPort();
-      free.get(i - 1).close();
-      nodes.add(
-          Raftoral.node("n" + i)
-              .listen("127.0.0.1:" + port)
-              .peers(peers.toString())
-              .dataDir(directory.resolve("n" + i))
-              .register(Checkout.class)
-              .start());
-    }
-    try {
-      assertTrue(nodes.get(0).client().start(Checkout::run, "o-1", "o-1").result().matches("charged o-1 as \\d+ PAID"));
+    try (RaftoralClient client = RaftoralClient.connect(ClientOptions.of(addresses).withCluster(Certificates.CLUSTER).withTls(Tls.in(directory, "client")).withTimeout(TIMEOUT))) {
+      for (int i = 1; i <= 3; i++) {
+        NodeBuilder node = Raftoral.node("n" + i).cluster(Certificates.CLUSTER).listen(addresses.get(i - 1)).peers(peers(addresses))
+            .tls(directory).dataDir(directory.resolve("n" + i)).logStore(i == 2 ? LogStoreType.ROCKSDB : LogStoreType.SEGMENTS).register(Checkout.class);
+        nodes.add((i == 3 ? node.console(console) : node).start());
+      }
+      assertTrue(client.start(Checkout::run, "o-1", "o-1").result().matches("charged o-1 as \\d+ PAID"));
       nodes.get(0).close();
-      assertTrue(nodes.get(1).client().start(Checkout::run, "o-2", "o-2").result().endsWith("PAID"));
+      assertTrue(client.start(Checkout::run, "o-2", "o-2").result().endsWith("PAID"));
       assertEquals("PAID", nodes.get(2).client().handle("o-1").query("status", String.class));
+      try (InputStream response = URI.create("http://" + console + "/api/v1/runs/o-2/result").toURL().openStream()) {
+        assertTrue(new String(response.readAllBytes(), UTF_8).contains("charged o-2"));
+      }
     } finally {
       nodes.forEach(RaftoralNode::close);
+    }
+  }
+
+  @Test
+  void threeTlsServersTakeSnapshotsAndRestart(@TempDir Path directory) throws Exception {
+    Certificates.write(directory);
+    String peers = peers(freeAddresses(3));
+    for (String expected : List.of("x", "xx")) {
+      List<RaftServer> servers = new ArrayList<>();
+      try {
+        for (String name : List.of("n1", "n2", "n3")) {
+          Tls tls = Tls.in(directory, name);
+          servers.add(RaftServer.builder(name).cluster(Certificates.CLUSTER).peers(peers).tls(tls.authority(), tls.certificate(), tls.key())
+              .dataDir(directory.resolve(name)).requestTimeout(TIMEOUT).stateMachine(new Appender()).start());
+        }
+        servers.getFirst().submit("x".getBytes(UTF_8)).join();
+        for (RaftServer server : servers) {
+          assertEquals(expected, new String(server.read(new byte[0]).join(), UTF_8));
+          server.snapshot().join();
+        }
+      } finally {
+        servers.forEach(RaftServer::close);
+      }
+    }
+  }
+
+  private static String peers(List<String> addresses) {
+    return "n1=%s,n2=%s,n3=%s".formatted(addresses.toArray());
+  }
+
+  private static List<String> freeAddresses(int count) throws IOException {
+    if (count == 0) {
+      return new ArrayList<>();
+    }
+    // Each socket stays open until all ports are chosen, so that they differ.
+    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      List<String> addresses = freeAddresses(count - 1);
+      addresses.add("127.0.0.1:" + socket.getLocalPort());
+      return addresses;
     }
   }
 
