@@ -62,6 +62,7 @@
                 <exclude>io/raftoral/workflow/weave/Nests.java</exclude>
                 <exclude>io/raftoral/workflow/weave/Problems.java</exclude>
                 <exclude>io/raftoral/workflow/weave/ShapeReader.java</exclude>
+                <exclude>io/raftoral/workflow/weave/SpanAnnotations.java</exclude>
                 <exclude>io/raftoral/workflow/weave/Twin.java</exclude>
                 <exclude>io/raftoral/workflow/weave/WeaveMain.java</exclude>
               </excludes>

@@ -66,7 +66,7 @@ record Reference(WorkflowClass type, String method, String descriptor) {
 
   /** Restores the class names that weaving at registration has changed. */
   private static String withoutTwins(String names) {
-    return names.replace(ApplicationFrames.TWIN, "");
+    return ApplicationFrames.withOriginalNames(names);
   }
 
   /** Kotlin can be told to make a class of each reference. */

@@ -9,6 +9,12 @@ public final class ApplicationFrames {
   /** What the names of woven classes end with that stand beside their originals. */
   public static final String TWIN = "$$Woven";
 
+  /**
+   * Replaces {@link #TWIN}, whose length it has, for classes with OpenTelemetry's annotations: its agent ignores
+   * names with two dollar signs. Other classes keep their suffix, because journals may contain it.
+   */
+  public static final String TRACED_TWIN = "$_Woven";
+
   /** Raftoral between the application and the journal, or the simulated cluster, and the JDK. */
   private static final Pattern LIBRARY =
       Pattern.compile(
@@ -40,6 +46,16 @@ public final class ApplicationFrames {
 
   /** A line of a stack, with the name of the class that its author knows. */
   public static String shown(StackTraceElement frame) {
-    return frame.toString().replace(TWIN, "");
+    return withOriginalNames(frame.toString());
+  }
+
+  /** Returns whether this is the name of a woven copy. */
+  public static boolean isTwin(String className) {
+    return className.endsWith(TWIN) || className.endsWith(TRACED_TWIN);
+  }
+
+  /** Replaces the names of woven copies by those of their originals. */
+  public static String withOriginalNames(String text) {
+    return text.replace(TWIN, "").replace(TRACED_TWIN, "");
   }
 }

@@ -105,7 +105,7 @@ public record BeanProperties(
 
   /** The name of a class as it was compiled. */
   static String nameOf(Class<?> type) {
-    return type.getName().replace(ApplicationFrames.TWIN, "");
+    return ApplicationFrames.withOriginalNames(type.getName());
   }
 
   /** Returns the properties of a JSON object with aliases resolved, and without ignored names. */

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.weave;
 
+import io.raftoral.workflow.base.ApplicationFrames;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
 import java.lang.classfile.ClassBuilder;
@@ -318,7 +319,7 @@ final class Bridges {
         if (type.contains("L" + each + ";")) {
           throw new UnweavableException(
               "the static field "
-                  + ClassIndex.shown(instruction.owner().asInternalName()).replace(Twin.SUFFIX, "")
+                  + ApplicationFrames.withOriginalNames(ClassIndex.shown(instruction.owner().asInternalName()))
                   + "."
                   + instruction.name().stringValue()
                   + " holds an object of a class that is woven"

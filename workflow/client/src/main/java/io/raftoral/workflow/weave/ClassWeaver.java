@@ -1,5 +1,6 @@
 package io.raftoral.workflow.weave;
 
+import io.raftoral.workflow.base.ApplicationFrames;
 import io.raftoral.workflow.bytecode.Annotated;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import java.lang.classfile.Annotation;
@@ -246,6 +247,9 @@ final class ClassWeaver {
     MethodTypeDesc type = method.methodTypeSymbol();
     boolean isStatic = ClassIndex.isStatic(method);
     int kept = method.flags().flagsMask() & ~(ClassFile.ACC_SYNCHRONIZED | ClassFile.ACC_VARARGS);
+    // Other classes may be beans, whose proxies look for the annotations on the visible method.
+    boolean movesSpan = SpanAnnotations.isPresent(method)
+        && (ApplicationFrames.isTwin(ClassIndex.name(model)) || index.lineage(model).stream().anyMatch(ClassWeaver::carries));
     // The method as everybody sees it. It has no line of its own, so that a breakpoint stops in its
     // code alone.
     builder.withMethod(
@@ -258,7 +262,7 @@ final class ClassWeaver {
               .forEach(
                   attribute -> {
                     if (attribute instanceof java.lang.classfile.MethodElement element) {
-                      stub.with(element);
+                      stub.with(movesSpan ? SpanAnnotations.removeFrom(element) : element);
                     }
                   });
           stub.withCode(code -> callEffect(code, model, method, type, isStatic));
@@ -276,6 +280,9 @@ final class ClassWeaver {
             | ClassFile.ACC_PRIVATE
             | method.flags().flagsMask() & ClassFile.ACC_SYNCHRONIZED,
         body -> {
+          if (movesSpan) {
+ SpanAnnotations.copy(method, body);
+}
           int slots =
               (isStatic ? 0 : 1) + type.parameterList().stream().mapToInt(ClassWeaver::slots).sum();
           body.withCode(

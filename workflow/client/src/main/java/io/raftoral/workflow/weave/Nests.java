@@ -1,5 +1,6 @@
 package io.raftoral.workflow.weave;
 
+import io.raftoral.workflow.base.ApplicationFrames;
 import java.lang.classfile.Attributes;
 import java.lang.classfile.ClassElement;
 import java.lang.classfile.ClassFile;
@@ -52,7 +53,7 @@ final class Nests {
 
   private static List<InnerClassInfo> others(ClassModel twin) {
     return twin.findAttribute(Attributes.innerClasses()).map(InnerClassesAttribute::classes).orElse(List.of()).stream()
-        .filter(each -> each.outerClass().isEmpty() || !each.innerClass().asInternalName().endsWith(Twin.SUFFIX))
+        .filter(each -> each.outerClass().isEmpty() || !ApplicationFrames.isTwin(each.innerClass().asInternalName()))
         .toList();
   }
 

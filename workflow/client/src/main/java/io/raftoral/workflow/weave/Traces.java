@@ -1,5 +1,6 @@
 package io.raftoral.workflow.weave;
 
+import io.raftoral.workflow.base.ApplicationFrames;
 /** Stack traces as if the application's own class had run: with its name in place of the woven one's. */
 final class Traces {
   private Traces() {}
@@ -18,7 +19,7 @@ final class Traces {
     boolean changed = false;
     for (int i = 0; i < trace.length; i++) {
       StackTraceElement frame = trace[i];
-      if (frame.getClassName().endsWith(Twin.SUFFIX)) {
+      if (ApplicationFrames.isTwin(frame.getClassName())) {
         String name = frame.getClassName().substring(0, frame.getClassName().length() - Twin.SUFFIX.length());
         trace[i] =
             new StackTraceElement(

@@ -74,7 +74,7 @@ public final class Twin {
   /** The class that a twin was made of; the class itself if it is no twin. */
   public static Class<?> original(Class<?> woven) {
     String name = woven.getName();
-    if (!name.endsWith(SUFFIX)) {
+    if (!ApplicationFrames.isTwin(name)) {
       return woven;
     }
     try {
@@ -85,10 +85,14 @@ public final class Twin {
     }
   }
 
+  private String suffix(String original) {
+    return Company.model(index, original).methods().stream().anyMatch(SpanAnnotations::isPresent) ? ApplicationFrames.TRACED_TWIN : SUFFIX;
+  }
+
   private Class<?> define() {
     try {
       Company.of(index, type.getName().replace('.', '/'))
-          .forEach(each -> names.put(each, each + SUFFIX));
+          .forEach(each -> names.put(each, each + suffix(each)));
       Map<String, byte[]> built = build();
       Class<?> result = type;
       for (String original : superclassesFirst()) {
