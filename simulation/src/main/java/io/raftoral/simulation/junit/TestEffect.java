@@ -46,7 +46,12 @@ public final class TestEffect {
     void run() throws X;
   }
 
-  private TestEffect(String workflowId, String operationKey, Map<String, String> headers, int attempt, Reports reports) {
+  private TestEffect(
+      String workflowId,
+      String operationKey,
+      Map<String, String> headers,
+      int attempt,
+      Reports reports) {
     this.workflowId = workflowId;
     this.operationKey = operationKey;
     this.headers = headers;
@@ -62,10 +67,14 @@ public final class TestEffect {
   /** Like {@link #of(String)}, in a run with these headers. */
   public static TestEffect of(String workflowId, Map<String, String> headers) {
     String key = NAME + "/" + Objects.requireNonNull(workflowId) + "/" + UUID.randomUUID();
-    return new TestEffect(workflowId, key, Collections.unmodifiableMap(new TreeMap<>(headers)), 1, new Reports());
+    return new TestEffect(
+        workflowId, key, Collections.unmodifiableMap(new TreeMap<>(headers)), 1, new Reports());
   }
 
-  /** Returns the retry of this attempt. It has a new idempotency key, and shares the operation key, progress and counts. */
+  /**
+   * Returns the retry of this attempt. It has a new idempotency key, and shares the operation key,
+   * progress and counts.
+   */
   public TestEffect nextAttempt() {
     return new TestEffect(workflowId, operationKey, headers, attempt + 1, reports);
   }
@@ -73,34 +82,58 @@ public final class TestEffect {
   /** Returns this attempt's context, for assertions and for bodies that take it as a parameter. */
   public EffectContext context() {
     String idempotencyKey = attempt == 1 ? operationKey : operationKey + "/" + attempt;
-    return new EffectContext(workflowId, NAME, attempt, idempotencyKey, operationKey, 1, NAME, reports, NAME, headers, true, reports);
+    return new EffectContext(
+        workflowId,
+        NAME,
+        attempt,
+        idempotencyKey,
+        operationKey,
+        1,
+        NAME,
+        reports,
+        NAME,
+        headers,
+        true,
+        reports);
   }
 
   /** Executes a body as this attempt, and returns its result. */
-  public <T extends @Nullable Object, X extends Throwable> T call(ScopedValue.CallableOp<T, X> body) throws X {
-    return ScopedValue.where(Current.CONTEXT, workflow()).where(Current.EFFECT, context()).call(body);
+  public <T extends @Nullable Object, X extends Throwable> T call(ScopedValue.CallableOp<T, X> body)
+      throws X {
+    return ScopedValue.where(Current.CONTEXT, workflow())
+        .where(Current.EFFECT, context())
+        .call(body);
   }
 
   /** Executes a body as this attempt. */
   public <X extends Throwable> void run(Action<X> body) throws X {
-    var _ = call(() -> {
-      body.run();
-      return true;
-    });
+    var _ =
+        call(
+            () -> {
+              body.run();
+              return true;
+            });
   }
 
   /** As on a node, a side effect may read the run's identity, but not start workflow operations. */
   private WorkflowContext workflow() {
-    return (WorkflowContext) Proxy.newProxyInstance(WorkflowContext.class.getClassLoader(), new Class<?>[] {WorkflowContext.class},
-        (_, method, _) -> switch (method.getName()) {
-          case "workflowId", "toString" -> workflowId;
-          case "workflowType" -> NAME;
-          case "workflowVersion" -> 1;
-          case "headers" -> headers;
-          case "dueTime" -> Optional.empty();
-          case "logger" -> LoggerFactory.getLogger(TestEffect.class);
-          default -> throw new IllegalStateException(method.getName() + " cannot be called inside a side effect; test workflow code with SimulatedCluster");
-        });
+    return (WorkflowContext)
+        Proxy.newProxyInstance(
+            WorkflowContext.class.getClassLoader(),
+            new Class<?>[] {WorkflowContext.class},
+            (_, method, _) ->
+                switch (method.getName()) {
+                  case "workflowId", "toString" -> workflowId;
+                  case "workflowType" -> NAME;
+                  case "workflowVersion" -> 1;
+                  case "headers" -> headers;
+                  case "dueTime" -> Optional.empty();
+                  case "logger" -> LoggerFactory.getLogger(TestEffect.class);
+                  default ->
+                      throw new IllegalStateException(
+                          method.getName()
+                              + " cannot be called inside a side effect; test workflow code with SimulatedCluster");
+                });
   }
 
   /** Progress is kept as JSON, so that a value that a node could not store fails the test. */
@@ -113,7 +146,10 @@ public final class TestEffect {
 
     @Override
     public void report(Object progress) {
-      json = Optional.of(PAYLOADS.encodeStable(WHAT, progress == null ? Void.class : progress.getClass(), progress));
+      json =
+          Optional.of(
+              PAYLOADS.encodeStable(
+                  WHAT, progress == null ? Void.class : progress.getClass(), progress));
     }
 
     @Override
@@ -128,7 +164,7 @@ public final class TestEffect {
 
     @SuppressWarnings("unchecked") // decoded as that type
     private <P> Optional<P> decode(Type type) {
-      return json.map(bytes -> (P) PAYLOADS.decode(WHAT, type, bytes));
+      return json.flatMap(bytes -> Optional.ofNullable((P) PAYLOADS.decode(WHAT, type, bytes)));
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.raftoral.simulation.junit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.raftoral.workflow.Workflow;
 import java.io.IOException;
 import java.time.Duration;
@@ -49,14 +50,22 @@ class TestEffectTest {
     TestEffect effect = TestEffect.of("w", Map.of("tenant", "acme"));
 
     assertThat(effect.call(() -> Workflow.id() + Workflow.headers())).isEqualTo("w{tenant=acme}");
-    assertThatThrownBy(() -> effect.run(() -> Workflow.sleep(Duration.ZERO))).hasMessageContaining("sleep cannot be called inside a side effect");
+    assertThatThrownBy(() -> effect.run(() -> Workflow.sleep(Duration.ZERO)))
+        .hasMessageContaining("sleep cannot be called inside a side effect");
   }
 
   @Test
   void exceptionsPropagateAndEndTheScope() {
     IOException failure = new IOException("down");
 
-    assertThatThrownBy(() -> TestEffect.of("w").run(() -> { throw failure; })).isSameAs(failure);
+    assertThatThrownBy(
+            () ->
+                TestEffect.of("w")
+                    .run(
+                        () -> {
+                          throw failure;
+                        }))
+        .isSameAs(failure);
     assertThat(Workflow.isEffect()).isFalse();
   }
 }

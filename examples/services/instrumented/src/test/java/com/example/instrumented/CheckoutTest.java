@@ -3,6 +3,7 @@ package com.example.instrumented;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import io.raftoral.simulation.junit.SimulatedCluster;
 import io.raftoral.simulation.junit.TestEffect;
 import java.io.ByteArrayOutputStream;
@@ -28,7 +29,8 @@ class CheckoutTest {
       System.setErr(original);
     }
 
-    List<String> spans = exported.toString(UTF_8).lines().filter(line -> line.contains("'charge-card'")).toList();
+    List<String> spans =
+        exported.toString(UTF_8).lines().filter(line -> line.contains("'charge-card'")).toList();
     assertEquals(1, spans.size(), exported.toString(UTF_8));
     for (String attribute : List.of("order=o-1", "cents=100", "attempt=1")) {
       assertTrue(spans.getFirst().contains(attribute), spans.getFirst());

@@ -1,6 +1,7 @@
 package com.example.libraries;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.raftoral.server.RaftStateMachine;
 import java.io.IOException;
 import java.io.InputStream;

@@ -33,20 +33,34 @@ final class Certificates {
     long serial = 0;
     for (String name : List.of("ca", "n1", "n2", "n3", "client")) {
       KeyPair keys = name.equals("ca") ? authority : generator.generateKeyPair();
-      var certificate = new JcaX509v3CertificateBuilder(new X500Name("CN=ca"), BigInteger.valueOf(++serial),
-          Date.from(Instant.now().minusSeconds(60)), Date.from(Instant.now().plus(Duration.ofDays(1))), new X500Name("CN=" + name), keys.getPublic());
+      var certificate =
+          new JcaX509v3CertificateBuilder(
+              new X500Name("CN=ca"),
+              BigInteger.valueOf(++serial),
+              Date.from(Instant.now().minusSeconds(60)),
+              Date.from(Instant.now().plus(Duration.ofDays(1))),
+              new X500Name("CN=" + name),
+              keys.getPublic());
       if (name.equals("ca")) {
         certificate.addExtension(Extension.basicConstraints, true, new BasicConstraints(true));
       } else {
-        String uri = "urn:raftoral:" + CLUSTER + (name.equals("client") ? ":client:" : ":node:") + name;
-        certificate.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(new GeneralName(GeneralName.uniformResourceIdentifier, uri)));
+        String uri =
+            "urn:raftoral:" + CLUSTER + (name.equals("client") ? ":client:" : ":node:") + name;
+        certificate.addExtension(
+            Extension.subjectAlternativeName,
+            false,
+            new GeneralNames(new GeneralName(GeneralName.uniformResourceIdentifier, uri)));
       }
-      writePem(directory.resolve(name + ".pem"), "CERTIFICATE", certificate.build(signer).getEncoded());
+      writePem(
+          directory.resolve(name + ".pem"), "CERTIFICATE", certificate.build(signer).getEncoded());
       writePem(directory.resolve(name + ".key"), "PRIVATE KEY", keys.getPrivate().getEncoded());
     }
   }
 
   private static void writePem(Path file, String label, byte[] der) throws IOException {
-    Files.writeString(file, "-----BEGIN %s-----\n%s\n-----END %s-----\n".formatted(label, Base64.getMimeEncoder().encodeToString(der), label));
+    Files.writeString(
+        file,
+        "-----BEGIN %s-----\n%s\n-----END %s-----\n"
+            .formatted(label, Base64.getMimeEncoder().encodeToString(der), label));
   }
 }

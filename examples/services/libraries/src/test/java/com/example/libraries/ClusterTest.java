@@ -3,6 +3,7 @@ package com.example.libraries;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import io.raftoral.server.RaftServer;
 import io.raftoral.workflow.ClientOptions;
 import io.raftoral.workflow.LogStoreType;
@@ -28,7 +29,10 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Whole nodes on the libraries that a service brings along. */
 class ClusterTest {
-  /** What release 0.1.0 left behind: see {@code io.raftoral.compatibility} among the tests of the command. */
+  /**
+   * What release 0.1.0 left behind: see {@code io.raftoral.compatibility} among the tests of the
+   * command.
+   */
   private static final Path KEPT =
       Path.of(System.getProperty("raftoral.root"), "cli/src/test/resources/compatibility/0.1.0");
 
@@ -40,17 +44,31 @@ class ClusterTest {
     List<String> addresses = freeAddresses(4);
     String console = addresses.removeLast();
     List<RaftoralNode> nodes = new ArrayList<>();
-    try (RaftoralClient client = RaftoralClient.connect(ClientOptions.of(addresses).withCluster(Certificates.CLUSTER).withTls(Tls.in(directory, "client")).withTimeout(TIMEOUT))) {
+    try (RaftoralClient client =
+        RaftoralClient.connect(
+            ClientOptions.of(addresses)
+                .withCluster(Certificates.CLUSTER)
+                .withTls(Tls.in(directory, "client"))
+                .withTimeout(TIMEOUT))) {
       for (int i = 1; i <= 3; i++) {
-        NodeBuilder node = Raftoral.node("n" + i).cluster(Certificates.CLUSTER).listen(addresses.get(i - 1)).peers(peers(addresses))
-            .tls(directory).dataDir(directory.resolve("n" + i)).logStore(i == 2 ? LogStoreType.ROCKSDB : LogStoreType.SEGMENTS).register(Checkout.class);
+        NodeBuilder node =
+            Raftoral.node("n" + i)
+                .cluster(Certificates.CLUSTER)
+                .listen(addresses.get(i - 1))
+                .peers(peers(addresses))
+                .tls(directory)
+                .dataDir(directory.resolve("n" + i))
+                .logStore(i == 2 ? LogStoreType.ROCKSDB : LogStoreType.SEGMENTS)
+                .register(Checkout.class);
         nodes.add((i == 3 ? node.console(console) : node).start());
       }
-      assertTrue(client.start(Checkout::run, "o-1", "o-1").result().matches("charged o-1 as \\d+ PAID"));
+      assertTrue(
+          client.start(Checkout::run, "o-1", "o-1").result().matches("charged o-1 as \\d+ PAID"));
       nodes.get(0).close();
       assertTrue(client.start(Checkout::run, "o-2", "o-2").result().endsWith("PAID"));
       assertEquals("PAID", nodes.get(2).client().handle("o-1").query("status", String.class));
-      try (InputStream response = URI.create("http://" + console + "/api/v1/runs/o-2/result").toURL().openStream()) {
+      try (InputStream response =
+          URI.create("http://" + console + "/api/v1/runs/o-2/result").toURL().openStream()) {
         assertTrue(new String(response.readAllBytes(), UTF_8).contains("charged o-2"));
       }
     } finally {
@@ -67,8 +85,15 @@ class ClusterTest {
       try {
         for (String name : List.of("n1", "n2", "n3")) {
           Tls tls = Tls.in(directory, name);
-          servers.add(RaftServer.builder(name).cluster(Certificates.CLUSTER).peers(peers).tls(tls.authority(), tls.certificate(), tls.key())
-              .dataDir(directory.resolve(name)).requestTimeout(TIMEOUT).stateMachine(new Appender()).start());
+          servers.add(
+              RaftServer.builder(name)
+                  .cluster(Certificates.CLUSTER)
+                  .peers(peers)
+                  .tls(tls.authority(), tls.certificate(), tls.key())
+                  .dataDir(directory.resolve(name))
+                  .requestTimeout(TIMEOUT)
+                  .stateMachine(new Appender())
+                  .start());
         }
         servers.getFirst().submit("x".getBytes(UTF_8)).join();
         for (RaftServer server : servers) {
@@ -101,7 +126,9 @@ class ClusterTest {
   @Test
   void runsOfTheFirstReleaseEndAsTheyWouldHave(@TempDir Path directory) throws Exception {
     try (URLClassLoader program =
-        new URLClassLoader(new URL[] {KEPT.resolve("program.jar").toUri().toURL()}, ClusterTest.class.getClassLoader())) {
+        new URLClassLoader(
+            new URL[] {KEPT.resolve("program.jar").toUri().toURL()},
+            ClusterTest.class.getClassLoader())) {
       NodeBuilder node =
           (NodeBuilder)
               program
@@ -111,7 +138,10 @@ class ClusterTest {
       node.restore(KEPT.resolve("state.backup"));
       try (RaftoralNode started = node.start()) {
         Object ends =
-            program.loadClass("shop.Fixture").getMethod("ends", RaftoralClient.class).invoke(null, started.client());
+            program
+                .loadClass("shop.Fixture")
+                .getMethod("ends", RaftoralClient.class)
+                .invoke(null, started.client());
         assertEquals(Files.readAllLines(KEPT.resolve("ends.txt")), ends);
       }
     }

@@ -1,6 +1,7 @@
 package com.example.libraries;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.raftoral.server.RaftServer;
 import io.raftoral.workflow.LogStoreType;
 import io.raftoral.workflow.Raftoral;
@@ -58,21 +59,35 @@ public final class Service {
 
     @SideEffect
     String charge(String id) {
-      throw id.equals("custom") ? new CustomDeclined(52) : new Declined(RocksDB.rocksdbVersion() + " ".repeat(1000), 51);
+      throw id.equals("custom")
+          ? new CustomDeclined(52)
+          : new Declined(RocksDB.rocksdbVersion() + " ".repeat(1000), 51);
     }
   }
 
   public static void main(String[] args) throws InterruptedException {
     Path directory = Path.of(args[0]);
     if (args[1].equals("server")) {
-      try (RaftServer server = RaftServer.builder("n1").peers("n1=127.0.0.1:0").dataDir(directory).stateMachine(new Appender()).start()) {
+      try (RaftServer server =
+          RaftServer.builder("n1")
+              .peers("n1=127.0.0.1:0")
+              .dataDir(directory)
+              .stateMachine(new Appender())
+              .start()) {
         byte[] result = server.submit(args[2].getBytes(UTF_8)).join();
         server.snapshot().join();
         System.out.println("snapshot of " + new String(result, UTF_8));
       }
       return;
     }
-    try (RaftoralNode node = Raftoral.node("n1").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(directory).logStore(LogStoreType.valueOf(args[1])).register(Payment.class).start()) {
+    try (RaftoralNode node =
+        Raftoral.node("n1")
+            .listen("127.0.0.1:0")
+            .peers("n1=127.0.0.1:0")
+            .dataDir(directory)
+            .logStore(LogStoreType.valueOf(args[1]))
+            .register(Payment.class)
+            .start()) {
       for (String id : Arrays.copyOfRange(args, 2, args.length)) {
         node.client().start(Payment::run, id, id);
         var run = node.client().handle(id).describe();

@@ -10,8 +10,9 @@ public final class ApplicationFrames {
   public static final String TWIN = "$$Woven";
 
   /**
-   * Replaces {@link #TWIN}, whose length it has, for classes with OpenTelemetry's annotations: its agent ignores
-   * names with two dollar signs. Other classes keep their suffix, because journals may contain it.
+   * Replaces {@link #TWIN}, whose length it has, for classes with OpenTelemetry's annotations: its
+   * agent ignores names with two dollar signs. Other classes keep their suffix, because journals
+   * may contain it.
    */
   public static final String TRACED_TWIN = "$_Woven";
 

@@ -1,9 +1,9 @@
 package io.raftoral.workflow.payload;
 
-import java.io.IOException;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.bytecode.PlatformValues;
+import java.io.IOException;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.InvocationTargetException;
@@ -61,7 +61,8 @@ public final class ExceptionFields {
   }
 
   /**
-   * Returns an exception with this message and these fields, or null if its class does not allow that.
+   * Returns an exception with this message and these fields, or null if its class does not allow
+   * that.
    *
    * @throws RestrictedJvmException if only this JVM does not
    */
@@ -78,18 +79,24 @@ public final class ExceptionFields {
         return null;
       }
       Map<Field, Object> values = new LinkedHashMap<>();
-      fields.forEach((name, field) -> {
-        String recorded = json.get(name);
-        Object value = recorded == null ? null : value(field.getGenericType(), recorded);
-        if (value != null) {
-          values.put(field, value);
-        }
-      });
+      fields.forEach(
+          (name, field) -> {
+            String recorded = json.get(name);
+            Object value = recorded == null ? null : value(field.getGenericType(), recorded);
+            if (value != null) {
+              values.put(field, value);
+            }
+          });
       if (!isSql(type)) {
         return create(type, values, platform.getDeclaredConstructor(String.class), message);
       }
-      return create(type, values, platform.getDeclaredConstructor(String.class, String.class, int.class), message,
-          value(String.class, json.getOrDefault(SQL_STATE, "null")), value(int.class, json.getOrDefault(SQL_CODE, "0")));
+      return create(
+          type,
+          values,
+          platform.getDeclaredConstructor(String.class, String.class, int.class),
+          message,
+          value(String.class, json.getOrDefault(SQL_STATE, "null")),
+          value(int.class, json.getOrDefault(SQL_CODE, "0")));
     } catch (RestrictedJvmException restricted) {
       throw restricted;
     } catch (ReflectiveOperationException | RuntimeException | LinkageError otherwise) {
@@ -98,7 +105,8 @@ public final class ExceptionFields {
   }
 
   /**
-   * Assigns the recorded fields to an exception that its own constructor created, because {@link #make} could not.
+   * Assigns the recorded fields to an exception that its own constructor created, because {@link
+   * #make} could not.
    *
    * @return whether every field now has its recorded value
    * @throws RestrictedJvmException if this JVM forbids an assignment
@@ -130,9 +138,11 @@ public final class ExceptionFields {
   /**
    * Returns whether a recorded field would be lost, because the class has changed since.
    *
-   * @param strict whether every unreadable value counts, which requires that its writer checked it too
+   * @param strict whether every unreadable value counts, which requires that its writer checked it
+   *     too
    */
-  public static boolean losesField(Class<? extends Exception> type, Map<String, String> json, boolean strict) {
+  public static boolean losesField(
+      Class<? extends Exception> type, Map<String, String> json, boolean strict) {
     // The engine's exceptions are recorded with the fields of the failure that they wrap.
     if (json.isEmpty() || RaftoralException.class.isAssignableFrom(type)) {
       return false;
@@ -170,12 +180,19 @@ public final class ExceptionFields {
     }
   }
 
-  private static Exception create(Class<?> type, Map<Field, Object> values, Constructor<?> ofPlatform, @Nullable Object... arguments)
+  private static Exception create(
+      Class<?> type,
+      Map<Field, Object> values,
+      Constructor<?> ofPlatform,
+      @Nullable Object... arguments)
       throws ReflectiveOperationException {
     try {
       Exception base = (Exception) ofPlatform.newInstance(arguments);
       return base.getClass() == type ? base : ExceptionStream.create(type, base, values);
-    } catch (IOException | ReflectiveOperationException | RuntimeException | LinkageError notDeserializable) {
+    } catch (IOException
+        | ReflectiveOperationException
+        | RuntimeException
+        | LinkageError notDeserializable) {
       Exception made = (Exception) without(type, ofPlatform).newInstance(arguments);
       values.forEach((field, value) -> assign(made, field, value));
       return made;
@@ -186,7 +203,8 @@ public final class ExceptionFields {
     try {
       field.set(made, value);
     } catch (IllegalAccessException denied) {
-      throw new RestrictedJvmException(made.getClass(), "the JVM option --enable-final-field-mutation", denied);
+      throw new RestrictedJvmException(
+          made.getClass(), "the JVM option --enable-final-field-mutation", denied);
     }
   }
 
@@ -203,7 +221,8 @@ public final class ExceptionFields {
     try {
       factory = Class.forName("sun.reflect.ReflectionFactory");
     } catch (ClassNotFoundException missing) {
-      throw new RestrictedJvmException(type, "--add-modules jdk.unsupported, for jlink or java", missing);
+      throw new RestrictedJvmException(
+          type, "--add-modules jdk.unsupported, for jlink or java", missing);
     }
     Object instance = factory.getMethod("getReflectionFactory").invoke(null);
     return (Constructor<?>)

@@ -6,6 +6,7 @@ import static java.io.ObjectStreamConstants.TC_CLASSDESC;
 import static java.io.ObjectStreamConstants.TC_ENDBLOCKDATA;
 import static java.io.ObjectStreamConstants.TC_NULL;
 import static java.io.ObjectStreamConstants.TC_OBJECT;
+
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
@@ -37,7 +38,8 @@ import org.jspecify.annotations.Nullable;
  * is deserialized.
  */
 final class ExceptionStream {
-  private static final Set<String> HOOKS = Set.of("readObject", "readResolve", "readExternal", "writeObject");
+  private static final Set<String> HOOKS =
+      Set.of("readObject", "readResolve", "readExternal", "writeObject");
 
   /** Stands for an object value in the stream. */
   private record Placeholder() implements Serializable {}
@@ -54,11 +56,14 @@ final class ExceptionStream {
    *
    * @throws IOException if the class customizes its serialization, or a serial filter rejects it
    */
-  static Exception create(Class<?> type, Exception base, Map<Field, Object> values) throws IOException, ReflectiveOperationException {
+  static Exception create(Class<?> type, Exception base, Map<Field, Object> values)
+      throws IOException, ReflectiveOperationException {
     List<ObjectStreamClass> subclasses = new ArrayList<>();
     for (Class<?> each = type; each != base.getClass(); each = each.getSuperclass()) {
-      if (Arrays.stream(each.getDeclaredMethods()).anyMatch(method -> HOOKS.contains(method.getName()))
-          || Arrays.stream(each.getDeclaredFields()).anyMatch(field -> field.getName().equals("serialPersistentFields"))) {
+      if (Arrays.stream(each.getDeclaredMethods())
+              .anyMatch(method -> HOOKS.contains(method.getName()))
+          || Arrays.stream(each.getDeclaredFields())
+              .anyMatch(field -> field.getName().equals("serialPersistentFields"))) {
         throw new InvalidClassException(each.getName(), "custom serialization");
       }
       subclasses.add(ObjectStreamClass.lookup(each));
@@ -81,7 +86,8 @@ final class ExceptionStream {
     out.writeShort(STREAM_VERSION);
     out.write(TC_OBJECT);
     ByteArrayOutputStream serialized = new ByteArrayOutputStream();
-    try (ObjectOutputStream writer = new ObjectOutputStream(serialized) {
+    try (ObjectOutputStream writer =
+        new ObjectOutputStream(serialized) {
           @Override
           protected void writeClassDescriptor(ObjectStreamClass descriptor) {
             descriptors.add(descriptor);

@@ -319,7 +319,8 @@ final class Bridges {
         if (type.contains("L" + each + ";")) {
           throw new UnweavableException(
               "the static field "
-                  + ApplicationFrames.withOriginalNames(ClassIndex.shown(instruction.owner().asInternalName()))
+                  + ApplicationFrames.withOriginalNames(
+                      ClassIndex.shown(instruction.owner().asInternalName()))
                   + "."
                   + instruction.name().stringValue()
                   + " holds an object of a class that is woven"

@@ -248,8 +248,10 @@ final class ClassWeaver {
     boolean isStatic = ClassIndex.isStatic(method);
     int kept = method.flags().flagsMask() & ~(ClassFile.ACC_SYNCHRONIZED | ClassFile.ACC_VARARGS);
     // Other classes may be beans, whose proxies look for the annotations on the visible method.
-    boolean movesSpan = SpanAnnotations.isPresent(method)
-        && (ApplicationFrames.isTwin(ClassIndex.name(model)) || index.lineage(model).stream().anyMatch(ClassWeaver::carries));
+    boolean movesSpan =
+        SpanAnnotations.isPresent(method)
+            && (ApplicationFrames.isTwin(ClassIndex.name(model))
+                || index.lineage(model).stream().anyMatch(ClassWeaver::carries));
     // The method as everybody sees it. It has no line of its own, so that a breakpoint stops in its
     // code alone.
     builder.withMethod(
@@ -281,8 +283,8 @@ final class ClassWeaver {
             | method.flags().flagsMask() & ClassFile.ACC_SYNCHRONIZED,
         body -> {
           if (movesSpan) {
- SpanAnnotations.copy(method, body);
-}
+            SpanAnnotations.copy(method, body);
+          }
           int slots =
               (isStatic ? 0 : 1) + type.parameterList().stream().mapToInt(ClassWeaver::slots).sum();
           body.withCode(

@@ -1,7 +1,7 @@
 package io.raftoral.workflow.weave;
 
-import org.jspecify.annotations.Nullable;
 import io.raftoral.workflow.SideEffectFailedException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Implemented by the body of a side effect whose recorded failures are rethrown as their original

@@ -15,9 +15,10 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * Twins form nests of their own: a nest's members are listed in its host's class file, and that of an original cannot be
- * changed. The members are the twins whose originals share a source file; their host is the one with the shortest name. For the
- * same reason twins are members of no class: reflection fails on one whose outer class does not know it.
+ * Twins form nests of their own: a nest's members are listed in its host's class file, and that of
+ * an original cannot be changed. The members are the twins whose originals share a source file;
+ * their host is the one with the shortest name. For the same reason twins are members of no class:
+ * reflection fails on one whose outer class does not know it.
  */
 final class Nests {
   private Nests() {}
@@ -30,7 +31,8 @@ final class Nests {
     List<String> mates =
         twins.stream()
             .filter(each -> outermost(each).equals(outermost))
-            .sorted(java.util.Comparator.comparingInt(String::length).thenComparing(String::compareTo))
+            .sorted(
+                java.util.Comparator.comparingInt(String::length).thenComparing(String::compareTo))
             .toList();
     String host = mates.getFirst();
     return ClassFile.of()
@@ -46,14 +48,24 @@ final class Nests {
                           } else if (mates.size() > 1) {
                             builder.with(
                                 NestMembersAttribute.ofSymbols(
-                                    mates.stream().skip(1).map(ClassDesc::ofInternalName).toList()));
+                                    mates.stream()
+                                        .skip(1)
+                                        .map(ClassDesc::ofInternalName)
+                                        .toList()));
                           }
                         })));
   }
 
   private static List<InnerClassInfo> others(ClassModel twin) {
-    return twin.findAttribute(Attributes.innerClasses()).map(InnerClassesAttribute::classes).orElse(List.of()).stream()
-        .filter(each -> each.outerClass().isEmpty() || !ApplicationFrames.isTwin(each.innerClass().asInternalName()))
+    return twin
+        .findAttribute(Attributes.innerClasses())
+        .map(InnerClassesAttribute::classes)
+        .orElse(List.of())
+        .stream()
+        .filter(
+            each ->
+                each.outerClass().isEmpty()
+                    || !ApplicationFrames.isTwin(each.innerClass().asInternalName()))
         .toList();
   }
 

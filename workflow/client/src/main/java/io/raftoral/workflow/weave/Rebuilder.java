@@ -1,10 +1,10 @@
 package io.raftoral.workflow.weave;
 
-import io.raftoral.workflow.payload.ExceptionFields.RestrictedJvmException;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.RecordedException;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.payload.ExceptionFields;
+import io.raftoral.workflow.payload.ExceptionFields.RestrictedJvmException;
+import io.raftoral.workflow.wire.Format;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Modifier;
@@ -70,9 +70,15 @@ final class Rebuilder {
 
   /** See {@link ExceptionRebuilder#canRebuild}. */
   boolean canRebuild(SideEffectFailedException failed, int format) {
-    RecordedException recorded = failed.getCause() instanceof RecordedException known ? known : null;
+    RecordedException recorded =
+        failed.getCause() instanceof RecordedException known ? known : null;
     try {
-      if (made(failed.failureType(), failed.failureMessage(), recorded == null ? null : recorded.fields(), failed) == null) {
+      if (made(
+              failed.failureType(),
+              failed.failureMessage(),
+              recorded == null ? null : recorded.fields(),
+              failed)
+          == null) {
         return false;
       }
     } catch (RestrictedJvmException restricted) {
@@ -81,7 +87,8 @@ final class Rebuilder {
     }
     // Writers of older formats did not check causes and unreadable values, so readers must not.
     boolean strict = format >= Format.FIFTH;
-    return recorded == null || !(losesField(recorded, strict) || strict && causeLosesField(recorded));
+    return recorded == null
+        || !(losesField(recorded, strict) || strict && causeLosesField(recorded));
   }
 
   private boolean losesField(RecordedException recorded, boolean strict) {
@@ -90,14 +97,15 @@ final class Rebuilder {
   }
 
   private boolean causeLosesField(RecordedException recorded) {
-    return recorded.getCause() instanceof RecordedException cause && (losesField(cause, false) || causeLosesField(cause));
+    return recorded.getCause() instanceof RecordedException cause
+        && (losesField(cause, false) || causeLosesField(cause));
   }
 
   /** See {@link ExceptionRebuilder#jvmRestriction}. */
   @Nullable String jvmRestriction(SideEffectFailedException failed) {
     try {
       if (failed.getCause() instanceof RecordedException recorded) {
-        var unused = whole(recorded);
+        whole(recorded);
       }
       return null;
     } catch (RestrictedJvmException restricted) {
@@ -185,9 +193,15 @@ final class Rebuilder {
       if (made == null) {
         made = make(type, new Class<?>[0]);
       }
-      if (made != null && !hasFields && fields != null && !ExceptionFields.restore(made, fields) && isFirstWarning(name)) {
-        LOG.warn("{} reaches workflow code without some of its field values: a field is not serializable, the fields exceed 64 KiB, or its module is not open."
-            + " Do not read its fields there, or throw your own exception with serializable fields from the side effect", name);
+      if (made != null
+          && !hasFields
+          && fields != null
+          && !ExceptionFields.restore(made, fields)
+          && isFirstWarning(name)) {
+        LOG.warn(
+            "{} reaches workflow code without some of its field values: a field is not serializable, the fields exceed 64 KiB, or its module is not open."
+                + " Do not read its fields there, or throw your own exception with serializable fields from the side effect",
+            name);
       }
       if (made != null && made.getCause() == null && cause != null) {
         explain(made, cause);

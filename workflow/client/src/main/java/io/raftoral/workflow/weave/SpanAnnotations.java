@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Moves OpenTelemetry's annotations, such as {@code @WithSpan}, from the stub of a side effect to its
- * body. The stub runs on every replica and in every replay, and the body once per attempt.
+ * Moves OpenTelemetry's annotations, such as {@code @WithSpan}, from the stub of a side effect to
+ * its body. The stub runs on every replica and in every replay, and the body once per attempt.
  */
 final class SpanAnnotations {
   private static final String PACKAGE = "Lio/opentelemetry/instrumentation/annotations/";
@@ -29,23 +29,33 @@ final class SpanAnnotations {
   /** Returns an attribute of the original method without these annotations. */
   static MethodElement removeFrom(MethodElement element) {
     return element instanceof RuntimeVisibleAnnotationsAttribute all
-        ? RuntimeVisibleAnnotationsAttribute.of(all.annotations().stream().filter(each -> !matches(each)).toList())
+        ? RuntimeVisibleAnnotationsAttribute.of(
+            all.annotations().stream().filter(each -> !matches(each)).toList())
         : element;
   }
 
-  /** Adds them to the body, with what {@code @SpanAttribute} needs. The body has one more parameter. */
+  /**
+   * Adds them to the body, with what {@code @SpanAttribute} needs. The body has one more parameter.
+   */
   static void copy(MethodModel method, MethodBuilder body) {
     body.with(RuntimeVisibleAnnotationsAttribute.of(of(method)));
-    method.findAttribute(Attributes.runtimeVisibleParameterAnnotations())
+    method
+        .findAttribute(Attributes.runtimeVisibleParameterAnnotations())
         .map(all -> append(all.parameterAnnotations(), List.<Annotation>of()))
-        .map(RuntimeVisibleParameterAnnotationsAttribute::of).ifPresent(body::with);
-    method.findAttribute(Attributes.methodParameters())
+        .map(RuntimeVisibleParameterAnnotationsAttribute::of)
+        .ifPresent(body::with);
+    method
+        .findAttribute(Attributes.methodParameters())
         .map(all -> append(all.parameters(), MethodParameterInfo.ofParameter(Optional.empty(), 0)))
-        .map(MethodParametersAttribute::of).ifPresent(body::with);
+        .map(MethodParametersAttribute::of)
+        .ifPresent(body::with);
   }
 
   private static List<Annotation> of(MethodModel method) {
-    return method.findAttribute(Attributes.runtimeVisibleAnnotations()).stream().flatMap(all -> all.annotations().stream()).filter(SpanAnnotations::matches).toList();
+    return method.findAttribute(Attributes.runtimeVisibleAnnotations()).stream()
+        .flatMap(all -> all.annotations().stream())
+        .filter(SpanAnnotations::matches)
+        .toList();
   }
 
   private static boolean matches(Annotation annotation) {

@@ -1,7 +1,11 @@
 package io.raftoral.workflow.weave;
 
 import io.raftoral.workflow.base.ApplicationFrames;
-/** Stack traces as if the application's own class had run: with its name in place of the woven one's. */
+
+/**
+ * Stack traces as if the application's own class had run: with its name in place of the woven
+ * one's.
+ */
 final class Traces {
   private Traces() {}
 
@@ -20,7 +24,8 @@ final class Traces {
     for (int i = 0; i < trace.length; i++) {
       StackTraceElement frame = trace[i];
       if (ApplicationFrames.isTwin(frame.getClassName())) {
-        String name = frame.getClassName().substring(0, frame.getClassName().length() - Twin.SUFFIX.length());
+        String name =
+            frame.getClassName().substring(0, frame.getClassName().length() - Twin.SUFFIX.length());
         trace[i] =
             new StackTraceElement(
                 frame.getClassLoaderName(),

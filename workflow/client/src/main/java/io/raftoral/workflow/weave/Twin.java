@@ -86,7 +86,9 @@ public final class Twin {
   }
 
   private String suffix(String original) {
-    return Company.model(index, original).methods().stream().anyMatch(SpanAnnotations::isPresent) ? ApplicationFrames.TRACED_TWIN : SUFFIX;
+    return Company.model(index, original).methods().stream().anyMatch(SpanAnnotations::isPresent)
+        ? ApplicationFrames.TRACED_TWIN
+        : SUFFIX;
   }
 
   private Class<?> define() {

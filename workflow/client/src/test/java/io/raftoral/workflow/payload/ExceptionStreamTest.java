@@ -1,8 +1,8 @@
 package io.raftoral.workflow.payload;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.IOException;
-import java.io.Serializable;
 import java.lang.reflect.Field;
 import java.sql.SQLException;
 import java.util.HashMap;
@@ -55,7 +55,9 @@ class ExceptionStreamTest {
       }
     }
 
-    References created = (References) ExceptionStream.create(References.class, new SQLException("same", "same", 7), values);
+    References created =
+        (References)
+            ExceptionStream.create(References.class, new SQLException("same", "same", 7), values);
 
     for (Field field : values.keySet()) {
       assertThat(field.get(created)).as(field.getName()).isEqualTo(field.get(original));
@@ -78,6 +80,7 @@ class ExceptionStreamTest {
 
   @Test
   void serializationHooksDoNotRun() {
-    assertThat(ExceptionFields.make(Replaced.class, "m", ExceptionFields.of(new Replaced(51)))).hasFieldOrPropertyWithValue("code", 51);
+    assertThat(ExceptionFields.make(Replaced.class, "m", ExceptionFields.of(new Replaced(51))))
+        .hasFieldOrPropertyWithValue("code", 51);
   }
 }

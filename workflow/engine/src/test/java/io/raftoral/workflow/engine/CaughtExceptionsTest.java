@@ -1,6 +1,5 @@
 package io.raftoral.workflow.engine;
 
-import java.text.ParseException;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,6 +12,7 @@ import io.raftoral.workflow.lint.LintPolicy;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.sql.SQLIntegrityConstraintViolationException;
+import java.text.ParseException;
 import java.time.Duration;
 import java.util.List;
 import java.util.NoSuchElementException;

@@ -1,12 +1,12 @@
 package io.raftoral.workflow.engine;
 
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.ReplayCheck;
 import java.nio.file.Path;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -120,7 +120,9 @@ class TypeChangeTest {
           catch (IllegalStateException e) { return finish(((Declined) e.getCause()).[code|reason]); }
         }
         """,
-        "1", "51", "one of its fields");
+        "1",
+        "51",
+        "one of its fields");
   }
 
   @ParameterizedTest

@@ -2,6 +2,7 @@ package com.example.libraries.hosts;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import com.sun.net.httpserver.HttpServer;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -18,17 +19,28 @@ class AwsTest {
   @Test
   void theHostsNettyClientStillWorks() throws Exception {
     HttpServer server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
-    server.createContext("/bucket/key", exchange -> {
-      try (exchange) {
-        exchange.sendResponseHeaders(200, 5);
-        exchange.getResponseBody().write("value".getBytes(UTF_8));
-      }
-    });
+    server.createContext(
+        "/bucket/key",
+        exchange -> {
+          try (exchange) {
+            exchange.sendResponseHeaders(200, 5);
+            exchange.getResponseBody().write("value".getBytes(UTF_8));
+          }
+        });
     server.start();
-    try (S3AsyncClient s3 = S3AsyncClient.builder().region(Region.US_EAST_1).defaultsMode(DefaultsMode.LEGACY).credentialsProvider(AnonymousCredentialsProvider.create())
-        .overrideConfiguration(settings -> settings.defaultProfileFile(ProfileFile.aggregator().build()))
-        .endpointOverride(URI.create("http://127.0.0.1:" + server.getAddress().getPort())).forcePathStyle(true).build()) {
-      var object = s3.getObject(request -> request.bucket("bucket").key("key"), AsyncResponseTransformer.toBytes());
+    try (S3AsyncClient s3 =
+        S3AsyncClient.builder()
+            .region(Region.US_EAST_1)
+            .defaultsMode(DefaultsMode.LEGACY)
+            .credentialsProvider(AnonymousCredentialsProvider.create())
+            .overrideConfiguration(
+                settings -> settings.defaultProfileFile(ProfileFile.aggregator().build()))
+            .endpointOverride(URI.create("http://127.0.0.1:" + server.getAddress().getPort()))
+            .forcePathStyle(true)
+            .build()) {
+      var object =
+          s3.getObject(
+              request -> request.bucket("bucket").key("key"), AsyncResponseTransformer.toBytes());
       assertEquals("value", object.join().asUtf8String());
     } finally {
       server.stop(0);

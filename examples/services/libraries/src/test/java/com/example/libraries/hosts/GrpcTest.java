@@ -1,6 +1,7 @@
 package com.example.libraries.hosts;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.NettyChannelBuilder;
@@ -12,10 +13,16 @@ import org.junit.jupiter.api.Test;
 class GrpcTest {
   @Test
   void theHostsServerAndClientStillWork() throws Exception {
-    var server = NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0)).addService(new HealthStatusManager().getHealthService()).build().start();
-    var channel = NettyChannelBuilder.forAddress(server.getListenSockets().getFirst()).usePlaintext().build();
+    var server =
+        NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
+            .addService(new HealthStatusManager().getHealthService())
+            .build()
+            .start();
+    var channel =
+        NettyChannelBuilder.forAddress(server.getListenSockets().getFirst()).usePlaintext().build();
     try {
-      var response = HealthGrpc.newBlockingStub(channel).check(HealthCheckRequest.getDefaultInstance());
+      var response =
+          HealthGrpc.newBlockingStub(channel).check(HealthCheckRequest.getDefaultInstance());
       assertEquals("SERVING", response.getStatus().name());
     } finally {
       channel.shutdownNow();

@@ -1,6 +1,7 @@
 package com.example.libraries.hosts;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import com.example.libraries.Checkout;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
@@ -21,12 +22,21 @@ class KafkaStreamsTest {
   @Test
   void theHostsStateStoreSharesRocksDbWithANode(@TempDir Path directory) {
     StreamsBuilder topology = new StreamsBuilder();
-    topology.stream("orders", Consumed.with(Serdes.String(), Serdes.String())).groupByKey().count(Materialized.as("counts"));
+    topology.stream("orders", Consumed.with(Serdes.String(), Serdes.String()))
+        .groupByKey()
+        .count(Materialized.as("counts"));
     Properties settings = new Properties();
     settings.put("state.dir", directory.resolve("streams").toString());
     try (TopologyTestDriver streams = new TopologyTestDriver(topology.build(), settings)) {
-      var orders = streams.createInputTopic("orders", new StringSerializer(), new StringSerializer());
-      try (RaftoralNode node = Raftoral.node("n1").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(directory.resolve("node")).register(Checkout.class).start()) {
+      var orders =
+          streams.createInputTopic("orders", new StringSerializer(), new StringSerializer());
+      try (RaftoralNode node =
+          Raftoral.node("n1")
+              .listen("127.0.0.1:0")
+              .peers("n1=127.0.0.1:0")
+              .dataDir(directory.resolve("node"))
+              .register(Checkout.class)
+              .start()) {
         orders.pipeInput("o-1", node.client().start(Checkout::run, "o-1", "o-1").result());
       }
       orders.pipeInput("o-1", "after the node has closed");

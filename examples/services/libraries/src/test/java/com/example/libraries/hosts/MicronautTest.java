@@ -1,6 +1,7 @@
 package com.example.libraries.hosts;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.micronaut.json.JsonMapper;
 import org.junit.jupiter.api.Test;

@@ -2,6 +2,7 @@ package com.example.libraries.hosts;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import io.vertx.core.Vertx;
 import io.vertx.core.json.Json;
 import java.io.InputStream;
@@ -14,8 +15,15 @@ class QuarkusTest {
   void theHostsHttpServerStillWorks() throws Exception {
     Vertx vertx = Vertx.vertx();
     try {
-      int port = vertx.createHttpServer().requestHandler(request -> request.response().end(Json.encode(List.of(42))))
-          .listen(0, "127.0.0.1").toCompletionStage().toCompletableFuture().join().actualPort();
+      int port =
+          vertx
+              .createHttpServer()
+              .requestHandler(request -> request.response().end(Json.encode(List.of(42))))
+              .listen(0, "127.0.0.1")
+              .toCompletionStage()
+              .toCompletableFuture()
+              .join()
+              .actualPort();
       try (InputStream response = URI.create("http://127.0.0.1:" + port).toURL().openStream()) {
         assertEquals("[42]", new String(response.readAllBytes(), UTF_8));
       }

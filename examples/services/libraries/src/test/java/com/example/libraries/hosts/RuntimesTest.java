@@ -1,6 +1,7 @@
 package com.example.libraries.hosts;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import com.example.libraries.Service;
 import java.io.File;
 import java.nio.file.Files;
@@ -20,10 +21,19 @@ class RuntimesTest {
   @TempDir private Path directory;
 
   @ParameterizedTest
-  @ValueSource(strings = {"protobuf-java-3.21.12", "protobuf-java-3.24.4", "protobuf-java-4.26.1", "netty-handler-4.1.100.Final", "rocksdbjni-9.8.4"})
+  @ValueSource(
+      strings = {
+        "protobuf-java-3.21.12",
+        "protobuf-java-3.24.4",
+        "protobuf-java-4.26.1",
+        "netty-handler-4.1.100.Final",
+        "rocksdbjni-9.8.4"
+      })
   void anUnsupportedLibraryIsNamedAtStartup(String jar) throws Exception {
-    assertContains(run(JDK, jar, "server", "x"), "RaftServerException", "is required", jar + ".jar");
-    assertContains(run(JDK, jar, "SEGMENTS", "x"), "ConfigurationException", "is required", jar + ".jar");
+    assertContains(
+        run(JDK, jar, "server", "x"), "RaftServerException", "is required", jar + ".jar");
+    assertContains(
+        run(JDK, jar, "SEGMENTS", "x"), "ConfigurationException", "is required", jar + ".jar");
   }
 
   @Test
@@ -48,29 +58,53 @@ class RuntimesTest {
   @Test
   void aMinimalImageKeepsExceptionFieldsOrBlocksTheRun() throws Exception {
     Path image = directory.resolve("image");
-    String linked = output(List.of(JDK.resolve("bin/jlink").toString(), "-J-XX:TieredStopAtLevel=1", "--add-modules", "java.logging,jdk.management", "--output", image.toString()));
+    String linked =
+        output(
+            List.of(
+                JDK.resolve("bin/jlink").toString(),
+                "-J-XX:TieredStopAtLevel=1",
+                "--add-modules",
+                "java.logging,jdk.management",
+                "--output",
+                image.toString()));
     assertTrue(Files.isDirectory(image), linked);
 
-    assertContains(run(image, null, "SEGMENTS", "a", "custom"), "a: \"code 51", "has not failed", "jdk.unsupported");
+    assertContains(
+        run(image, null, "SEGMENTS", "a", "custom"),
+        "a: \"code 51",
+        "has not failed",
+        "jdk.unsupported");
     assertContains(run(JDK, null, "SEGMENTS", "custom"), "custom: \"code 52");
   }
 
   private String run(Path jdk, String replacement, String kind, String... ids) throws Exception {
-    List<String> classPath = new ArrayList<>(List.of(System.getProperty("java.class.path").split(File.pathSeparator)));
+    List<String> classPath =
+        new ArrayList<>(List.of(System.getProperty("java.class.path").split(File.pathSeparator)));
     if (replacement != null) {
       String artifact = replacement.substring(0, replacement.lastIndexOf('-'));
       assertTrue(classPath.removeIf(jar -> new File(jar).getName().startsWith(artifact)));
       classPath.add("target/dependency/" + replacement + ".jar");
     }
-    List<String> command = new ArrayList<>(List.of(jdk.resolve("bin/java").toString(), "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dio.raftoral.bootstrapWaitMs=0",
-        "-cp", String.join(File.pathSeparator, classPath), Service.class.getName(), directory.resolve(kind).toString(), kind));
+    List<String> command =
+        new ArrayList<>(
+            List.of(
+                jdk.resolve("bin/java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-XX:+UseSerialGC",
+                "-Dio.raftoral.bootstrapWaitMs=0",
+                "-cp",
+                String.join(File.pathSeparator, classPath),
+                Service.class.getName(),
+                directory.resolve(kind).toString(),
+                kind));
     command.addAll(List.of(ids));
     return output(command);
   }
 
   private String output(List<String> command) throws Exception {
     Path log = directory.resolve("output.txt");
-    Process process = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
+    Process process =
+        new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
     try {
       assertTrue(process.waitFor(Duration.ofMinutes(3)), "did not exit: " + Files.readString(log));
       return Files.readString(log);

@@ -1,9 +1,9 @@
 package io.raftoral.workflow.engine.operation;
 
-import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.RunActivity;
+import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.engine.replica.BranchJournal;
 import io.raftoral.workflow.engine.replica.BranchTurn;
@@ -146,9 +146,14 @@ final class EffectRetries<T extends @Nullable Object> {
     if (!(options.body() instanceof ExceptionRebuilder rebuilder)) {
       return;
     }
-    if (RunContext.toException("effect " + options.name(), failure) instanceof SideEffectFailedException thrown
-        && rebuilder.jvmRestriction(thrown) instanceof String restriction) {
-      throw new UnreadableHistory(context, "the failure of effect " + options.name(), restriction).block();
+    String restriction =
+        RunContext.toException("effect " + options.name(), failure)
+                instanceof SideEffectFailedException thrown
+            ? rebuilder.jvmRestriction(thrown)
+            : null;
+    if (restriction != null) {
+      throw new UnreadableHistory(context, "the failure of effect " + options.name(), restriction)
+          .block();
     }
     if (failed.ranHere()) {
       return;
