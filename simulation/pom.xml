@@ -38,7 +38,10 @@
             <!-- What tests name first, and what says which Java it needs. -->
             <id>clients</id>
             <phase>compile</phase>
-            <configuration><includes><include>io/raftoral/simulation/junit/*.java</include></includes></configuration>
+            <configuration>
+              <includes><include>io/raftoral/simulation/junit/*.java</include></includes>
+              <excludes><exclude>io/raftoral/simulation/junit/TestEffect.java</exclude></excludes>
+            </configuration>
           </execution>
         </executions>
       </plugin>

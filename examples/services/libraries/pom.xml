@@ -29,7 +29,7 @@
         <version.netty>4.1.115.Final</version.netty>
         <version.protobuf>3.25.5</version.protobuf>
         <version.rocksdb>10.1.3</version.rocksdb>
-        <version.slf4j>2.0.17</version.slf4j>
+        <version.slf4j>1.7.36</version.slf4j>
       </properties>
     </profile>
     <profile>

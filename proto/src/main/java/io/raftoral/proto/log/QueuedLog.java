@@ -1,6 +1,7 @@
 package io.raftoral.proto.log;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
@@ -11,9 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.MDC;
-import org.slf4j.Marker;
 import org.slf4j.event.Level;
-import org.slf4j.helpers.LegacyAbstractLogger;
 import org.slf4j.helpers.MessageFormatter;
 
 /**
@@ -25,7 +24,8 @@ import org.slf4j.helpers.MessageFormatter;
  * <p>Lines that find the queue full are dropped and counted; the next one that is written says how
  * many.
  */
-public final class QueuedLog extends LegacyAbstractLogger {
+@SuppressWarnings("deprecation") // SLF4J 1.7, which Kafka selects, has no other base class
+public final class QueuedLog extends org.slf4j.helpers.MarkerIgnoringBase {
   private static final long serialVersionUID = 1L;
 
   /** Lines that wait to be written, of all nodes in this process. */
@@ -35,7 +35,6 @@ public final class QueuedLog extends LegacyAbstractLogger {
   private static final long LAST_LINES_MS = 1_000;
 
   private static final int FULL_PAUSE_MS = 10;
-  private static final Object[] NOTHING = {};
   private static final AtomicLong DROPPED = new AtomicLong();
   private static final Workers WRITER =
       Workers.occasional(
@@ -124,15 +123,33 @@ public final class QueuedLog extends LegacyAbstractLogger {
     }
   }
 
-  @Override
-  protected void handleNormalizedLoggingCall(
-      Level level,
-      @Nullable Marker marker,
-      String message,
-      Object @Nullable [] arguments,
-      @Nullable Throwable thrown) {
+  private boolean isEnabled(Level level) {
+    return switch (level) {
+      case ERROR -> isErrorEnabled();
+      case WARN -> isWarnEnabled();
+      case INFO -> isInfoEnabled();
+      case DEBUG -> isDebugEnabled();
+      case TRACE -> isTraceEnabled();
+    };
+  }
+
+  /** As in SLF4J, a last argument that is an exception is logged with its stack trace. */
+  private void submitAll(Level level, String message, Object... arguments) {
+    int last = arguments.length - 1;
+    if (last >= 0 && arguments[last] instanceof Throwable thrown) {
+      submit(level, message, thrown, Arrays.copyOf(arguments, last));
+    } else {
+      submit(level, message, null, arguments);
+    }
+  }
+
+  private void submit(
+      Level level, String message, @Nullable Throwable thrown, Object... arguments) {
+    if (!isEnabled(level)) {
+      return;
+    }
     List<Object> values = new ArrayList<>();
-    for (Object argument : arguments == null ? NOTHING : arguments) {
+    for (Object argument : arguments) {
       // What it says now, since it may change.
       values.add(MessageFormatter.format("{}", argument).getMessage());
     }
@@ -189,8 +206,128 @@ public final class QueuedLog extends LegacyAbstractLogger {
   }
 
   @Override
-  protected @Nullable String getFullyQualifiedCallerName() {
-    return null;
+  public void trace(String message) {
+    submit(Level.TRACE, message, null);
+  }
+
+  @Override
+  public void trace(String message, Object argument) {
+    submit(Level.TRACE, message, null, argument);
+  }
+
+  @Override
+  public void trace(String message, Object first, Object second) {
+    submitAll(Level.TRACE, message, first, second);
+  }
+
+  @Override
+  public void trace(String message, Object... arguments) {
+    submitAll(Level.TRACE, message, arguments);
+  }
+
+  @Override
+  public void trace(String message, Throwable thrown) {
+    submit(Level.TRACE, message, thrown);
+  }
+
+  @Override
+  public void debug(String message) {
+    submit(Level.DEBUG, message, null);
+  }
+
+  @Override
+  public void debug(String message, Object argument) {
+    submit(Level.DEBUG, message, null, argument);
+  }
+
+  @Override
+  public void debug(String message, Object first, Object second) {
+    submitAll(Level.DEBUG, message, first, second);
+  }
+
+  @Override
+  public void debug(String message, Object... arguments) {
+    submitAll(Level.DEBUG, message, arguments);
+  }
+
+  @Override
+  public void debug(String message, Throwable thrown) {
+    submit(Level.DEBUG, message, thrown);
+  }
+
+  @Override
+  public void info(String message) {
+    submit(Level.INFO, message, null);
+  }
+
+  @Override
+  public void info(String message, Object argument) {
+    submit(Level.INFO, message, null, argument);
+  }
+
+  @Override
+  public void info(String message, Object first, Object second) {
+    submitAll(Level.INFO, message, first, second);
+  }
+
+  @Override
+  public void info(String message, Object... arguments) {
+    submitAll(Level.INFO, message, arguments);
+  }
+
+  @Override
+  public void info(String message, Throwable thrown) {
+    submit(Level.INFO, message, thrown);
+  }
+
+  @Override
+  public void warn(String message) {
+    submit(Level.WARN, message, null);
+  }
+
+  @Override
+  public void warn(String message, Object argument) {
+    submit(Level.WARN, message, null, argument);
+  }
+
+  @Override
+  public void warn(String message, Object first, Object second) {
+    submitAll(Level.WARN, message, first, second);
+  }
+
+  @Override
+  public void warn(String message, Object... arguments) {
+    submitAll(Level.WARN, message, arguments);
+  }
+
+  @Override
+  public void warn(String message, Throwable thrown) {
+    submit(Level.WARN, message, thrown);
+  }
+
+  @Override
+  public void error(String message) {
+    submit(Level.ERROR, message, null);
+  }
+
+  @Override
+  public void error(String message, Object argument) {
+    submit(Level.ERROR, message, null, argument);
+  }
+
+  @Override
+  public void error(String message, Object first, Object second) {
+    submitAll(Level.ERROR, message, first, second);
+  }
+
+  @Override
+  public void error(String message, Object... arguments) {
+    submitAll(Level.ERROR, message, arguments);
+  }
+
+  @Override
+  public void error(String message, Throwable thrown) {
+    submit(Level.ERROR, message, thrown);
   }
 
   @Override

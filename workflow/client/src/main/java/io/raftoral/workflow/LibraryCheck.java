@@ -24,6 +24,10 @@ final class LibraryCheck {
   static void run() {
     List<String> problems = new ArrayList<>();
     if (!jacksonLinks()) {
+      if (ModuleLayer.boot().findModule("java.xml").isEmpty()) {
+        throw new ConfigurationException(
+            "Jackson requires the JDK module java.xml: pass it to --add-modules of jlink or java");
+      }
       Version databind = PackageVersion.VERSION;
       problems.add(
           "com.fasterxml.jackson.core:jackson-annotations 2."

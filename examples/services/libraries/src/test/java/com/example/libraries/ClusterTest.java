@@ -110,7 +110,7 @@ class ClusterTest {
     return "n1=%s,n2=%s,n3=%s".formatted(addresses.toArray());
   }
 
-  private static List<String> freeAddresses(int count) throws IOException {
+  static List<String> freeAddresses(int count) throws IOException {
     if (count == 0) {
       return new ArrayList<>();
     }

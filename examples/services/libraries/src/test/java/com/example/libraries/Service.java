@@ -65,12 +65,12 @@ public final class Service {
     }
   }
 
-  public static void main(String[] args) throws InterruptedException {
+  public static void main(String[] args) throws Exception {
     Path directory = Path.of(args[0]);
     if (args[1].equals("server")) {
       try (RaftServer server =
           RaftServer.builder("n1")
-              .peers("n1=127.0.0.1:0")
+              .peers("n1=" + ClusterTest.freeAddresses(1).getFirst())
               .dataDir(directory)
               .stateMachine(new Appender())
               .start()) {

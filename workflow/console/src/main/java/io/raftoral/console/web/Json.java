@@ -1,8 +1,8 @@
 package io.raftoral.console.web;
 
-import io.raftoral.workflow.payload.AbsentPrimitives;
 import io.raftoral.console.web.Problem.ProblemException;
 import io.raftoral.transport.http.HttpAnswer;
+import io.raftoral.workflow.payload.AbsentPrimitives;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -34,7 +34,8 @@ import tools.jackson.databind.json.JsonMapper;
 public final class Json {
   /** Reads and writes the records of the interface. */
   public static final JsonMapper MAPPER =
-      JsonMapper.builder().addModule(AbsentPrimitives.module())
+      JsonMapper.builder()
+          .addModule(AbsentPrimitives.module())
           .enable(
               DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES,
               DeserializationFeature.FAIL_ON_TRAILING_TOKENS,

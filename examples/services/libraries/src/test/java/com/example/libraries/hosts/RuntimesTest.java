@@ -64,7 +64,7 @@ class RuntimesTest {
                 JDK.resolve("bin/jlink").toString(),
                 "-J-XX:TieredStopAtLevel=1",
                 "--add-modules",
-                "java.logging,jdk.management",
+                "java.logging,java.xml,jdk.management",
                 "--output",
                 image.toString()));
     assertTrue(Files.isDirectory(image), linked);

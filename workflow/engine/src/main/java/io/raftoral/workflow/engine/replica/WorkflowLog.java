@@ -14,8 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.MDC;
-import org.slf4j.spi.LoggingEventBuilder;
-import org.slf4j.spi.NOPLoggingEventBuilder;
+import org.slf4j.helpers.NOPLogger;
 
 /**
  * Logging for workflows: a replay-aware logger for workflow code, the MDC entries that identify a
@@ -42,13 +41,12 @@ public final class WorkflowLog {
             Logger.class.getClassLoader(),
             new Class<?>[] {Logger.class},
             (proxy, method, arguments) -> {
-              // Every logging method returns either void or a fluent builder.
-              boolean builds = method.getReturnType() == LoggingEventBuilder.class;
-              if ((builds || method.getReturnType() == void.class) && !isLive.getAsBoolean()) {
-                return builds ? NOPLoggingEventBuilder.singleton() : null;
-              }
+              // Every logging method returns either void or, since SLF4J 2, a fluent builder.
+              Class<?> returned = method.getReturnType();
+              boolean muted =
+                  (returned == void.class || returned.isInterface()) && !isLive.getAsBoolean();
               try {
-                return method.invoke(logger, arguments);
+                return method.invoke(muted ? NOPLogger.NOP_LOGGER : logger, arguments);
               } catch (InvocationTargetException failed) {
                 throw failed.getCause();
               }
