@@ -16,6 +16,7 @@
     <module.name>io.raftoral.client</module.name>
   </properties>
   <dependencies>
+    <dependency><groupId>com.google.errorprone</groupId><artifactId>error_prone_annotations</artifactId><scope>provided</scope></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-transport</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>

@@ -64,6 +64,7 @@ final class ClientSession {
     private final int reservedBytes;
     private final AtomicBoolean sent = new AtomicBoolean();
     private volatile byte[] answer = {};
+    private boolean longPoll;
 
     Outstanding(Frames.Request request) {
       this.id = request.id();
@@ -82,6 +83,14 @@ final class ClientSession {
       answer = body;
       answered.add(this);
       flushTask.schedule();
+    }
+
+    @Override
+    public void markLongPoll() {
+      if (!control && !longPoll) {
+        longPoll = true;
+        node.longPolls.incrementAndGet();
+      }
     }
 
     @Override
@@ -118,7 +127,9 @@ final class ClientSession {
           request.id(),
           RequestRefused.Code.CODE_OVERLOADED,
           "the memory limit for requests is reached; try again");
-    } else if (!control && node.stats.requestsOutstanding.incrementAndGet() > limits.maxTotal()) {
+    } else if (!control
+        && node.stats.requestsOutstanding.incrementAndGet() - node.longPolls.get()
+            > limits.maxTotal()) {
       node.stats.requestsOutstanding.decrementAndGet();
       memory().release(request.body().length);
       refuse(
@@ -160,6 +171,9 @@ final class ClientSession {
 
   private void release(Outstanding entry) {
     memory().release(entry.reservedBytes);
+    if (entry.longPoll) {
+      node.longPolls.decrementAndGet();
+    }
     if (!control) {
       node.stats.requestsOutstanding.decrementAndGet();
     }

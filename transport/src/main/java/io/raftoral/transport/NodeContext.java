@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -77,6 +78,9 @@ final class NodeContext {
    * The byte budget for request bodies being received or served. Requests beyond it are rejected.
    */
   final Semaphore requestMemory;
+
+  /** How many of the outstanding requests are long polls. */
+  final AtomicInteger longPolls = new AtomicInteger();
 
   /** The same for control requests, which clients cannot exhaust. */
   final Semaphore controlMemory;

@@ -24,6 +24,13 @@ public interface RequestHandler {
     /** Sends the response, or drops it if the connection has closed. */
     void send(byte[] body);
 
+    /**
+     * Exempts this request from the node's total of outstanding requests, so that it displaces no
+     * others while it waits. The handler must limit such requests itself. Call this only during
+     * {@link RequestHandler#handle}.
+     */
+    default void markLongPoll() {}
+
     /** Returns the identity in the caller's certificate, or null without TLS. */
     default @Nullable CertificateIdentity asker() {
       return null;

@@ -60,7 +60,7 @@ public record TransportLimits(Link link, Admission admission, Requests requests)
    *
    * @param maxBodyBytes the largest request or response body
    * @param maxPerConnection the limit on in-flight requests per connection
-   * @param maxTotal the limit on in-flight requests across all connections
+   * @param maxTotal the limit on in-flight requests across all connections, excluding long polls
    * @param memoryBytes the total size of bodies being received or served
    * @param replyQueueBytes the size of unread responses at which a slow client is disconnected
    */

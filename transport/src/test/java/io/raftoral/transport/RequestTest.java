@@ -236,6 +236,26 @@ class RequestTest {
   }
 
   @Test
+  void longPollsDoNotCountTowardsTheTotal() {
+    TestNode node =
+        node(
+            requests(new TransportLimits.Requests(1 << 20, 100, 2, 1 << 20, 1 << 20)),
+            (body, timeoutMs, reply) -> {
+              if (body.length == 1) {
+                reply.markLongPoll();
+              } else {
+                reply.send(body);
+              }
+            });
+    NettyRequestChannel channel = channel(node);
+    for (int i = 0; i < 10; i++) {
+      assertThat(channel.request(new byte[1], LONG)).isNotDone();
+    }
+
+    assertThat(channel.request(new byte[2], LONG).join()).hasSize(2);
+  }
+
+  @Test
   void tooManyOutstandingRequestsOfAConnectionAreRefusedRetryably() {
     TestNode node =
         node(requests(new TransportLimits.Requests(1 << 20, 3, 100, 1 << 20, 1 << 20)), silent);

@@ -30,6 +30,7 @@ import java.net.BindException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
@@ -44,7 +45,10 @@ public final class HttpServer implements AutoCloseable {
   /** The largest body of a request that is handed on. */
   public static final int MAX_BODY_BYTES = 4 << 20;
 
-  private static final int BACKLOG = 64;
+  private static final int BACKLOG = 1_024;
+
+  /** The {@link BodyBudget} of all connections. */
+  private static final int BODY_BUDGET_BYTES = 512 << 20;
 
   /** Limits the response bytes buffered for a slow client. Beyond this, the writer blocks. */
   private static final WriteBufferWaterMark UNSENT = new WriteBufferWaterMark(32 << 10, 64 << 10);
@@ -88,10 +92,10 @@ public final class HttpServer implements AutoCloseable {
       int maxBodyBytes,
       Duration requestTime,
       Duration stallTime) {
-    /** For a few people and programs at a time. */
+    /** Most connections are expected to be idle or waiting. */
     static final Limits DEFAULTS =
         new Limits(
-            256,
+            4_096,
             16 << 10,
             16 << 10,
             MAX_BODY_BYTES,
@@ -101,6 +105,7 @@ public final class HttpServer implements AutoCloseable {
 
   private final EventLoopGroup loop;
   private final ChannelGroup channels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
+  private final Semaphore bodyBudget = new Semaphore(BODY_BUDGET_BYTES);
   private final Channel listener;
 
   /**
@@ -170,6 +175,7 @@ public final class HttpServer implements AutoCloseable {
                 .setMaxHeaderSize(limits.maxHeaderBytes())),
         new HttpServerKeepAliveHandler(),
         new BodyLimit(limits.maxBodyBytes()),
+        new BodyBudget(bodyBudget),
         new HttpObjectAggregator(Integer.MAX_VALUE),
         new FlowControlHandler(),
         new HttpConnection(limits, handler, channels.size() > limits.maxConnections()));

@@ -358,8 +358,8 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets the maximum number of requests that this node processes concurrently; 1 to 1,000,000.
-   * Sixteen times as many may be waiting for results. Further requests are refused with {@link
+   * Sets the maximum number of requests that this node processes concurrently; 1 to 1,000,000. 32
+   * times as many may be waiting for results. Further requests are refused with {@link
    * RefusedException.Code#OVERLOADED}. Default: 4096.
    */
   public NodeBuilder maxConcurrentRequests(int requests) {

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param electionTimeout see {@code NodeBuilder.electionTimeout}
  * @param clientTimeout the request timeout of the node's own client
  * @param limits the resource limits for workflows
- * @param maxConcurrentRequests the maximum number of requests in flight; 16 times as many may wait
+ * @param maxConcurrentRequests the maximum number of requests in flight; 32 times as many may wait
  *     for results
  * @param maxClients the maximum number of connected clients
  * @param logBytes see {@code NodeBuilder.logBytes}

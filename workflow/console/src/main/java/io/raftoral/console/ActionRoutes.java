@@ -46,16 +46,17 @@ final class ActionRoutes {
   }
 
   List<Route> routes() {
+    WaitLimit waits = new WaitLimit(WaitLimit.MAX_UPDATES_AND_QUERIES, "updates and queries");
     return List.of(
         Route.post("/runs", this::start).with("values").requiring(Permission.START),
         Route.post("/runs/{id}/signals/{name}", this::signal)
             .with("run")
             .requiring(Permission.START),
-        Route.post("/runs/{id}/updates/{name}", this::update)
+        Route.post("/runs/{id}/updates/{name}", waits.around(this::update))
             .with("values")
             .with("run")
             .requiring(Permission.UPDATE),
-        Route.post("/runs/{id}/queries/{name}", this::query)
+        Route.post("/runs/{id}/queries/{name}", waits.around(this::query))
             .with("values")
             .requiring(Permission.READ),
         Route.post("/runs/{id}/cancel", this::cancel).with("run"),

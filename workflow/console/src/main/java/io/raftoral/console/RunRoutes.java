@@ -45,6 +45,7 @@ final class RunRoutes {
   }
 
   List<Route> routes() {
+    WaitLimit waits = new WaitLimit(WaitLimit.MAX_RESULTS, "waits for results");
     return List.of(
         Route.get(
             "/runs",
@@ -54,7 +55,8 @@ final class RunRoutes {
                     Stream.of("dueBefore", "groupBy", "sort", "limit", "pageToken"))
                 .toArray(String[]::new)),
         Route.get("/runs/{id}", this::describe, "run", "values", "valueChars"),
-        Route.get("/runs/{id}/result", this::result, "waitSeconds", "values", "valueChars"),
+        Route.get(
+            "/runs/{id}/result", waits.around(this::result), "waitSeconds", "values", "valueChars"),
         Route.get("/runs/{id}/earlier", this::earlier),
         Route.get("/runs/{id}/replicas", this::replicas));
   }

@@ -41,8 +41,8 @@ import tools.jackson.databind.JsonNode;
  */
 final class TaskRoutes {
   /**
-   * Half of the server's connections, so that idle workers cannot lock out heartbeats, results and
-   * operators.
+   * A part of the server's connections, so that idle workers cannot lock out heartbeats, results
+   * and operators.
    */
   static final int MAX_POLLS = 128;
 

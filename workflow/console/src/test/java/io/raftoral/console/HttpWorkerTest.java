@@ -194,6 +194,58 @@ class HttpWorkerTest {
   }
 
   @Test
+  void requestsThatWaitForAResultDoNotLockOutTheWorker() throws IOException {
+    start("awaited");
+    JsonNode execution = take("awaited");
+    URI address = URI.create(console.console.url());
+    String request =
+        "GET /api/v1/runs/awaited/result?waitSeconds=60 HTTP/1.1\r\nHost: "
+            + address.getAuthority()
+            + "\r\nAuthorization: "
+            + READER[1]
+            + "\r\n\r\n";
+    List<Socket> waiting = new ArrayList<>();
+    try {
+      for (int i = 0; i <= WaitLimit.MAX_RESULTS; i++) {
+        waiting.add(new Socket(address.getHost(), address.getPort()));
+        waiting.getLast().getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
+      }
+      Socket rejected =
+          await()
+              .atMost(Duration.ofMinutes(1))
+              .until(() -> withResponse(waiting), found -> !found.isEmpty())
+              .getFirst();
+      assertThat(rejected.getInputStream())
+          .asString(StandardCharsets.UTF_8)
+          .startsWith("HTTP/1.1 429");
+
+      assertThat(send(execution, "heartbeat", "{}").status()).isEqualTo(200);
+      assertThat(send(execution, "result", page("done")).status()).isEqualTo(200);
+      for (Socket socket : waiting) {
+        if (!socket.equals(rejected)) {
+          assertThat(socket.getInputStream().readNBytes(12))
+              .asString(StandardCharsets.UTF_8)
+              .isEqualTo("HTTP/1.1 200");
+        }
+      }
+    } finally {
+      for (Socket socket : waiting) {
+        socket.close();
+      }
+    }
+  }
+
+  private static List<Socket> withResponse(List<Socket> sockets) throws IOException {
+    List<Socket> found = new ArrayList<>();
+    for (Socket socket : sockets) {
+      if (socket.getInputStream().available() > 0) {
+        found.add(socket);
+      }
+    }
+    return found;
+  }
+
+  @Test
   void aTaskIsListedTakenAndCompleted() {
     start("plain");
     await().until(() -> list("plain").at("/tasks/0/waiting").asInt(0) == 1);

@@ -67,6 +67,7 @@ public enum Permission {
       case Request.AskTypes ignored -> READ;
       case Request.AwaitEnd ignored -> READ;
       case Request.AwaitUpdate ignored -> READ;
+      case Request.OfWaitSession ignored -> READ;
       case Request.Describe ignored -> READ;
       case Request.History ignored -> READ;
       case Request.ListRuns ignored -> READ;

@@ -6,6 +6,7 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.wire.Request;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -24,29 +25,47 @@ import org.jspecify.annotations.Nullable;
  */
 final class AsyncCalls {
   /**
-   * Below the 1,024 requests that one connection carries, which leaves capacity for blocking calls
-   * and the heartbeats of a worker.
+   * The limit on waits for results, and separately on other calls, so that waits leave capacity for
+   * the signals that end them. One node accepts that many waits by default.
    */
-  static final int MAX_PENDING_CALLS = 1_000;
+  static final int MAX_PENDING = 125_000;
 
-  /** Waits for results must leave capacity for the signals that end them. */
-  static final int MAX_PENDING_RESULTS = 900;
+  /** Leaves some of the 1,024 requests that a connection carries to waits and blocking calls. */
+  static final int MAX_IN_FLIGHT = 512;
+
+  /**
+   * An update spends most of its time waiting, possibly for a signal, so updates queue separately.
+   */
+  private static final int MAX_UPDATES_IN_FLIGHT = 1_000;
 
   /** Half of the memory that a node has for the requests of all its clients. */
   static final int MAX_PENDING_BYTES = 32 << 20;
 
   private final List<ClientInterceptor> interceptors;
   private final boolean onCallerThread;
-  private final Semaphore callPermits = new Semaphore(MAX_PENDING_CALLS);
-  private final Semaphore resultPermits = new Semaphore(MAX_PENDING_RESULTS);
+  private final int maxPending;
+  private final CallQueue calls;
+  private final CallQueue updates;
+  private final Semaphore callPermits;
+  private final Semaphore resultPermits;
   private final Semaphore bytePermits = new Semaphore(MAX_PENDING_BYTES);
 
   /**
    * Creates the executor of a client.
    *
    * @param onCallerThread see {@link Requester#needsCallerThread}
+   * @param maxPending {@link #MAX_PENDING}, except in tests
    */
-  AsyncCalls(List<ClientInterceptor> interceptors, boolean onCallerThread) {
+  AsyncCalls(
+      List<ClientInterceptor> interceptors,
+      boolean onCallerThread,
+      Duration timeout,
+      int maxPending) {
+    this.maxPending = maxPending;
+    callPermits = new Semaphore(maxPending);
+    resultPermits = new Semaphore(maxPending);
+    calls = new CallQueue(MAX_IN_FLIGHT, timeout);
+    updates = new CallQueue(MAX_UPDATES_IN_FLIGHT, timeout);
     this.interceptors = List.copyOf(interceptors);
     this.onCallerThread = onCallerThread;
   }
@@ -107,25 +126,24 @@ final class AsyncCalls {
   }
 
   private void admit(Attempt<?> attempt) {
-    if (!resultPermits.tryAcquire(attempt.results)) {
-      throw overloaded(attempt.call, MAX_PENDING_RESULTS + " asynchronous waits for results");
+    if (!attempt.permits().tryAcquire()) {
+      throw overloaded(
+          attempt.call,
+          maxPending
+              + (attempt.queue == null
+                  ? " asynchronous waits for results"
+                  : " pending asynchronous calls"));
     }
     if (!bytePermits.tryAcquire(attempt.bytes)) {
-      resultPermits.release(attempt.results);
+      attempt.permits().release();
       throw overloaded(
           attempt.call, (MAX_PENDING_BYTES >> 20) + " MiB in pending asynchronous calls");
-    }
-    if (!callPermits.tryAcquire()) {
-      resultPermits.release(attempt.results);
-      bytePermits.release(attempt.bytes);
-      throw overloaded(attempt.call, MAX_PENDING_CALLS + " pending asynchronous calls");
     }
   }
 
   private void release(Attempt<?> attempt) {
-    resultPermits.release(attempt.results);
+    attempt.permits().release();
     bytePermits.release(attempt.bytes);
-    callPermits.release();
   }
 
   private static RefusedException overloaded(ClientCall call, String limit) {
@@ -160,8 +178,8 @@ final class AsyncCalls {
     private final ClientCall call;
     private final int bytes;
 
-    /** 1 if this attempt waits for a run's result, otherwise 0. */
-    private final int results;
+    /** Null if this attempt waits for a run's result. */
+    private final @Nullable CallQueue queue;
 
     private final Supplier<T> exchange;
 
@@ -174,9 +192,18 @@ final class AsyncCalls {
     Attempt(ClientCall call, Request request, Supplier<T> exchange) {
       this.call = call;
       this.exchange = exchange;
-      results = request instanceof Request.AwaitEnd ? 1 : 0;
+      queue =
+          switch (request) {
+            case Request.AwaitEnd ignored -> null;
+            case Request.Signal signal when signal.update() -> updates;
+            default -> calls;
+          };
       // An idle client admits an oversized request, which then fails as too large.
       bytes = (int) Math.min(bytesOf(request), MAX_PENDING_BYTES);
+    }
+
+    Semaphore permits() {
+      return queue == null ? resultPermits : callPermits;
     }
 
     void start() {
@@ -194,7 +221,7 @@ final class AsyncCalls {
       Runnable completion = () -> {};
       try {
         if (!future.isDone()) {
-          T value = exchange.get();
+          T value = queue == null ? exchange.get() : queue.run(call, exchange);
           completion = () -> future.complete(value);
         }
       } catch (Throwable failure) {

@@ -222,6 +222,8 @@ public final class ClientCodec {
                   .setAppliedIndex(ask.appliedIndex())
                   .setLongRunning(wrap(ask.longRunning().toByteArray()))
                   .addAllGone(ask.gone()));
+      case Request.UpdateWaits update -> out.setUpdateWaits(WaitCodec.encode(update));
+      case Request.PollWaits poll -> out.setPollWaits(poll.session());
       case Request.ExtendLease extend ->
           out.setExtendLease(
               ClientProto.ExtendLease.newBuilder()
@@ -418,6 +420,8 @@ public final class ClientCodec {
                 BitSet.valueOf(ask.getLongRunning().toByteArray()),
                 ask.getGoneList());
           }
+          case UPDATE_WAITS -> WaitCodec.decode(in.getUpdateWaits());
+          case POLL_WAITS -> new Request.PollWaits(in.getPollWaits());
           case EXTEND_LEASE ->
               new Request.ExtendLease(
                   Holder.decode(in.getExtendLease().getHolder()),
@@ -509,6 +513,7 @@ public final class ClientCodec {
         Holder to = permit.to();
         out.setPermit(to == null ? granted : granted.setTo(to.encode()));
       }
+      case Answer.EndedWaits ended -> out.setEndedWaits(WaitCodec.encode(ended));
       case Answer.ExtensionAge age -> out.setExtensionAgeMs(age.ageMs());
       case Answer.Replayed replayed -> out.setReplayed(BuildCodec.encode(replayed));
       case Answer.Taken taken ->
@@ -564,6 +569,7 @@ public final class ClientCodec {
                   in.getPermit().getOthersBusy(),
                   BitSet.valueOf(in.getPermit().getGrace().toByteArray()),
                   in.getPermit().getExtendable());
+          case ENDED_WAITS -> WaitCodec.decode(in.getEndedWaits());
           case EXTENSION_AGE_MS -> new Answer.ExtensionAge(in.getExtensionAgeMs());
           case REPLAYED -> BuildCodec.decode(in.getReplayed());
           case TAKEN ->

@@ -66,7 +66,11 @@ final class NetworkRequester implements Requester {
   /** Connections by address, opened when first needed. */
   private final Map<HostPort, RequestChannel> channels = new ConcurrentHashMap<>();
 
+  /** Connections for workers and the wait session, which the application's calls cannot fill. */
+  private final Map<HostPort, RequestChannel> reservedChannels = new ConcurrentHashMap<>();
+
   private final NodeRoutes routes;
+  private final WaitMultiplexer waits;
 
   /** Counted down once, by {@link #close()}. */
   private final CountDownLatch closed = new CountDownLatch(1);
@@ -81,38 +85,50 @@ final class NetworkRequester implements Requester {
     this.addresses = List.copyOf(addresses);
     this.connector = connector;
     routes = new NodeRoutes(this.addresses);
+    waits =
+        new WaitMultiplexer(
+            (wait, deadline) -> new Attempts(wait, deadline).run(),
+            new WaitSession(
+                this.addresses,
+                (target, request) ->
+                    sendReserved(target, request, ATTEMPT_MS).thenApply(NetworkRequester::decode),
+                this::isClosed));
     // Clients that are started together should not all talk to the first node of the list.
     preferred = addresses.get(ThreadLocalRandom.current().nextInt(addresses.size()));
   }
 
   @Override
   public Answer ask(Request request, Deadline deadline) {
-    return new Attempts(request, deadline).run();
+    return request instanceof Request.Wait wait
+        ? waits.await(wait, deadline)
+        : new Attempts(request, deadline).run();
   }
 
   @Override
   public CompletableFuture<Answer> askNode(String address, Request request, long timeoutMs) {
     HostPort target = routes.choose(address);
-    CompletableFuture<byte[]> reply;
-    try {
-      reply =
-          channel(target)
-              .request(
-                  ClientCodec.encode(new ClientCodec.Call(request, false)),
-                  Duration.ofMillis(timeoutMs));
-    } catch (TransportException forbidden) {
-      reply = CompletableFuture.failedFuture(forbidden);
-    }
-    return reply
+    return sendReserved(target, request, timeoutMs)
         .whenComplete((bytes, failure) -> routes.onResponse(address, target, failure == null))
-        .thenApply(
-            bytes -> {
-              try {
-                return ClientCodec.decodeReply(bytes).answer();
-              } catch (InvalidProtocolBufferException unreadable) {
-                throw new CompletionException(unreadable);
-              }
-            });
+        .thenApply(NetworkRequester::decode);
+  }
+
+  private CompletableFuture<byte[]> sendReserved(HostPort target, Request request, long timeoutMs) {
+    try {
+      return channel(reservedChannels, target)
+          .request(
+              ClientCodec.encode(new ClientCodec.Call(request, false)),
+              Duration.ofMillis(timeoutMs));
+    } catch (TransportException forbidden) {
+      return CompletableFuture.failedFuture(forbidden);
+    }
+  }
+
+  private static Answer decode(byte[] reply) {
+    try {
+      return ClientCodec.decodeReply(reply).answer();
+    } catch (InvalidProtocolBufferException unreadable) {
+      throw new CompletionException(unreadable);
+    }
   }
 
   @Override
@@ -124,11 +140,12 @@ final class NetworkRequester implements Requester {
   public void close() {
     closed.countDown();
     channels.values().forEach(RequestChannel::close);
+    reservedChannels.values().forEach(RequestChannel::close);
   }
 
-  private RequestChannel channel(HostPort address) {
+  private RequestChannel channel(Map<HostPort, RequestChannel> pool, HostPort address) {
     RequestChannel channel =
-        channels.computeIfAbsent(address, to -> new WatchedChannel(connector.apply(to)));
+        pool.computeIfAbsent(address, to -> new WatchedChannel(connector.apply(to)));
     if (closed.getCount() == 0) {
       // Opened while this was being closed, and not shared yet.
       channel.close();
@@ -212,7 +229,7 @@ final class NetworkRequester implements Requester {
       long timeoutMs = Math.clamp(deadline.leftMs(), 1, ATTEMPT_MS);
       try {
         byte[] reply =
-            channel(target)
+            channel(channels, target)
                 .request(bytes, Duration.ofMillis(timeoutMs))
                 .get(timeoutMs + CHANNEL_GRACE_MS, TimeUnit.MILLISECONDS);
         return accept(target, ClientCodec.decodeReply(reply));
@@ -314,12 +331,7 @@ final class NetworkRequester implements Requester {
                     + ": "
                     + details
                     + ". It may have been executed; retrying with the same IDs is safe");
-        case Request.AwaitEnd await ->
-            new RequestOutcomeUnknownException(
-                "result of \"" + await.workflowId() + "\": " + details);
-        case Request.AwaitUpdate update ->
-            new RequestOutcomeUnknownException(
-                "result of an update of \"" + update.workflowId() + "\": " + details);
+        case Request.Wait wait -> WaitMultiplexer.unknown(wait, details);
         default ->
             refused != null && refused.refusal() != Refusal.OUTCOME_UNKNOWN
                 ? refused.refusal().toException(refused.message() + " (" + why + ")")

@@ -120,7 +120,8 @@ public final class ProtocolClient implements RaftoralClient {
         Request.Command.ANY_RUN,
         "",
         List.copyOf(interceptors),
-        new AsyncCalls(interceptors, requester.needsCallerThread()));
+        new AsyncCalls(
+            interceptors, requester.needsCallerThread(), timeout, AsyncCalls.MAX_PENDING));
     if (codec != null) {
       Discreet.tell(interceptors);
     }

@@ -9,6 +9,7 @@ import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.Replicas.Decision;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.concurrent.Semaphore;
 import java.util.stream.Collectors;
 
 /**
@@ -19,6 +20,9 @@ final class WaitDiagnosis {
   private static final Duration MIN_WAIT_TO_ASK_WHY = Duration.ofSeconds(1);
 
   private static final Duration MAX_TO_ASK_WHY = Duration.ofSeconds(2);
+
+  /** Thousands of waits can time out together, and each diagnosis asks every node. */
+  private static final Semaphore CONCURRENT = new Semaphore(64);
 
   private final Requester requester;
 
@@ -57,7 +61,7 @@ final class WaitDiagnosis {
    * be asked in a small part of the time that the caller has waited.
    */
   private String problem(String id, Duration waited) {
-    if (waited.compareTo(MIN_WAIT_TO_ASK_WHY) < 0) {
+    if (waited.compareTo(MIN_WAIT_TO_ASK_WHY) < 0 || !CONCURRENT.tryAcquire()) {
       return "";
     }
     try {
@@ -86,6 +90,8 @@ final class WaitDiagnosis {
               .collect(Collectors.joining("; "));
     } catch (RaftoralException nobodyAnswers) {
       return "";
+    } finally {
+      CONCURRENT.release();
     }
   }
 }

@@ -347,6 +347,17 @@ public sealed interface Answer {
       boolean extendable)
       implements Answer {}
 
+  /** Answers {@link Request.PollWaits}. Each wait is reported once. */
+  record EndedWaits(List<Entry> entries) implements Answer {
+    /**
+     * The response to one wait.
+     *
+     * @param reply encoded; empty if it is too large, and the client must request it separately
+     */
+    @SuppressWarnings("ArrayRecordComponent")
+    public record Entry(long number, byte[] reply) {}
+  }
+
   /** Answers {@link Request.AskExtensionAge} with a lower bound. */
   record ExtensionAge(long ageMs) implements Answer {}
 

@@ -164,7 +164,38 @@ public sealed interface Request {
   sealed interface Read extends Request {}
 
   /** What is answered when something has happened to a run; any node can wait for it. */
-  sealed interface Wait extends Request {}
+  sealed interface Wait extends Request {
+    /** Returns the total length of its IDs. */
+    default int idChars() {
+      return switch (this) {
+        case AwaitEnd end -> end.workflowId().length();
+        case AwaitUpdate update -> update.workflowId().length() + update.requestId().length();
+      };
+    }
+  }
+
+  /** A request of a session, in which a client has many waits on one node. */
+  sealed interface OfWaitSession extends Request {}
+
+  /**
+   * Adds waits to a session, and removes others by their numbers.
+   *
+   * @param opens whether this is the session's first request; otherwise an unknown session is
+   *     refused
+   * @param replaces the client's previous session at this address, which the node ends; 0 if none
+   */
+  record UpdateWaits(
+      long session, boolean opens, long replaces, List<Added> added, List<Long> removed)
+      implements OfWaitSession {
+    /** The maximum size of each list. */
+    public static final int MAX_CHANGES = 500;
+
+    /** A wait, with a number that is unique in the session. */
+    public record Added(long number, Wait request, long timeoutMs) {}
+  }
+
+  /** Waits until waits of a session have ended. */
+  record PollWaits(long session) implements OfWaitSession {}
 
   /** What only the leader can do. All of it may be repeated: it is applied once. */
   sealed interface Command extends Request {

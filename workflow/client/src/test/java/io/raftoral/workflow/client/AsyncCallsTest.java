@@ -27,10 +27,12 @@ import io.raftoral.workflow.wire.Request;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -188,34 +190,56 @@ class AsyncCallsTest {
     assertThat(failureOf(start)).isInstanceOf(RequestOutcomeUnknownException.class);
   }
 
+  private CompletableFuture<byte[]> submit(AsyncCalls calls, Request request) {
+    return calls.submit(
+        new ClientCall("call", "w", "", Map.of()), () -> request, sent -> response.join());
+  }
+
   @Test
-  void callsBeyondTheLimitAreRejectedUntilSomeComplete() throws Exception {
-    RaftoralClient client = client();
-    WorkflowHandle<String> run = client.handle("w");
-    List<CompletableFuture<?>> pending = new ArrayList<>();
-    for (int i = 0; i < AsyncCalls.MAX_PENDING_CALLS; i++) {
-      pending.add(run.signalAsync("go", "request-" + i, null));
-    }
-    assertThat(pending).noneMatch(CompletableFuture::isDone);
+  void callsAndWaitsHaveSeparateLimitsAndAreRejectedUntilSomeComplete() throws Exception {
+    AsyncCalls calls = new AsyncCalls(List.of(), false, LONG, 1);
+    Request query = new Request.Query("w", "sum", new byte[0]);
+    assertThat(submit(calls, new Request.AwaitEnd("w"))).isNotDone();
+    assertRejected(submit(calls, new Request.AwaitEnd("w")), "1 asynchronous waits for results");
 
-    assertRejected(run.signalAsync("go", "extra", null), "1000 pending");
-    assertRejected(client.with(StartOptions.DEFAULT).startAsync(ORDER, "w", ""), "1000 pending");
+    var pending = submit(calls, query);
+    assertThat(pending).isNotDone();
+    assertRejected(submit(calls, query), "1 pending");
 
-    var fromCallback = pending.getFirst().thenCompose(done -> run.signalAsync("go", "next", null));
+    var fromCallback = pending.thenCompose(done -> submit(calls, query));
     respond(new Answer.Accepted());
     fromCallback.get(60, SECONDS);
+  }
+
+  @Test
+  void aBurstIsQueuedAndDerivedClientsShareTheQueue() throws Exception {
+    RaftoralClient client = client();
+    List<CompletableFuture<?>> pending = new ArrayList<>();
+    for (int i = 0; i < 1_100; i++) {
+      pending.add(client.with(StartOptions.DEFAULT).startAsync(ORDER, "w" + i, ""));
+    }
+    await().atMost(60, SECONDS).until(() -> requests.size() >= AsyncCalls.MAX_IN_FLIGHT);
+    assertThat(requests.stream().map(sent -> ((Request.Start) sent).workflowId()).distinct())
+        .hasSize(AsyncCalls.MAX_IN_FLIGHT);
+
+    respond(new Answer.Started(1));
     CompletableFuture.allOf(pending.toArray(CompletableFuture<?>[]::new)).get(60, SECONDS);
   }
 
   @Test
-  void waitsForResultsLeaveCapacityForSignals() throws Exception {
-    WorkflowHandle<String> run = client().handle("w");
-    for (int i = 0; i < AsyncCalls.MAX_PENDING_RESULTS; i++) {
-      assertThat(run.resultAsync(LONG)).isNotDone();
-    }
+  void aQueuedCallIsNotSentIfTheCallsBeforeItTimeOut() throws Exception {
+    CallQueue queue = new CallQueue(1, Duration.ZERO);
+    ClientCall call = new ClientCall("start", "w", "", Map.of());
+    FutureTask<String> queued = new FutureTask<>(() -> queue.run(call, () -> "sent"));
+    Supplier<String> timesOut =
+        () -> {
+          Thread thread = Thread.startVirtualThread(queued);
+          await().atMost(60, SECONDS).until(() -> thread.getState() == Thread.State.WAITING);
+          throw new RequestOutcomeUnknownException("no response in time");
+        };
 
-    assertRejected(run.resultAsync(LONG), "900 asynchronous waits for results");
-    assertThat(run.signalAsync("go", "1", null)).isNotDone();
+    assertThatThrownBy(() -> queue.run(call, timesOut)).hasMessage("no response in time");
+    assertThatThrownBy(() -> queued.get(60, SECONDS)).hasMessageContaining("was not sent");
   }
 
   /** Sends calls that leave less than 1 MiB of capacity, and returns the first. */

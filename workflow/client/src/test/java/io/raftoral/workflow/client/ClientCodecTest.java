@@ -133,6 +133,15 @@ class ClientCodecTest {
   static Stream<Request> requests() {
     return Stream.of(
         new Request.AwaitEnd("id"),
+        new Request.PollWaits(-7),
+        new Request.UpdateWaits(
+            -7,
+            true,
+            8,
+            List.of(
+                new Request.UpdateWaits.Added(1, new Request.AwaitEnd("id", 2), 3),
+                new Request.UpdateWaits.Added(4, new Request.AwaitUpdate("id", "r"), 5)),
+            List.of(6L)),
         new Request.Describe("ünïcödé 🚀"),
         new Request.Describe("id", 7),
         new Request.Diverged("id", 7, DIVERGENCE, "r"),

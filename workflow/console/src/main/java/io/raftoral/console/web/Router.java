@@ -193,6 +193,10 @@ public final class Router implements HttpServer.Handler {
 
   private static HttpAnswer answer(Problem problem) {
     Map<String, String> headers = new HashMap<>();
+    if (problem.status() == 429) {
+      // Rejected callers must not use up the connections either.
+      headers.put("Connection", "close");
+    }
     if (problem.retryable()) {
       headers.put("Retry-After", String.valueOf(RETRY_AFTER_SECONDS));
     }

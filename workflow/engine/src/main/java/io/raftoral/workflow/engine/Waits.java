@@ -12,7 +12,9 @@ import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Result;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -229,7 +231,7 @@ public final class Waits {
     /** The maximum number of waiters. Further ones are rejected. */
     static final int MAX_WAITERS = 1_000_000;
 
-    private final TreeMap<K, List<Waiter>> byKey = new TreeMap<>();
+    private final TreeMap<K, Set<Waiter>> byKey = new TreeMap<>();
     private int waiting;
 
     /**
@@ -265,14 +267,14 @@ public final class Waits {
                     + " requests are already waiting on this node; try again later"));
         return waiter;
       }
-      byKey.computeIfAbsent(key, any -> new ArrayList<>()).add(waiter);
+      byKey.computeIfAbsent(key, any -> LinkedHashSet.newLinkedHashSet(1)).add(waiter);
       waiting++;
       return waiter;
     }
 
     private synchronized void deregister(Waiter waiter) {
-      List<Waiter> same = byKey.get(waiter.key);
-      if (same != null && same.removeIf(other -> other == waiter)) {
+      Set<Waiter> same = byKey.get(waiter.key);
+      if (same != null && same.remove(waiter)) {
         waiting--;
         if (same.isEmpty()) {
           byKey.remove(waiter.key);
@@ -317,9 +319,9 @@ public final class Waits {
       return taken;
     }
 
-    private List<Waiter> flatten(Collection<List<Waiter>> lists) {
+    private List<Waiter> flatten(Collection<Set<Waiter>> sets) {
       List<Waiter> all = new ArrayList<>();
-      lists.forEach(all::addAll);
+      sets.forEach(all::addAll);
       return all;
     }
   }

@@ -62,7 +62,7 @@ final class NodeComponents {
   /**
    * The limit on waits for results, as a multiple of the request limit. A wait costs only memory.
    */
-  private static final int WAITS_PER_REQUEST = 16;
+  private static final int WAITS_PER_REQUEST = 32;
 
   /**
    * How long a shadow may delay reading its journal; eight times as long if hundreds of workflows

@@ -70,7 +70,11 @@ final class ReadRequests {
         respondWhenDone(clusterReads.localStatus(ask.brief()), pending, Answer.Node::new);
         failAtDeadline(pending, "the state's digest took too long");
       }
-      case Request.Command _, Request.Strict _, Request.OfOwner _, Request.OfWorker _ ->
+      case Request.Command _,
+          Request.Strict _,
+          Request.OfOwner _,
+          Request.OfWorker _,
+          Request.OfWaitSession _ ->
           throw new IllegalArgumentException(pending.request() + " is not a read-only request");
     }
   }

@@ -65,6 +65,9 @@ final class RequestServer implements RequestHandler {
    */
   private static final int MAX_WORKER_REQUESTS = 4_096;
 
+  /** How many requests of wait sessions may be in flight. Each client has at most two. */
+  private static final int MAX_SESSION_REQUESTS = 10_000;
+
   /**
    * The timeout of a command that this node itself sends to the leader. The caller retries after
    * it.
@@ -80,6 +83,7 @@ final class RequestServer implements RequestHandler {
   private final RequestThreads threads;
   private final ReadRequests reads;
   private final GatedReads gatedReads;
+  private final WaitSessions waitSessions;
   private final int maxRequests;
   private final int maxWaits;
   private final LatencyRecorder latencies;
@@ -90,6 +94,7 @@ final class RequestServer implements RequestHandler {
   private final AtomicInteger requests = new AtomicInteger();
   private final AtomicInteger waits = new AtomicInteger();
   private final AtomicInteger controlRequests = new AtomicInteger();
+  private final AtomicInteger sessionRequests = new AtomicInteger();
   private final AtomicInteger workerPolls = new AtomicInteger();
   private final AtomicInteger workerRequests = new AtomicInteger();
 
@@ -134,6 +139,12 @@ final class RequestServer implements RequestHandler {
     this.latencies = latencies;
     members.relayThroughLeader(() -> replica.role().leader());
     reads = new ReadRequests(replica, members, threads);
+    waitSessions =
+        new WaitSessions(
+            replica,
+            threads,
+            (wait, deadline) -> serve(wait, false, deadline),
+            WaitSessions.CHECK_MS);
     gatedReads = new GatedReads(replica, members, threads, reads);
     Measurements.refusalCauses().forEach(cause -> refusedStarts.put(cause, new LongAdder()));
   }
@@ -147,6 +158,11 @@ final class RequestServer implements RequestHandler {
       String why = members.self().name() + " cannot read the request: " + e.getMessage();
       send(reply, new Answer.Refused(Refusal.BAD_REQUEST, why));
       return;
+    }
+    if (call.request() instanceof Request.Wait
+        || call.request() instanceof Request.PollWaits
+        || call.request() instanceof Request.AwaitTasks) {
+      reply.markLongPoll();
     }
     long boundedMs = Math.min(timeoutMs, MAX_TIMEOUT_MS);
     long marginMs = Math.min(boundedMs / REPLY_MARGIN_DIVISOR, MAX_REPLY_MARGIN_MS);
@@ -175,7 +191,8 @@ final class RequestServer implements RequestHandler {
   CompletableFuture<Answer> serve(Request request, boolean forwarded, Deadline deadline) {
     long beganNanos = System.nanoTime();
     CompletableFuture<Answer> answer = admit(request, forwarded, deadline);
-    if (!forwarded) {
+    // The waits of a session are counted individually.
+    if (!forwarded && !(request instanceof Request.OfWaitSession)) {
       Futures.whenDone(
           answer,
           done -> recordMetrics(request.plain(), done, System.nanoTime() - beganNanos),
@@ -258,17 +275,27 @@ final class RequestServer implements RequestHandler {
     return read;
   }
 
+  /** The requests of one kind, which cannot displace those of other kinds. */
+  private record Quota(AtomicInteger inFlight, int limit) {}
+
+  private Quota quotaOf(Request request) {
+    return switch (request) {
+      case Request.Wait _ -> new Quota(waits, maxWaits);
+      case Request.OfWaitSession _ -> new Quota(sessionRequests, MAX_SESSION_REQUESTS);
+      case Request.AwaitTasks _ -> new Quota(workerPolls, MAX_WORKER_REQUESTS);
+      case Request.OfWorker _ -> new Quota(workerRequests, MAX_WORKER_REQUESTS);
+      default ->
+          Members.isControl(request)
+              ? new Quota(controlRequests, MAX_CONTROL_REQUESTS)
+              : new Quota(requests, maxRequests);
+    };
+  }
+
   private CompletableFuture<Answer> admit(Request request, boolean forwarded, Deadline deadline) {
-    boolean waiting = request instanceof Request.AwaitEnd || request instanceof Request.AwaitUpdate;
-    boolean control = Members.isControl(request);
-    boolean worker = request instanceof Request.OfWorker;
-    AtomicInteger ofWorkers = request instanceof Request.AwaitTasks ? workerPolls : workerRequests;
-    AtomicInteger count =
-        control ? controlRequests : worker ? ofWorkers : waiting ? waits : requests;
-    int limit =
-        control
-            ? MAX_CONTROL_REQUESTS
-            : worker ? MAX_WORKER_REQUESTS : waiting ? maxWaits : maxRequests;
+    boolean waiting = request instanceof Request.Wait;
+    Quota quota = quotaOf(request);
+    AtomicInteger count = quota.inFlight;
+    int limit = quota.limit;
     if (count.incrementAndGet() > limit) {
       count.decrementAndGet();
       return CompletableFuture.completedFuture(
@@ -353,6 +380,8 @@ final class RequestServer implements RequestHandler {
               call.answer()::complete,
               failure -> call.answer().complete(RequestThreads.refusal(failure)));
       case Request.OfWorker worker -> serveWorker(worker, call);
+      case Request.OfWaitSession session ->
+          waitSessions.serve(session, call.deadline(), call.answer());
       default -> gatedReads.serve(call);
     }
   }
@@ -525,6 +554,7 @@ final class RequestServer implements RequestHandler {
       case Request.Describe describe -> "the description of \"" + describe.workflowId() + "\"";
       case Request.History history -> "the history of \"" + history.workflowId() + "\"";
       case Request.Replicas replicas -> "the replicas of \"" + replicas.workflowId() + "\"";
+      case Request.OfWaitSession _ -> "results";
       case Request.TakeBackup _ -> "a backup";
       case Request.ListRuns _ -> "a list of runs";
       case Request.Search _ -> "a search for runs";

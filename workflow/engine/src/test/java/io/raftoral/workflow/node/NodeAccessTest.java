@@ -72,6 +72,7 @@ class NodeAccessTest extends NodeOfThree {
       ExtendLease: member
       History: member operator reader service
       ListRuns: member operator reader service
+      PollWaits: member operator reader service
       PutQueue: member operator
       Query: member operator reader service
       Query settle: member
@@ -89,6 +90,7 @@ class NodeAccessTest extends NodeOfThree {
       StartAgain: member operator service starter
       StartAgain update: member operator service
       TakeBackup: member operator
+      UpdateWaits: member operator reader service
       """;
 
   private static final CertificateIdentity MEMBER = CertificateIdentity.node("c", "n2");

@@ -1,0 +1,81 @@
+package io.raftoral.workflow.client;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnsafeByteOperations;
+import io.raftoral.proto.v1.ClientProto;
+import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Request;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Encodes and decodes the messages of wait sessions. */
+final class WaitCodec {
+  private WaitCodec() {}
+
+  static ClientProto.UpdateWaits encode(Request.UpdateWaits update) {
+    ClientProto.UpdateWaits.Builder out =
+        ClientProto.UpdateWaits.newBuilder()
+            .setSession(update.session())
+            .setOpens(update.opens())
+            .setReplaces(update.replaces())
+            .addAllRemoved(update.removed());
+    for (Request.UpdateWaits.Added added : update.added()) {
+      var entry = out.addAddedBuilder().setNumber(added.number()).setTimeoutMs(added.timeoutMs());
+      switch (added.request()) {
+        case Request.AwaitEnd end ->
+            entry.getEndBuilder().setWorkflowId(end.workflowId()).setRun(end.run());
+        case Request.AwaitUpdate result ->
+            entry
+                .getUpdateBuilder()
+                .setWorkflowId(result.workflowId())
+                .setRequestId(result.requestId());
+      }
+    }
+    return out.build();
+  }
+
+  static Request.UpdateWaits decode(ClientProto.UpdateWaits in)
+      throws InvalidProtocolBufferException {
+    if (Math.max(in.getAddedCount(), in.getRemovedCount()) > Request.UpdateWaits.MAX_CHANGES) {
+      throw new InvalidProtocolBufferException(
+          "a request may add or remove at most " + Request.UpdateWaits.MAX_CHANGES + " waits");
+    }
+    List<Request.UpdateWaits.Added> added = new ArrayList<>();
+    for (ClientProto.UpdateWaits.Added entry : in.getAddedList()) {
+      Request.Wait wait =
+          switch (entry.getRequestCase()) {
+            case END ->
+                new Request.AwaitEnd(entry.getEnd().getWorkflowId(), entry.getEnd().getRun());
+            case UPDATE ->
+                new Request.AwaitUpdate(
+                    entry.getUpdate().getWorkflowId(), entry.getUpdate().getRequestId());
+            case REQUEST_NOT_SET ->
+                throw new InvalidProtocolBufferException("a wait needs a newer release");
+          };
+      added.add(
+          new Request.UpdateWaits.Added(
+              entry.getNumber(), wait, Math.max(1, entry.getTimeoutMs())));
+    }
+    return new Request.UpdateWaits(
+        in.getSession(), in.getOpens(), in.getReplaces(), added, in.getRemovedList());
+  }
+
+  static ClientProto.EndedWaits encode(Answer.EndedWaits ended) {
+    ClientProto.EndedWaits.Builder out = ClientProto.EndedWaits.newBuilder();
+    for (Answer.EndedWaits.Entry entry : ended.entries()) {
+      out.addEntriesBuilder()
+          .setNumber(entry.number())
+          .setReply(UnsafeByteOperations.unsafeWrap(entry.reply()));
+    }
+    return out.build();
+  }
+
+  static Answer.EndedWaits decode(ClientProto.EndedWaits in) {
+    return new Answer.EndedWaits(
+        in.getEntriesList().stream()
+            .map(
+                entry ->
+                    new Answer.EndedWaits.Entry(entry.getNumber(), entry.getReply().toByteArray()))
+            .toList());
+  }
+}
