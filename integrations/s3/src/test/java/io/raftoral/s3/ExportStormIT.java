@@ -85,7 +85,7 @@ class ExportStormIT {
     }
   }
 
-  /** Kills the leader, together with no destination, either one or both. */
+  /** Kills the leader, together with both destinations, either one or none. */
   private void disturb(int round, RaftoralClient client, DatabaseServer postgres, SeaweedFs s3)
       throws IOException {
     awaitOrders(30);
@@ -94,8 +94,8 @@ class ExportStormIT {
             client.start(
                 ExportStormNode.DOCUMENT, "document-" + round, "a".repeat(DOCUMENT_CHARS)));
     awaitOrders(5 + round * 17 % 50);
-    boolean killsDatabase = round % 2 == 1;
-    boolean killsBucket = round % 4 >= 2;
+    boolean killsDatabase = round % 2 == 0;
+    boolean killsBucket = round % 4 < 2;
     if (killsDatabase) {
       postgres.kill();
     }
