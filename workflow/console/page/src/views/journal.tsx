@@ -142,6 +142,7 @@ function EntryRow({ entry, run, open, onToggle, onRestart }: RowProps): JSX.Elem
           <button type="button" class="link" aria-expanded={open} onClick={onToggle}>
             {entry.kind} <Text value={entry.name} max={80} />
           </button>
+          {entry.worker !== undefined && <span class="muted"> on {entry.worker}</span>}
         </td>
         <td class="wide">
           <ShortValue value={entry.value} />
