@@ -1,6 +1,7 @@
 package io.raftoral.transport;
 
 import io.netty.channel.EventLoop;
+import io.netty.channel.EventLoopGroup;
 import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.TimeUnit;
@@ -18,7 +19,9 @@ public final class EventLoops {
   /** Creates a loop with its own daemon thread. */
   @SuppressWarnings("deprecation") // Netty 4.1 lacks the replacement
   public static EventLoop create(String name) {
-    return new NioEventLoopGroup(1, new DefaultThreadFactory(name, true)).next();
+    // Through the interface, because the class's next() has another return type in 4.2.
+    EventLoopGroup group = new NioEventLoopGroup(1, new DefaultThreadFactory(name, true));
+    return group.next();
   }
 
   /** Acquires the reference-counted loop shared by all client channels in this process. */

@@ -12,10 +12,7 @@ import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.Tls;
-import java.io.IOException;
 import java.io.InputStream;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -41,7 +38,7 @@ class ClusterTest {
   @Test
   void aWorkflowRunsOnThreeTlsNodesAndSurvivesOne(@TempDir Path directory) throws Exception {
     Certificates.write(directory);
-    List<String> addresses = freeAddresses(4);
+    List<String> addresses = Addresses.free(4);
     String console = addresses.removeLast();
     List<RaftoralNode> nodes = new ArrayList<>();
     try (RaftoralClient client =
@@ -79,7 +76,7 @@ class ClusterTest {
   @Test
   void threeTlsServersTakeSnapshotsAndRestart(@TempDir Path directory) throws Exception {
     Certificates.write(directory);
-    String peers = peers(freeAddresses(3));
+    String peers = peers(Addresses.free(3));
     for (String expected : List.of("x", "xx")) {
       List<RaftServer> servers = new ArrayList<>();
       try {
@@ -108,18 +105,6 @@ class ClusterTest {
 
   private static String peers(List<String> addresses) {
     return "n1=%s,n2=%s,n3=%s".formatted(addresses.toArray());
-  }
-
-  static List<String> freeAddresses(int count) throws IOException {
-    if (count == 0) {
-      return new ArrayList<>();
-    }
-    // Each socket stays open until all ports are chosen, so that they differ.
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      List<String> addresses = freeAddresses(count - 1);
-      addresses.add("127.0.0.1:" + socket.getLocalPort());
-      return addresses;
-    }
   }
 
   /** Their replicas compare what today's libraries write with what was written then. */

@@ -70,7 +70,7 @@ public final class Service {
     if (args[1].equals("server")) {
       try (RaftServer server =
           RaftServer.builder("n1")
-              .peers("n1=" + ClusterTest.freeAddresses(1).getFirst())
+              .peers("n1=" + Addresses.free(1).getFirst())
               .dataDir(directory)
               .stateMachine(new Appender())
               .start()) {

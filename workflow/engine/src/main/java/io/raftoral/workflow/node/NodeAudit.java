@@ -86,7 +86,7 @@ final class NodeAudit {
       Supplier<CompletableFuture<Answer>> execution) {
     Logger log = loggerOf(request);
     Level level = writer == null && routine.equals(log) ? Level.DEBUG : Level.INFO;
-    if (log == null || !log.isEnabledForLevel(level)) {
+    if (log == null || !(level == Level.DEBUG ? log.isDebugEnabled() : log.isInfoEnabled())) {
       return execution.get();
     }
     int cost = bytes + OVERHEAD_BYTES;
