@@ -14,7 +14,8 @@ COPY --from=layers /build/layers/application/ ./
 # Kubernetes can verify runAsNonRoot only for a numeric user.
 USER 1000:1000
 # RocksDB and the network buffers are outside the heap, so the heap gets half of the memory limit.
-ENV JDK_JAVA_OPTIONS="-XX:MaxRAMPercentage=50 -XX:MaxDirectMemorySize=256m"
+# A replaced pod has a new address, so the JVM caches DNS results for 2 s instead of 30 s.
+ENV JDK_JAVA_OPTIONS="-XX:MaxRAMPercentage=50 -XX:MaxDirectMemorySize=256m -Dsun.net.inetaddr.ttl=2"
 ENV RAFTORAL_DATADIR=/data
 EXPOSE 8080
 # Without a shell, the JVM receives SIGTERM and shuts down gracefully.

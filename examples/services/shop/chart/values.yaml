@@ -24,12 +24,10 @@ encryption:
 env: []
 
 nodes:
-  # Changing this on an existing cluster needs `raftoral cluster add` or `remove`, and join: true.
+  # An upgrade or a rollback adds and removes the members.
   count: 3
-  # Whether empty nodes join the existing cluster instead of bootstrapping one.
-  join: false
-  # "all" creates a cluster only if every volume is empty. Set "never" after the installation, to also cover losing all volumes.
-  bootstrap: all
+  # "all" creates a cluster if every volume is empty, and "never" does not. "auto" is "all" until an upgrade finds a ready node.
+  bootstrap: auto
   # "required" keeps nodes on different machines. "preferred" also works on a single machine.
   antiAffinity: required
   storage:
@@ -41,6 +39,13 @@ nodes:
     limits: { memory: 2Gi }
   nodeSelector: {}
   tolerations: []
+  podAnnotations: {}
+  # An existing service account. Without one, pods get no API token.
+  serviceAccountName: ""
+  # These three have the format of a pod's fields.
+  initContainers: []
+  volumes: []
+  volumeMounts: []
 
 workers:
   # Without workers, the nodes execute the tasks.
@@ -61,6 +66,37 @@ workers:
     limits: { memory: 1Gi }
   nodeSelector: {}
   tolerations: []
+  podAnnotations: {}
+  serviceAccountName: ""
+  initContainers: []
+  volumes: []
+  volumeMounts: []
+
+backup:
+  # Enables scheduled backups: an existing ReadWriteMany volume claim that user 1000 can write to.
+  claimName: ""
+  schedule: "0 * * * *"
+  # The number of backups to keep.
+  keep: 48
+  timeoutSeconds: 3000
+
+restore:
+  # A file on the backup volume. Setting or changing this replaces the cluster's state, once.
+  from: ""
+
+# The jobs that change the members, take backups and request restores. They run in the nodes' image.
+jobs:
+  # Where the image has Raftoral's jars, or a jar whose manifest lists them.
+  classPath: /app/*
+  # The name of their certificate in tls.secretName.
+  certificate: client
+  resources:
+    requests: { cpu: 100m, memory: 512Mi }
+    limits: { memory: 512Mi }
+  nodeSelector: {}
+  tolerations: []
+  podAnnotations: {}
+  serviceAccountName: ""
 
 # The termination grace period of each pod is computed from these.
 shutdown:

@@ -13,11 +13,13 @@
   valueFrom: { fieldRef: { fieldPath: metadata.name } }
 - { name: RAFTORAL_LISTEN, value: "0.0.0.0:7101" }
 - { name: RAFTORAL_ADVERTISE, value: "$(RAFTORAL_NODE){{ include "shop.addressSuffix" .root }}" }
-{{- if $values.nodes.join }}
-- { name: RAFTORAL_JOIN, value: {{ include "shop.addresses" .root | quote }} }
-{{- else }}
-- { name: RAFTORAL_PEERS, value: {{ include "shop.peers" .root | quote }} }
-- { name: RAFTORAL_BOOTSTRAP, value: {{ $values.nodes.bootstrap | default "all" }} }
+- { name: RAFTORAL_KUBERNETES_MANAGED, value: "true" }
+- name: RAFTORAL_PEERS
+  valueFrom: { configMapKeyRef: { name: {{ .root.Release.Name }}-cluster, key: peers } }
+- name: RAFTORAL_BOOTSTRAP
+  valueFrom: { configMapKeyRef: { name: {{ .root.Release.Name }}-cluster, key: bootstrap } }
+{{- if $values.restore.from }}
+- { name: RAFTORAL_KUBERNETES_RESTOREREQUEST, value: {{ include "shop.restoreRequest" .root | quote }} }
 {{- end }}
 - { name: RAFTORAL_DATADIR, value: /data }
 {{- /* A build that cannot replay the open runs stays unready, which stops the rollout. */}}
@@ -25,7 +27,8 @@
 - { name: RAFTORAL_SHUTDOWN_DRAINTIMEOUT, value: "{{ $values.shutdown.sideEffectsSeconds }}s" }
 {{- else }}
 - { name: RAFTORAL_MODE, value: client }
-- { name: RAFTORAL_CLIENT_ADDRESSES, value: {{ include "shop.addresses" .root | quote }} }
+- name: RAFTORAL_CLIENT_ADDRESSES
+  valueFrom: { configMapKeyRef: { name: {{ .root.Release.Name }}-cluster, key: addresses } }
 {{- end }}
 {{- if and $node $values.workers.enabled }}
 - { name: RAFTORAL_WORKER_ENABLED, value: "false" }

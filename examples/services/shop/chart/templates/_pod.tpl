@@ -12,43 +12,14 @@ metadata:
   labels:
     {{- include "shop.labels" . | nindent 4 }}
   annotations:
-    prometheus.io/scrape: "true"
-    prometheus.io/port: "8081"
-    prometheus.io/path: /actuator/prometheus
+    {{- $scrape := dict "prometheus.io/scrape" "true" "prometheus.io/port" "8081" "prometheus.io/path" "/actuator/prometheus" }}
+    {{- mergeOverwrite $scrape ($own.podAnnotations | default dict) | toYaml | nindent 4 }}
 spec:
   terminationGracePeriodSeconds: {{ $grace }}
-  automountServiceAccountToken: false
-  {{- /* Spring would read the variables of a Service named raftoral-peers as properties. */}}
-  enableServiceLinks: false
-  securityContext:
-    runAsNonRoot: true
-    runAsUser: 1000
-    runAsGroup: 1000
-    fsGroup: 1000
-    fsGroupChangePolicy: OnRootMismatch
-    seccompProfile: { type: RuntimeDefault }
-  {{- with $values.image.pullSecrets }}
-  imagePullSecrets:
-    {{- range . }}
-    - name: {{ quote . }}
-    {{- end }}
-  {{- end }}
-  {{- with $own.nodeSelector }}
-  nodeSelector:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-  {{- with $own.tolerations }}
-  tolerations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "shop.podSettings" (dict "root" .root "own" $own) | nindent 2 }}
   containers:
     - name: {{ .role }}
-      image: {{ include "shop.image" . | quote }}
-      imagePullPolicy: {{ $values.image.pullPolicy }}
-      securityContext:
-        allowPrivilegeEscalation: false
-        readOnlyRootFilesystem: true
-        capabilities: { drop: [ALL] }
+      {{- include "shop.containerSettings" . | nindent 6 }}
       env:
         {{- include "shop.env" . | nindent 8 }}
         {{- with $values.env }}
@@ -92,18 +63,34 @@ spec:
         {{- if $values.encryption.secretName }}
         - { name: encryption, mountPath: /secrets/encryption, readOnly: true }
         {{- end }}
+        {{- if and $node $values.restore.from }}
+        - { name: backups, mountPath: /backups }
+        {{- end }}
+        {{- with $own.volumeMounts }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
   volumes:
     - { name: tmp, emptyDir: {} }
+    {{- if and $node $values.restore.from }}
+    - { name: backups, persistentVolumeClaim: { claimName: {{ $values.backup.claimName | quote }} } }
+    {{- end }}
+    {{- with $own.volumes }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
     {{- with $values.tls.secretName }}
     - name: tls
       secret:
         secretName: {{ quote . }}
         defaultMode: 288 {{- /* 0440 */}}
+        {{- if $node }}
+        {{- /* The items cover the largest cluster, so that scaling restarts no pod. A node without its certificate fails to start. */}}
+        optional: true
+        {{- end }}
         {{- /* Workers get no node keys, and no pod gets the CA's key if the Secret contains it. */}}
         items:
           - { key: ca.pem, path: ca.pem }
           {{- if $node }}
-          {{- range $i := until (int $values.nodes.count) }}
+          {{- range $i := until 7 }}
           {{- $name := printf "%s-%d" $.root.Release.Name $i }}
           - { key: {{ $name }}.pem, path: {{ $name }}.pem }
           - { key: {{ $name }}.key, path: {{ $name }}.key }

@@ -5,10 +5,6 @@ metadata:
   name: {{ .Release.Name | quote }}
   labels:
     {{- include "shop.labels" $nodes | nindent 4 }}
-  {{- if not .Values.nodes.join }}
-  annotations:
-    raftoral.io/initial-members: {{ .Values.nodes.count | quote }}
-  {{- end }}
 spec:
   serviceName: {{ .Release.Name }}-nodes
   replicas: {{ .Values.nodes.count }}

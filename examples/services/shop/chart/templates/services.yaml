@@ -26,3 +26,16 @@ spec:
     {{- include "shop.selector" $nodes | nindent 4 }}
   ports:
     - { name: http, port: 80, targetPort: http }
+---
+# Its IP address never changes, so workers reach a replaced node through it while DNS caches still have the old pod's address.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .Release.Name }}-client
+  labels:
+    {{- include "shop.labels" $nodes | nindent 4 }}
+spec:
+  selector:
+    {{- include "shop.selector" $nodes | nindent 4 }}
+  ports:
+    - { name: raftoral, port: 7101, targetPort: raftoral }

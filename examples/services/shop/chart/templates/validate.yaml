@@ -23,7 +23,7 @@
 {{- end }}
 
 {{- /* Spring ignores case and underscores when it maps a variable to a property. */ -}}
-{{- $reserved := list "RAFTORALPEERS" "RAFTORALJOIN" "RAFTORALINSECURE" }}
+{{- $reserved := list "RAFTORALKUBERNETESRESTOREREQUEST" "RAFTORALJOIN" "RAFTORALINSECURE" }}
 {{- range $role := list "node" "worker" }}
 {{- range include "shop.env" (dict "root" $ "role" $role) | fromYamlArray }}
 {{- $reserved = append $reserved (replace "_" "" .name) }}
@@ -35,10 +35,14 @@
 {{- end }}
 {{- end }}
 
-{{- /* Data directories record the initial members, so the peer list must never change. lookup finds nothing in `helm template`. */ -}}
-{{- $deployed := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
-{{- if and $deployed (not .Values.nodes.join) }}
-{{- if ne (dig "metadata" "annotations" "raftoral.io/initial-members" "" $deployed) (toString .Values.nodes.count) }}
-{{- fail "nodes.count differs from the initial members, or the membership has changed. Use `raftoral cluster add` or `remove`, and set nodes.join=true from then on." }}
+{{- if and (ne .Values.backup.schedule "0 * * * *") (not .Values.backup.claimName) }}
+{{- fail "Set backup.claimName: backup.schedule has no effect without a volume for the backups." }}
 {{- end }}
+{{- if and .Values.restore.from (not .Values.backup.claimName) }}
+{{- fail "Set backup.claimName to the volume claim that has the file in restore.from." }}
+{{- end }}
+
+{{- $deployed := include "shop.deployed" . | fromYaml }}
+{{- if and $deployed.replicas (not $deployed.managed) (ne (int $deployed.replicas) (int .Values.nodes.count)) }}
+{{- fail (printf "Upgrade to this version of the chart with nodes.count=%d first, and change the count afterwards." (int $deployed.replicas)) }}
 {{- end }}

@@ -18,6 +18,21 @@ spec:
       app.kubernetes.io/instance: "shop"
       app.kubernetes.io/component: node
 ---
+# Source: shop/templates/cluster.yaml
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: shop-cluster
+  labels:
+    app.kubernetes.io/name: shop
+    app.kubernetes.io/instance: "shop"
+    app.kubernetes.io/managed-by: Helm
+data:
+  peers: "shop-0=shop-0.shop-nodes.orders.svc:7101,shop-1=shop-1.shop-nodes.orders.svc:7101,shop-2=shop-2.shop-nodes.orders.svc:7101"
+  addresses: "shop-client.orders.svc:7101,shop-0.shop-nodes.orders.svc:7101,shop-1.shop-nodes.orders.svc:7101,shop-2.shop-nodes.orders.svc:7101"
+  bootstrap: all
+  restoreFrom: ""
+---
 # Source: shop/templates/services.yaml
 apiVersion: v1
 kind: Service
@@ -58,6 +73,25 @@ spec:
   ports:
     - { name: http, port: 80, targetPort: http }
 ---
+# Source: shop/templates/services.yaml
+# Its IP address never changes, so workers reach a replaced node through it while DNS caches still have the old pod's address.
+apiVersion: v1
+kind: Service
+metadata:
+  name: shop-client
+  labels:
+    app.kubernetes.io/name: shop
+    app.kubernetes.io/instance: "shop"
+    app.kubernetes.io/component: node
+    app.kubernetes.io/managed-by: Helm
+spec:
+  selector:
+    app.kubernetes.io/name: shop
+    app.kubernetes.io/instance: "shop"
+    app.kubernetes.io/component: node
+  ports:
+    - { name: raftoral, port: 7101, targetPort: raftoral }
+---
 # Source: shop/templates/workers.yaml
 apiVersion: apps/v1
 kind: Deployment
@@ -82,9 +116,9 @@ spec:
         app.kubernetes.io/component: worker
         app.kubernetes.io/managed-by: Helm
       annotations:
-        prometheus.io/scrape: "true"
-        prometheus.io/port: "8081"
         prometheus.io/path: /actuator/prometheus
+        prometheus.io/port: "8081"
+        prometheus.io/scrape: "true"
     spec:
       terminationGracePeriodSeconds: 65
       automountServiceAccountToken: false
@@ -112,7 +146,8 @@ spec:
             - { name: SPRING_LIFECYCLE_TIMEOUTPERSHUTDOWNPHASE, value: "30s" }
             - { name: RAFTORAL_CLUSTER, value: "shop" }
             - { name: RAFTORAL_MODE, value: client }
-            - { name: RAFTORAL_CLIENT_ADDRESSES, value: "shop-0.shop-nodes.orders.svc:7101,shop-1.shop-nodes.orders.svc:7101,shop-2.shop-nodes.orders.svc:7101" }
+            - name: RAFTORAL_CLIENT_ADDRESSES
+              valueFrom: { configMapKeyRef: { name: shop-cluster, key: addresses } }
             - { name: RAFTORAL_WORKER_CONCURRENCY, value: "8" }
             - { name: RAFTORAL_WORKER_SHUTDOWNTIMEOUT, value: "20s" }
             - { name: RAFTORAL_INSECURE, value: "true" }
@@ -176,8 +211,6 @@ metadata:
     app.kubernetes.io/instance: "shop"
     app.kubernetes.io/component: node
     app.kubernetes.io/managed-by: Helm
-  annotations:
-    raftoral.io/initial-members: "3"
 spec:
   serviceName: shop-nodes
   replicas: 3
@@ -197,9 +230,9 @@ spec:
         app.kubernetes.io/component: node
         app.kubernetes.io/managed-by: Helm
       annotations:
-        prometheus.io/scrape: "true"
-        prometheus.io/port: "8081"
         prometheus.io/path: /actuator/prometheus
+        prometheus.io/port: "8081"
+        prometheus.io/scrape: "true"
     spec:
       terminationGracePeriodSeconds: 75
       automountServiceAccountToken: false
@@ -230,8 +263,11 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - { name: RAFTORAL_LISTEN, value: "0.0.0.0:7101" }
             - { name: RAFTORAL_ADVERTISE, value: "$(RAFTORAL_NODE).shop-nodes.orders.svc:7101" }
-            - { name: RAFTORAL_PEERS, value: "shop-0=shop-0.shop-nodes.orders.svc:7101,shop-1=shop-1.shop-nodes.orders.svc:7101,shop-2=shop-2.shop-nodes.orders.svc:7101" }
-            - { name: RAFTORAL_BOOTSTRAP, value: all }
+            - { name: RAFTORAL_KUBERNETES_MANAGED, value: "true" }
+            - name: RAFTORAL_PEERS
+              valueFrom: { configMapKeyRef: { name: shop-cluster, key: peers } }
+            - name: RAFTORAL_BOOTSTRAP
+              valueFrom: { configMapKeyRef: { name: shop-cluster, key: bootstrap } }
             - { name: RAFTORAL_DATADIR, value: /data }
             - { name: RAFTORAL_REPLAYCHECK, value: enforce }
             - { name: RAFTORAL_SHUTDOWN_DRAINTIMEOUT, value: "20s" }
@@ -293,3 +329,75 @@ spec:
         resources:
           requests:
             storage: 10Gi
+---
+# Source: shop/templates/hooks.yaml
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: shop-members
+  labels:
+    app.kubernetes.io/name: shop
+    app.kubernetes.io/instance: "shop"
+    app.kubernetes.io/component: members
+    app.kubernetes.io/managed-by: Helm
+  annotations:
+    helm.sh/hook: pre-upgrade,pre-rollback
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-output-log-policy: hook-failed
+spec:
+  backoffLimit: 0
+  # Less than Helm's default timeout, so that the members do not change after it has given up.
+  activeDeadlineSeconds: 280
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: shop
+        app.kubernetes.io/instance: "shop"
+        app.kubernetes.io/component: members
+        app.kubernetes.io/managed-by: Helm
+    spec:
+      restartPolicy: Never
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        runAsGroup: 1000
+        fsGroup: 1000
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
+      containers:
+        - name: members
+          image: "shop:1"
+          imagePullPolicy: IfNotPresent
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          command:
+            - java
+            - -XX:TieredStopAtLevel=1
+            - --enable-native-access=ALL-UNNAMED
+            - --sun-misc-unsafe-memory-access=allow
+            - -Dslf4j.provider=org.slf4j.helpers.NOP_FallbackServiceProvider
+            - -Dslf4j.internal.verbosity=WARN
+            - -cp
+            - "/app/*"
+            - io.raftoral.workflow.node.kubernetes.ChartJobs
+            - members
+          env:
+            - { name: RAFTORAL_CLUSTER, value: "shop" }
+            - { name: RAFTORAL_PEERS, value: "shop-0=shop-0.shop-nodes.orders.svc:7101,shop-1=shop-1.shop-nodes.orders.svc:7101,shop-2=shop-2.shop-nodes.orders.svc:7101" }
+            - { name: RAFTORAL_INSECURE, value: "true" }
+            - name: RAFTORAL_DEPLOYED_PEERS
+              valueFrom: { configMapKeyRef: { name: shop-cluster, key: peers, optional: true } }
+          resources:
+            limits:
+              memory: 512Mi
+            requests:
+              cpu: 100m
+              memory: 512Mi
+          volumeMounts:
+            - { name: tmp, mountPath: /tmp }
+      volumes:
+        - { name: tmp, emptyDir: {} }

@@ -30,11 +30,12 @@ import org.jspecify.annotations.Nullable;
  * DIR/state/     the applied state (RocksDB)
  * DIR/filling    exists while a backup is being restored into the directory
  * DIR/superseded why the node must not start: its cluster was bootstrapped by mistake
+ * DIR/retired/   data that the node no longer uses; see {@link RetiredData}
  * DIR/*.created  left by each store once it exists, so that its absence is noticed
  * </pre>
  */
 public final class DataDirectory implements AutoCloseable {
-  private static final String LOCK = "lock";
+  static final String LOCK = "lock";
   private static final String IDENTITY = "identity";
   private static final String IDENTITY_TEMPORARY = "identity.new";
   private static final String LIFE = "life";
@@ -50,10 +51,10 @@ public final class DataDirectory implements AutoCloseable {
   private static final String CREATED = ".created";
 
   /**
-   * Files allowed in a directory without an identity: leftovers of an interrupted first start or of
+   * Files allowed in a directory without an identity: retired data, and leftovers of an interrupted first start or of
    * mkfs.
    */
-  private static final Set<String> HARMLESS = Set.of(LOCK, IDENTITY_TEMPORARY, "lost+found");
+  private static final Set<String> HARMLESS = Set.of(LOCK, IDENTITY_TEMPORARY, "lost+found", RetiredData.DIRECTORY);
 
   private final Path directory;
   private final Identity identity;
@@ -131,13 +132,20 @@ public final class DataDirectory implements AutoCloseable {
 
   /** Removes the leftovers of an interrupted restore, but keeps the lock and the marker. */
   private static void clear(Path directory) throws IOException {
-    try (Stream<Path> all = Files.walk(directory)) {
-      Set<Path> kept = Set.of(directory, directory.resolve(LOCK), directory.resolve(FILLING));
-      for (Path each :
-          all.sorted(Comparator.reverseOrder()).filter(path -> !kept.contains(path)).toList()) {
-        Files.delete(each);
+    for (String name : strangers(directory)) {
+      if (!name.equals(FILLING)) {
+        try (Stream<Path> all = Files.walk(directory.resolve(name))) {
+          for (Path each : all.sorted(Comparator.reverseOrder()).toList()) {
+            Files.delete(each);
+          }
+        }
       }
     }
+  }
+
+  /** Returns whether {@link #fill} has started in a directory, but has not completed. */
+  public static boolean isPartlyFilled(Path directory) {
+    return Files.exists(directory.resolve(FILLING));
   }
 
   /**
@@ -303,6 +311,12 @@ public final class DataDirectory implements AutoCloseable {
               + directory
               + " holds an incomplete restore from a backup; restore it again");
     }
+    if (Files.exists(RetiredData.incomplete(directory))) {
+      throw new StorageException(
+          StorageException.Kind.DAMAGED,
+          "data directory " + directory + " was partly moved to " + RetiredData.incomplete(directory)
+              + "; move those files back and delete that directory, or use an empty data directory");
+    }
     Path superseded = directory.resolve(SUPERSEDED);
     if (Files.exists(superseded)) {
       throw new StorageException(
@@ -344,7 +358,7 @@ public final class DataDirectory implements AutoCloseable {
     return identity;
   }
 
-  private static List<String> strangers(Path directory) throws IOException {
+  static List<String> strangers(Path directory) throws IOException {
     return names(directory).stream().filter(name -> !HARMLESS.contains(name)).toList();
   }
 

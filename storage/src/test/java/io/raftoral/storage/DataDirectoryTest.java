@@ -57,6 +57,40 @@ class DataDirectoryTest {
   }
 
   @Test
+  void retiredDataSurvivesARepeatedRestoreAndADiscard() throws IOException {
+    DataDirectory.open(directory, N1).close();
+    Path retired = RetiredData.retire(directory);
+    Identity restored = N1.withOrigin("backup");
+    assertThatThrownBy(() -> DataDirectory.fill(directory, restored, _ -> { throw new IllegalStateException("crash"); })).hasMessage("crash");
+    assertThat(DataDirectory.isPartlyFilled(directory)).isTrue();
+    DataDirectory.fill(directory, restored, _ -> {});
+    RetiredData.discard(directory);
+
+    assertThat(DataDirectory.isOwned(directory)).isFalse();
+    assertThat(directory.resolve("retired").toFile().list()).containsExactly("1");
+    assertThat(DataDirectory.readIdentity(retired)).isEqualTo(N1);
+  }
+
+  @Test
+  void partlyRetiredDataCannotBeOpened() throws IOException {
+    DataDirectory.open(directory, N1).close();
+    Files.createDirectories(RetiredData.incomplete(directory).resolve("log"));
+    assertRefused(Kind.DAMAGED, directory, () -> DataDirectory.open(directory, N1));
+
+    RetiredData.completeInterrupted(directory);
+    assertThat(directory.resolve("retired/1").toFile().list()).containsExactlyInAnyOrder("identity", "log");
+    DataDirectory.open(directory, identity("shop", "n2", 2)).close();
+  }
+
+  @Test
+  void theDataOfARunningNodeCannotBeDiscarded() {
+    try (DataDirectory data = DataDirectory.open(directory, N1)) {
+      assertThatThrownBy(() -> RetiredData.discard(directory)).isInstanceOf(StorageException.class);
+      assertThat(data.isThere()).isTrue();
+    }
+  }
+
+  @Test
   void preservesNamesWithSpacesAndUnicode() {
     Identity odd =
         new Identity("Laden Süd 二", "n 1", 7, new TreeMap<>(Map.of("n 1", 7L, "crc32c 9", 8L)));

@@ -53,6 +53,14 @@ public interface Worker extends AutoCloseable {
   /** Returns the worker's name. */
   String name();
 
+  /**
+   * Returns whether the worker has reached a node since it started, for use in a readiness probe.
+   * It stays true during a later outage.
+   */
+  default boolean hasConnected() {
+    return true;
+  }
+
   /** Returns how many tasks the worker is executing. */
   int running();
 

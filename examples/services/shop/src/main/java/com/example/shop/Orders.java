@@ -1,5 +1,7 @@
 package com.example.shop;
 
+import org.springframework.http.ResponseEntity;
+import io.raftoral.workflow.NodeStoppedException;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
@@ -11,7 +13,6 @@ import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PutMapping;
 import org.springframework.web.bind.annotation.RequestParam;
-import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
 
 /** Orders by their ids: a request that is repeated, at whichever instance, finds the run of the first one. */
@@ -34,9 +35,9 @@ class Orders {
   }
 
   /** Sending the same order again is safe, whatever has become of the first try. */
-  @ExceptionHandler({RefusedException.class, RequestOutcomeUnknownException.class, StillRunningException.class})
-  @ResponseStatus(HttpStatus.SERVICE_UNAVAILABLE)
-  String tryAgain(RaftoralException notNow) {
-    return notNow.getMessage();
+  @ExceptionHandler({NodeStoppedException.class, RefusedException.class, RequestOutcomeUnknownException.class, StillRunningException.class})
+  ResponseEntity<String> failed(RaftoralException e) {
+    boolean unknown = e instanceof RefusedException refused && refused.code() == RefusedException.Code.UNKNOWN_WORKFLOW;
+    return ResponseEntity.status(unknown ? HttpStatus.NOT_FOUND : HttpStatus.SERVICE_UNAVAILABLE).body(e.getMessage());
   }
 }

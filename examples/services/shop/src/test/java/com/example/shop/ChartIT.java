@@ -113,7 +113,10 @@ class ChartIT {
     for (JsonNode variable : declared) {
       boolean isPodName =
           variable.at("/valueFrom/fieldRef/fieldPath").stringValue("").equals("metadata.name");
-      String value = isPodName ? pod : variable.path("value").stringValue();
+      String key = variable.at("/valueFrom/configMapKeyRef/key").stringValue("");
+      JsonNode source = key.isEmpty() ? variable.path("value") : objectsByKind.get("ConfigMap").at("/data/" + key);
+      String value = isPodName ? pod : source.stringValue();
+      value = value.replace("shop-client.", "shop-0." + domain + ".");
       for (Map.Entry<String, String> earlier : environment.entrySet()) {
         value = value.replace("$(" + earlier.getKey() + ")", earlier.getValue());
       }

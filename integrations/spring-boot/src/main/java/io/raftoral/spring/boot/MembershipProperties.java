@@ -1,5 +1,6 @@
 package io.raftoral.spring.boot;
 
+import java.nio.file.Path;
 import io.raftoral.raft.BootstrapPolicy;
 import io.raftoral.workflow.NodeBuilder;
 import java.time.Duration;
@@ -22,7 +23,16 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 record MembershipProperties(
     @DefaultValue("majority") BootstrapPolicy bootstrap,
     @Nullable Duration bootstrapWait,
-    @DefaultValue @PeerList Map<String, String> addresses) {
+    @DefaultValue @PeerList Map<String, String> addresses,
+    @DefaultValue Kubernetes kubernetes) {
+  /**
+   * The settings of the Helm chart.
+   *
+   * @param managed set by the Helm chart: peers lists the current pods instead of the initial members, and the node determines whether to bootstrap or join
+   * @param restoreRequest set by the Helm chart: the directory that its restore job has created
+   */
+  record Kubernetes(@DefaultValue("false") boolean managed, @Nullable Path restoreRequest) {}
+
   void applyTo(NodeBuilder builder) {
     builder.bootstrap(bootstrap);
     if (bootstrapWait != null) {

@@ -1,5 +1,8 @@
 package io.raftoral.spring.boot;
 
+import io.raftoral.workflow.node.kubernetes.PodStartup;
+import io.raftoral.workflow.node.kubernetes.ManagedCluster;
+import java.util.TreeMap;
 import io.raftoral.workflow.ClientOptions;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.NodeBuilder;
@@ -80,7 +83,15 @@ final class PropertyMapping {
             .label(properties.labels().toArray(String[]::new));
     membership.applyTo(builder);
     String listen = properties.listen();
-    if (properties.join().isEmpty()) {
+    if (membership.kubernetes().managed()) {
+      if (properties.peers().isEmpty() || !properties.join().isEmpty()) {
+        throw new ConfigurationException("raftoral.kubernetes.managed needs raftoral.peers, and excludes raftoral.join");
+      }
+      PeerSources.check(properties.peers().keySet(), data, environment);
+      ManagedCluster pods =
+          new ManagedCluster(cluster(), new TreeMap<>(properties.peers()), certificates.source(), properties.insecure(), ManagedCluster.TIMEOUT);
+      new PodStartup(pods, name, data).configure(builder, membership.bootstrap(), membership.kubernetes().restoreRequest());
+    } else if (properties.join().isEmpty()) {
       if (properties.peers().isEmpty()) {
         throw new ConfigurationException(
             "raftoral.peers is not set: it is the address of each node by its name, such as raftoral.peers."

@@ -1,5 +1,7 @@
 package io.raftoral.spring.boot;
 
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.context.annotation.Configuration;
 import io.raftoral.workflow.RaftoralNode;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.availability.ApplicationAvailabilityAutoConfiguration;
@@ -12,7 +14,7 @@ import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
 
 /**
- * Auto-configures the node's health indicator, and includes the node in the application's readiness
+ * Auto-configures the node's health indicator, and includes the node or worker in the application's readiness
  * and liveness probes.
  */
 @AutoConfiguration(
@@ -22,18 +24,18 @@ import org.springframework.context.annotation.Bean;
       "org.springframework.boot.health.autoconfigure.actuate.endpoint.AvailabilityProbesAutoConfiguration"
     })
 @ConditionalOnClass(HealthIndicator.class)
-@ConditionalOnBean(RaftoralNode.class)
 @ConditionalOnEnabledHealthIndicator("raftoral")
 public final class RaftoralHealthAutoConfiguration {
 
   @Bean
+  @ConditionalOnBean(RaftoralNode.class)
   @ConditionalOnMissingBean(name = "raftoralHealthIndicator")
   RaftoralHealthIndicator raftoralHealthIndicator(RaftoralNode node) {
     return new RaftoralHealthIndicator(node);
   }
 
   @Bean
-  @ConditionalOnBean(ApplicationAvailability.class)
+  @ConditionalOnBean({ApplicationAvailability.class, RaftoralNode.class})
   @ConditionalOnMissingBean(name = "readinessStateHealthIndicator")
   NodeReadiness readinessStateHealthIndicator(
       ApplicationAvailability availability, RaftoralNode node, RaftoralProperties properties) {
@@ -41,10 +43,22 @@ public final class RaftoralHealthAutoConfiguration {
   }
 
   @Bean
-  @ConditionalOnBean(ApplicationAvailability.class)
+  @ConditionalOnBean({ApplicationAvailability.class, RaftoralNode.class})
   @ConditionalOnMissingBean(name = "livenessStateHealthIndicator")
   NodeLiveness livenessStateHealthIndicator(
       ApplicationAvailability availability, RaftoralNode node) {
     return new NodeLiveness(availability, node);
+  }
+
+  /** A client of nodes elsewhere. */
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnProperty(name = "raftoral.mode", havingValue = "client")
+  static class ClientHealthConfiguration {
+    @Bean
+    @ConditionalOnBean({ApplicationAvailability.class, WorkerLifecycle.class})
+    @ConditionalOnMissingBean(name = "readinessStateHealthIndicator", value = RaftoralNode.class)
+    WorkerReadiness readinessStateHealthIndicator(ApplicationAvailability availability, WorkerLifecycle worker) {
+      return new WorkerReadiness(availability, worker);
+    }
   }
 }

@@ -38,6 +38,12 @@ final class WorkerLifecycle implements SmartLifecycle {
     worker = builder.start();
   }
 
+  /** Returns whether there is a worker that has not reached any node yet. */
+  boolean isConnecting() {
+    Worker running = worker;
+    return running != null && !running.hasConnected();
+  }
+
   private static void configure(String property, Runnable setter) {
     try {
       setter.run();

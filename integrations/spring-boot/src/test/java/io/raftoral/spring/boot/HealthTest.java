@@ -1,5 +1,8 @@
 package io.raftoral.spring.boot;
 
+import static org.awaitility.Awaitility.await;
+import io.raftoral.transport.testing.FreePorts;
+import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -101,6 +104,38 @@ class HealthTest {
                   .isInstanceOf(RefusedException.class);
               assertThat(node.health().term()).isZero();
             });
+  }
+
+  static final class Printer {
+    @TaskHandler("label")
+    String label(String order) {
+      return order;
+    }
+  }
+
+  @Test
+  void aWorkerIsReadyOnceItHasReachedANode() {
+    String address = "127.0.0.1:" + FreePorts.next();
+    ApplicationContextRunner client = application("raftoral.mode=client", "raftoral.client.addresses=" + address);
+    client.run(
+        withoutWorker -> {
+          applicationIsUp(withoutWorker);
+          assertThat(readiness(withoutWorker)).isEqualTo(Status.UP);
+        });
+    client
+        .withBean(Printer.class)
+        .run(
+            worker -> {
+              applicationIsUp(worker);
+              assertThat(readiness(worker)).isEqualTo(Status.OUT_OF_SERVICE);
+              application("raftoral.peers.n1=" + address, "raftoral.listen=" + address, "raftoral.kubernetes.managed=true")
+                  .run(_ -> await().atMost(Duration.ofMinutes(1)).until(() -> readiness(worker).equals(Status.UP)));
+              assertThat(readiness(worker)).as("after the node has stopped").isEqualTo(Status.UP);
+            });
+  }
+
+  private static Status readiness(ApplicationContext context) {
+    return health(context, "readinessStateHealthIndicator").getStatus();
   }
 
   @Test

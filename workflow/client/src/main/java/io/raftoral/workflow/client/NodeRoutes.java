@@ -9,7 +9,7 @@ import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * Chooses where to send a request for a specific node. A client behind a load balancer or a port
- * forward cannot reach the addresses that nodes advertise. After a direct request has failed,
+ * forward cannot reach the addresses that nodes advertise, and the name of a restarted pod resolves to its old address until the DNS caches expire. After a direct request has failed,
  * requests therefore go for a while to one of the configured addresses, whose node forwards them.
  */
 final class NodeRoutes {
@@ -54,7 +54,7 @@ final class NodeRoutes {
     }
     if (!target.toString().equals(address)) {
       detours.remove(address);
-    } else if (!configured.contains(target)) {
+    } else {
       detours.put(address, Deadline.afterMs(DETOUR_MS));
     }
   }

@@ -75,6 +75,8 @@ final class WorkerLoop implements Worker {
   private final CompletableFuture<@Nullable Void> closed = new CompletableFuture<>();
   private final ReentrantLock lock = new ReentrantLock();
 
+  private volatile boolean connected;
+
   // Guarded by the lock.
   private final Map<String, NodeLink> links = new TreeMap<>();
 
@@ -195,6 +197,11 @@ final class WorkerLoop implements Worker {
   @Override
   public String name() {
     return name;
+  }
+
+  @Override
+  public boolean hasConnected() {
+    return connected;
   }
 
   @Override
@@ -403,6 +410,7 @@ final class WorkerLoop implements Worker {
       membersDueMs = nowMs + MAX_BACKOFF_MS / 4;
       return;
     }
+    connected = true;
     membersDueMs = nowMs + MEMBERS_REFRESH_MS;
     Map<String, String> addresses = members.addresses();
     addresses.forEach(

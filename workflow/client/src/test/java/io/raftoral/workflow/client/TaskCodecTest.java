@@ -156,6 +156,15 @@ class TaskCodecTest {
   }
 
   @Test
+  void requestsForAnUnreachableConfiguredAddressGoThroughAnotherNode() {
+    HostPort moved = HostPort.parse("address", "shop-0:7100");
+    HostPort other = HostPort.parse("address", "shop-1:7100");
+    NodeRoutes routes = new NodeRoutes(List.of(moved, other));
+    routes.onResponse("shop-0:7100", moved, false);
+    assertThat(routes.choose("shop-0:7100")).isEqualTo(other);
+  }
+
+  @Test
   void requestsForAnUnreachableAddressGoThroughAConfiguredOneUntilThatFailsToo() {
     HostPort balancer = HostPort.parse("address", "balancer:7100");
     HostPort advertised = HostPort.parse("address", "shop-0:7100");

@@ -57,6 +57,11 @@ public final class NodeStarter implements NodeProvider {
    */
   @Override
   public Backup restore(Restored node, Path file) {
+    return restore(node, file, null);
+  }
+
+  /** Like {@link #restore(Restored, Path)}, with another origin unless that is null. */
+  public static Backup restore(Restored node, Path file, @Nullable String origin) {
     Identity owner = identity(node);
     Backup backup = BackupFile.read(file, part -> {});
     ConfState members = ConfState.ofVoters(List.copyOf(owner.initialMembers().values()));
@@ -66,7 +71,7 @@ public final class NodeStarter implements NodeProvider {
     NewCluster founding = new NewCluster(members, clusterId);
     restoreDirectory(
         node.dataDir(),
-        source.newClusterIdentity(owner),
+        origin == null ? source.newClusterIdentity(owner) : owner.withOrigin(origin),
         file,
         backup,
         founding,

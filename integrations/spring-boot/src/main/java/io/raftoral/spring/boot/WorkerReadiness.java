@@ -1,0 +1,24 @@
+package io.raftoral.spring.boot;
+
+import org.springframework.boot.availability.ApplicationAvailability;
+import org.springframework.boot.availability.AvailabilityState;
+import org.springframework.boot.availability.ReadinessState;
+import org.springframework.boot.health.application.ReadinessStateHealthIndicator;
+
+/**
+ * The readiness of a client. If it has a worker, that must have reached a node once, so that a
+ * rollout with a wrong address or certificate does not replace the workers that work.
+ */
+final class WorkerReadiness extends ReadinessStateHealthIndicator {
+  private final WorkerLifecycle worker;
+
+  WorkerReadiness(ApplicationAvailability availability, WorkerLifecycle worker) {
+    super(availability);
+    this.worker = worker;
+  }
+
+  @Override
+  protected AvailabilityState getState(ApplicationAvailability availability) {
+    return worker.isConnecting() ? ReadinessState.REFUSING_TRAFFIC : super.getState(availability);
+  }
+}
