@@ -7,7 +7,7 @@ RUN sh /train.sh
 
 FROM localhost/shipped:$VERSION
 USER 0
-RUN --mount=from=training,source=/classes,target=/classes \
-  java -XX:+UseSerialGC -Xshare:dump -Xlog:disable -XX:SharedClassListFile=/classes -XX:SharedArchiveFile=/shop.jsa -cp /app/shop.jar
+COPY --from=training /classes /classes
+RUN java -XX:+UseSerialGC -Xshare:dump -Xlog:disable -XX:SharedClassListFile=/classes -XX:SharedArchiveFile=/shop.jsa -cp /app/shop.jar
 USER 1000:1000
 ENV JAVA_TOOL_OPTIONS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:SharedArchiveFile=/shop.jsa -Xlog:aot*=off,cds*=off"
