@@ -51,10 +51,11 @@ public final class DataDirectory implements AutoCloseable {
   private static final String CREATED = ".created";
 
   /**
-   * Files allowed in a directory without an identity: retired data, and leftovers of an interrupted first start or of
-   * mkfs.
+   * Files allowed in a directory without an identity: retired data, and leftovers of an interrupted
+   * first start or of mkfs.
    */
-  private static final Set<String> HARMLESS = Set.of(LOCK, IDENTITY_TEMPORARY, "lost+found", RetiredData.DIRECTORY);
+  private static final Set<String> HARMLESS =
+      Set.of(LOCK, IDENTITY_TEMPORARY, "lost+found", RetiredData.DIRECTORY);
 
   private final Path directory;
   private final Identity identity;
@@ -314,7 +315,10 @@ public final class DataDirectory implements AutoCloseable {
     if (Files.exists(RetiredData.incomplete(directory))) {
       throw new StorageException(
           StorageException.Kind.DAMAGED,
-          "data directory " + directory + " was partly moved to " + RetiredData.incomplete(directory)
+          "data directory "
+              + directory
+              + " was partly moved to "
+              + RetiredData.incomplete(directory)
               + "; move those files back and delete that directory, or use an empty data directory");
     }
     Path superseded = directory.resolve(SUPERSEDED);

@@ -31,7 +31,8 @@ public final class RetiredData {
       Directories.sync(retired);
       Directories.sync(directory);
       for (String name : DataDirectory.strangers(directory)) {
-        Files.move(directory.resolve(name), incomplete.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+        Files.move(
+            directory.resolve(name), incomplete.resolve(name), StandardCopyOption.ATOMIC_MOVE);
       }
       Directories.sync(incomplete);
       Directories.sync(directory);
@@ -39,7 +40,11 @@ public final class RetiredData {
       while (Files.exists(retired.resolve(Integer.toString(number)))) {
         number++;
       }
-      Path target = Files.move(incomplete, retired.resolve(Integer.toString(number)), StandardCopyOption.ATOMIC_MOVE);
+      Path target =
+          Files.move(
+              incomplete,
+              retired.resolve(Integer.toString(number)),
+              StandardCopyOption.ATOMIC_MOVE);
       Directories.sync(retired);
       return target;
     } finally {

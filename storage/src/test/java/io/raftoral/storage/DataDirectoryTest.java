@@ -61,7 +61,15 @@ class DataDirectoryTest {
     DataDirectory.open(directory, N1).close();
     Path retired = RetiredData.retire(directory);
     Identity restored = N1.withOrigin("backup");
-    assertThatThrownBy(() -> DataDirectory.fill(directory, restored, _ -> { throw new IllegalStateException("crash"); })).hasMessage("crash");
+    assertThatThrownBy(
+            () ->
+                DataDirectory.fill(
+                    directory,
+                    restored,
+                    _ -> {
+                      throw new IllegalStateException("crash");
+                    }))
+        .hasMessage("crash");
     assertThat(DataDirectory.isPartlyFilled(directory)).isTrue();
     DataDirectory.fill(directory, restored, _ -> {});
     RetiredData.discard(directory);
@@ -78,7 +86,8 @@ class DataDirectoryTest {
     assertRefused(Kind.DAMAGED, directory, () -> DataDirectory.open(directory, N1));
 
     RetiredData.completeInterrupted(directory);
-    assertThat(directory.resolve("retired/1").toFile().list()).containsExactlyInAnyOrder("identity", "log");
+    assertThat(directory.resolve("retired/1").toFile().list())
+        .containsExactlyInAnyOrder("identity", "log");
     DataDirectory.open(directory, identity("shop", "n2", 2)).close();
   }
 

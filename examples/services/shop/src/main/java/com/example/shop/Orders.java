@@ -1,6 +1,5 @@
 package com.example.shop;
 
-import org.springframework.http.ResponseEntity;
 import io.raftoral.workflow.NodeStoppedException;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralException;
@@ -8,6 +7,7 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RequestOutcomeUnknownException;
 import io.raftoral.workflow.StillRunningException;
 import org.springframework.http.HttpStatus;
+import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
@@ -15,7 +15,10 @@ import org.springframework.web.bind.annotation.PutMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Orders by their ids: a request that is repeated, at whichever instance, finds the run of the first one. */
+/**
+ * Orders by their ids: a request that is repeated, at whichever instance, finds the run of the
+ * first one.
+ */
 @RestController
 class Orders {
   private final RaftoralClient client;
@@ -35,9 +38,17 @@ class Orders {
   }
 
   /** Sending the same order again is safe, whatever has become of the first try. */
-  @ExceptionHandler({NodeStoppedException.class, RefusedException.class, RequestOutcomeUnknownException.class, StillRunningException.class})
+  @ExceptionHandler({
+    NodeStoppedException.class,
+    RefusedException.class,
+    RequestOutcomeUnknownException.class,
+    StillRunningException.class
+  })
   ResponseEntity<String> failed(RaftoralException e) {
-    boolean unknown = e instanceof RefusedException refused && refused.code() == RefusedException.Code.UNKNOWN_WORKFLOW;
-    return ResponseEntity.status(unknown ? HttpStatus.NOT_FOUND : HttpStatus.SERVICE_UNAVAILABLE).body(e.getMessage());
+    boolean unknown =
+        e instanceof RefusedException refused
+            && refused.code() == RefusedException.Code.UNKNOWN_WORKFLOW;
+    return ResponseEntity.status(unknown ? HttpStatus.NOT_FOUND : HttpStatus.SERVICE_UNAVAILABLE)
+        .body(e.getMessage());
   }
 }

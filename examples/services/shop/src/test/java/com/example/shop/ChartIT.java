@@ -114,7 +114,10 @@ class ChartIT {
       boolean isPodName =
           variable.at("/valueFrom/fieldRef/fieldPath").stringValue("").equals("metadata.name");
       String key = variable.at("/valueFrom/configMapKeyRef/key").stringValue("");
-      JsonNode source = key.isEmpty() ? variable.path("value") : objectsByKind.get("ConfigMap").at("/data/" + key);
+      JsonNode source =
+          key.isEmpty()
+              ? variable.path("value")
+              : objectsByKind.get("ConfigMap").at("/data/" + key);
       String value = isPodName ? pod : source.stringValue();
       value = value.replace("shop-client.", "shop-0." + domain + ".");
       for (Map.Entry<String, String> earlier : environment.entrySet()) {

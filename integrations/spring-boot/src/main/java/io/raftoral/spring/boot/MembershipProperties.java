@@ -1,8 +1,8 @@
 package io.raftoral.spring.boot;
 
-import java.nio.file.Path;
 import io.raftoral.raft.BootstrapPolicy;
 import io.raftoral.workflow.NodeBuilder;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -28,7 +28,8 @@ record MembershipProperties(
   /**
    * The settings of the Helm chart.
    *
-   * @param managed set by the Helm chart: peers lists the current pods instead of the initial members, and the node determines whether to bootstrap or join
+   * @param managed set by the Helm chart: peers lists the current pods instead of the initial
+   *     members, and the node determines whether to bootstrap or join
    * @param restoreRequest set by the Helm chart: the directory that its restore job has created
    */
   record Kubernetes(@DefaultValue("false") boolean managed, @Nullable Path restoreRequest) {}

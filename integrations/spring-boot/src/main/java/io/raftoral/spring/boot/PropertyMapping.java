@@ -1,17 +1,17 @@
 package io.raftoral.spring.boot;
 
-import io.raftoral.workflow.node.kubernetes.PodStartup;
-import io.raftoral.workflow.node.kubernetes.ManagedCluster;
-import java.util.TreeMap;
 import io.raftoral.workflow.ClientOptions;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.TlsSource;
+import io.raftoral.workflow.node.kubernetes.ManagedCluster;
+import io.raftoral.workflow.node.kubernetes.PodStartup;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.TreeMap;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
@@ -85,12 +85,19 @@ final class PropertyMapping {
     String listen = properties.listen();
     if (membership.kubernetes().managed()) {
       if (properties.peers().isEmpty() || !properties.join().isEmpty()) {
-        throw new ConfigurationException("raftoral.kubernetes.managed needs raftoral.peers, and excludes raftoral.join");
+        throw new ConfigurationException(
+            "raftoral.kubernetes.managed needs raftoral.peers, and excludes raftoral.join");
       }
       PeerSources.check(properties.peers().keySet(), data, environment);
       ManagedCluster pods =
-          new ManagedCluster(cluster(), new TreeMap<>(properties.peers()), certificates.source(), properties.insecure(), ManagedCluster.TIMEOUT);
-      new PodStartup(pods, name, data).configure(builder, membership.bootstrap(), membership.kubernetes().restoreRequest());
+          new ManagedCluster(
+              cluster(),
+              new TreeMap<>(properties.peers()),
+              certificates.source(),
+              properties.insecure(),
+              ManagedCluster.TIMEOUT);
+      new PodStartup(pods, name, data)
+          .configure(builder, membership.bootstrap(), membership.kubernetes().restoreRequest());
     } else if (properties.join().isEmpty()) {
       if (properties.peers().isEmpty()) {
         throw new ConfigurationException(

@@ -1,21 +1,21 @@
 package io.raftoral.spring.boot;
 
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
-import org.springframework.context.annotation.Configuration;
 import io.raftoral.workflow.RaftoralNode;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.availability.ApplicationAvailabilityAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
 
 /**
- * Auto-configures the node's health indicator, and includes the node or worker in the application's readiness
- * and liveness probes.
+ * Auto-configures the node's health indicator, and includes the node or worker in the application's
+ * readiness and liveness probes.
  */
 @AutoConfiguration(
     after = {RaftoralAutoConfiguration.class, ApplicationAvailabilityAutoConfiguration.class},
@@ -57,7 +57,8 @@ public final class RaftoralHealthAutoConfiguration {
     @Bean
     @ConditionalOnBean({ApplicationAvailability.class, WorkerLifecycle.class})
     @ConditionalOnMissingBean(name = "readinessStateHealthIndicator", value = RaftoralNode.class)
-    WorkerReadiness readinessStateHealthIndicator(ApplicationAvailability availability, WorkerLifecycle worker) {
+    WorkerReadiness readinessStateHealthIndicator(
+        ApplicationAvailability availability, WorkerLifecycle worker) {
       return new WorkerReadiness(availability, worker);
     }
   }

@@ -1,11 +1,10 @@
 package io.raftoral.spring.boot;
 
-import static org.awaitility.Awaitility.await;
-import io.raftoral.transport.testing.FreePorts;
-import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import io.raftoral.transport.testing.FreePorts;
 import io.raftoral.workflow.NodeHealth;
 import io.raftoral.workflow.NodeProblem;
 import io.raftoral.workflow.RaftoralNode;
@@ -15,6 +14,7 @@ import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -116,7 +116,8 @@ class HealthTest {
   @Test
   void aWorkerIsReadyOnceItHasReachedANode() {
     String address = "127.0.0.1:" + FreePorts.next();
-    ApplicationContextRunner client = application("raftoral.mode=client", "raftoral.client.addresses=" + address);
+    ApplicationContextRunner client =
+        application("raftoral.mode=client", "raftoral.client.addresses=" + address);
     client.run(
         withoutWorker -> {
           applicationIsUp(withoutWorker);
@@ -128,8 +129,15 @@ class HealthTest {
             worker -> {
               applicationIsUp(worker);
               assertThat(readiness(worker)).isEqualTo(Status.OUT_OF_SERVICE);
-              application("raftoral.peers.n1=" + address, "raftoral.listen=" + address, "raftoral.kubernetes.managed=true")
-                  .run(_ -> await().atMost(Duration.ofMinutes(1)).until(() -> readiness(worker).equals(Status.UP)));
+              application(
+                      "raftoral.peers.n1=" + address,
+                      "raftoral.listen=" + address,
+                      "raftoral.kubernetes.managed=true")
+                  .run(
+                      _ ->
+                          await()
+                              .atMost(Duration.ofMinutes(1))
+                              .until(() -> readiness(worker).equals(Status.UP)));
               assertThat(readiness(worker)).as("after the node has stopped").isEqualTo(Status.UP);
             });
   }

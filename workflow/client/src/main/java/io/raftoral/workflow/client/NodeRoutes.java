@@ -9,8 +9,9 @@ import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * Chooses where to send a request for a specific node. A client behind a load balancer or a port
- * forward cannot reach the addresses that nodes advertise, and the name of a restarted pod resolves to its old address until the DNS caches expire. After a direct request has failed,
- * requests therefore go for a while to one of the configured addresses, whose node forwards them.
+ * forward cannot reach the addresses that nodes advertise, and the name of a restarted pod resolves
+ * to its old address until the DNS caches expire. After a direct request has failed, requests
+ * therefore go for a while to one of the configured addresses, whose node forwards them.
  */
 final class NodeRoutes {
   private static final long DETOUR_MS = 30_000;

@@ -18,7 +18,8 @@ import java.util.stream.Stream;
  * by mistake never displace those with the data.
  */
 final class BackupJob {
-  private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'").withZone(ZoneOffset.UTC);
+  private static final DateTimeFormatter TIME =
+      DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'").withZone(ZoneOffset.UTC);
 
   private BackupJob() {}
 
@@ -26,13 +27,16 @@ final class BackupJob {
   static Path run(ManagedCluster cluster, Path volume, int keep, Instant now) throws IOException {
     try (RaftoralClient client = cluster.connect()) {
       String origin = cluster.confirmedMembers(cluster.pods().keySet()).origin();
-      String history = "%08x".formatted((client.clusterStatus(false).clusterId() + "/" + origin).hashCode());
-      String sameHistory = Pattern.quote(cluster.name()) + "-\\d{8}T\\d{6}Z-" + history + "\\.backup";
+      String history =
+          "%08x".formatted((client.clusterStatus(false).clusterId() + "/" + origin).hashCode());
+      String sameHistory =
+          Pattern.quote(cluster.name()) + "-\\d{8}T\\d{6}Z-" + history + "\\.backup";
       for (String abandoned : list(volume, sameHistory + "\\.partial")) {
         Files.deleteIfExists(volume.resolve(abandoned));
       }
       List<String> older = list(volume, sameHistory);
-      Path file = volume.resolve(cluster.name() + "-" + TIME.format(now) + "-" + history + ".backup");
+      Path file =
+          volume.resolve(cluster.name() + "-" + TIME.format(now) + "-" + history + ".backup");
       client.backup(file, false);
       BackupFile.read(file, _ -> {});
       for (String expired : older.subList(0, Math.max(0, older.size() + 1 - keep))) {
@@ -45,7 +49,11 @@ final class BackupJob {
   /** Returns the file names that match {@code pattern}, sorted. */
   static List<String> list(Path volume, String pattern) throws IOException {
     try (Stream<Path> files = Files.list(volume)) {
-      return files.map(file -> file.getFileName().toString()).filter(Pattern.compile(pattern).asMatchPredicate()).sorted().toList();
+      return files
+          .map(file -> file.getFileName().toString())
+          .filter(Pattern.compile(pattern).asMatchPredicate())
+          .sorted()
+          .toList();
     }
   }
 }

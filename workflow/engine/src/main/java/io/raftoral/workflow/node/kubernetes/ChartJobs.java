@@ -24,7 +24,9 @@ public final class ChartJobs {
 
   private ChartJobs() {}
 
-  /** Runs the job {@code members}, {@code backup} or {@code restore}, and exits with 1 if it fails. */
+  /**
+   * Runs the job {@code members}, {@code backup} or {@code restore}, and exits with 1 if it fails.
+   */
   public static void main(String[] arguments) throws IOException, InterruptedException {
     try {
       switch (String.join(" ", arguments)) {
@@ -56,7 +58,12 @@ public final class ChartJobs {
   }
 
   private static void backUp() throws IOException {
-    Path file = BackupJob.run(cluster(), Path.of(required("BACKUP_DIR")), Integer.parseInt(required("BACKUP_KEEP")), Instant.now());
+    Path file =
+        BackupJob.run(
+            cluster(),
+            Path.of(required("BACKUP_DIR")),
+            Integer.parseInt(required("BACKUP_KEEP")),
+            Instant.now());
     System.out.println("Wrote " + file.getFileName());
   }
 
@@ -67,14 +74,18 @@ public final class ChartJobs {
       System.out.println("restore.from has not changed");
       return;
     }
-    var backup = RestoreRequest.create(Path.of(required("RESTORE_REQUEST")), file, cluster().pods().keySet());
-    System.out.println("The nodes will restore the state of " + backup.takenAt() + " when they next start");
+    var backup =
+        RestoreRequest.create(
+            Path.of(required("RESTORE_REQUEST")), file, cluster().pods().keySet());
+    System.out.println(
+        "The nodes will restore the state of " + backup.takenAt() + " when they next start");
   }
 
   private static ManagedCluster cluster() {
     boolean insecure = optional("INSECURE").equals("true");
     Tls tls = insecure ? null : Tls.in(Path.of(required("TLS_DIR")), required("TLS_NAME"));
-    return new ManagedCluster(required("CLUSTER"), pods(required("PEERS")), tls, insecure, ManagedCluster.TIMEOUT);
+    return new ManagedCluster(
+        required("CLUSTER"), pods(required("PEERS")), tls, insecure, ManagedCluster.TIMEOUT);
   }
 
   private static SortedMap<String, String> pods(String list) {

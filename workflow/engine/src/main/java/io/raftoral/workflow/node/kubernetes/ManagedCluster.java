@@ -33,13 +33,24 @@ import org.jspecify.annotations.Nullable;
  * @param timeout how long one request may take
  */
 public record ManagedCluster(
-    String name, SortedMap<String, String> pods, @Nullable TlsSource tls, boolean insecure, Duration timeout) {
+    String name,
+    SortedMap<String, String> pods,
+    @Nullable TlsSource tls,
+    boolean insecure,
+    Duration timeout) {
   /** Covers a TLS handshake between two JVMs that are still starting. */
   public static final Duration TIMEOUT = Duration.ofSeconds(10);
 
+  /** The first TLS handshake of a JVM often times out on a busy machine. */
+  private static final int ATTEMPTS = 3;
+
   RaftoralClient connect() {
     return RaftoralClient.connect(
-        ClientOptions.of(List.copyOf(pods.values())).withCluster(name).withTimeout(timeout).withTls(tls).withInsecure(insecure));
+        ClientOptions.of(List.copyOf(pods.values()))
+            .withCluster(name)
+            .withTimeout(timeout)
+            .withTls(tls)
+            .withInsecure(insecure));
   }
 
   /**
@@ -49,12 +60,15 @@ public record ManagedCluster(
    */
   Answer.Members confirmedMembers(Collection<String> through) {
     try (Requester requester =
-        RemoteClient.requester(through.stream().map(this::address).toList(), name, Certificates.security(tls, insecure))) {
+        RemoteClient.requester(
+            through.stream().map(this::address).toList(),
+            name,
+            Certificates.security(tls, insecure))) {
       return (Answer.Members) requester.ask(new Request.AskMembers(true), Deadline.after(timeout));
     }
   }
 
-  /** Asks each other pod once for the members that it knows, and returns the responses by pod. */
+  /** Asks each other pod for the members that it knows, and returns the responses by pod. */
   Map<String, Answer.Members> viewsOfOthers(String self) {
     Security security = Certificates.security(tls, insecure);
     byte[] request = ClientCodec.encode(new ClientCodec.Call(new Request.AskMembers(false), false));
@@ -65,7 +79,7 @@ public record ManagedCluster(
         if (!pod.equals(self)) {
           HostPort address = address(pod);
           channels.add(NettyRequestChannel.connect(address.host(), address.port(), name, security));
-          replies.put(pod, channels.getLast().request(request, timeout));
+          replies.put(pod, send(channels.getLast(), request, Deadline.after(timeout), ATTEMPTS));
         }
       }
       Map<String, Answer.Members> views = new TreeMap<>();
@@ -83,6 +97,17 @@ public record ManagedCluster(
     } finally {
       channels.forEach(RequestChannel::close);
     }
+  }
+
+  private static CompletableFuture<byte[]> send(
+      RequestChannel channel, byte[] request, Deadline deadline, int attempts) {
+    return channel
+        .request(request, Duration.ofMillis(deadline.leftMs()))
+        .exceptionallyCompose(
+            failure ->
+                attempts == 1 || deadline.isOver()
+                    ? CompletableFuture.failedFuture(failure)
+                    : send(channel, request, deadline, attempts - 1));
   }
 
   private HostPort address(String pod) {

@@ -30,18 +30,23 @@ record MemberJob(ManagedCluster cluster, Consumer<String> progress) {
     } catch (RefusedException e) {
       if (deployed.isEmpty() || deployed.equals(pods)) {
         // This upgrade may be what repairs the cluster.
-        progress.accept("No quorum responds, but the number of nodes does not change: " + e.getMessage());
+        progress.accept(
+            "No quorum responds, but the number of nodes does not change: " + e.getMessage());
         return;
       }
       throw new RefusedException(
           RefusedException.Code.UNAVAILABLE,
-          "changing nodes.count needs a quorum. Repair the cluster with nodes.count=" + deployed.size()
-              + " first; if it has never started, uninstall it and delete its volumes. Cause: " + e.getMessage());
+          "changing nodes.count needs a quorum. Repair the cluster with nodes.count="
+              + deployed.size()
+              + " first; if it has never started, uninstall it and delete its volumes. Cause: "
+              + e.getMessage());
     }
     List<String> surplus =
         roster.members().stream()
             .map(Roster.Node::name)
-            .filter(name -> name.matches(Pattern.quote(cluster.name()) + "-\\d+") && !pods.contains(name))
+            .filter(
+                name ->
+                    name.matches(Pattern.quote(cluster.name()) + "-\\d+") && !pods.contains(name))
             .sorted()
             .toList();
     try (RaftoralClient client = cluster.connect()) {
@@ -54,7 +59,8 @@ record MemberJob(ManagedCluster cluster, Consumer<String> progress) {
       }
       for (var pod : cluster.pods().entrySet()) {
         // An interrupted addition may have changed the roster, but not the Raft configuration.
-        if (roster.member(pod.getKey()).isEmpty() || !deployed.isEmpty() && !deployed.contains(pod.getKey())) {
+        if (roster.member(pod.getKey()).isEmpty()
+            || !deployed.isEmpty() && !deployed.contains(pod.getKey())) {
           client.addNode(pod.getKey(), pod.getValue());
           progress.accept("Added " + pod.getKey());
         }
@@ -74,7 +80,9 @@ record MemberJob(ManagedCluster cluster, Consumer<String> progress) {
     if (!missing.isEmpty()) {
       throw new RefusedException(
           RefusedException.Code.UNAVAILABLE,
-          "cannot shrink the cluster, because " + missing + " of the remaining nodes are down or do not vote yet. Repair them first");
+          "cannot shrink the cluster, because "
+              + missing
+              + " of the remaining nodes are down or do not vote yet. Repair them first");
     }
   }
 }

@@ -31,10 +31,12 @@ public record PodStartup(ManagedCluster cluster, String node, Path dataDir) {
   /**
    * Prepares the data directory, and sets either the peers or the join addresses.
    *
-   * @param restoreRequest the directory of the release's {@link RestoreRequest}; null if it has none
+   * @param restoreRequest the directory of the release's {@link RestoreRequest}; null if it has
+   *     none
    * @throws ConfigurationException if the node must not start
    */
-  public void configure(NodeBuilder builder, BootstrapPolicy policy, @Nullable Path restoreRequest) {
+  public void configure(
+      NodeBuilder builder, BootstrapPolicy policy, @Nullable Path restoreRequest) {
     try {
       RetiredData.completeInterrupted(dataDir);
       RestoreRequest restore = restoreRequest == null ? null : RestoreRequest.read(restoreRequest);
@@ -53,7 +55,8 @@ public record PodStartup(ManagedCluster cluster, String node, Path dataDir) {
     } catch (StorageException | TransportException e) {
       throw new ConfigurationException("node " + node + ": " + e.getMessage(), e);
     } catch (IOException e) {
-      throw new ConfigurationException("node " + node + " cannot prepare its data directory " + dataDir + ": " + e, e);
+      throw new ConfigurationException(
+          "node " + node + " cannot prepare its data directory " + dataDir + ": " + e, e);
     }
   }
 
@@ -64,16 +67,25 @@ public record PodStartup(ManagedCluster cluster, String node, Path dataDir) {
     boolean podsAreInitialMembers =
         views.isEmpty()
             ? mayBootstrap
-            : views.stream().allMatch(view -> view.roster().revision() == 0 && view.origin().isEmpty() && view.founders().equals(ids));
+            : views.stream()
+                .allMatch(
+                    view ->
+                        view.roster().revision() == 0
+                            && view.origin().isEmpty()
+                            && view.founders().equals(ids));
     if (podsAreInitialMembers && ids.containsKey(node)) {
       return cluster.pods();
     }
-    log.info("Node {} has no data, and joins cluster {}. If most nodes have lost their data, restore a backup", node, cluster.name());
+    log.info(
+        "Node {} has no data, and joins cluster {}. If most nodes have lost their data, restore a backup",
+        node,
+        cluster.name());
     return Map.of();
   }
 
   /** Returns the peers of a node that has an identity, or none if it has to join. */
-  private Map<String, String> peersWithData(Identity stored, @Nullable RestoreRequest restore) throws IOException {
+  private Map<String, String> peersWithData(Identity stored, @Nullable RestoreRequest restore)
+      throws IOException {
     // Opening the directory reports a volume of another node.
     boolean own = stored.cluster().equals(cluster.name()) && stored.node().equals(node);
     if (own && retireIfObsolete(stored, restore)) {
@@ -83,12 +95,14 @@ public record PodStartup(ManagedCluster cluster, String node, Path dataDir) {
     peers.keySet().retainAll(stored.initialMembers().keySet());
     // Otherwise the members have changed, so that joining finds the roster in the directory.
     boolean initial =
-        peers.size() == stored.initialMembers().size() && stored.initialMembers().getOrDefault(node, 0L) == stored.nodeId();
+        peers.size() == stored.initialMembers().size()
+            && stored.initialMembers().getOrDefault(node, 0L) == stored.nodeId();
     return initial ? peers : Map.of();
   }
 
   /** Empties the directory if a quorum confirms that another member has this node's name. */
-  private boolean retireIfObsolete(Identity stored, @Nullable RestoreRequest restore) throws IOException {
+  private boolean retireIfObsolete(Identity stored, @Nullable RestoreRequest restore)
+      throws IOException {
     // The cluster that a restore replaces may still be running.
     boolean justRestored = restore != null && restore.origin().equals(stored.origin());
     Map<String, Answer.Members> objections = new TreeMap<>(cluster.viewsOfOthers(node));
@@ -100,7 +114,11 @@ public record PodStartup(ManagedCluster cluster, String node, Path dataDir) {
     try {
       confirmed = cluster.confirmedMembers(objections.keySet());
     } catch (RefusedException e) {
-      log.warn("Node {} keeps its data: {} do not count it as a member, but no quorum confirms that ({})", node, objections.keySet(), e.getMessage());
+      log.warn(
+          "Node {} keeps its data: {} do not count it as a member, but no quorum confirms that ({})",
+          node,
+          objections.keySet(),
+          e.getMessage());
       return false;
     }
     if (!isObsolete(stored, confirmed, justRestored)) {
@@ -108,22 +126,32 @@ public record PodStartup(ManagedCluster cluster, String node, Path dataDir) {
     }
     if (confirmed.roster().member(node).isEmpty()) {
       throw new ConfigurationException(
-          "node " + node + " is no longer a member of cluster " + cluster.name()
+          "node "
+              + node
+              + " is no longer a member of cluster "
+              + cluster.name()
               + ". Run `helm upgrade`, which adds or stops it according to nodes.count");
     }
     if (isSameCluster(stored, confirmed)) {
-      log.info("Node {} was removed and added again, so it deletes the removed member's data", node);
+      log.info(
+          "Node {} was removed and added again, so it deletes the removed member's data", node);
       RetiredData.discard(dataDir);
     } else {
       Path retired = RetiredData.retire(dataDir);
-      log.warn("Node {} had the data of another cluster, such as the one before a restore. That data is now in {}", node, retired);
+      log.warn(
+          "Node {} had the data of another cluster, such as the one before a restore. That data is now in {}",
+          node,
+          retired);
     }
     return true;
   }
 
   private static boolean isObsolete(Identity stored, Answer.Members view, boolean justRestored) {
     return isSameCluster(stored, view)
-        ? view.roster().node(stored.nodeId()).filter(known -> known.standing() == Roster.Standing.REMOVED).isPresent()
+        ? view.roster()
+            .node(stored.nodeId())
+            .filter(known -> known.standing() == Roster.Standing.REMOVED)
+            .isPresent()
         : !justRestored;
   }
 

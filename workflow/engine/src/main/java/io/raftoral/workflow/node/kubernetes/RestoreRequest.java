@@ -48,20 +48,30 @@ record RestoreRequest(Path directory, Path backup, String origin, SortedSet<Stri
     Path file = directory.resolveSibling(fileName);
     Path volume = directory.resolveSibling("");
     if (!Files.isRegularFile(file)) {
-      throw new ConfigurationException("there is no backup " + file + "; the volume has " + BackupJob.list(volume, ".*\\.backup"));
+      throw new ConfigurationException(
+          "there is no backup "
+              + file
+              + "; the volume has "
+              + BackupJob.list(volume, ".*\\.backup"));
     }
     Backup backup = BackupFile.read(file, _ -> {});
     RestoreRequest earlier = read(directory);
     if (earlier != null) {
-      if (earlier.members.equals(members) && members.stream().allMatch(node -> Files.exists(pending(directory, node)))) {
+      if (earlier.members.equals(members)
+          && members.stream().allMatch(node -> Files.exists(pending(directory, node)))) {
         return backup;
       }
       throw new ConfigurationException(
-          "a restore of " + fileName + " was requested before, and repeating it would discard all later writes."
-              + " Clear restore.from, or delete " + directory + " to restore it again");
+          "a restore of "
+              + fileName
+              + " was requested before, and repeating it would discard all later writes."
+              + " Clear restore.from, or delete "
+              + directory
+              + " to restore it again");
     }
     String unique = UUID.randomUUID().toString().substring(0, 8);
-    Path staged = Files.createDirectory(directory.resolveSibling(directory.getFileName() + "." + unique));
+    Path staged =
+        Files.createDirectory(directory.resolveSibling(directory.getFileName() + "." + unique));
     Files.write(
         staged.resolve(REQUEST),
         List.of(fileName, backup.id() + "-" + unique, String.join(",", members)),
@@ -83,13 +93,19 @@ record RestoreRequest(Path directory, Path backup, String origin, SortedSet<Stri
     }
     List<String> lines = Files.readAllLines(directory.resolve(REQUEST));
     if (lines.size() != 3) {
-      throw new ConfigurationException("the restore request " + directory + " is damaged; delete it");
+      throw new ConfigurationException(
+          "the restore request " + directory + " is damaged; delete it");
     }
     return new RestoreRequest(
-        directory, directory.resolveSibling(lines.get(0)), lines.get(1), new TreeSet<>(List.of(lines.get(2).split(","))));
+        directory,
+        directory.resolveSibling(lines.get(0)),
+        lines.get(1),
+        new TreeSet<>(List.of(lines.get(2).split(","))));
   }
 
-  /** Restores the backup unless this node has done so before. It keeps the data that it replaces. */
+  /**
+   * Restores the backup unless this node has done so before. It keeps the data that it replaces.
+   */
   void executeOnce(String cluster, String node, Path dataDir) throws IOException {
     if (Files.notExists(pending(directory, node))) {
       return;
@@ -100,7 +116,10 @@ record RestoreRequest(Path directory, Path backup, String origin, SortedSet<Stri
         Path retired = RetiredData.retire(dataDir);
         log.warn("Node {} keeps its data from before the restore in {}", node, retired);
       }
-      NodeStarter.restore(new NodeProvider.Restored(dataDir, cluster, node, NodeSettings.ids(members)), backup, origin);
+      NodeStarter.restore(
+          new NodeProvider.Restored(dataDir, cluster, node, NodeSettings.ids(members)),
+          backup,
+          origin);
       log.info("Node {} has restored {}", node, backup);
     }
     Files.delete(pending(directory, node));

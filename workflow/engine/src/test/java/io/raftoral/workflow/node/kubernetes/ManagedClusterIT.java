@@ -39,7 +39,8 @@ class ManagedClusterIT {
   /** The timeout of requests that cannot succeed. */
   private static final Duration BRIEF = Duration.ofMillis(200);
 
-  private static final WorkflowType<String, String> ECHO = WorkflowType.of("echo", 1, String.class, String.class, (_, value) -> value);
+  private static final WorkflowType<String, String> ECHO =
+      WorkflowType.of("echo", 1, String.class, String.class, (_, value) -> value);
 
   @TempDir private Path volumes;
   @TempDir private Path backups;
@@ -84,7 +85,8 @@ class ManagedClusterIT {
   void doesNotShrinkToNodesThatAreDownButUndoesAFailedGrowth() {
     install(1);
     scale(3);
-    assertThatThrownBy(() -> job(2).run(pods(3))).hasMessageContaining("[shop-1] of the remaining nodes");
+    assertThatThrownBy(() -> job(2).run(pods(3)))
+        .hasMessageContaining("[shop-1] of the remaining nodes");
     assertThat(members()).hasSize(3);
     scale(1);
     assertThat(members()).hasSize(1);
@@ -118,8 +120,12 @@ class ManagedClusterIT {
     stop(1, 2);
     start(1);
     assertThat(read("before")).isEqualTo("before");
-    assertThatThrownBy(() -> read("after")).isInstanceOfSatisfying(RefusedException.class, e -> assertThat(e.code()).isEqualTo(RefusedException.Code.UNKNOWN_WORKFLOW));
-    assertThatThrownBy(() -> RestoreRequest.create(request, file, pods(2))).hasMessageContaining("requested before");
+    assertThatThrownBy(() -> read("after"))
+        .isInstanceOfSatisfying(
+            RefusedException.class,
+            e -> assertThat(e.code()).isEqualTo(RefusedException.Code.UNKNOWN_WORKFLOW));
+    assertThatThrownBy(() -> RestoreRequest.create(request, file, pods(2)))
+        .hasMessageContaining("requested before");
 
     scale(3);
     start(2);
@@ -140,8 +146,10 @@ class ManagedClusterIT {
   void aMissingOrDamagedBackupIsRejectedBeforeAnyNodeRestores() throws IOException {
     Path request = backups.resolve("request");
     Files.writeString(backups.resolve("cut.backup"), "raftoral-backup");
-    assertThatThrownBy(() -> RestoreRequest.create(request, "typo", pods(3))).hasMessageContaining("the volume has [cut.backup]");
-    assertThatThrownBy(() -> RestoreRequest.create(request, "cut.backup", pods(3))).hasMessageContaining("truncated");
+    assertThatThrownBy(() -> RestoreRequest.create(request, "typo", pods(3)))
+        .hasMessageContaining("the volume has [cut.backup]");
+    assertThatThrownBy(() -> RestoreRequest.create(request, "cut.backup", pods(3)))
+        .hasMessageContaining("truncated");
     assertThat(request).doesNotExist();
   }
 
@@ -183,15 +191,24 @@ class ManagedClusterIT {
   }
 
   private void scale(int size) {
-    await().atMost(PATIENCE).ignoreException(RefusedException.class).untilAsserted(() -> job(size).run(pods(count)));
+    await()
+        .atMost(PATIENCE)
+        .ignoreException(RefusedException.class)
+        .untilAsserted(() -> job(size).run(pods(count)));
     count = size;
   }
 
   private void start(int... pods) {
     for (int pod : pods) {
       NodeBuilder builder =
-          Raftoral.node("shop-" + pod).cluster("shop").listen("127.0.0.1:" + ports.get(pod)).dataDir(volume(pod)).clientTimeout(timeout).register(ECHO);
-      new PodStartup(cluster(count), "shop-" + pod, volume(pod)).configure(builder, BootstrapPolicy.ALL, restoreRequest);
+          Raftoral.node("shop-" + pod)
+              .cluster("shop")
+              .listen("127.0.0.1:" + ports.get(pod))
+              .dataDir(volume(pod))
+              .clientTimeout(timeout)
+              .register(ECHO);
+      new PodStartup(cluster(count), "shop-" + pod, volume(pod))
+          .configure(builder, BootstrapPolicy.ALL, restoreRequest);
       running.put(pod, builder.start());
     }
   }
@@ -205,11 +222,19 @@ class ManagedClusterIT {
   private void awaitVoters() {
     await()
         .atMost(PATIENCE)
-        .untilAsserted(() -> assertThat(members()).extracting(NodeStatus::role).hasSize(count).contains("leader").isSubsetOf("leader", "follower"));
+        .untilAsserted(
+            () ->
+                assertThat(members())
+                    .extracting(NodeStatus::role)
+                    .hasSize(count)
+                    .contains("leader")
+                    .isSubsetOf("leader", "follower"));
   }
 
   private String backUp(int second) throws IOException {
-    return BackupJob.run(cluster(count), backups, 2, Instant.ofEpochSecond(second)).getFileName().toString();
+    return BackupJob.run(cluster(count), backups, 2, Instant.ofEpochSecond(second))
+        .getFileName()
+        .toString();
   }
 
   private void write(String id) {
