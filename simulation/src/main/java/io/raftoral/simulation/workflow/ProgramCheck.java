@@ -121,6 +121,10 @@ final class ProgramCheck {
     RunStatus status = run.summary().status();
     String kind;
     try {
+      // A cooperative run that starts with pending messages records when it handles them.
+      if (main.isShared() && main.next().name().equals("handle messages first")) {
+        main.take("compute");
+      }
       kind = end(main);
     } catch (JournalWalk.Stopped stopped) {
       // Perhaps after the program had come to its end, and before that was committed.
