@@ -125,6 +125,11 @@
     <profile>
       <!-- A host that uses Netty 4.1 without HTTP, so that Raftoral's HTTP codec stays on 4.2. -->
       <id>mixed-netty</id>
+      <properties>
+        <host>MixedNetty</host>
+        <!-- The console refuses to start, so the cluster that has one is left out. -->
+        <test>MixedNettyTest,LinkTest,ClusterTest#threeTls*+runsOf*</test>
+      </properties>
       <dependencies>
         <dependency><groupId>io.netty</groupId><artifactId>netty-handler</artifactId><version>4.1.135.Final</version></dependency>
       </dependencies>
