@@ -131,11 +131,7 @@ public final class Settlement {
     if (host.blockage().isReportedAsBlocked()) {
       return applied == 0 ? NOT_STARTED : applied;
     }
-    if (host.residency().suspension() != null) {
-      return applied;
-    }
-    boolean untouched = applied == 0 && requests.signals() == 0;
-    return untouched && host.residency().isQueued() ? NOT_STARTED : UNSETTLED;
+    return host.residency().suspension() != null ? applied : UNSETTLED;
   }
 
   private boolean haveAllYielded(Incarnation current) {
