@@ -46,6 +46,23 @@ class ClusterTest(unittest.TestCase):
             self.call("busy", busy)
         self.assertIn("__main__.busy(against_cluster.py:", raised.exception.trace)
 
+    def test_an_input_that_every_worker_declines_fails_the_attempt(self) -> None:
+        with self.assertRaisesRegex(WorkflowFailed, "KeyError: 'currency'"):
+            self.call("declined", lambda task: PRICE, decode=lambda price: price["currency"])
+
+    def test_a_cancellation_waits_for_the_handler_and_takes_its_value(self) -> None:
+        async def finish(task: Task) -> object:
+            cancel = threading.Thread(target=client.cancel, args=(task.workflow, "test"))
+            cancel.start()
+            try:
+                while True:
+                    task.report("working")
+                    await asyncio.sleep(0.1)
+            except asyncio.CancelledError:
+                return PRICE
+
+        self.assertEqual(self.call("stopped", finish), PRICE)
+
     def test_a_cancelled_run_takes_no_signals(self) -> None:
         client.start("price", "a/ü 1", PRICE)
         client.cancel("a/ü 1", "test")

@@ -81,6 +81,7 @@ class PythonWorkerIT {
                         .withRetry(RetryPolicy.NONE),
                     price)
                 .withHeartbeatTimeout(Duration.ofMillis(1_500))
+                .withCancellationWait(PATIENCE)
                 .call();
           });
 
