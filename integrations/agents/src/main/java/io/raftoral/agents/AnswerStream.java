@@ -5,6 +5,10 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunDescription;
+import io.raftoral.workflow.client.ProtocolClient;
+import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.payload.ValueReference;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -138,6 +142,8 @@ public final class AnswerStream {
         if (each.value().startsWith("{")) {
           JsonNode answer = read(each.value());
           answered(answer == null ? whole(of.summary().run(), each.position()) : answer);
+        } else if (each.value().startsWith("\"")) {
+          answeredByReference(each.value());
         }
         told = each.position();
       }
@@ -202,6 +208,15 @@ public final class AnswerStream {
           .findFirst()
           .map(each -> read(each.value()))
           .orElse(null);
+    }
+  }
+
+  /** A description shows an answer in the payload store as its quoted reference. */
+  private void answeredByReference(String shown) {
+    byte[] reference = shown.replace("\"", "").getBytes(StandardCharsets.UTF_8);
+    if (ValueReference.is(reference)) {
+      Envelopes envelopes = client instanceof ProtocolClient own ? own.envelopes() : Envelopes.NONE;
+      answered(JSON.readTree(envelopes.open("a model response of " + id, reference)));
     }
   }
 

@@ -3,7 +3,10 @@ package io.raftoral.agents;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftoral.simulation.junit.VirtualCluster;
 import io.raftoral.transport.testing.FreePorts;
+import io.raftoral.workflow.ObjectStore;
+import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
@@ -24,7 +27,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Who follows a run hears its model while it speaks, and is told if it begins anew. */
 @Timeout(120)
 class AnswerStreamTest {
-  private static final ModelCalls CALLS = new ModelCalls(RetryPolicy.exponential(5, Duration.ofMillis(10)), Duration.ofMinutes(1));
+  private static final ModelCalls CALLS =
+      new ModelCalls(RetryPolicy.exponential(5, Duration.ofMillis(10)), Duration.ofMinutes(1));
 
   private final String address = "127.0.0.1:" + FreePorts.next();
 
@@ -39,7 +43,12 @@ class AnswerStreamTest {
           String.class,
           (context, question) -> {
             String first = CALLS.askAloud(List.of(), this::say).messages().getFirst().text();
-            return first + CALLS.ask(List.of(), () -> answer(" Anything else?")).messages().getFirst().text();
+            return first
+                + CALLS
+                    .ask(List.of(), () -> answer(" Anything else?"))
+                    .messages()
+                    .getFirst()
+                    .text();
           });
 
   /** Goes on as another run after each answer. */
@@ -58,7 +67,12 @@ class AnswerStreamTest {
           });
 
   private static ModelAnswer answer(String text) {
-    return new ModelAnswer("m", "", ModelAnswer.Tokens.NONE, List.of(new ModelAnswer.Message(text, List.of(), null, Map.of(), Map.of())), Map.of());
+    return new ModelAnswer(
+        "m",
+        "",
+        ModelAnswer.Tokens.NONE,
+        List.of(new ModelAnswer.Message(text, List.of(), null, Map.of(), Map.of())),
+        Map.of());
   }
 
   private ModelAnswer say(Consumer<String> said) throws InterruptedException {
@@ -70,11 +84,18 @@ class AnswerStreamTest {
   }
 
   private RaftoralNode node(Path directory) {
-    return Raftoral.node("n1").listen(address).peers("n1=" + address).dataDir(directory).register(agent).register(counter).start();
+    return Raftoral.node("n1")
+        .listen(address)
+        .peers("n1=" + address)
+        .dataDir(directory)
+        .register(agent)
+        .register(counter)
+        .start();
   }
 
   @Test
-  void partsAreHeardBeforeTheAnswerIsRecordedAndThoseOfADeadNodeDoNotCount(@TempDir Path directory) {
+  void partsAreHeardBeforeTheAnswerIsRecordedAndThoseOfADeadNodeDoNotCount(
+      @TempDir Path directory) {
     try (RaftoralClient client = RaftoralClient.connect(List.of(address), Duration.ofSeconds(30))) {
       Iterator<AnswerPart> parts;
       try (RaftoralNode node = node(directory)) {
@@ -88,16 +109,45 @@ class AnswerStreamTest {
         heard.release();
         assertThat(parts.next()).isEqualTo(AnswerPart.text("two "));
         heard.release();
-        assertThat(parts).toIterable()
-            .containsExactly(AnswerPart.text("orders."), AnswerPart.END, AnswerPart.text(" Anything else?"), AnswerPart.END);
-        assertThat(again.client().handle("a", String.class).result()).isEqualTo("You have two orders. Anything else?");
+        assertThat(parts)
+            .toIterable()
+            .containsExactly(
+                AnswerPart.text("orders."),
+                AnswerPart.END,
+                AnswerPart.text(" Anything else?"),
+                AnswerPart.END);
+        assertThat(again.client().handle("a", String.class).result())
+            .isEqualTo("You have two orders. Anything else?");
         assertThat(AnswerStream.of(client, "a")).as("for who comes late").hasSize(4);
         Iterator<AnswerPart> counted = AnswerStream.of(client, "c").iterator();
         client.start(counter, "c", 1);
-        assertThat(counted.next().text()).as("an answer that is too long for a description").startsWith("1").hasSize(700_001);
+        assertThat(counted.next().text())
+            .as("an answer that is too long for a description")
+            .startsWith("1")
+            .hasSize(700_001);
         assertThat(counted).toIterable().containsExactly(AnswerPart.END);
-        assertThatThrownBy(() -> AnswerStream.of(client, "nobody").toList()).isInstanceOf(RefusedException.class);
+        assertThatThrownBy(() -> AnswerStream.of(client, "nobody").toList())
+            .isInstanceOf(RefusedException.class);
       }
+    }
+  }
+
+  @Test
+  void anAnswerInThePayloadStoreIsStreamedCompletely(@TempDir Path directory) {
+    WorkflowType<String, String> type =
+        WorkflowType.of(
+            "long",
+            1,
+            String.class,
+            String.class,
+            (context, text) ->
+                String.valueOf(
+                    CALLS.ask(List.of(), () -> answer(text)).messages().getFirst().text()));
+    PayloadStore store = PayloadStore.of(ObjectStore.directory(directory)).withThresholdBytes(1024);
+    try (VirtualCluster cluster = VirtualCluster.of(1).register(type).payloadStore(store).open()) {
+      String text = cluster.start(type, "a", "x".repeat(2_000)).result();
+      assertThat(AnswerStream.of(cluster.client(), "a"))
+          .containsExactly(AnswerPart.text(text), AnswerPart.END);
     }
   }
 }

@@ -301,4 +301,21 @@ class LargeValuesTest {
       assertThat(cluster.client().start(type, "b", reference).result()).isEqualTo(reference);
     }
   }
+
+  @Test
+  void theRestartPointDoesNotTakeALargeResultForAFailure() {
+    WorkflowType<String, String> type =
+        type(
+            "w",
+            (context, input) -> {
+              var _ = context.<String>sideEffect("make", String.class, _ -> input).call();
+              throw new IllegalStateException("a bug");
+            });
+    try (VirtualCluster cluster = cluster(type).open()) {
+      assertThatThrownBy(cluster.start(type, "small", "")::result).hasMessageContaining("a bug");
+      assertThatThrownBy(cluster.start(type, "large", LARGE)::result).hasMessageContaining("a bug");
+      assertThat(cluster.client().restartPoint("large"))
+          .isEqualTo(cluster.client().restartPoint("small"));
+    }
+  }
 }

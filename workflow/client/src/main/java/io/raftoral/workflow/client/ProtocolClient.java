@@ -738,7 +738,8 @@ public final class ProtocolClient implements RaftoralClient {
     return tasks;
   }
 
-  private Envelopes envelopes() {
+  /** Returns the codec and payload store of this client. */
+  public Envelopes envelopes() {
     return requester instanceof SealingRequester sealing ? sealing.envelopes() : Envelopes.NONE;
   }
 

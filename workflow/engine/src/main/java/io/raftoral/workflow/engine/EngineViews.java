@@ -416,6 +416,8 @@ public final class EngineViews {
 
   private static String displayValue(Result result) {
     return switch (result) {
+      // Clients take an outcome that is not JSON for a failure, and would restart a run there.
+      case Result.Value v when ValueReference.is(v.json()) -> "\"" + Payloads.text(v.json()) + "\"";
       case Result.Value v -> Payloads.text(v.json());
       case Result.Failure f -> f.trace();
       case Result.Unknown u -> "unknown";

@@ -3,6 +3,7 @@ package io.raftoral.spring.boot.test;
 import io.raftoral.simulation.junit.SimulatedCluster;
 import io.raftoral.spring.boot.TaskHandlers;
 import io.raftoral.spring.boot.Workflows;
+import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.WorkflowType;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
@@ -34,6 +35,9 @@ final class SimulatedClusterParameter implements ParameterResolver, AfterEachCal
     if (!handlers.isEmpty()) {
       builder.worker(handlers::registerOn);
     }
+    SpringExtension.getApplicationContext(context)
+        .getBeanProvider(PayloadStore.class)
+        .ifAvailable(builder::payloadStore);
     SimulatedCluster cluster = builder.build().open();
     context.getStore(OWN).put(SimulatedCluster.class, cluster);
     return cluster;

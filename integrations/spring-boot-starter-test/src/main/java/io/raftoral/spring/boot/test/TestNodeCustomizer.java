@@ -60,6 +60,7 @@ record TestNodeCustomizer() implements ContextCustomizer {
           .getPropertySources()
           .addLast(
               new MapPropertySource("raftoral-test-defaults", Map.of("raftoral.cluster", "test")));
+      TestPayloadStore.registerIfConfigured(context);
       context.getBeanFactory().registerSingleton(BEAN, node);
       // Of singletons that were made elsewhere Spring destroys only those that are named.
       if (context.getBeanFactory() instanceof DefaultSingletonBeanRegistry registry) {

@@ -10,9 +10,11 @@ import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.test.context.TestPropertySource;
 import org.springframework.test.context.bean.override.mockito.MockitoBean;
 
 @WorkflowTest
+@TestPropertySource(properties = "raftoral.payload-store.directory=only-in-production")
 class WorkflowSliceTest {
   @MockitoBean private Bank bank;
   @Autowired private RaftoralClient client;
@@ -33,5 +35,12 @@ class WorkflowSliceTest {
     cluster.advance(Duration.ofDays(29));
     cluster.restartAll();
     assertThat(run.result(Duration.ofDays(2))).isEqualTo("receipt");
+  }
+
+  @Test
+  void largeValuesGoToATemporaryStore(SimulatedCluster cluster) {
+    given(bank.charge("o-2")).willReturn("x".repeat(1_100_000));
+    assertThat(client.start(Reminder::run, "large", "o-2", 0).result()).hasSize(1_100_000);
+    assertThat(cluster.start(Reminder::run, "large", "o-2", 0).result()).hasSize(1_100_000);
   }
 }

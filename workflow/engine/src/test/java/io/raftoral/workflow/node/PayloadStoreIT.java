@@ -1,0 +1,181 @@
+package io.raftoral.workflow.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.raftoral.proto.v1.ClientProto;
+import io.raftoral.transport.NettyRequestChannel;
+import io.raftoral.transport.RequestChannel;
+import io.raftoral.workflow.AesGcm;
+import io.raftoral.workflow.EncryptionKeys;
+import io.raftoral.workflow.HostPort;
+import io.raftoral.workflow.NodeBuilder;
+import io.raftoral.workflow.ObjectStore;
+import io.raftoral.workflow.PayloadStore;
+import io.raftoral.workflow.Raftoral;
+import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.Replayer;
+import io.raftoral.workflow.WorkflowHandle;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.client.Certificates;
+import io.raftoral.workflow.client.ClientCodec;
+import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Request;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Large values on a real node: request threads, older clients, backups and key rotation. */
+class PayloadStoreIT {
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final String LARGE = "x".repeat(5_000_000);
+  private static final WorkflowType<String, String> TYPE =
+      WorkflowType.<String, String>of(
+              "w",
+              1,
+              String.class,
+              String.class,
+              (context, input) -> {
+                List<String> parts =
+                    context.<String, String>all(
+                        List.of("a", "b"),
+                        part ->
+                            context
+                                .<String>sideEffect(part, String.class, _ -> input + part)
+                                .call());
+                return parts.getLast() + context.receive("go", String.class);
+              })
+          .withQuery("input", String.class, (run, _) -> run.<String>input(String.class));
+
+  @TempDir Path directory;
+
+  private ObjectStore objects() throws IOException {
+    return ObjectStore.directory(Files.createDirectories(directory.resolve("objects")));
+  }
+
+  private NodeBuilder node(ObjectStore objects) {
+    return Raftoral.node("n1")
+        .listen("127.0.0.1:0")
+        .peers("n1=127.0.0.1:0")
+        .dataDir(directory.resolve("n1"))
+        .clientTimeout(PATIENCE)
+        .payloadStore(PayloadStore.of(objects))
+        .register(TYPE);
+  }
+
+  private static String finish(WorkflowHandle<String> run) {
+    run.signal("go", "!");
+    return run.result();
+  }
+
+  @Test
+  void aStoreThatHangsDelaysOnlyRequestsWithLargeValues() throws IOException {
+    ObjectStore files = objects();
+    CompletableFuture<Boolean> recovered = new CompletableFuture<>();
+    AtomicInteger hanging = new AtomicInteger();
+    ObjectStore slow =
+        new ObjectStore() {
+          @Override
+          public void put(String name, byte[] content) throws IOException {
+            files.put(name, content);
+          }
+
+          @Override
+          public Optional<byte[]> get(String name) throws IOException {
+            hanging.incrementAndGet();
+            recovered.join();
+            return files.get(name);
+          }
+
+          @Override
+          public List<String> list(String prefix, String after, int limit) throws IOException {
+            return files.list(prefix, after, limit);
+          }
+
+          @Override
+          public void delete(String name) throws IOException {
+            files.delete(name);
+          }
+        };
+    try (RaftoralNode node = node(slow).start()) {
+      RaftoralClient client = node.client();
+      var starts =
+          IntStream.range(0, 3).mapToObj(n -> client.startAsync(TYPE, "large" + n, LARGE)).toList();
+      await().atMost(PATIENCE).until(() -> hanging.get() >= 2);
+      assertThat(finish(client.start(TYPE, "small", ""))).isEqualTo("b!");
+      assertThat(hanging).hasValue(2);
+      recovered.complete(true);
+      for (var start : starts) {
+        CompletableFuture<String> result = start.join().resultAsync(PATIENCE);
+        start.join().signal("go", "!");
+        assertThat(result.join().equals(LARGE + "b!")).isTrue();
+      }
+    }
+  }
+
+  @Test
+  void aClientOfAnOlderReleaseIsRefusedTheReference() throws Exception {
+    try (RaftoralNode node = node(objects()).start()) {
+      var _ = finish(node.client().start(TYPE, "w", LARGE));
+      byte[] call = ClientCodec.encode(new ClientCodec.Call(new Request.AwaitEnd("w"), false));
+      byte[] older =
+          ClientProto.Request.parseFrom(call).toBuilder()
+              .clearKnowsReferences()
+              .build()
+              .toByteArray();
+      HostPort address = HostPort.parse("node", node.address());
+      try (RequestChannel channel =
+          NettyRequestChannel.connect(
+              address.host(), address.port(), "", Certificates.security(null, false))) {
+        assertThat(ClientCodec.decodeReply(channel.request(older, PATIENCE).join()).answer())
+            .isInstanceOfSatisfying(
+                Answer.Refused.class,
+                refused -> assertThat(refused.message()).contains("payload store", "0.5.0"));
+      }
+    }
+  }
+
+  @Test
+  void aBackupReplaysOnlyWithTheStore() throws IOException {
+    Path backup = directory.resolve("backup");
+    try (RaftoralNode node = node(objects()).start()) {
+      WorkflowHandle<String> run = node.client().start(TYPE, "w", LARGE);
+      assertThat(run.query("input", String.class).equals(LARGE)).isTrue();
+      var _ = finish(run);
+      node.client().backup(backup, false);
+    }
+    Replayer replayer = Replayer.ofBackup(backup).register(TYPE).only("w");
+    assertThatThrownBy(replayer::assertCompatible).hasMessageContaining("has no payload store");
+    replayer.payloadStore(PayloadStore.of(objects())).assertCompatible();
+  }
+
+  @Test
+  void aRestartMovesLargeValuesToTheCurrentKey() throws IOException {
+    byte[] second = new byte[32];
+    second[0] = 2;
+    AtomicReference<EncryptionKeys> keys =
+        new AtomicReference<>(EncryptionKeys.NONE.withEncrypting("k1", new byte[32]));
+    try (RaftoralNode node =
+        node(objects()).valueCodec(AesGcm.of(keys::get).withCompression()).start()) {
+      RaftoralClient client = node.client();
+      var _ = finish(client.start(TYPE, "w", LARGE));
+      long last = client.history("w").toList().getLast().position();
+      keys.set(EncryptionKeys.NONE.withDecrypting("k1", new byte[32]).withEncrypting("k2", second));
+      client.restart("w", last - 1);
+      assertThat(client.handle("w", String.class).result().equals(LARGE + "b!")).isTrue();
+      assertThat(client.describe("w").input()).endsWith(":k2)");
+      assertThat(client.history("w").toList().toString()).contains(":k2)").doesNotContain(":k1)");
+    }
+  }
+}
