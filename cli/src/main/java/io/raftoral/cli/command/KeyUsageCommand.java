@@ -2,11 +2,11 @@ package io.raftoral.cli.command;
 
 import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.RaftoralClient;
-import io.raftoral.workflow.client.BackupFile;
 import io.raftoral.workflow.client.ProtocolClient;
 import io.raftoral.workflow.engine.state.store.KeyUsage;
 import io.raftoral.workflow.engine.state.store.KeyUsage.Holders;
 import io.raftoral.workflow.engine.state.store.KeyUsage.Usage;
+import io.raftoral.workflow.wire.BackupFile;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;

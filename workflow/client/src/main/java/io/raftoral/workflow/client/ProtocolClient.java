@@ -45,6 +45,7 @@ import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.BackupFile;
 import io.raftoral.workflow.wire.CompletionResponse;
 import io.raftoral.workflow.wire.CompletionToken;
 import io.raftoral.workflow.wire.Request;

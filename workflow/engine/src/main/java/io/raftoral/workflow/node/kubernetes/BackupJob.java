@@ -1,7 +1,7 @@
 package io.raftoral.workflow.node.kubernetes;
 
 import io.raftoral.workflow.RaftoralClient;
-import io.raftoral.workflow.client.BackupFile;
+import io.raftoral.workflow.wire.BackupFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

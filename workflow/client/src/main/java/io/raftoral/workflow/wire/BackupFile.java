@@ -1,4 +1,4 @@
-package io.raftoral.workflow.client;
+package io.raftoral.workflow.wire;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.raftoral.proto.Directories;
@@ -7,8 +7,6 @@ import io.raftoral.workflow.Backup;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.ObjectStore;
 import io.raftoral.workflow.RefusedException;
-import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.Request;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;
@@ -231,7 +229,8 @@ public final class BackupFile {
   }
 
   /** Like {@link #fetch}, for a source that returns only the records of one run. */
-  static void fetchExport(Path file, Function<Request.TakeBackup, Answer.BackupPart> source) {
+  public static void fetchExport(
+      Path file, Function<Request.TakeBackup, Answer.BackupPart> source) {
     var ignored = fetch(file, EXPORT_MAGIC, false, source);
   }
 
