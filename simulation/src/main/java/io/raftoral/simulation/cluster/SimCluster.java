@@ -294,6 +294,15 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
   }
 
   @Override
+  public void isolateNode(int node, long durationMs) {
+    Fault.Target target = new Fault.Target(Fault.Target.Kind.NODE, node);
+    new FaultInjector(this, world)
+        .inject(
+            new Fault.Partition(
+                world.nowNanos() / 1_000_000, durationMs, Fault.Cut.ISOLATE, target, 0));
+  }
+
+  @Override
   public boolean isRetired(int node) {
     return nodes[node].retired;
   }

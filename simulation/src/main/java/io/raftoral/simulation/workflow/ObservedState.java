@@ -183,7 +183,7 @@ final class ObservedState extends ForwardingTable {
           byte @Nullable [] old = before.get(key);
           digest -= old == null ? 0 : SimRandom.hash(key.bytes(), old);
           digest += value == null ? 0 : SimRandom.hash(key.bytes(), value);
-          if (!restoring && (key.isOfRun() || key.isOfSchedule())) {
+          if (!restoring && (key.isOfRun() || key.isOfSchedule() || key.execution() != null)) {
             observer.recordWritten(key, old, value);
           }
         });

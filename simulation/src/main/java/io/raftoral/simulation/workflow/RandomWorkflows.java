@@ -730,6 +730,9 @@ public final class RandomWorkflows implements EngineSetup {
       owners.begins(key.run(), value);
       journals.runWritten(key.run(), value);
     }
+    if (execution != null) {
+      return;
+    }
     if (!key.isJournal()) {
       chronicle.written(node, key, before, value);
     } else if (value != null) {

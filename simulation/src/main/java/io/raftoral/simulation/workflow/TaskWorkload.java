@@ -44,7 +44,8 @@ import org.jspecify.annotations.Nullable;
  * outcomes; this class checks what workers do.
  *
  * <p>In half of the plans no task is adopted, so {@link TaskBoardCheck} can account for every
- * lease. The others add {@link LongTaskProgram}s, kill their owners, and use {@link AdoptionCheck}.
+ * lease. The others add {@link LongTaskProgram}s, kill or isolate their owners, and use {@link
+ * AdoptionCheck}.
  */
 final class TaskWorkload implements SimWorker.Environment {
   private static final long NANOS_PER_MS = 1_000_000;
@@ -68,7 +69,7 @@ final class TaskWorkload implements SimWorker.Environment {
   private final AdoptionCheck adoption;
   private final Map<SimWorker, LongTaskWorker> longTaskWorkers = new LinkedHashMap<>();
   private boolean hasQueue;
-  private int ownerKillsLeft = 2;
+  private int ownerFaultsLeft = 2;
 
   /** The programs of the workflows that have not ended, by ID. */
   private final Map<String, String> open = new TreeMap<>();
@@ -230,14 +231,16 @@ final class TaskWorkload implements SimWorker.Environment {
     }
   }
 
-  /** Sometimes kills a node soon after it has recorded an execution. */
-  private void maybeKillOwner(int node) {
-    if (ownerKillsLeft > 0 && random.chance(0.3)) {
-      ownerKillsLeft--;
+  /** Sometimes kills or isolates a node soon after it has recorded an execution. */
+  private void maybeFailOwner(int node) {
+    if (ownerFaultsLeft > 0 && random.chance(0.3)) {
+      ownerFaultsLeft--;
       later(
           random.between(950, 2_000) * NANOS_PER_MS,
           () -> {
-            if (!healed) {
+            if (!healed && random.chance(0.3)) {
+              cluster.isolateNode(node, 6 * cluster.electionTimeoutMs());
+            } else if (!healed) {
               cluster.restartNode(node, random.pick(1L, 300L, 1_500L));
             }
           });
@@ -430,7 +433,7 @@ final class TaskWorkload implements SimWorker.Environment {
             && earlier == null
             && execution.effect().workflowId().equals(execution.effect().effect())) {
           handlers.onSent(execution);
-          maybeKillOwner(Integer.parseInt(execution.effect().node().substring(1)));
+          maybeFailOwner(Integer.parseInt(execution.effect().node().substring(1)));
         }
         renewedNanos.put(execution.id(), world.nowNanos());
         executions

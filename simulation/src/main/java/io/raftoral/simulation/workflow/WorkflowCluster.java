@@ -19,6 +19,9 @@ public interface WorkflowCluster {
   /** Stops a node, if it runs, and starts it again. */
   void restartNode(int node, long downMs);
 
+  /** Partitions a node from all other nodes, until the time has passed or the cluster is healed. */
+  void isolateNode(int node, long durationMs);
+
   /** Whether a node is down permanently. It may still be a member. */
   boolean isRetired(int node);
 

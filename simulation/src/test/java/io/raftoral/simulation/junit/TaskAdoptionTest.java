@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.simulation.workflow.SimRuntime;
+import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.Effect;
+import io.raftoral.workflow.EncryptionKeys;
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RetryPolicy;
@@ -15,12 +17,15 @@ import io.raftoral.workflow.Worker;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.worker.WorkerBuilder;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -297,6 +302,23 @@ class TaskAdoptionTest {
 
     assertThat(runs).allSatisfy(run -> assertThat(run.result()).isEqualTo(run.id()));
     assertThat(events).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void aWorkerWithoutTheKeyLeavesTasksToAnother() {
+    builder.valueCodec(AesGcm.of(EncryptionKeys.NONE.withEncrypting("new", new byte[32])));
+    open((context, input) -> once(context, input).call());
+    Envelopes old =
+        Envelopes.of(AesGcm.of(EncryptionKeys.NONE.withEncrypting("old", new byte[32])));
+    new WorkerBuilder(cluster.session().workers()::newProcess, old)
+        .handle(RENDER, (_, _) -> "old")
+        .start();
+    startWorker(200, 1);
+    var runs = Stream.of("a", "b", "c").map(this::start).toList();
+    pass(2_000);
+
+    assertThat(events).hasSize(6);
+    assertThat(runs).extracting(SimulatedRun::result).containsExactly("a", "b", "c");
   }
 
   @Test

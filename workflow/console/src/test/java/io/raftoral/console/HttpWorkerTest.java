@@ -101,7 +101,11 @@ class HttpWorkerTest {
             TaskType<String, String> type =
                 TaskType.of(task, String.class, String.class).withRetry(RetryPolicy.NONE);
             try {
-              return context.task(type, "").withDelivery(Delivery.AT_MOST_ONCE).call();
+              return context
+                  .task(type, "")
+                  .withDelivery(Delivery.AT_MOST_ONCE)
+                  .withCancellationWait(Duration.ofHours(1))
+                  .call();
             } catch (OutcomeUnknownException unknown) {
               return "unknown";
             }
@@ -269,6 +273,33 @@ class HttpWorkerTest {
         "DUPLICATE_RESULT",
         execution.get("id").asString());
     assertThat(resultOf("plain")).isEqualTo("first");
+  }
+
+  @Test
+  void aCancelledWorkflowWaitsForTheResultOfAStoppedTask() {
+    var run = console.client().start(PAY, "stopped", "stopped");
+    JsonNode execution = take("stopped");
+    run.cancel("not needed");
+
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .untilAsserted(
+            () ->
+                assertProblem(
+                    send(execution, "heartbeat", ""), 410, "STOP_REQUESTED", "cancelled"));
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> send(execution, "result", json("{'value': 'paid'}")).status() != 503);
+    assertThat(run.result()).isEqualTo("paid");
+  }
+
+  @Test
+  void anInputThatTheOnlyWorkerDeclinesFailsWithItsReason() {
+    var run = console.client().start(PAY, "declined", "declined");
+    String failure = json("{'failure': {'type': 'ValueError', 'message': 'unknown currency'}}");
+
+    assertThat(send(take("declined"), "release", failure).status()).isEqualTo(200);
+    assertThatThrownBy(run::result).hasMessageContaining("unknown currency");
   }
 
   private static String json(String singleQuoted) {

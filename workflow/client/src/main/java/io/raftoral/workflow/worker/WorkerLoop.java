@@ -639,6 +639,9 @@ final class WorkerLoop implements Worker {
 
   /** Sends heartbeats for the unconfirmed tasks of each node to the other nodes. */
   private void searchOwners(long nowMs) {
+    if (!hasUnconfirmedTasks()) {
+      return;
+    }
     for (NodeLink link : links.values()) {
       if (!link.member || link.searches > 0 || nowMs < link.searchDueMs) {
         continue;
@@ -658,6 +661,17 @@ final class WorkerLoop implements Worker {
             nowMs);
       }
     }
+  }
+
+  private boolean hasUnconfirmedTasks() {
+    for (NodeLink link : links.values()) {
+      for (LeasedTask task : link.tasks.values()) {
+        if (task.unconfirmed) {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 
   private void search(NodeLink link, List<TaskReport> heartbeats, long nowMs) {
