@@ -1,5 +1,7 @@
 package io.raftoral.architecture;
 
+import com.tngtech.archunit.core.domain.JavaCodeUnit;
+import com.tngtech.archunit.core.domain.JavaModifier;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
@@ -227,9 +229,16 @@ class ModuleDirectionTest {
         .check(production);
   }
 
+  /** {@code ExceptionStream} accepts no bytes, and reads only the stream that it has just built. */
   @Test
-  void nobodyUsesJavaSerialization() {
+  void storedAndReceivedDataNeverUsesJavaSerialization() {
+    String stream = "io.raftoral.workflow.payload.ExceptionStream";
+    assertThat(production.get(stream).getCodeUnits())
+        .filteredOn(each -> !each.getModifiers().contains(JavaModifier.PRIVATE))
+        .extracting(JavaCodeUnit::getFullName)
+        .containsExactlyInAnyOrder(stream + ".<clinit>()", stream + ".create(java.lang.Class, java.lang.Exception, java.util.Map)");
     noClasses()
+        .that().haveNameNotMatching(stream + "(\\$.*)?")
         .should()
         .dependOnClassesThat()
         .areAssignableTo(ObjectInputStream.class)
