@@ -1,7 +1,5 @@
 package io.raftoral.architecture;
 
-import com.tngtech.archunit.core.domain.JavaCodeUnit;
-import com.tngtech.archunit.core.domain.JavaModifier;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
@@ -11,6 +9,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaCodeUnit;
+import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.domain.JavaPackage;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
@@ -236,9 +236,12 @@ class ModuleDirectionTest {
     assertThat(production.get(stream).getCodeUnits())
         .filteredOn(each -> !each.getModifiers().contains(JavaModifier.PRIVATE))
         .extracting(JavaCodeUnit::getFullName)
-        .containsExactlyInAnyOrder(stream + ".<clinit>()", stream + ".create(java.lang.Class, java.lang.Exception, java.util.Map)");
+        .containsExactlyInAnyOrder(
+            stream + ".<clinit>()",
+            stream + ".create(java.lang.Class, java.lang.Exception, java.util.Map)");
     noClasses()
-        .that().haveNameNotMatching(stream + "(\\$.*)?")
+        .that()
+        .haveNameNotMatching(stream + "(\\$.*)?")
         .should()
         .dependOnClassesThat()
         .areAssignableTo(ObjectInputStream.class)
