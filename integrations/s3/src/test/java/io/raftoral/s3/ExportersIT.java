@@ -92,13 +92,17 @@ class ExportersIT {
   }
 
   @Test
-  void theQueriesOfTheManualCountOrdersAndFailureReasons() throws Exception {
-    try (RaftoralNode node = node().start()) {
+  void theQueriesOfTheManualCountARunOnceEvenIfItIsDeliveredTwice() throws Exception {
+    try (RaftoralNode node = node().exporter("again", database.exporter()).start()) {
       List<String> inputs = List.of("ok", "fail 402", "fail 402", "fail 503");
       for (int i = 0; i < inputs.size(); i++) {
         node.client().start(ORDER, "o" + i, inputs.get(i));
       }
       database.awaitRuns(4);
+      for (int i = 0; i < inputs.size(); i++) {
+        // Waits for both exporters.
+        assertThat(node.client().delete("o" + i)).isTrue();
+      }
     }
     database.query("UPDATE raftoral_runs SET ended_at = '2026-01-02 12:00'");
     String manual =
