@@ -220,9 +220,7 @@ final class MessageScenarios {
             .updateWithStart("add", "a")
             .updateWithStart("add", "b"),
         unstarted("update-with-start on a run that never waits", (_, _) -> "done")
-            .updateWithStart("add", "a")
-            .differs(
-                "Messages sent with the start", "[a] [] [main=done]", "[refused] [] [main=done]"),
+            .updateWithStart("add", "a"),
         unstarted("update-with-start on a run with one step", (f, _) -> f.call("ship") + f.state())
             .updateWithStart("add", "a"),
         unstarted(
