@@ -83,8 +83,6 @@ final class BootstrapCluster {
     return null;
   }
 
-  // The operator
-
   /** Bootstraps a cluster, and returns its members in random order. */
   List<BootstrapHost> create(int size, BootstrapPolicy policy) {
     IntStream.rangeClosed(1, size).forEach(id -> peers.put("n" + id, newAddress()));
@@ -174,8 +172,6 @@ final class BootstrapCluster {
     world.after(WRITE_INTERVAL_NANOS, World.NOBODY, EventKind.CLIENT, this::keepWriting);
   }
 
-  // Time
-
   void advance(long minMs, long maxMs) {
     long untilNanos =
         world.nowNanos() + TimeUnit.MILLISECONDS.toNanos(random.between(minMs, maxMs));
@@ -214,8 +210,6 @@ final class BootstrapCluster {
                             && process.members.roster().revision()
                                 == process.state.roster().revision()));
   }
-
-  // Invariants
 
   void elected(BootstrapHost host, boolean bootstraps, int votes) {
     elections++;

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The invariants of a whole cluster; keeps the first violation. */
 public final class ClusterChecks implements DiskObserver {
-  /** What holds whatever was lost. */
+  /** The invariants that hold even after a second bootstrap. */
   private static final Set<Invariant> AFTER_FOUNDING =
       Set.of(
           Invariant.I5_SAME_STATE,
@@ -38,11 +38,11 @@ public final class ClusterChecks implements DiskObserver {
   private final ProposalChecks proposals = new ProposalChecks(this);
   private @Nullable Violation violation;
 
-  /** Set when the nodes' only group was founded anew; from then on nothing else holds. */
+  /** Set once the only group has been bootstrapped again, which voids most invariants. */
   private @Nullable SecondFounding founding;
 
   /**
-   * Checks of a cluster that has not begun.
+   * Creates the checks for a new cluster.
    *
    * @param leasesHold whether clocks are good enough in this run for leases to be trusted
    * @param maxWritesInFlight the driver's bound
@@ -78,14 +78,13 @@ public final class ClusterChecks implements DiskObserver {
     return violation;
   }
 
-  /** What becomes of proposals. */
   public ProposalChecks proposals() {
     return proposals;
   }
 
   /**
-   * The number of the configuration that a node's core counts by, and of the newest that is
-   * committed.
+   * Returns the number of the configuration that a node uses for quorums. For a node that is down,
+   * this is the one that it would start with.
    */
   public int configurationInForce(int node, long group) {
     return group(group).configurationNumber(node);
@@ -102,8 +101,8 @@ public final class ClusterChecks implements DiskObserver {
   }
 
   /**
-   * Whether those who satisfy {@code test} are a majority of each half of a configuration: written
-   * down a second time and as plainly as can be, so that a bug in the core's own is found.
+   * Whether the voters that satisfy {@code test} are a majority of each half of a configuration.
+   * Deliberately independent of the core's implementation.
    */
   public static boolean quorum(ConfState configuration, LongPredicate test) {
     return majority(configuration.voters(), test)
@@ -119,9 +118,7 @@ public final class ClusterChecks implements DiskObserver {
     return 2 * count > voters.size();
   }
 
-  /**
-   * Something is wrong; only the first report counts, for what follows it may be its consequence.
-   */
+  /** Reports a violation. Only the first is kept, because later ones may be its consequences. */
   public void violated(Invariant invariant, int node, String expected, String actual) {
     boolean counts = founding == null || AFTER_FOUNDING.contains(invariant);
     if (violation == null && counts) {
@@ -129,12 +126,12 @@ public final class ClusterChecks implements DiskObserver {
     }
   }
 
-  /** Whether most founders have lost their data and founded the group anew. */
+  /** Whether a majority of the initial members lost their data and bootstrapped the group again. */
   public boolean foundedAnew() {
     return founding != null;
   }
 
-  /** Whether the group was founded anew, and this node has data of the group before. */
+  /** Whether a node still has data from before the second bootstrap. */
   public boolean hasDataOfBefore(int node) {
     return founding != null && founding.hasDataOfBefore(node);
   }
@@ -192,8 +189,8 @@ public final class ClusterChecks implements DiskObserver {
   }
 
   /**
-   * The core of a node made a transition. Every node has to be watched through the tracer of its
-   * {@code GroupConfig}: what leads and what is committed is known from nowhere else.
+   * Checks a transition of a node's Raft core. Every node's tracer must call this, because it is
+   * the only source of elections and commits.
    */
   public void core(int node, long group, TraceEvent event) {
     if (founding == null) {
@@ -206,14 +203,14 @@ public final class ClusterChecks implements DiskObserver {
     }
   }
 
-  /** A node has published a lease for a term that is not over yet. */
+  /** Checks an unexpired lease that a node has published. */
   public void leased(int node, long group, long term) {
     if (founding == null) {
       group(group).elections().leased(node, term);
     }
   }
 
-  /** A node has applied an entry; {@code digest} is of its state then, 0 if not known. */
+  /** Checks an applied entry. {@code digest} is that of the resulting state, or 0 if unknown. */
   public void applied(
       int node, long group, long index, long term, long digest, @Nullable ConfState configuration) {
     if (founding == null) {
@@ -223,7 +220,7 @@ public final class ClusterChecks implements DiskObserver {
     }
   }
 
-  /** A node has put a snapshot in place of its state. */
+  /** Checks an installed snapshot. */
   public void restored(int node, long group, SnapshotMetadata snapshot, long digest) {
     marks.hit(Mark.SNAPSHOT_INSTALLED);
     if (founding == null) {
@@ -233,12 +230,11 @@ public final class ClusterChecks implements DiskObserver {
     }
   }
 
-  /** A process died. */
   public void died(int node) {
     groups.values().forEach(checks -> checks.died(node));
   }
 
-  /** A node that is down got empty disks. */
+  /** Records that a stopped node's disks were replaced with empty ones. */
   public void lostData(int node) {
     groups.values().forEach(checks -> checks.lostData(node));
     if (founding != null) {
@@ -302,24 +298,21 @@ public final class ClusterChecks implements DiskObserver {
     return committed.hash(index);
   }
 
-  /**
-   * State of the nodes that checks read, besides the events that they are told of. Reading it
-   * changes nothing.
-   */
+  /** A read-only view of the nodes' state, for the checks. */
   public interface ClusterInspection {
     /** Nodes are numbered from 1 to this. */
     int nodes();
 
-    /** What is durable of a node's log. */
+    /** Returns the durable part of a node's log. */
     LogImage media(int node, long group);
 
-    /** What was durable of a node's log when it lost its disks. */
+    /** Returns the durable log that a node had when it lost its disks. */
     LogImage formerMedia(int node, long group);
 
     /** A node's log as the node sees it, null if it is down. */
     @Nullable LogImage issued(int node, long group);
 
-    /** What the node's state machine has applied; 0 if the node is down. */
+    /** Returns the node's applied index, or 0 if it is down. */
     long applied(int node, long group);
 
     /** The durable index of the node's state. */

@@ -9,8 +9,8 @@ import io.raftoral.simulation.disk.LogImage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is committed, and that nodes act on that alone: I3, I5 and the half of I7 that is about
- * commitment.
+ * Tracks commits, and checks that nodes act only on committed entries: I3, I5 and the commit part
+ * of I7.
  */
 final class Commitment {
   private final GroupScope scope;
@@ -21,18 +21,14 @@ final class Commitment {
     this.committed = scope.committed();
   }
 
-  /**
-   * A leader decides that everything up to its commit index is committed: this is where commitment
-   * comes from.
-   */
+  /** Checks a leader's new commit index, and extends the committed log. */
   void leaderCommits(int node, TraceEvent event) {
     long index = event.commit();
     LogImage log = scope.issued(node);
     if (log == null || index <= committed.last()) {
       return;
     }
-    // A leader's own disk may be behind: what it has not even asked to be written can be durable on
-    // a quorum of others.
+    // A quorum of followers may have an entry on disk before the leader has issued its own write.
     int holder = holder(index, log.hashAt(index), event.term());
     if (holder == 0) {
       scope.violated(
@@ -121,10 +117,10 @@ final class Commitment {
   }
 
   /**
-   * A node on whose disk the log up to {@code index} is; 0 if there is none.
+   * Returns a node whose durable log reaches {@code index}, or 0.
    *
-   * @param wanted the hash that the log must have there; {@link LogImage#NO_HASH} if the leader has
-   *     not written it yet, when it must be one of the leader's term
+   * @param wanted the required hash at that index, or {@link LogImage#NO_HASH} if the leader has
+   *     not written the entry yet; it must then have the leader's term
    */
   private int holder(long index, long wanted, long leaderTerm) {
     for (int holder = 1; holder <= scope.nodes(); holder++) {
@@ -154,7 +150,6 @@ final class Commitment {
     return text.toString();
   }
 
-  /** A node has applied an entry. */
   void applied(int node, long index, long term, long digest, @Nullable ConfState configuration) {
     commits(node, index, "apply");
     if (index > committed.last()) {
@@ -188,7 +183,6 @@ final class Commitment {
             : Mark.JOINT_CONFIGURATION_ENTERED);
   }
 
-  /** A node has put a snapshot in place of its state. */
   void restored(int node, SnapshotMetadata snapshot, long digest) {
     ConfState inForce = committed.configuration(committed.configurationAt(snapshot.index()));
     if (!inForce.equals(snapshot.confState())) {
@@ -201,7 +195,10 @@ final class Commitment {
     sameDigest(node, snapshot.index(), digest);
   }
 
-  /** A node's state after {@code index}, however it got there. */
+  /**
+   * Checks a node's state at {@code index}, whether applied or restored. A digest of 0 means
+   * unknown.
+   */
   private void sameDigest(int node, long index, long digest) {
     if (index > committed.last()) {
       scope.violated(

@@ -11,8 +11,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The one true log of a group: what was ever committed, as hashes, terms and digests by index, with
- * the configurations that its membership changes lead to.
+ * A group's reference log: the hash, term and state digest of every committed entry, and the
+ * resulting configurations.
  */
 final class CommittedLog {
   private long[] hash = new long[1024];
@@ -50,7 +50,7 @@ final class CommittedLog {
     digest[(int) index] = value;
   }
 
-  /** Adds what was committed next; a change of members leads to a new configuration. */
+  /** Appends the next committed entry. A membership change adds a configuration. */
   void append(Entry entry, long prefixHash) {
     last++;
     if (entry instanceof Entry.Membership membership) {
@@ -101,15 +101,13 @@ final class CommittedLog {
     return configurations.size();
   }
 
-  /** A configuration by its number. */
   ConfState configuration(int number) {
     return configurations.get(number);
   }
 
   /**
-   * What a membership change leads to (Raft paper, section 6; thesis, chapter 4), written down a
-   * second time and as plainly as can be, so that a bug in the core's own is found: all nodes would
-   * make the same mistake.
+   * Applies a membership change (Raft paper, section 6; thesis, chapter 4). Deliberately
+   * independent of the core's implementation, whose bugs would affect all nodes alike.
    */
   private static ConfState changed(ConfState from, ConfChange change) {
     boolean auto = change.transition() == ConfChange.Transition.AUTO;
@@ -129,7 +127,7 @@ final class CommittedLog {
       switch (one.kind()) {
         case ADD_VOTER -> voters.add(one.nodeId());
         case ADD_LEARNER -> {
-          // Who still votes in the outgoing half cannot learn before that half is gone.
+          // An outgoing voter becomes a learner only when the joint configuration ends.
           boolean stillVotes = joint && from.voters().contains(one.nodeId());
           (stillVotes ? learnersNext : learners).add(one.nodeId());
         }

@@ -12,7 +12,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Who may lead: I1, I4 and the lease. Votes count that are on the simulated disks, not those that a core has counted. */
+/**
+ * Checks elections: I1, I4 and the leader lease. It counts the votes on the simulated disks, and
+ * ignores the core's own tally.
+ */
 final class ElectionChecks {
   private final GroupScope scope;
   private final boolean leasesHold;
@@ -21,6 +24,7 @@ final class ElectionChecks {
 
   /** Votes of nodes that have lost their disks since. */
   private final Map<Long, long[]> formerVotes = new HashMap<>();
+
   private final Message.@Nullable VoteRequest[] requests;
 
   ElectionChecks(GroupScope scope, boolean leasesHold) {
@@ -43,31 +47,41 @@ final class ElectionChecks {
     return leaders.size();
   }
 
-  /** A candidate asks for votes. */
   void asks(int node, Message.VoteRequest request) {
     requests[node] = request;
   }
 
   /**
-   * A node has decided to vote for a candidate: that must hold what the voter holds (section 5.4.1 of the Raft paper).
+   * Checks that a node votes only for a candidate with an up-to-date log (Raft paper, section
+   * 5.4.1).
    *
-   * @param log the voter's, as of the decision; once it has entries of the vote's term it says nothing about the decision
+   * @param log the voter's log; the check is skipped if it already has entries of the vote's term
    */
   void decides(int node, HardState state, LogImage log) {
-    Message.VoteRequest asked = state.votedFor() == Message.NOBODY ? null : requests[(int) state.votedFor()];
-    if (asked == null || state.votedFor() == node || asked.term() != state.term() || log.lastTerm() >= state.term()) {
+    Message.VoteRequest asked =
+        state.votedFor() == Message.NOBODY ? null : requests[(int) state.votedFor()];
+    if (asked == null
+        || state.votedFor() == node
+        || asked.term() != state.term()
+        || log.lastTerm() >= state.term()) {
       return;
     }
     boolean behind =
-        asked.lastTerm() < log.lastTerm() || asked.lastTerm() == log.lastTerm() && asked.lastIndex() < log.lastIndex();
+        asked.lastTerm() < log.lastTerm()
+            || asked.lastTerm() == log.lastTerm() && asked.lastIndex() < log.lastIndex();
     if (behind) {
-      scope.violated(Invariant.I4_LEADER_COMPLETENESS, node,
-          "votes for candidates whose log is as new as its own, which ends at " + log.lastIndex() + "/" + log.lastTerm(),
+      scope.violated(
+          Invariant.I4_LEADER_COMPLETENESS,
+          node,
+          "votes for candidates whose log is as new as its own, which ends at "
+              + log.lastIndex()
+              + "/"
+              + log.lastTerm(),
           "a vote for " + asked);
     }
   }
 
-  /** A node's vote is durable. */
+  /** Records a durable vote. */
   void cast(int node, HardState state) {
     if (state.votedFor() != Message.NOBODY) {
       cast(node, state.term(), state.votedFor());
@@ -75,40 +89,47 @@ final class ElectionChecks {
   }
 
   /**
-   * A node's vote leaves, and cannot be given again: either it is durable itself, or a later term is, if the two were
-   * written at once.
+   * Records a vote that is final: either the vote is durable, or a later term from the same write
+   * is.
    */
   void cast(int node, long term, long candidate) {
     long[] cast = votes.computeIfAbsent(term, key -> new long[scope.nodes() + 1]);
     if (cast[node] != Message.NOBODY && cast[node] != candidate) {
-      scope.violated(Invariant.I6_MONOTONE, node,
-          "its vote in term " + term + " to stay with node " + cast[node], "a vote for " + candidate);
+      scope.violated(
+          Invariant.I6_MONOTONE,
+          node,
+          "its vote in term " + term + " to stay with node " + cast[node],
+          "a vote for " + candidate);
     }
     cast[node] = candidate;
   }
 
-  /** A node lost its disks: whom it voted for it may vote against, but that vote may still be under way. */
+  /** Lets a node that lost its disks vote again. Its earlier votes may still be in flight. */
   void lostData(int node) {
     votes.forEach(
         (term, cast) -> {
           if (cast[node] != Message.NOBODY) {
-            formerVotes.computeIfAbsent(term, key -> new long[scope.nodes() + 1])[node] = cast[node];
+            formerVotes.computeIfAbsent(term, key -> new long[scope.nodes() + 1])[node] =
+                cast[node];
             cast[node] = Message.NOBODY;
           }
         });
   }
 
-  /** A node says, in whatever way, that it leads a term. */
+  /** Checks a node's claim to lead a term. */
   void leads(int node, long term) {
     Integer known = leaders.get(term);
     if (known == null) {
       leaders.put(term, node);
     } else if (known != node) {
-      scope.violated(Invariant.I1_ONE_LEADER_PER_TERM, node, "node " + known + " to lead term " + term, "node " + node + " leads it");
+      scope.violated(
+          Invariant.I1_ONE_LEADER_PER_TERM,
+          node,
+          "node " + known + " to lead term " + term,
+          "node " + node + " leads it");
     }
   }
 
-  /** A node has won an election. */
   void elected(int node, TraceEvent event) {
     long term = event.term();
     scope.mark(Mark.LEADER_ELECTED);
@@ -118,18 +139,31 @@ final class ElectionChecks {
     }
     long[] cast = votes.getOrDefault(term, new long[scope.nodes() + 1]);
     long[] before = formerVotes.getOrDefault(term, new long[scope.nodes() + 1]);
-    if (!ClusterChecks.quorum(configuration, voter -> cast[(int) voter] == node || before[(int) voter] == node)) {
-      scope.violated(Invariant.I1_ONE_LEADER_PER_TERM, node,
-          "durable votes of a quorum of " + configuration + " before node " + node + " leads term " + term,
+    if (!ClusterChecks.quorum(
+        configuration, voter -> cast[(int) voter] == node || before[(int) voter] == node)) {
+      scope.violated(
+          Invariant.I1_ONE_LEADER_PER_TERM,
+          node,
+          "durable votes of a quorum of "
+              + configuration
+              + " before node "
+              + node
+              + " leads term "
+              + term,
           "votes " + describe(cast));
     }
     CommittedLog committed = scope.committed();
     long bound = committed.lastBefore(term);
     LogImage log = scope.issued(node);
-    boolean differs = log != null && bound > log.startIndex() && log.hashAt(bound) != LogImage.NO_HASH
-        && log.hashAt(bound) != committed.hash(bound);
+    boolean differs =
+        log != null
+            && bound > log.startIndex()
+            && log.hashAt(bound) != LogImage.NO_HASH
+            && log.hashAt(bound) != committed.hash(bound);
     if (differs || event.logLength() < bound) {
-      scope.violated(Invariant.I4_LEADER_COMPLETENESS, node,
+      scope.violated(
+          Invariant.I4_LEADER_COMPLETENESS,
+          node,
           "the leader of term " + term + " to hold the committed log up to " + bound,
           differs ? "a log that differs there" : "a log up to " + event.logLength());
     }
@@ -138,18 +172,22 @@ final class ElectionChecks {
       scope.mark(Mark.LEADERSHIP_TRANSFERRED);
     }
     Map.Entry<Long, Integer> predecessor = leaders.lowerEntry(term);
-    if (predecessor != null && predecessor.getValue() != node && scope.issued(predecessor.getValue()) != null) {
+    if (predecessor != null
+        && predecessor.getValue() != node
+        && scope.issued(predecessor.getValue()) != null) {
       scope.mark(Mark.LEADER_REPLACED_WHILE_ALIVE);
       if (hasOpenChange(scope.issued(predecessor.getValue()))) {
         scope.mark(Mark.DEPOSED_WITH_OPEN_CHANGE);
       }
     }
-    // A node that wins an election which others have left behind gets no answer from a quorum, and so never a lease of its
-    // own.
+    // The winner of an outdated election is never confirmed by a quorum, so it never gets a lease.
     if (leasesHold && leaders.higherKey(term) == null) {
       for (int other = 1; other <= scope.nodes(); other++) {
         if (other != node && scope.holdsLease(other)) {
-          scope.violated(Invariant.LEASE, node, "nobody else to lead while node " + other + " holds a lease",
+          scope.violated(
+              Invariant.LEASE,
+              node,
+              "nobody else to lead while node " + other + " holds a lease",
               "node " + node + " leads term " + term);
         }
       }
@@ -161,15 +199,23 @@ final class ElectionChecks {
     long committed = log == null ? 0 : Math.max(scope.committed().last(), log.startIndex());
     return log != null
         && log.lastIndex() > committed
-        && log.entries(committed + 1, log.lastIndex() + 1).stream().anyMatch(Entry.Membership.class::isInstance);
+        && log.entries(committed + 1, log.lastIndex() + 1).stream()
+            .anyMatch(Entry.Membership.class::isInstance);
   }
 
-  /** A node has published a lease that is not over yet: and the leader that was elected since must not have been. */
+  /** Checks that no other node has won a later term when a node publishes an unexpired lease. */
   void leased(int node, long term) {
     Map.Entry<Long, Integer> newest = leaders.lastEntry();
     if (leasesHold && newest != null && newest.getKey() > term && newest.getValue() != node) {
-      scope.violated(Invariant.LEASE, node,
-          "no lease for term " + term + " when node " + newest.getValue() + " leads term " + newest.getKey(),
+      scope.violated(
+          Invariant.LEASE,
+          node,
+          "no lease for term "
+              + term
+              + " when node "
+              + newest.getValue()
+              + " leads term "
+              + newest.getKey(),
           "node " + node + " publishes one");
     }
   }
@@ -178,7 +224,11 @@ final class ElectionChecks {
     StringBuilder text = new StringBuilder();
     for (int voter = 1; voter < cast.length; voter++) {
       if (cast[voter] != Message.NOBODY) {
-        text.append(text.isEmpty() ? "" : ", ").append("node ").append(voter).append(" for ").append(cast[voter]);
+        text.append(text.isEmpty() ? "" : ", ")
+            .append("node ")
+            .append(voter)
+            .append(" for ")
+            .append(cast[voter]);
       }
     }
     return text.isEmpty() ? "none" : text.toString();

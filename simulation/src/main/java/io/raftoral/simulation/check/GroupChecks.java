@@ -16,12 +16,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The invariants of one Raft group, checked as things happen: when a node asks its disk for a
- * write, when the write is durable, when a message leaves, when an entry is applied.
+ * The invariants of one Raft group, checked as things happen: when a node issues a write, when the
+ * write is durable, when a message is sent, when an entry is applied.
  *
  * <p>All comparisons of logs are comparisons of prefix hashes, so each check costs O(1), or
- * O(nodes) where a quorum is counted. Nothing here asks production code for its opinion: quorums,
- * votes and commitment are derived from what is on the simulated disks.
+ * O(nodes) where a quorum is counted. The checks do not trust production code: quorums, votes and
+ * commitment are derived from what is on the simulated disks.
  */
 final class GroupChecks {
   private record Slot(long index, long term) {}
@@ -53,8 +53,8 @@ final class GroupChecks {
   }
 
   /**
-   * The number of the configuration that a node's core counts by; if the node is down, would begin
-   * to count by.
+   * Returns the number of the configuration that a node uses for quorums. For a node that is down,
+   * this is the one that it would start with.
    */
   int configurationNumber(int node) {
     return scope.configurationNumber(node);
@@ -64,19 +64,16 @@ final class GroupChecks {
     return elections;
   }
 
-  /** The process of a node died: what it had only asked for no longer binds it. */
+  /** Forgets the commit index of a dead process, which may not have become durable. */
   void died(int node) {
     issuedCommit[node] = 0;
   }
 
-  /** A node lost its disks: it remembers nothing, but what it has said may still be under way. */
+  /** Forgets the state of a node that lost its disks. Its messages may still be in flight. */
   void lostData(int node) {
     durableState[node] = HardState.EMPTY;
     elections.lostData(node);
   }
-
-  // --- disk
-  // ---------------------------------------------------------------------------------------------------------
 
   void issued(int node, LogWrite write, LogImage issued, boolean overwritten) {
     if (overwritten) {
@@ -121,8 +118,8 @@ final class GroupChecks {
   }
 
   /**
-   * This write may be the last that a power cut leaves: a node that starts from there must not
-   * count by members that are gone.
+   * Checks that at most one membership change follows the commit index. A node may restart from any
+   * write, and must not use an outdated configuration then.
    */
   private void checkOneChange(int node, LogImage issued) {
     long commit =
@@ -203,9 +200,6 @@ final class GroupChecks {
           "compaction up to " + index);
     }
   }
-
-  // --- network
-  // ------------------------------------------------------------------------------------------------------
 
   void sending(int node, Message message) {
     switch (message) {
@@ -305,12 +299,9 @@ final class GroupChecks {
     }
   }
 
-  // --- the core and what it drives
-  // ----------------------------------------------------------------------------------
-
   /**
-   * The core of a node tells what it does. What it says about quorums is not believed, only when it
-   * acts on one.
+   * Checks a transition of a Raft core. Quorums are verified independently whenever the core acts
+   * on one.
    */
   void core(int node, TraceEvent event) {
     scope.core(node, event);
@@ -325,8 +316,7 @@ final class GroupChecks {
         if (event.role() == RoleName.LEADER) {
           commitment.leaderCommits(node, event);
         } else {
-          // What the core has just appended is not even on its way to the disk: logs are compared
-          // when it is.
+          // The write of these entries has not been issued yet. Logs are compared when it is.
           commitment.knowsCommitted(node, event.commit(), "from a leader");
         }
       }
@@ -334,12 +324,10 @@ final class GroupChecks {
     }
   }
 
-  /** A node has applied an entry. */
   void applied(int node, long index, long term, long digest, @Nullable ConfState configuration) {
     commitment.applied(node, index, term, digest, configuration);
   }
 
-  /** A node has put a snapshot in place of its state. */
   void restored(int node, SnapshotMetadata snapshot, long digest) {
     commitment.restored(node, snapshot, digest);
   }

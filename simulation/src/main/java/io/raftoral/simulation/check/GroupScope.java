@@ -9,9 +9,8 @@ import io.raftoral.simulation.disk.LogImage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the checks of one Raft group have in common: the group's one true log, the sight of its
- * nodes, and which configuration each node's core counts by, which has to be the one that its log
- * leads to.
+ * State shared by the checks of one Raft group: the committed log, a view of the nodes, and each
+ * node's active configuration, which must follow from that log.
  */
 final class GroupScope {
   private final long group;
@@ -21,7 +20,7 @@ final class GroupScope {
   private final CommittedLog committed;
   private final int[] inForce;
 
-  /** What each core told of last. */
+  /** The kind of each core's latest event. */
   private final TraceEvent.@Nullable Kind[] told;
 
   GroupScope(long group, ClusterInspection view, ConfState bootstrap, Marks marks, Report report) {
@@ -42,20 +41,20 @@ final class GroupScope {
     return view.nodes();
   }
 
-  /** What is durable of a node's log. */
+  /** Returns the durable part of a node's log. */
   LogImage media(int node) {
     return view.media(node, group);
   }
 
-  /** What was durable of a node's log when it lost its disks. */
+  /** Returns the durable log that a node had when it lost its disks. */
   LogImage formerMedia(int node) {
     return view.formerMedia(node, group);
   }
 
   /**
-   * Whether a node holds the log with this hash durably, or did before it lost its disks: what it
-   * acknowledged then may still arrive, and is right as long as the node does not vote before it
-   * holds as much again.
+   * Whether a node has this log prefix on disk, or had it before losing its disks. An earlier
+   * acknowledgement may still arrive, and stays valid as long as the node does not vote before it
+   * has caught up.
    */
   boolean acknowledges(int node, long index, long hash) {
     return media(node).hashAt(index) == hash || formerMedia(node).hashAt(index) == hash;
@@ -82,23 +81,20 @@ final class GroupScope {
     report.violated(invariant, node, expected, actual);
   }
 
-  // ------------------------------------------------------------------------------------
-  // configurations
-
-  /** What a node's core counts by. */
+  /** Returns the configuration that a node uses for quorums. */
   ConfState inForce(int node) {
     return committed.configuration(inForce[node]);
   }
 
   /**
-   * The number of the configuration that a node's core counts by; if the node is down, would begin
-   * to count by.
+   * Returns the number of the configuration that a node uses for quorums. For a node that is down,
+   * this is the one that it would start with.
    */
   int configurationNumber(int node) {
     return issued(node) != null ? inForce[node] : committed.configurationAt(durableState(node));
   }
 
-  /** A core tells what it does. */
+  /** Tracks and checks a node's active configuration. */
   void core(int node, TraceEvent event) {
     TraceEvent.Kind before = told[node];
     told[node] = event.kind();
@@ -127,7 +123,7 @@ final class GroupScope {
     }
   }
 
-  /** A candidate counts votes by the newest configuration that it knows to be committed. */
+  /** Checks that a candidate uses the newest configuration that it knows to be committed. */
   void countsByNewest(int node, TraceEvent event) {
     int newest = committed.configurationAt(Math.min(event.commit(), committed.last()));
     if (inForce[node] < newest) {

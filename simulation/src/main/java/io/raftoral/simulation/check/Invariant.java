@@ -1,6 +1,6 @@
 package io.raftoral.simulation.check;
 
-/** What must hold, and what kind of failure it is if it does not. */
+/** The invariants that the simulator checks, each with its kind of failure. */
 public enum Invariant {
   I1_ONE_LEADER_PER_TERM(
       Kind.SAFETY, "a term has one leader at most, elected by durable votes of a quorum"),
@@ -62,10 +62,10 @@ public enum Invariant {
     NON_DETERMINISM
   }
 
-  /** Tells about a violation; the first one counts. */
+  /** Receives violations. Only the first is kept. */
   @FunctionalInterface
   public interface Report {
-    /** An invariant is broken on a node, 0 if on none. */
+    /** Reports a violation. {@code node} is 0 if it concerns no particular node. */
     void violated(Invariant invariant, int node, String expected, String actual);
   }
 
@@ -77,12 +77,10 @@ public enum Invariant {
     this.rule = rule;
   }
 
-  /** The kind of failure. */
   public Kind kind() {
     return kind;
   }
 
-  /** The rule in a sentence. */
   public String rule() {
     return rule;
   }

@@ -8,12 +8,10 @@ import java.util.List;
 public final class Marks {
   private final EnumMap<Mark, Long> counts = new EnumMap<>(Mark.class);
 
-  /** Counts one more run through a rare path. */
   public void hit(Mark mark) {
     counts.merge(mark, 1L, Long::sum);
   }
 
-  /** How often it was taken. */
   public long count(Mark mark) {
     return counts.getOrDefault(mark, 0L);
   }

@@ -6,15 +6,15 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Whether the driver keeps its word about proposals: one that was refused is never applied, and one that was appended is
- * applied where it was said to be, if what was appended there is applied at all.
+ * Checks the driver's responses to proposals. A refused proposal is never applied. An appended one
+ * is applied at the reported index and term, or not at all.
  */
 public final class ProposalChecks {
   private record Place(long group, long index) {}
 
   private record Promise(long group, long index, long term) {}
 
-  /** Whose proposals keep their order: those of one node in one term. */
+  /** The scope within which proposals keep their order. */
   private record Proposer(int node, long group, long term) {}
 
   private final ClusterChecks checks;
@@ -27,12 +27,16 @@ public final class ProposalChecks {
     this.checks = checks;
   }
 
-  /** A node says that it has appended a proposal, which is known by a number of its own. */
+  /** Records that a node has appended the proposal with this unique number. */
   public void appended(int node, long proposal, long group, long term, long index) {
     appended.put(proposal, new Promise(group, index, term));
     Long before = lastAppended.put(new Proposer(node, group, term), proposal);
     if (before != null && before > proposal) {
-      violated(node, proposal, "after those that were proposed before it", "proposal " + before + " was appended first");
+      violated(
+          node,
+          proposal,
+          "after those that were proposed before it",
+          "proposal " + before + " was appended first");
     }
     Place place = applied.get(proposal);
     if (place != null && (place.group() != group || place.index() != index)) {
@@ -40,7 +44,7 @@ public final class ProposalChecks {
     }
   }
 
-  /** A node says that nothing came of a proposal. */
+  /** Records that a node has refused a proposal. */
   public void refused(int node, long proposal) {
     refused.add(proposal);
     if (applied.containsKey(proposal)) {
@@ -67,6 +71,7 @@ public final class ProposalChecks {
   }
 
   private void violated(int node, long proposal, String expected, String actual) {
-    checks.violated(Invariant.PROPOSALS, node, "proposal " + proposal + " to be applied " + expected, actual);
+    checks.violated(
+        Invariant.PROPOSALS, node, "proposal " + proposal + " to be applied " + expected, actual);
   }
 }

@@ -8,10 +8,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What holds once a group was founded anew, since most founders had lost their data: the data of before are never mixed with new
- * ones. Nodes that have some may apply again what was committed then, and nothing else. The others agree among themselves.
+ * Checks a group that was bootstrapped again after most initial members lost their data. Old and
+ * new data must never mix: nodes with old data may only reapply previously committed entries, and
+ * the other nodes must agree with each other.
  *
- * <p>What clients were promised is void, and so are all other invariants of the group.
+ * <p>Guarantees to clients, and the group's other invariants, no longer apply.
  */
 final class SecondFounding {
   private final GroupScope scope;
@@ -33,22 +34,29 @@ final class SecondFounding {
     }
   }
 
-  /** What a transition founds: nothing, unless a node without a log leads although the group has one, and may do so. */
+  /**
+   * Detects a second bootstrap: a quorum of empty nodes elects a leader although the group has
+   * committed entries. Returns null for any other transition.
+   */
   static @Nullable SecondFounding of(GroupScope scope, TraceEvent event) {
-    boolean founds = event.kind() == TraceEvent.Kind.BECOME_LEADER && event.logLength() == 0 && scope.committed().last() > 0;
-    if (!founds || !ClusterChecks.quorum(scope.committed().configuration(0), id -> scope.media((int) id).lastIndex() == 0)) {
-      return null; // That there is such a leader is then a matter of leader completeness.
+    boolean founds =
+        event.kind() == TraceEvent.Kind.BECOME_LEADER
+            && event.logLength() == 0
+            && scope.committed().last() > 0;
+    if (!founds
+        || !ClusterChecks.quorum(
+            scope.committed().configuration(0), id -> scope.media((int) id).lastIndex() == 0)) {
+      return null; // The leader completeness check reports any other empty leader.
     }
     scope.mark(Mark.FOUNDED_ANEW);
     return new SecondFounding(scope);
   }
 
-  /** Whether a node still has data of the group before. */
+  /** Whether a node still has data from before the second bootstrap. */
   boolean hasDataOfBefore(int node) {
     return hasData[node];
   }
 
-  /** The newest leader of the new group. */
   int leader() {
     return leader;
   }
@@ -58,8 +66,8 @@ final class SecondFounding {
       return;
     }
     if (hasData[node] && !begun) {
-      // The new group has come to nothing: those that lost their data follow a node that has some, and get them back. What that one
-      // had not heard of is lost.
+      // The second bootstrap was abandoned: the empty nodes now follow a node with old data.
+      // Entries that this node lacks are lost.
       Arrays.fill(hasData, false);
       for (long index = 1; index <= Math.min(event.commit(), before.last()); index++) {
         if (before.digest(index) != 0) {
@@ -77,19 +85,32 @@ final class SecondFounding {
     hasData[node] = false;
   }
 
-  /** A node's state after {@code index}, however it got there; {@code digest} is 0 if it is not known. */
+  /**
+   * Checks a node's state at {@code index}, whether applied or restored. A digest of 0 means
+   * unknown.
+   */
   void applied(int node, long index, long digest) {
     if (!hasData[node]) {
       begun |= index > 1;
       Long known = digest == 0 ? null : digests.putIfAbsent(index, digest);
       if (known != null && known != digest) {
-        scope.violated(Invariant.I5_SAME_STATE, node,
-            "state " + Long.toHexString(known) + " after entry " + index + " of the group that was founded anew",
+        scope.violated(
+            Invariant.I5_SAME_STATE,
+            node,
+            "state "
+                + Long.toHexString(known)
+                + " after entry "
+                + index
+                + " of the group that was founded anew",
             "state " + Long.toHexString(digest));
       }
-    } else if (index > before.last() || digest != 0 && before.digest(index) != 0 && before.digest(index) != digest) {
-      scope.violated(Invariant.I5_SAME_STATE, node,
-          "a node with data of the group before to apply nothing else, up to entry " + before.last(),
+    } else if (index > before.last()
+        || digest != 0 && before.digest(index) != 0 && before.digest(index) != digest) {
+      scope.violated(
+          Invariant.I5_SAME_STATE,
+          node,
+          "a node with data of the group before to apply nothing else, up to entry "
+              + before.last(),
           "it applies another entry " + index);
     }
   }

@@ -1,7 +1,4 @@
-/**
- * What must hold: invariants checked after every event at a cost in proportion to what changed, and
- * client histories.
- */
+/** The invariants, which are checked incrementally after every event. */
 @ApiStatus.Internal
 @NullMarked
 package io.raftoral.simulation.check;

@@ -10,9 +10,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The clients of replicated registers, what they know of them, and what is known of their requests.
- */
+/** The clients of the replicated registers, and the history of their requests. */
 final class Clients {
   private final SimCluster cluster;
   private final List<SimClient> clients = new ArrayList<>();
@@ -41,7 +39,7 @@ final class Clients {
     clients.forEach(SimClient::stop);
   }
 
-  /** What the healed cluster still owes them, null if nothing. */
+  /** Describes a response that is still outstanding after healing, or returns null. */
   @Nullable String waitFor() {
     for (int i = 0; i < clients.size(); i++) {
       if (clients.get(i).completedSinceHeal() == 0) {
@@ -55,7 +53,7 @@ final class Clients {
     return history;
   }
 
-  /** Has a node answer a request; one that is down refuses by not being there. */
+  /** Delivers a request to a node. It is refused if the node is down. */
   void request(int node, History.Call call, SimClient.Answer answer) {
     SimProcess process = cluster.node(node).process;
     if (process == null) {
@@ -65,7 +63,7 @@ final class Clients {
     }
   }
 
-  /** A command was applied at this place of a group's log. */
+  /** Records the log position at which a command was first applied. */
   void placed(long group, KvCommand command, long index, int ordinal) {
     long position = History.position(index, ordinal);
     if (position > placedUpTo.getOrDefault(group, 0L)) {
@@ -74,12 +72,14 @@ final class Clients {
     }
   }
 
-  /** A number for one more proposal. */
+  /** Returns a unique proposal number. */
   long nextProposal() {
     return ++proposals;
   }
 
-  /** What a client last saw in a register: a compare-and-set that never fits would test nothing. */
+  /**
+   * Returns a register's last observed value, so that compare-and-set operations sometimes succeed.
+   */
   long lastSeen(int key) {
     return lastSeen.getOrDefault(key, 0L);
   }

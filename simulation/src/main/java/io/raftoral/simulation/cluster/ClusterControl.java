@@ -10,19 +10,17 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster in the hands of a test: what it does to nodes and links, what it sees of them, and
- * whether anything is going on. Faults happen at once, between two events. Of several Raft groups
- * the first is meant.
+ * Lets a test inspect a cluster and inject faults, which take effect immediately, between two
+ * events. All methods refer to the first Raft group.
  */
 public final class ClusterControl {
   private final SimCluster cluster;
 
-  /** The version of the table of owners that was looked at last, and who is in it. */
+  /** The version of the owner table from which {@code holders} was cached. */
   private long seenVersion;
 
   private Set<Holder> holders = Set.of();
 
-  /** Takes hold of a cluster. */
   public ClusterControl(SimCluster cluster) {
     this.cluster = cluster;
   }
@@ -37,29 +35,28 @@ public final class ClusterControl {
     return cluster.nowNanos();
   }
 
-  /** Whether a node's process runs. */
   public boolean isUp(int node) {
     return cluster.node(node).isUp();
   }
 
-  /** Whether it runs and does not stand still. */
+  /** Whether a node is up and not paused. */
   public boolean isAwake(int node) {
     return isUp(node) && cluster.node(node).pausedUntilNanos <= cluster.nowNanos();
   }
 
-  /** Whether what one node sends reaches another, as far as cuts are concerned. */
+  /** Whether the link from one node to another is intact. */
   public boolean reaches(int from, int to) {
     return !cluster.network().isCut(from, to);
   }
 
-  /** The term that a node leads by its own account; 0 if it does not lead or is down. */
+  /** Returns the term that a node believes it leads, or 0 if it is not a leader or is down. */
   public long leads(int node) {
     SimProcess process = cluster.node(node).process;
     SimGroup group = process == null ? null : process.group(SimCluster.GROUP);
     return group != null && group.leads() ? group.term() : 0;
   }
 
-  /** Up to which index a node's state machine has applied the log; 0 if it is down. */
+  /** Returns the node's applied index, or 0 if it is down. */
   public long applied(int node) {
     return cluster.applied(node, SimCluster.GROUP);
   }
@@ -70,30 +67,28 @@ public final class ClusterControl {
     return process == null ? 0 : process.log().issued(SimCluster.GROUP).lastIndex();
   }
 
-  /** Up to which index the log is committed, by whatever leader. */
+  /** Returns the highest index that any leader has committed. */
   public long committed() {
     return cluster.checks().committed(SimCluster.GROUP);
   }
 
   /**
-   * The process of a node and its machine die; what was not synced is lost. Stays down until it is
-   * restarted.
+   * Cuts a node's power, which loses unsynced writes. The node stays down until it is restarted.
    */
   public void kill(int node) {
     cluster.node(node).stop(true, "is killed by the test");
   }
 
-  /** Starts a node that is down. */
   public void restart(int node) {
     cluster.node(node).start();
   }
 
-  /** Cuts or mends the link from one node to another, in this direction. */
+  /** Cuts or restores one direction of a link. */
   public void cut(int from, int to, boolean on) {
     cluster.network().cut(from, to, on);
   }
 
-  /** All links are whole again. */
+  /** Restores all links. */
   public void mend() {
     cluster.network().heal();
   }
@@ -112,8 +107,8 @@ public final class ClusterControl {
   }
 
   /**
-   * The node that acts for a workflow: its owner or, where there are none, the leader; 0 if none
-   * does.
+   * Returns the node that executes a workflow: its owner, or the leader if there is no owner table.
+   * Returns 0 if no node does.
    */
   public int actsFor(String workflowId) {
     int leader = active();
@@ -128,10 +123,7 @@ public final class ClusterControl {
     return acts ? (int) owner.node() : 0;
   }
 
-  /**
-   * Whether a leader still has to give workflows to others, since their owner is gone or out of
-   * reach.
-   */
+  /** Whether the leader has yet to reassign the workflows of a dead or unreachable owner. */
   private boolean isOrphaned(int leader, WorkflowEngine leading) {
     OwnerTable owners = leading.ownership().owners();
     if (owners.version() != seenVersion) {
@@ -171,8 +163,8 @@ public final class ClusterControl {
   }
 
   /**
-   * Whether nothing moves but clocks: everything that was proposed is committed and applied on all
-   * nodes that can hear of it, and no thread wants a turn.
+   * Whether every proposal is committed and applied on all reachable nodes, and no thread is
+   * runnable.
    */
   public boolean isIdle() {
     int leader = active();
@@ -209,10 +201,7 @@ public final class ClusterControl {
     return next;
   }
 
-  /**
-   * The clocks on the walls move on, and engines' timers with them; for everything else no time
-   * passes.
-   */
+  /** Advances wall-clock time and engine timers. No time passes for Raft, disks or the network. */
   public void leap(long nanos) {
     for (int id = 1; id <= cluster.nodes(); id++) {
       cluster.node(id).clock.leap(nanos);
@@ -225,8 +214,7 @@ public final class ClusterControl {
   }
 
   /**
-   * From now on no engine's timer goes off, and no side effect begins: threads go as far as they
-   * get without.
+   * Stops firing engine timers and starting side effects. Threads continue until they need either.
    */
   public void runOut() {
     for (int id = 1; id <= cluster.nodes(); id++) {

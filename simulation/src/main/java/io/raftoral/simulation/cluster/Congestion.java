@@ -6,12 +6,11 @@ import io.raftoral.simulation.world.World;
 import java.util.Arrays;
 
 /**
- * Nodes that take less than they are sent. The transports that send to them say so, as the real one
- * does when a connection stays above its high-water mark, and from then on no append may leave
- * until it says that the way is free.
+ * Simulates backpressure from slow receivers. Senders are notified, as by the real transport when a
+ * connection stays above its high-water mark, and must send no appends until the congestion ends.
  */
 final class Congestion {
-  /** Far more than a driver that runs needs to take up what it was told. */
+  /** Ample time for a running driver to process a notification. */
   private static final long GRACE_NANOS = 10_000_000;
 
   private static final long FREE = -1;
@@ -31,14 +30,14 @@ final class Congestion {
     }
   }
 
-  /** The ways to a node are congested. Faults that overlap add up. */
+  /** Congests all links to a node. Overlapping faults are counted. */
   void begin(int to) {
     if (faults[to]++ == 0) {
       tellAll(to);
     }
   }
 
-  /** One reason less for it. */
+  /** Ends one congestion fault. */
   void end(int to) {
     if (--faults[to] == 0) {
       tellAll(to);
@@ -54,7 +53,7 @@ final class Congestion {
     }
   }
 
-  /** A process begins with ways that are free, and fills them soon. */
+  /** Notifies a new process of the links that are congested. */
   void started(SimProcess process) {
     Arrays.fill(heardNanos[process.nodeId()], FREE);
     for (int to = 1; to < faults.length; to++) {
@@ -74,8 +73,8 @@ final class Congestion {
   }
 
   /**
-   * What a process hears is how things are when it hears it: one that stood still takes up all that
-   * waits for it in any order, and the last change must not come first.
+   * Notifies a process of a link's state as of delivery. A paused process handles pending events in
+   * any order, so an older state could otherwise overwrite a newer one.
    */
   private void tell(SimProcess process, int to) {
     int from = process.nodeId();
@@ -90,7 +89,7 @@ final class Congestion {
     }
   }
 
-  /** I12: what waits for a peer that takes nothing is bounded. */
+  /** Checks I12: no appends accumulate for a congested peer. */
   void sending(int from, Message message) {
     long heard = heardNanos[from][(int) message.to()];
     if (heard != FREE

@@ -17,9 +17,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the faults of a plan happen. What a fault leaves open (which half, which links) is drawn
- * from a stream named after the fault itself, so that it stays the same when other faults are taken
- * out of the plan.
+ * Injects a plan's faults. Each fault draws its random details, such as which links to cut, from
+ * its own stream, so removing other faults from the plan does not change them.
  */
 final class FaultInjector {
   /** Above the numbers of all sessions of ordinary clients. */
@@ -194,9 +193,9 @@ final class FaultInjector {
   }
 
   /**
-   * A machine is suspended, unless its wall clock is set back within the same lease: with one clock
-   * that stands still and one that is wrong, the node cannot know that the lease is over. Healing
-   * sets clocks right, so the same holds for it.
+   * Suspends a machine, unless its wall clock is set back within the same lease. With both clocks
+   * wrong, a node cannot detect that its lease has expired. Healing corrects clocks, so it counts
+   * as setting them back.
    */
   private void suspend(SimNode node, long ms) {
     long leaseNanos = longestLeaseNanos();
@@ -229,7 +228,7 @@ final class FaultInjector {
     return 2 * cluster.knobs().electionTimeoutMs() * 1_000_000;
   }
 
-  /** All writes of a rush are one session, which is never heard of again. */
+  /** Submits a burst of writes in a session of their own, and ignores the responses. */
   private void rush(SimNode node, int writes, SimRandom random) {
     int client = FIRST_RUSHING_CLIENT + rushes++;
     for (int sequence = 1; sequence <= writes; sequence++) {
@@ -239,7 +238,7 @@ final class FaultInjector {
       cluster.clients().history().abandoned(call);
       cluster.clients().request(node.id, call, SimClient.Answer.NOBODY);
     }
-    // A client still takes this node for the leader, and reads there when others may lead.
+    // A client with a stale leader hint reads from this node later.
     long readMs = random.between(0, 4 * cluster.knobs().electionTimeoutMs());
     Input.Read read = new Input.Read(random.nextInt(cluster.plan().workload().keys()));
     after(
@@ -253,7 +252,7 @@ final class FaultInjector {
                     SimClient.Answer.NOBODY));
   }
 
-  /** A record goes bad, if enough good disks are left for the cluster to be expected to recover. */
+  /** Corrupts a log record, if the cluster can recover without this node. */
   private void flip(Fault.BitFlip f, SimRandom random) {
     SimNode node = find(f.target(), random);
     if (node != null && cluster.isDispensable(node.id)) {
@@ -276,7 +275,7 @@ final class FaultInjector {
     }
   }
 
-  /** An operator asks for a change until the lost node is no member any more. */
+  /** Retries a membership change, as an operator would, until the lost node has been removed. */
   private void replace(long group, int lost) {
     ConfState configuration = cluster.checks().configuration(group);
     boolean member =

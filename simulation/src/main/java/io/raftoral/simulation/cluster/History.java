@@ -19,14 +19,11 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What clients asked and were answered, in which order the log has their commands, and whether they
- * saw one copy of the data.
+ * Records client operations and checks that they are linearizable.
  *
- * <p>The log names an order: each command at the place where it was first applied, each read after
- * the entries that its node had applied. If the registers' specification, run in that order, gives
- * every answer, and no operation stands before one that was answered before it was called, then the
- * order proves the history linearizable, in O(n log n). Only where it does not, the search decides,
- * on the register in question.
+ * <p>The log suggests an order: each command where it was first applied, and each read after the
+ * entries that its node had applied. If this order yields every response and respects real time, it
+ * proves linearizability in O(n log n). Otherwise, the full search runs for the affected register.
  */
 public final class History {
   private static final long BUDGET_STEPS = 5_000_000;
@@ -45,7 +42,7 @@ public final class History {
   /** An operation with its answer. */
   record Answered(Call call, Output output, long returnNanos, long position) {}
 
-  /** A command where the log has it first. */
+  /** A command at its first position in the log. */
   record Placed(int client, long sequence, Input input, long position) {}
 
   private final List<Answered> answered = new ArrayList<>();
@@ -115,11 +112,8 @@ public final class History {
     return (index << ORDINAL_BITS) + (1 << ORDINAL_BITS) - 1;
   }
 
-  // ----------------------------------------------------------------------------------------- the
-  // check
-
   /**
-   * What was found.
+   * The result of a check.
    *
    * @param problem null if all is well
    */
@@ -128,7 +122,6 @@ public final class History {
   private record Step(
       long position, long callNanos, long returnNanos, Input input, @Nullable Output output) {}
 
-  /** Checks a history. */
   public static Outcome check(History history) {
     NavigableMap<Integer, String> suspects = suspects(history);
     if (suspects.isEmpty()) {
@@ -152,7 +145,10 @@ public final class History {
         undecided, undecided ? first + "\nthe search for another order was not finished" : null);
   }
 
-  /** Registers whose answers the log's order does not explain, with the first reason. */
+  /**
+   * Returns the registers whose responses the log order does not explain, each with the first
+   * reason.
+   */
   private static NavigableMap<Integer, String> suspects(History history) {
     NavigableMap<Integer, String> suspects = new TreeMap<>();
     TreeMap<Integer, List<Step>> steps = new TreeMap<>();
@@ -223,8 +219,8 @@ public final class History {
   }
 
   /**
-   * Walking backwards, the earliest return seen so far must not lie before a call that the log has
-   * earlier.
+   * Checks real-time order: no operation returns before the call of one that precedes it in the
+   * log.
    */
   private static @Nullable String realTimeProblem(List<Step> byPosition) {
     long earliestReturn = Long.MAX_VALUE;

@@ -11,14 +11,13 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Registers and client sessions: what the simulated clients replicate. A client's command is
- * applied once; sent again, it gets the answer it got the first time. The digest changes with every
- * entry at the cost of what the entry touched.
+ * The replicated registers and client sessions. A command is applied once, and a duplicate gets the
+ * original response. The digest is updated incrementally.
  */
 final class KvState {
   private record Session(long sequence, Output answer) {}
 
-  /** What became of a command. */
+  /** The result of applying a command. */
   record Applied(Output answer, boolean duplicate) {}
 
   private final TreeMap<Integer, Long> registers = new TreeMap<>();
@@ -78,7 +77,7 @@ final class KvState {
             + (answer.ok() ? 1 : 0));
   }
 
-  /** The contents as bytes; the metadata travels beside them. */
+  /** Serializes the contents, without the snapshot metadata. */
   byte[] encode() {
     ByteBuffer bytes = ByteBuffer.allocate(8 + registers.size() * 12 + sessions.size() * 21);
     bytes.putInt(registers.size());
@@ -118,11 +117,11 @@ final class KvState {
   }
 
   /**
-   * A command of the key-value state machine, as it stands in the log.
+   * A command of the key-value state machine, as stored in the log.
    *
    * @param client who sent it
    * @param sequence counts the client's commands; a command that is sent again keeps its number
-   * @param attempt counts how often anything was proposed anywhere: no two proposals are equal
+   * @param attempt a cluster-wide counter that makes each proposal unique
    */
   record KvCommand(int client, long sequence, long attempt, Input input) {
     private static final int FIXED_BYTES = 4 + 8 + 8 + 1 + 4 + 8 + 8;
@@ -162,7 +161,7 @@ final class KvState {
     }
   }
 
-  /** What of a node's applied state is durable; it outlives the process. */
+  /** The durable copy of a node's applied state, which outlives the process. */
   static final class StateDisk {
     private SnapshotMetadata metadata = SnapshotMetadata.EMPTY;
     private byte[] data = new byte[0];

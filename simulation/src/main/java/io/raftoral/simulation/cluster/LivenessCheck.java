@@ -19,21 +19,17 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a cluster must be capable of once faults are over and it has come to rest: to keep its
- * leader and be quiet; then to serve reads on every member, to hand leadership over, to change its
- * members, and to do without a leader that is cut off or removed. Faults find what is done wrongly;
- * this finds what is not done any more.
+ * Checks liveness after the faults have ended and the cluster has converged. First, the idle
+ * cluster must keep its leader and send few messages. Then it must serve reads on every member,
+ * transfer leadership, change its membership, and replace a leader that is isolated or removed.
  */
 public final class LivenessCheck {
   private static final long REST_ELECTION_TIMEOUTS = 4;
 
-  /**
-   * How often in an election timeout a leader has others confirm that it leads, so that owners of
-   * workflows may act, at most.
-   */
+  /** The maximum number of heartbeat rounds for owner leases per election timeout. */
   private static final long ROUNDS_FOR_PERMITS = 10;
 
-  /** A heartbeat has an answer, and a member that is down is probed besides. */
+  /** Allows for the response, and for probes of a member that is down. */
   private static final long MESSAGES_PER_HEARTBEAT = 4;
 
   private static final int SOME_MESSAGES = 100;
@@ -46,7 +42,7 @@ public final class LivenessCheck {
   private final long elections;
   private final long messages;
 
-  /** What belongs together: one question, or one that undoes what the one before has done. */
+  /** Sequences of probes that are selected together, because a later one undoes an earlier one. */
   private final List<List<Question>> topics = new ArrayList<>();
 
   private final Deque<Question> open = new ArrayDeque<>();
@@ -58,10 +54,9 @@ public final class LivenessCheck {
     }
   }
 
-  /** Whether the current question was asked of a stable cluster without late messages. */
+  /** Whether the current probe was sent to a stable cluster without late messages. */
   private boolean askedWhileStable;
 
-  /** Begins with the rest. */
   LivenessCheck(SimCluster cluster, World world) {
     this.cluster = cluster;
     this.world = world;
@@ -77,8 +72,8 @@ public final class LivenessCheck {
   }
 
   /**
-   * Whether a node that was removed from a group still runs, because another group needs it. It may
-   * campaign for ever, and without pre-vote it is heard.
+   * Whether a node that was removed from this group is still running for another group. It may
+   * campaign forever, which is disruptive without pre-vote.
    */
   private boolean hasOutsiders(long group) {
     for (int id = 1; id <= cluster.nodes(); id++) {
@@ -89,7 +84,7 @@ public final class LivenessCheck {
     return false;
   }
 
-  /** Elections without a cause: the engine hands leadership on as long as it takes. */
+  /** Counts the elections that were not caused by a leadership transfer. */
   private long campaigns() {
     return groupsLeftAlone.stream().mapToLong(checks::elections).sum()
         - cluster.marks().count(Mark.LEADERSHIP_TRANSFERRED);
@@ -99,12 +94,12 @@ public final class LivenessCheck {
     return cluster.knobs().electionTimeoutMs() * 1_000_000;
   }
 
-  /** How long the cluster is left alone. */
+  /** Returns the length of the idle period. */
   public long restNanos() {
     return REST_ELECTION_TIMEOUTS * timeoutNanos();
   }
 
-  /** What went on while nothing should have, null if nothing did. */
+  /** Describes unexpected activity during the idle period, or returns null. */
   public @Nullable String restless() {
     if (campaigns() > elections) {
       return campaigns() - elections + " elections, though nothing was wrong";
@@ -123,7 +118,7 @@ public final class LivenessCheck {
         : null;
   }
 
-  /** Asks the questions, one after the other, each again until it is answered. */
+  /** Runs the probes in sequence, retrying each until it succeeds. */
   public void ask() {
     for (long group = 1; group <= cluster.groups(); group++) {
       ask(group);
@@ -149,7 +144,9 @@ public final class LivenessCheck {
     askAgain();
   }
 
-  /** The leader is cut off: it has to notice. Then it comes back, and there has to be a leader. */
+  /**
+   * Isolates the leader, which must step down. After it reconnects, there must be a leader again.
+   */
   private void loseTheLeader() {
     int[] lost = {0};
     boolean[] back = {false};
@@ -176,7 +173,7 @@ public final class LivenessCheck {
     topics.add(List.of(steppedDown, replaced));
   }
 
-  /** The leader is no member any more: it has to make way, and does not count for a quorum. */
+  /** Removes the leader from the group, which must then elect another. */
   private void removeTheLeader() {
     int[] removed = {0};
     topics.add(
@@ -314,7 +311,7 @@ public final class LivenessCheck {
     watch(question, 10);
   }
 
-  /** Looks whether it is answered; after {@code looks} in vain it is asked again. */
+  /** Polls a probe, and retries it after {@code looks} unsuccessful polls. */
   private void watch(Question question, int looks) {
     world.after(
         timeoutNanos() / 5,
@@ -338,7 +335,7 @@ public final class LivenessCheck {
         });
   }
 
-  /** What has not been done yet, null if everything has. */
+  /** Describes the pending probe, or returns null if all have succeeded. */
   public @Nullable String missing() {
     Question question = open.peek();
     return question == null ? null : question.what() + " is waited for";

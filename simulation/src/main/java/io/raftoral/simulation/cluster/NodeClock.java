@@ -2,10 +2,7 @@ package io.raftoral.simulation.cluster;
 
 import io.raftoral.simulation.world.World;
 
-/**
- * A node's clocks: one that runs steadily, if not at the true speed, and one that tells the time of
- * day and may jump.
- */
+/** A node's monotonic clock, which may drift, and its wall clock, which may also jump. */
 final class NodeClock {
   static final long EPOCH_MS = 1_767_225_600_000L;
 
@@ -20,8 +17,7 @@ final class NodeClock {
   private long setBackNanos = Long.MIN_VALUE / 2;
 
   /**
-   * For how long it was suspended before {@link #suspendedNanos}, when it was suspended last, and
-   * until when.
+   * The total length of all suspensions before the latest, which began at {@link #suspendedNanos}.
    */
   private long sleptNanos;
 
@@ -29,8 +25,7 @@ final class NodeClock {
   private long suspendedUntilNanos;
 
   /**
-   * A clock whose monotonic side began at {@code offsetNanos}, as those of machines do that did not
-   * boot together.
+   * Starts the monotonic clock at {@code offsetNanos}, because machines boot at different times.
    */
   NodeClock(World world, long offsetNanos) {
     this.world = world;
@@ -50,20 +45,16 @@ final class NodeClock {
         + (nanoTime() - wallAnchor + leaptNanos + sleptNanos()) / 1_000_000;
   }
 
-  /** How much time has passed for the machine. */
+  /** Returns the elapsed time, excluding suspensions. */
   private long awakeNanos() {
     return world.nowNanos() - sleptNanos();
   }
 
-  /**
-   * For how long the machine was suspended so far: its monotonic clock stood still, and its wall
-   * clock did not.
-   */
+  /** Returns the total suspended time, during which only the wall clock advanced. */
   long sleptNanos() {
     return sleptNanos + Math.min(world.nowNanos(), suspendedUntilNanos) - suspendedNanos;
   }
 
-  /** The machine is suspended. */
   void suspend(long nanos) {
     long untilNanos = Math.max(suspendedUntilNanos, world.nowNanos() + nanos);
     sleptNanos = sleptNanos();
@@ -71,7 +62,6 @@ final class NodeClock {
     suspendedUntilNanos = untilNanos;
   }
 
-  /** The machine goes on, if it is suspended. */
   void resume() {
     suspendedUntilNanos = Math.min(suspendedUntilNanos, world.nowNanos());
   }
@@ -86,7 +76,7 @@ final class NodeClock {
     return setBackNanos;
   }
 
-  /** From now on the clock runs so much faster than time. */
+  /** Sets the clock's speed relative to true time. */
   void runAt(double newRate) {
     anchorLocal = nanoTime();
     anchorTrue = awakeNanos();
@@ -105,13 +95,13 @@ final class NodeClock {
     return furthestOffsetMs;
   }
 
-  /** The wall clock is set, jumps and drift alike forgotten: so far ahead of the true time. */
+  /** Sets the wall clock to the true time plus {@code aheadMs}, discarding jumps and drift. */
   void correct(long aheadMs) {
     wallOffsetMs = aheadMs;
     wallAnchor = nanoTime() + sleptNanos() - world.nowNanos();
   }
 
-  /** The wall clock moves on, and timers with it; for everything else no time passes. */
+  /** Advances wall-clock time and engine timers. No time passes for Raft, disks or the network. */
   void leap(long nanos) {
     leaptNanos += nanos;
   }
@@ -120,7 +110,7 @@ final class NodeClock {
     return leaptNanos;
   }
 
-  /** How much time passes until the clock has moved on by so much. */
+  /** Converts a duration on this clock to true time. */
   long trueNanos(long localNanos) {
     return Math.max(1, (long) (localNanos / rate));
   }

@@ -19,9 +19,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * How drivers and groups of a run are configured: by the plan's knobs, and with limits that the
- * seed draws. Checks I12 where it can be seen from outside: what waits in a driver, and how much it
- * hands out at once.
+ * Configures drivers and groups from the plan's knobs and from random limits. Also checks the
+ * externally visible bounds of I12: pending requests and batch sizes.
  */
 final class NodeConfigs {
   /** Small, so that snapshots travel in several parts which can be lost one by one. */
@@ -37,7 +36,7 @@ final class NodeConfigs {
   /**
    * Configures a run.
    *
-   * @param asInProduction whether limits are those that users' nodes have, and not drawn
+   * @param asInProduction whether to use the default limits instead of random ones
    */
   NodeConfigs(
       SimCluster cluster, World world, Knobs knobs, List<Long> bootstrap, boolean asInProduction) {
@@ -106,16 +105,13 @@ final class NodeConfigs {
         .withCompaction(knobs.snapshotEntries(), logBytes, knobs.snapshotEntries() / 4);
   }
 
-  // -------------------------------------------------------------------------------------------
-  // bounds
-
-  /** Proposals and reads of a group, right after one was asked for. */
+  /** Checks the number of pending proposals and reads, right after a submission. */
   void waiting(int node, int proposals, int reads) {
     hold(node, "proposals that wait", proposals, limits.maxProposals());
     hold(node, "reads that wait", reads, limits.maxReads());
   }
 
-  /** Entries that leave in one message; one alone may be larger. */
+  /** Checks the size of an append. A single entry may exceed the limit. */
   void sending(int node, Message message) {
     if (message instanceof Message.AppendRequest append && append.entries().size() > 1) {
       hold(
@@ -126,7 +122,7 @@ final class NodeConfigs {
     }
   }
 
-  /** Entries that a state machine gets in one call; one alone may be larger. */
+  /** Checks the size of an apply batch. A single entry may exceed the limit. */
   void applying(int node, List<Committed> batch) {
     if (batch.size() > 1) {
       long bytes = 0;

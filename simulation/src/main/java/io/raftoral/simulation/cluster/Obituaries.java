@@ -5,16 +5,16 @@ import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
 
 /**
- * Who is told that another node's process has ended. A kernel says so when it refuses connections;
- * a firewall may say the same of a process that lives on behind it.
+ * Simulates refused connections, from which a node concludes that a peer's process has exited. The
+ * conclusion can be wrong: a firewall may refuse connections to a live process.
  */
 final class Obituaries {
   private static final long MEAN_NANOS = 5_000_000;
 
-  /** How likely a node hears of a death. */
+  /** The probability that a node detects a peer's exit. */
   private static final double HEARS = 0.8;
 
-  /** How likely a link that is cut refuses connections, where others say nothing. */
+  /** The probability that a cut link refuses connections instead of dropping packets. */
   private static final double REJECTS = 0.2;
 
   /** How likely all links of a partition refuse connections, as when a node's proxy has died. */
@@ -38,7 +38,7 @@ final class Obituaries {
     this.random = world.random("obituaries");
   }
 
-  /** A process has ended, and its machine lives. */
+  /** Reports that a process has exited while its machine stays up. */
   void died(int node) {
     SimNetwork network = cluster.network();
     for (int other = 1; other <= cluster.nodes(); other++) {
@@ -53,7 +53,7 @@ final class Obituaries {
     }
   }
 
-  /** These links were cut, from a node to another one. */
+  /** Decides which of the newly cut links, indexed by sender and receiver, refuse connections. */
   void cut(boolean[][] links) {
     boolean all = random.chance(ALL_REJECT);
     for (int one = 1; one < links.length; one++) {

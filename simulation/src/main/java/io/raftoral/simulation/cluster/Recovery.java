@@ -15,8 +15,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The end of the faults: what is healed, whether that can be enough, and what is still missing
- * until all is at rest.
+ * Heals the cluster after the fault phase, and determines whether it can recover and whether it has
+ * converged.
  */
 final class Recovery {
   private static final long GROUP = SimCluster.GROUP;
@@ -32,8 +32,8 @@ final class Recovery {
   }
 
   /**
-   * Faults end: links are whole, clocks are right, members run. In some runs only a quorum comes
-   * back, drawn at random, and the others never do.
+   * Ends all faults: restores links, corrects clocks and restarts members. In some runs, only a
+   * random quorum comes back.
    */
   void heal() {
     cluster.trace(TraceLine.Kind.FAULT, 0, "healed");
@@ -43,8 +43,8 @@ final class Recovery {
     if (heal.chance(0.3) && !checks.foundedAnew()) {
       keepOnlyACore(heal);
     }
-    // A workflow's time never goes back: after a day's leap, clocks that were right would have it
-    // sleep for a day.
+    // Workflow time never goes back. If clocks were reset after jumping a day ahead, workflows
+    // would sleep for a day.
     long aheadMs = 0;
     for (int id = 1; cluster.engines() != null && id <= cluster.nodes(); id++) {
       aheadMs = Math.max(aheadMs, cluster.node(id).clock.furthestOffsetMs());
@@ -68,8 +68,8 @@ final class Recovery {
   }
 
   /**
-   * All members know who is one: nodes that are no members are switched off, as an operator would
-   * do. Until then it may campaign, and without pre-vote it is heard.
+   * Stops removed nodes, as an operator would. They may otherwise campaign, which is disruptive
+   * without pre-vote.
    */
   void switchOffOutsiders() {
     Set<Long> members = members();
@@ -80,7 +80,7 @@ final class Recovery {
     }
   }
 
-  /** Takes nodes away for good, one by one, as long as the rest can decide. */
+  /** Permanently stops nodes, one by one, as long as the rest form a quorum. */
   private void keepOnlyACore(SimRandom heal) {
     List<Integer> order = new ArrayList<>();
     for (int id = 1; id <= cluster.nodes(); id++) {
@@ -95,7 +95,7 @@ final class Recovery {
     cluster.marks().hit(Mark.HEALED_TO_A_CORE);
   }
 
-  /** Nodes that vote, learn or still count in a joint configuration of any group. */
+  /** Returns the voters, outgoing voters and learners of all groups. */
   Set<Long> members() {
     Set<Long> members = new TreeSet<>();
     for (long group = 1; group <= cluster.groups(); group++) {
@@ -113,7 +113,7 @@ final class Recovery {
     return members;
   }
 
-  /** In what the nodes still differ, null if in nothing. */
+  /** Describes why the nodes have not converged, or returns null if they have. */
   @Nullable String nodesDifferIn() {
     for (long group = 1; group <= cluster.groups(); group++) {
       String difference = nodesDifferIn(group);
@@ -154,20 +154,19 @@ final class Recovery {
     return null;
   }
 
-  /** Whether so few machines are broken for good that the healed cluster must be able to go on. */
+  /** Whether enough machines are intact that the healed cluster must make progress. */
   boolean canRecover() {
     return canDecide(without(0));
   }
 
-  /** Whether this node can be done without, now and after every change that is under way. */
+  /** Whether a quorum remains without this node, now and after every pending membership change. */
   boolean isDispensable(int node) {
     return canDecide(without(node));
   }
 
   /**
-   * Whether this node may lose its data: the others can decide without it, and most founders have a
-   * log. Otherwise those that have none would found the group anew, which could not be told from
-   * its beginning.
+   * Whether this node may safely lose its data: a quorum remains without it, and most initial
+   * members still have a log. Otherwise, the empty nodes would bootstrap the group again.
    */
   boolean mayLoseData(int node) {
     for (long group = 1; group <= cluster.groups(); group++) {
@@ -184,9 +183,8 @@ final class Recovery {
   }
 
   /**
-   * Whether most nodes may lose their data. The checks can tell what becomes of that where clients
-   * have registers in one group whose members are its founders, and where a leader without a quorum
-   * notices it.
+   * Whether the checks can handle data loss on a majority. That requires the register workload, one
+   * group with its initial membership, and check-quorum on every node.
    */
   boolean mayLoseMost() {
     boolean foundersAlone = cluster.groups() == 1 && checks.configurations(GROUP, 0).size() == 1;
@@ -206,7 +204,9 @@ final class Recovery {
     return true;
   }
 
-  /** What is still to happen after the group was founded anew, null if nothing is. */
+  /**
+   * Describes why the group has not converged after a second bootstrap, or returns null if it has.
+   */
   @Nullable String foundingLeaves() {
     int leader = checks.newestLeader(GROUP);
     SimProcess leading = cluster.node(leader).process;
@@ -250,9 +250,8 @@ final class Recovery {
   }
 
   /**
-   * Whether these nodes are a quorum in every group. A configuration counts from when it is
-   * committed until none of them may still count by it: a node that does not know that a member was
-   * removed still asks for its vote.
+   * Whether these nodes are a quorum in every group, under every committed configuration that one
+   * of them may still use. A node that is unaware of a member's removal still needs its vote.
    */
   private boolean canDecide(Set<Long> alive) {
     for (long group = 1; group <= cluster.groups(); group++) {
@@ -277,9 +276,9 @@ final class Recovery {
   }
 
   /**
-   * Whether a node must have a vote: not before it has caught up, if it may have lost its data. A
-   * node has caught up that knows everything to be committed that any node holds, whatever it says
-   * itself; it may wait for an entry that is not committed yet.
+   * Whether a node is expected to vote. After a possible data loss, it must catch up first. It may
+   * be waiting for an uncommitted entry, so it counts as caught up only when its commit index
+   * covers the longest log.
    */
   private boolean remembers(int node, long group) {
     HardState state = cluster.media(node, group).hardState();

@@ -11,9 +11,9 @@ import io.raftoral.simulation.world.World.EventKind;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client: one operation at a time, sent again under the same number to another node when no
- * answer comes, and given up after a while. After an operation whose end it does not know it goes
- * on under a new session, as a process does that was started again.
+ * A sequential client. After a timeout, it resends the operation with the same sequence number to
+ * another node, and eventually gives up. After an unknown outcome it starts a new session, like a
+ * restarted process.
  */
 final class SimClient {
   private static final long ATTEMPT_NANOS = 400_000_000L;
@@ -31,7 +31,7 @@ final class SimClient {
   private long values;
   private int begun;
 
-  /** Which operation this is. Counts on where {@code begun} does not. */
+  /** Identifies the current operation. Unlike {@code begun}, it never decreases. */
   private int operation;
 
   private int attempt;
@@ -55,7 +55,7 @@ final class SimClient {
     think();
   }
 
-  /** No new operation is begun. */
+  /** Abandons the current operation and starts no more. */
   void stop() {
     stopped = true;
     History.Call unfinished = call;
@@ -66,8 +66,8 @@ final class SimClient {
   }
 
   /**
-   * The cluster is healed: so that progress can be seen, a client that thinks asks at once, and one
-   * that was done asks for something more.
+   * Makes an idle or finished client send another request now, to show that the healed cluster
+   * makes progress.
    */
   void heal() {
     completedSinceHeal = 0;
@@ -183,9 +183,9 @@ final class SimClient {
     }
   }
 
-  /** Where a node answers. */
+  /** Receives a node's response. */
   interface Answer {
-    /** Of a client that has gone. */
+    /** Discards the response. */
     Answer NOBODY =
         new Answer() {
           @Override
@@ -195,14 +195,14 @@ final class SimClient {
           public void refused(int leader, Mark why) {}
         };
 
-    /** Done; {@code position} is where in the log's order a read stands. */
+    /** Reports success. For a read, {@code position} is its position in the log order. */
     void done(Output output, long position);
 
-    /** Nothing was done, for this reason; {@code leader} may know more. */
+    /** Reports that the request had no effect. {@code leader} is a hint for the retry. */
     void refused(int leader, Mark why);
   }
 
-  /** One attempt; what comes after another attempt has begun is not listened to. */
+  /** One attempt. Its refusal is ignored once another attempt has started. */
   private final class Attempt implements Answer {
     private final int mine;
     private final int asked = operation;
@@ -238,7 +238,7 @@ final class SimClient {
 
     private void accept(Output output, long position) {
       History.Call current = call;
-      // The answer to an earlier attempt counts too: it is the answer of the same operation.
+      // A response to an earlier attempt of the same operation is also valid.
       if (current == null || asked != operation) {
         return;
       }

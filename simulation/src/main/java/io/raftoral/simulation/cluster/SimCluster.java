@@ -33,18 +33,15 @@ import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** The nodes of a plan, the network between them, their clients, and what befalls them. */
+/** A simulated cluster: the nodes, network, clients and faults of a plan. */
 public final class SimCluster implements ClusterInspection, WorkflowCluster {
   /** The first Raft group of these nodes. */
   public static final long GROUP = 1;
 
-  /**
-   * A lease allows for clocks that differ in speed by a tenth; each may be wrong by half of that,
-   * and a little less.
-   */
+  /** A lease tolerates clock rates that differ by 10%, so each clock may drift by just under 5%. */
   private static final double TRUSTED_CLOCK_ERROR = 0.045;
 
-  /** Part of the nodes whose logs RocksDB keeps alone. */
+  /** The fraction of nodes that use the RocksDB log layout. */
   private static final double PLAIN_LOGS = 0.2;
 
   private final World world;
@@ -73,11 +70,11 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
   private boolean healed;
 
   /**
-   * A cluster at the beginning of a plan; nothing runs yet.
+   * Creates a cluster without starting it.
    *
-   * @param given what engines run; null for the random workflows that the plan asks for, or
-   *     registers if it asks for none
-   * @param threads what threads of random workflows run on
+   * @param given the engines' setup, or null for the plan's workload of random workflows or
+   *     registers
+   * @param threads the thread implementation for random workflows
    */
   public SimCluster(
       World world,
@@ -159,20 +156,14 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
     this.engines = given != null ? given : operations != null ? operations : workflows;
   }
 
-  // --- assembling
-  // ---------------------------------------------------------------------------------------------------
-
-  /** How drivers and groups are configured, and what must stay small. */
   NodeConfigs configs() {
     return configs;
   }
 
-  /** Who takes less than it is sent. */
   Congestion congestion() {
     return congestion;
   }
 
-  /** Who hears that a process has ended. */
   Obituaries obituaries() {
     return obituaries;
   }
@@ -239,7 +230,7 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
   /** Starts nodes, clients and faults. */
   public void start() {
     if (workflows != null && plan.profile() == Profile.UPGRADE) {
-      // Before any node starts, which has to know its release.
+      // Each node must know its release before it starts.
       workflows.upgrade(plan.faultMs());
     }
     for (int id = 1; id < nodes.length; id++) {
@@ -260,7 +251,7 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
             World.NOBODY,
             EventKind.FAULT,
             () -> {
-              // A group that is founded anew is healed before its time.
+              // After a second bootstrap, the cluster is healed early.
               if (!healed) {
                 faultsInjected++;
                 injector.inject(fault);
@@ -269,9 +260,6 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
       }
     }
   }
-
-  // --- for workflows
-  // ------------------------------------------------------------------------------------------------
 
   @Override
   public void onNode(int node, Consumer<WorkflowEngine> action) {
@@ -337,12 +325,9 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
     trace(TraceLine.Kind.WORKFLOW, node, what);
   }
 
-  // --- phases
-  // -------------------------------------------------------------------------------------------------------
-
   /**
-   * Faults end: links are whole, clocks are right, members run. In some runs only a quorum comes
-   * back, drawn at random, and the others never do.
+   * Ends all faults: restores links, corrects clocks and restarts members. In some runs, only a
+   * random quorum comes back.
    */
   public void heal() {
     healed = true;
@@ -357,37 +342,37 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
     }
   }
 
-  /** The nodes agree: nodes that are no members of any group are switched off. */
+  /** Stops the nodes that belong to no group. Call this after convergence. */
   public void switchOffOutsiders() {
     recovery.switchOffOutsiders();
   }
 
-  /** In what the nodes still differ, null if in nothing. */
+  /** Describes why the nodes have not converged, or returns null if they have. */
   public @Nullable String nodesDifferIn() {
     return recovery.nodesDifferIn();
   }
 
-  /** Whether so few machines are broken for good that the healed cluster must be able to go on. */
+  /** Whether enough machines are intact that the healed cluster must make progress. */
   public boolean canRecover() {
     return recovery.canRecover();
   }
 
-  /** What the healed cluster still has to show, now that it is at rest. */
+  /** Starts the liveness check. Call this after convergence. */
   public LivenessCheck livenessCheck() {
     return new LivenessCheck(this, world);
   }
 
-  /** Whether it votes, learns or still counts in a group. */
+  /** Whether a node is a voter, an outgoing voter or a learner of a group. */
   boolean isMember(int node, long group) {
     return recovery.members(group).contains((long) node);
   }
 
-  /** Whether this node can be done without, now and after every change that is under way. */
+  /** Whether a quorum remains without this node, now and after every pending membership change. */
   boolean isDispensable(int node) {
     return recovery.isDispensable(node);
   }
 
-  /** Whether every leader steps down that a quorum does not answer. */
+  /** Whether every node has check-quorum enabled. */
   boolean everybodyChecksItsQuorum() {
     return recovery.everybodyChecksItsQuorum();
   }
@@ -397,29 +382,32 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
     return recovery.mayLoseData(node);
   }
 
-  /** Whether any number of nodes may lose their data, so that the group may be founded anew. */
+  /**
+   * Whether any number of nodes may lose their data, so that the group may be bootstrapped again.
+   */
   boolean mayLoseMost() {
     return servers == null && recovery.mayLoseMost();
   }
 
-  /** What is still to happen after the group was founded anew, null if nothing is. */
+  /**
+   * Describes why the group has not converged after a second bootstrap, or returns null if it has.
+   */
   public @Nullable String foundingLeaves() {
     return recovery.foundingLeaves();
   }
 
-  /** Clients stop asking. */
   public void stopClients() {
     clients.stop();
   }
 
-  /** What the healed cluster still owes its clients, null if nothing. */
+  /** Describes a response that is still outstanding after healing, or returns null. */
   public @Nullable String clientsWaitFor() {
     return servers != null && servers.isChanging()
         ? "a membership request has not ended"
         : clients.waitFor();
   }
 
-  /** Every node in a few words, for a person. */
+  /** Summarizes each node's state for a failure report. */
   public String describeNodes() {
     StringBuilder text = new StringBuilder();
     for (int id = 1; id <= nodes(); id++) {
@@ -458,9 +446,6 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
   @Nullable EngineSetup engines() {
     return engines;
   }
-
-  // --- for faults, checks and reports
-  // -------------------------------------------------------------------------------
 
   /** Raft groups of each node; workflows have one. */
   int groups() {
@@ -507,12 +492,10 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
     trace.add(world.nowNanos(), kind, node, peer, subject);
   }
 
-  /** The checks of this cluster. */
   public ClusterChecks checks() {
     return checks;
   }
 
-  /** What clients saw. */
   public History history() {
     return clients.history();
   }
@@ -522,7 +505,6 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
     return faultsInjected;
   }
 
-  /** Messages that nodes sent. */
   public long messagesSent() {
     return network().sent();
   }

@@ -13,9 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
-/**
- * What one process asks of others, over the same links as Raft's messages and with their faults.
- */
+/** Carries an engine's requests to its peers, over the same faulty links as Raft messages. */
 final class SimCourier implements PeerChannel, PeerConnections {
   private final SimCluster cluster;
   private final SimNetwork network;
@@ -23,7 +21,6 @@ final class SimCourier implements PeerChannel, PeerConnections {
   private final int node;
   private final int life;
 
-  /** Of the present process of a node. */
   SimCourier(SimCluster cluster, SimNetwork network, World world, SimNode node) {
     this.cluster = cluster;
     this.network = network;
@@ -100,7 +97,7 @@ final class SimCourier implements PeerChannel, PeerConnections {
     return count;
   }
 
-  /** Runs something in the process that has asked, if it still lives. */
+  /** Runs an action in the requesting process, if it is still alive. */
   private void here(Runnable action) {
     if (cluster.node(node).incarnation == life) {
       cluster.onNode(node, engine -> action.run());

@@ -23,14 +23,14 @@ import java.util.ArrayDeque;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** One Raft group in one life of a process, with what it replicates. */
+/** One Raft group and its state machine in one process generation. */
 final class SimGroup implements EngineMachine.Observer {
   private final SimCluster cluster;
   private final World world;
   private final SimNode node;
   private final long id;
 
-  /** What it replicates: the production workflow engine, or registers. */
+  /** The workflow engine, a standalone server, or registers. */
   private final StateMachine machine;
 
   private final Group group;
@@ -38,10 +38,10 @@ final class SimGroup implements EngineMachine.Observer {
 
   final LogHoldCheck logHolds;
 
-  /** Steps of the state machine that wait for their turn. */
+  /** Pending apply tasks. */
   final ArrayDeque<Runnable> applying = new ArrayDeque<>();
 
-  /** Work on snapshots, and on making the state durable, that waits for its turn beside them. */
+  /** Pending snapshot and flush tasks, which interleave with apply tasks. */
   final ArrayDeque<Runnable> background = new ArrayDeque<>();
 
   private boolean leads;
@@ -112,7 +112,7 @@ final class SimGroup implements EngineMachine.Observer {
     return 1L + input.key() % groups;
   }
 
-  /** Does work on snapshots, or makes the state durable, while others go on. */
+  /** Runs a snapshot or flush task. */
   void inBackground(Runnable task) {
     if (machine instanceof EngineMachine engine) {
       engine.runtime().driverBackground(task);
@@ -168,7 +168,7 @@ final class SimGroup implements EngineMachine.Observer {
     return term;
   }
 
-  /** Proposals and reads of which nothing was heard so far. */
+  /** Returns the number of pending proposals and reads. */
   int unanswered() {
     if (server != null) {
       return server.requests.pending();
@@ -176,14 +176,17 @@ final class SimGroup implements EngineMachine.Observer {
     return machine instanceof SimRegisterReplica registers ? registers.unanswered() : 0;
   }
 
-  /** Wishes for another leader, the way its users do: an engine stops its effects first. */
+  /**
+   * Requests a leadership transfer through the engine, if there is one, so that it stops its side
+   * effects first.
+   */
   void transferLeadership(long to) {
     if (machine instanceof EngineMachine engine) {
       try {
         engine.engine().transferLeadership(to);
         return;
       } catch (RefusedException notRunning) {
-        // The group is asked without the engine.
+        // Fall back to the Raft group.
       }
     }
     node.onTransferRequested();
@@ -197,7 +200,7 @@ final class SimGroup implements EngineMachine.Observer {
     return until != Long.MIN_VALUE && until - node.clock.nanoTime() > 0;
   }
 
-  /** The driver may have published another lease. */
+  /** Checks the leader lease if the driver has published a new one. */
   void lookAtLease() {
     LogImage log = cluster.knobs().leaderLease() ? cluster.issued(node.id, id) : null;
     if (log == null) {

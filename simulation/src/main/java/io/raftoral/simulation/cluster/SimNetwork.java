@@ -15,12 +15,11 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The links between nodes, each in one direction, and the messages on them, which are looked at
- * when they leave and when they arrive. A link has its own stream of random numbers, its own cut,
- * and its own memory of what it delivered last, for links that keep an order.
+ * The directed links between nodes. Messages are checked when they are sent and delivered. Each
+ * link has its own random stream, can be cut separately, and may preserve message order.
  *
- * <p>A cut drops what is sent while it lasts; what is under way already arrives. A message that is
- * late may arrive minutes later, at another incarnation of its receiver.
+ * <p>A cut drops new messages, but those in flight still arrive. A late message may arrive minutes
+ * later, after its receiver has restarted.
  */
 final class SimNetwork {
   private static final long LATE_MEAN_NANOS = 20_000_000_000L;
@@ -31,17 +30,17 @@ final class SimNetwork {
   private final Knobs knobs;
   private final SimRandom[] random;
 
-  /** For what is not Raft's. */
+  /** The random streams for traffic other than Raft messages. */
   private final SimRandom[] requests;
 
   private final int[] cuts;
   private final long[] lastNanos;
   private final int[] machines;
 
-  /** Decides whether a sender hears that a snapshot was lost. */
+  /** Decides whether a sender is notified of a lost snapshot. */
   private final SimRandom news;
 
-  /** The last append to each node that did not fit to its log. */
+  /** The last append to each node that conflicted with its log. */
   private final Message.@Nullable AppendRequest[] conflicting;
 
   final MessageFaults faults;
@@ -53,7 +52,6 @@ final class SimNetwork {
   private double slowdown = 1;
   private long sent;
 
-  /** A network of all nodes, all links whole. */
   SimNetwork(SimCluster cluster, World world) {
     this.cluster = cluster;
     this.world = world;
@@ -81,23 +79,21 @@ final class SimNetwork {
     return from * (nodes + 1) + to;
   }
 
-  /** Messages that were sent. */
   long sent() {
     return sent;
   }
 
-  /** Cuts a link once more, or takes one cut back: cuts that overlap add up. */
+  /** Adds or removes one cut of a link. Overlapping cuts are counted. */
   void cut(int from, int to, boolean cut) {
     cuts[link(from, to)] += cut ? 1 : -1;
     cluster.health().disturb(0);
   }
 
-  /** Whether a link is cut. */
   boolean isCut(int from, int to) {
     return cuts[link(from, to)] > 0;
   }
 
-  /** How all links behave from now on. */
+  /** Sets the fault rates of all links. */
   void quality(
       double newLoss, double newDuplicate, double newReorder, double newLate, double newSlowdown) {
     loss = newLoss;
@@ -107,23 +103,20 @@ final class SimNetwork {
     slowdown = newSlowdown;
   }
 
-  /** All links are whole and as the knobs have them, without loss. */
+  /** Restores all links, and ends all message loss. */
   void heal() {
     Arrays.fill(cuts, 0);
     faults.heal();
     quality(0, 0, 0, 0, 1);
   }
 
-  /**
-   * Another machine stands in this node's place: what is under way to the old one does not reach
-   * it.
-   */
+  /** Drops the messages in flight to a node whose machine has been replaced. */
   void forget(int node) {
     machines[node]++;
     faults.forget(node);
   }
 
-  /** As the knobs have it. */
+  /** Resets the fault rates to the plan's knobs. */
   void normal() {
     quality(knobs.loss(), 0, 0, 0, 1);
   }
@@ -163,7 +156,7 @@ final class SimNetwork {
     }
   }
 
-  /** Something else travels between two processes, on the same link. */
+  /** Sends a request that is not a Raft message. */
   void carry(int from, int to, Runnable arrives) {
     carry(from, to, Fault.Traffic.REQUESTS, arrives);
   }
@@ -239,10 +232,7 @@ final class SimNetwork {
         });
   }
 
-  /**
-   * The same append comes twice, and the first time it has found other entries in the log than it
-   * brings.
-   */
+  /** Detects appends that conflict with the receiver's log, and their duplicates. */
   private void conflicts(int to, long group, Message.AppendRequest append) {
     LogImage log = cluster.issued(to, group);
     if (append.equals(conflicting[to])) {
@@ -260,7 +250,7 @@ final class SimNetwork {
     }
   }
 
-  /** A node is asked for its vote that has promised a lease, and was restarted since. */
+  /** Detects a vote request to a node that has restarted since it confirmed a lease. */
   private void asksForVote(int to, int candidate, long group) {
     long promisedNanos = cluster.knobs().electionTimeoutMs() * 1_000_000;
     for (int id = 1; id <= cluster.nodes(); id++) {
@@ -276,8 +266,8 @@ final class SimNetwork {
   private void deliver(
       int from, int senderLife, int to, long group, Message message, boolean late) {
     SimProcess process = cluster.node(to).process;
-    // Where links are whole, nothing comes from a machine that is gone: a dead leader's late
-    // appends would hold voters back.
+    // After healing, drop messages from dead nodes: a dead leader's late appends would delay
+    // elections.
     boolean gone = cluster.healed() && !cluster.node(from).isUp();
     if (process == null || gone) {
       return;

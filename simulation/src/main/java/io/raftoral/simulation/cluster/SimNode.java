@@ -18,9 +18,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A machine: its disks and clock, which outlive the process, and the process that runs on it, if
- * one does: how it begins, ends and comes back, and whether its end is explained by what befell the
- * node.
+ * A simulated machine, whose disks and clock outlive its process. It starts, crashes and restarts
+ * the process, and checks that an injected fault explains every failure.
  */
 final class SimNode {
   private static final long FOREVER_MS = Long.MAX_VALUE / 4_000_000;
@@ -45,7 +44,7 @@ final class SimNode {
   /** When it was last asked to transfer leadership. */
   long transferAtTick;
 
-  /** When its process was gone last. */
+  /** When its process last died. */
   long diedNanos = Long.MIN_VALUE / 2;
 
   long pausedUntilNanos;
@@ -53,7 +52,7 @@ final class SimNode {
   /** How much longer than usual each step of a state machine takes. */
   long slowApplyNanos;
 
-  /** What the node is configured with instead of what the plan's knobs say. */
+  /** Overrides the plan's knobs for this node. */
   Fault.@Nullable Reconfigure flags;
 
   /** Switched off for good, by an operator or because its disk is damaged or gone. */
@@ -62,7 +61,7 @@ final class SimNode {
   /** The group of its present or last process, where it replicates workflows. */
   @Nullable WatchedGroup watched;
 
-  /** It dies when it has put the next snapshot in place of its state. */
+  /** Whether to crash after installing the next snapshot. */
   boolean diesAfterSnapshot;
 
   /** Whether it has had other disks before, and may have voted then. */
@@ -77,19 +76,19 @@ final class SimNode {
     this.clock = clock;
   }
 
-  /** What of a group's applied state is on the node's disk. */
+  /** Returns a group's durable applied state. */
   StateDisk state(long group) {
     return states.computeIfAbsent(group, key -> new StateDisk());
   }
 
-  /** All disks are gone. */
+  /** Destroys the disks and retires the node. */
   void wipe() {
     disk.wipe();
     states.clear();
     retired = true;
   }
 
-  /** There are empty disks in the place of those that it had. */
+  /** Replaces the disks with empty ones. */
   void replaceDisks() {
     disk.replace();
     states.clear();
@@ -109,9 +108,6 @@ final class SimNode {
   boolean isUp() {
     return process != null;
   }
-
-  // --- the process
-  // --------------------------------------------------------------------------------------------------
 
   /** Starts a process that is down, unless its machine is gone for good. */
   void start() {
@@ -155,10 +151,9 @@ final class SimNode {
   }
 
   /**
-   * A process dies and is started again after a while.
+   * Kills the process and schedules its restart.
    *
-   * @param power whether its machine dies with it, so that what was not synced is lost, wholly or
-   *     in part
+   * @param power whether the machine loses power, and with it some or all unsynced writes
    */
   void crash(boolean power, long downMs, String why) {
     SimProcess dying = process;
@@ -186,17 +181,17 @@ final class SimNode {
     world.after(downMs * 1_000_000, id, EventKind.PROCESS, this::start);
   }
 
-  /** Ends a process as a crash does, and it does not come back by itself. */
+  /** Kills the process without restarting it. */
   void stop(boolean power, String why) {
     crash(power, FOREVER_MS, why);
   }
 
-  /** A process stands still for a while; what arrives waits for it. */
+  /** Pauses the process. Its events are delayed until it resumes. */
   void pause(long ms) {
     pauseUntil(world.nowNanos() + ms * 1_000_000);
   }
 
-  /** A process stands still as long as its machine is suspended. */
+  /** Pauses the process while its machine is suspended. */
   void suspend() {
     pauseUntil(clock.suspendedUntilNanos());
   }
@@ -206,7 +201,7 @@ final class SimNode {
     world.at(pausedUntilNanos, id, EventKind.PROCESS, this::resume);
   }
 
-  /** It goes on, unless it has to stand still for longer. */
+  /** Resumes the process, unless the pause was extended. */
   void resume() {
     SimProcess paused = process;
     if (paused != null && world.nowNanos() >= pausedUntilNanos) {
@@ -223,7 +218,7 @@ final class SimNode {
     crash(luck.chance(0.7), shortly(), "dies at a disk operation");
   }
 
-  /** A snapshot is in place of its state, and its log is not written yet. */
+  /** Called after a snapshot is installed and before the log is updated. */
   void installedSnapshot() {
     cluster.triggers().reached(id, Fault.Moment.SNAPSHOT_INSTALLED);
     if (diesAfterSnapshot) {
@@ -236,7 +231,7 @@ final class SimNode {
     return luck.between(1, 2 * cluster.knobs().electionTimeoutMs());
   }
 
-  /** The production code says that it cannot go on. */
+  /** Handles a fatal error of the production code. */
   void failed(SimProcess failing, Throwable cause) {
     if (failing.log().broken() || engineState.explainsError()) {
       engineState.heal();

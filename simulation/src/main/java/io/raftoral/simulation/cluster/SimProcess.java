@@ -19,14 +19,14 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * One life of a node's process: the production driver with its core, hosted by the event queue
- * instead of threads. Dies without a word: nothing of it runs after {@link #kill()}.
+ * One process generation of a node: the production Raft driver and core, run by the event queue
+ * instead of threads. None of its code runs after {@link #kill()}.
  */
 final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
   private static final long PUMP_NANOS = 3_000;
   private static final int DRAIN_CHECKS = 30;
 
-  /** How long applying stands still now and then, on some nodes, as a store does that compacts. */
+  /** The mean length of the occasional apply stalls that simulate store compaction. */
   private static final double APPLY_STALL_NANOS = 400_000_000;
 
   private final SimCluster cluster;
@@ -41,12 +41,12 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
   private final List<Runnable> held = new ArrayList<>();
   private boolean alive = true;
 
-  /** Whether all groups are there: one that cannot read its disk is not. */
+  /** Whether all groups have been opened successfully. */
   private final boolean opened;
 
   private boolean pumping;
 
-  /** When the driver wants to pump at the latest, whatever comes until then. */
+  /** The driver's earliest requested wake-up time. */
   private long wakesNanos = Long.MAX_VALUE;
 
   SimProcess(SimCluster cluster, World world, SimNode node) {
@@ -73,7 +73,6 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
     wake();
   }
 
-  /** The process is gone. */
   void kill() {
     alive = false;
     for (SimGroup group : groups) {
@@ -102,9 +101,7 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
     return busy;
   }
 
-  /**
-   * Whether it leads a group, as far as it knows, of which another node was elected leader since.
-   */
+  /** Whether the process believes it leads a group that has since elected another node. */
   boolean isDeposed() {
     for (SimGroup group : groups) {
       if (group.leads() && cluster.checks().newestLeader(group.id()) != node.id) {
@@ -117,9 +114,6 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
   long term(long id) {
     return group(id).term();
   }
-
-  // --- running on the event queue
-  // -----------------------------------------------------------------------------------
 
   /**
    * Runs {@code action} on this process, later if the process is paused, not at all if it is dead.
@@ -139,14 +133,14 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
     }
   }
 
-  /** The process moves again: what came while it stood still has its turn. */
+  /** Schedules the events that arrived during a pause. */
   void resume() {
     List<Runnable> waiting = List.copyOf(held);
     held.clear();
     waiting.forEach(Runnable::run);
   }
 
-  /** Plans an event on this process, by the true clock. */
+  /** Schedules an event on this process, in true time. */
   private World.Event plan(long nanos, EventKind kind, Runnable action) {
     return world.after(nanos, node.id, kind, () -> run(kind, action));
   }
@@ -223,7 +217,7 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
           nanos,
           EventKind.PUMP,
           () -> {
-            // An earlier one may have taken its place.
+            // An earlier wake-up may have superseded this one.
             if (wakesNanos == dueNanos) {
               wakesNanos = Long.MAX_VALUE;
               turn();
@@ -320,9 +314,6 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
     died(cause);
   }
 
-  // --- network
-  // ------------------------------------------------------------------------------------------------------
-
   @Override
   public void send(long groupId, List<Message> messages) {
     if (!alive) {
@@ -395,18 +386,12 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
     run(EventKind.DELIVER, () -> driver.gone(other));
   }
 
-  /**
-   * Tells the driver whether the way to a node is congested, which is asked for when the process
-   * comes to it.
-   */
+  /** Notifies the driver of a link's congestion state, which is evaluated on delivery. */
   void congested(int to, BooleanSupplier congested) {
     run(EventKind.DELIVER, () -> driver.congested(to, congested.getAsBoolean()));
   }
 
-  // --- the replicas
-  // -------------------------------------------------------------------------------------------------
-
-  /** Has the registers answer a request. */
+  /** Passes a client request to the replica. */
   void request(History.Call call, SimClient.Answer answer) {
     SimGroup group = group(SimGroup.groupOf(call.input(), groups.length));
     SimRegisterReplica registers = group.registers();
@@ -419,7 +404,6 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
     }
   }
 
-  /** Runs something with the engine. */
   void withEngine(Consumer<WorkflowEngine> action) {
     EngineMachine machine = groups[0].engine();
     if (machine != null) {

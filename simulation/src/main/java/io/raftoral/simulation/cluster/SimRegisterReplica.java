@@ -27,9 +27,8 @@ import java.util.TreeMap;
 import java.util.function.LongConsumer;
 
 /**
- * Replicated registers in one life of a process, and the requests of clients for them. Their state
- * becomes durable now and then, at moments drawn from the seed, so that after a crash it stands
- * anywhere behind the log.
+ * The replicated registers of one process generation, and their client requests. The state is
+ * flushed at random times, so after a crash it may lag the log by any amount.
  */
 final class SimRegisterReplica implements StateMachine {
   private static final double FLUSH_CHANCE = 0.1;
@@ -59,13 +58,10 @@ final class SimRegisterReplica implements StateMachine {
     this.state = disk.load();
   }
 
-  /** Proposals and reads of which nothing was heard so far. */
+  /** Returns the number of pending proposals and reads. */
   int unanswered() {
     return proposals + reads;
   }
-
-  // --- clients
-  // ------------------------------------------------------------------------------------------------------
 
   void request(History.Call call, SimClient.Answer answer) {
     if (call.input() instanceof Input.Read) {
@@ -180,7 +176,7 @@ final class SimRegisterReplica implements StateMachine {
     cluster.configs().waiting(home.node(), proposals, reads);
   }
 
-  /** The client is told once what came of it. */
+  /** Checks that a listener is called only once. */
   private boolean once(boolean told, String what) {
     if (told) {
       cluster
@@ -189,9 +185,6 @@ final class SimRegisterReplica implements StateMachine {
     }
     return true;
   }
-
-  // --- the state machine
-  // --------------------------------------------------------------------------------------------
 
   @Override
   public SnapshotMetadata applied() {

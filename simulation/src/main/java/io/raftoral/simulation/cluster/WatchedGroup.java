@@ -21,8 +21,8 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * An engine's way to its group. Sees whether commands that were meant for one term are appended in
- * that one, and whether a leader lets a process act whose workflows it is handing to others.
+ * Wraps an engine's Raft group. Checks that commands for one term are appended only in that term,
+ * and that a leader grants no owner lease to a process whose slots it is revoking.
  */
 final class WatchedGroup implements Group {
   private final SimCluster cluster;
@@ -30,16 +30,16 @@ final class WatchedGroup implements Group {
   private final Group group;
   private final WorkflowEngine engine;
 
-  /** Whose workflows the node takes. */
+  /** Pending revocations, by current owner. */
   private final Map<Holder, Take> taking = new HashMap<>();
 
   /** The last term in which others have confirmed that it leads. */
   private long confirmedTerm;
 
   /**
-   * What a process has is taken from it.
+   * A revocation of slots.
    *
-   * @param version of the table from which that was decided
+   * @param version the owner table version on which it is based
    */
   private record Take(long term, long version, BitSet slots) {}
 
@@ -50,7 +50,7 @@ final class WatchedGroup implements Group {
     this.engine = engine;
   }
 
-  /** The node lets a process act. */
+  /** Checks the grant of an owner lease. */
   void permitted(Holder holder) {
     Take take = taking.get(holder);
     OwnerTable owners = engine.ownership().owners();
@@ -71,7 +71,7 @@ final class WatchedGroup implements Group {
     }
   }
 
-  /** Who has the slots that these commands hand to others, and which. */
+  /** Returns the slots that these commands reassign, by current owner. */
   private Map<Holder, BitSet> moved(List<byte[]> commands) {
     Map<Holder, BitSet> moved = new LinkedHashMap<>();
     OwnerTable owners = engine.ownership().owners();

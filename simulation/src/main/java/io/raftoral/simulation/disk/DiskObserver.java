@@ -2,19 +2,21 @@ package io.raftoral.simulation.disk;
 
 import io.raftoral.raft.driver.LogStore.LogWrite;
 
-/** Told of what happens on the disks; for checks. Must not change anything. */
+/** Receives disk events for the checks. Implementations must not affect the simulation. */
 public interface DiskObserver {
 
-  /** The node asked for a write; {@code issued} is its log as the node now sees it. */
+  /** The node issued a write; {@code issued} is its log as the node now sees it. */
   void issued(int node, long group, LogWrite write, LogImage issued, boolean overwritten);
 
-  /** A batch became durable; {@code media} is what a power cut would now leave of the group's log. */
+  /**
+   * A batch became durable; {@code media} is what a power cut would now leave of the group's log.
+   */
   void durable(int node, long group, LogImage media);
 
   /** The log was compacted up to {@code index}. */
   void compacted(int node, long group, long index);
 
-  /** So many writes of the node are not acknowledged. */
+  /** Reports the number of unacknowledged writes. */
   void outstanding(int node, int writes);
 
   /** What is stored, acknowledged or read back is not what was written. */

@@ -13,12 +13,11 @@ import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log of one group as it stands at one point of its way to the disk, with a hash over each prefix. Two logs agree up
- * to an index if and only if (but for a collision of 64 bits) their hashes there agree, so that comparing them costs
- * nothing.
+ * A group's log at one stage of the write path (issued or durable), with a 64-bit hash of each
+ * prefix. Comparing two logs up to an index takes one hash comparison.
  */
 public final class LogImage {
-  /** What {@link #hashAt} answers where the image holds no entry. */
+  /** What {@link #hashAt} returns where the image holds no entry. */
   public static final long NO_HASH = 0;
 
   private final List<Entry> entries = new ArrayList<>();
@@ -32,7 +31,7 @@ public final class LogImage {
   /** An empty log. */
   public LogImage() {}
 
-  /** A log that is equal to {@code that} and independent of it. */
+  /** Creates an independent copy. */
   public LogImage(LogImage that) {
     entries.addAll(that.entries);
     hashes.addAll(that.hashes);
@@ -43,7 +42,6 @@ public final class LogImage {
     startHash = that.startHash;
   }
 
-  /** What the node remembers besides the log. */
   public HardState hardState() {
     return hardState;
   }
@@ -86,18 +84,24 @@ public final class LogImage {
     return List.copyOf(entries.subList((int) (from - startIndex - 1), (int) (to - startIndex - 1)));
   }
 
-  /** The hash over everything up to {@code index}, {@link #NO_HASH} where that is compacted or beyond the end. */
+  /**
+   * The hash over everything up to {@code index}, {@link #NO_HASH} where that is compacted or
+   * beyond the end.
+   */
   public long hashAt(long index) {
     if (index == startIndex) {
       return startHash;
     }
-    return index > startIndex && index <= lastIndex() ? hashes.get((int) (index - startIndex - 1)) : NO_HASH;
+    return index > startIndex && index <= lastIndex()
+        ? hashes.get((int) (index - startIndex - 1))
+        : NO_HASH;
   }
 
   /**
-   * Makes a write's changes.
+   * Applies a write.
    *
-   * @param committedHash the hash over the committed log up to an index, for the start of a log that a snapshot replaces
+   * @param committedHash the hash over the committed log up to an index, for the start of a log
+   *     that a snapshot replaces
    * @return whether entries were overwritten by others
    */
   public boolean write(LogWrite write, LongUnaryOperator committedHash) {
@@ -115,7 +119,12 @@ public final class LogImage {
       long first = write.entries().getFirst().index();
       if (first <= startIndex || first > lastIndex() + 1) {
         throw new IllegalStateException(
-            "write of entries from " + first + " to a log of " + (startIndex + 1) + ".." + lastIndex());
+            "write of entries from "
+                + first
+                + " to a log of "
+                + (startIndex + 1)
+                + ".."
+                + lastIndex());
       }
       overwritten = first <= lastIndex();
       truncate(first);
@@ -128,7 +137,7 @@ public final class LogImage {
     return overwritten;
   }
 
-  /** Lets go of the entries up to and including {@code index}. */
+  /** Discards the entries up to and including {@code index}. */
   public void compact(long index) {
     if (index <= startIndex || index > lastIndex()) {
       return;
@@ -144,7 +153,7 @@ public final class LogImage {
   }
 
   /**
-   * Makes the changes of one batch, which belong together.
+   * Applies the changes of one atomic batch.
    *
    * @param committedHash as in {@link #write}
    * @return what is wrong with the log after that, null if nothing is
@@ -164,10 +173,14 @@ public final class LogImage {
         case StoredChange.Replaced replaced -> start = replaced.snapshot();
       }
     }
-    for (Entry entry = beyond.remove(lastIndex() + 1); entry != null; entry = beyond.remove(lastIndex() + 1)) {
+    for (Entry entry = beyond.remove(lastIndex() + 1);
+        entry != null;
+        entry = beyond.remove(lastIndex() + 1)) {
       add(entry);
     }
-    return beyond.isEmpty() ? null : "entries " + beyond.keySet() + " are stored beyond a gap after " + lastIndex();
+    return beyond.isEmpty()
+        ? null
+        : "entries " + beyond.keySet() + " are stored beyond a gap after " + lastIndex();
   }
 
   private void put(Entry entry, NavigableMap<Long, Entry> beyond) {
@@ -177,7 +190,7 @@ public final class LogImage {
     } else if (entry.index() > lastIndex() || entry.index() <= startIndex) {
       beyond.put(entry.index(), entry);
     } else if (!entry(entry.index()).equals(entry)) {
-      // One entry takes another's place; those behind it stay until they are deleted.
+      // Replaces one entry. Later entries stay until they are deleted.
       long end = lastIndex();
       for (long index = entry.index() + 1; index <= end; index++) {
         beyond.put(index, entry(index));
@@ -196,12 +209,14 @@ public final class LogImage {
     for (long index = Math.min(to, end + 1); index <= end; index++) {
       beyond.put(index, entry(index));
     }
-    // What a compaction deletes lies before its start, which comes first in the batch: here only ends are cut off.
+    // A compaction moves the log's start earlier in the same batch, so only suffixes are deleted
+    // here.
     truncate(first);
   }
 
-  /** The start moves: by compaction within the log, or because a snapshot took the log's place. */
-  private void begin(StoredChange.Start begin, NavigableMap<Long, Entry> beyond, LongUnaryOperator committedHash) {
+  /** Moves the start of the log, after a compaction or a snapshot installation. */
+  private void begin(
+      StoredChange.Start begin, NavigableMap<Long, Entry> beyond, LongUnaryOperator committedHash) {
     if (begin.index() <= lastIndex() && termAt(begin.index()) == begin.term()) {
       compact(begin.index());
       return;
@@ -232,10 +247,12 @@ public final class LogImage {
   public static long extend(long hash, Entry entry) {
     long h = SimRandom.mix(hash * 31 + entry.term());
     h = SimRandom.mix(h + entry.index());
-    h = switch (entry) {
-      case Entry.Normal normal -> mixBytes(h, normal.data());
-      case Entry.Membership membership -> SimRandom.mix(h ^ membership.change().toString().hashCode());
-    };
+    h =
+        switch (entry) {
+          case Entry.Normal normal -> mixBytes(h, normal.data());
+          case Entry.Membership membership ->
+              SimRandom.mix(h ^ membership.change().toString().hashCode());
+        };
     return h == NO_HASH ? 1 : h;
   }
 

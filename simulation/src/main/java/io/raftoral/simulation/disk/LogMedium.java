@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 
-/** What a log store has on a disk. It outlives processes. */
+/** The on-disk data of a log store, which outlives the process. */
 abstract class LogMedium {
   private boolean created;
   private long durable;
@@ -17,19 +17,19 @@ abstract class LogMedium {
   }
 
   /**
-   * What lies under a log store, for the next process.
+   * Opens the backend for a new process.
    *
-   * @param mortal is given what stands for RocksDB where that works beside the log, and may put something before it
-   * @param mover runs what happens beside the log
+   * @param mortal wraps the table that stands in for RocksDB in a segmented log, to inject crashes
+   * @param mover runs background tasks
    */
   abstract LogBackend open(UnaryOperator<Table> mortal, SimMover mover);
 
-  /** The log store is ready: from now on it must be there. */
+  /** Records that the log store exists, so that later processes must find it. */
   final void markCreated() {
     created = true;
   }
 
-  /** The newest batch that is durable for certain; they are counted from 1. */
+  /** Returns the number, from 1, of the newest batch that is known to be durable. */
   final long durable() {
     return durable;
   }
@@ -42,24 +42,24 @@ abstract class LogMedium {
   /** The next write, or sync, fails. */
   abstract void failNext(boolean sync);
 
-  /** No fault waits any more. */
+  /** Cancels pending faults. */
   abstract void repair();
 
   /** Whether this process has seen the disk fail. */
   abstract boolean failed();
 
   /**
-   * The process is gone, and the machine's power with it or not.
+   * Simulates a process crash or a power cut.
    *
-   * @return how many batches the next one will find beyond those that are durable for certain
+   * @return the number of unsynced batches that survive
    */
   abstract int crash(boolean power) throws IOException;
 
   /**
-   * Flips a bit that counts.
+   * Flips a bit in live data.
    *
-   * @param logs of all groups, as they are here
-   * @return false if there is none
+   * @param logs the durable logs of all groups
+   * @return false if there is no live data
    */
   abstract boolean flipBit(Map<Long, LogImage> logs);
 }

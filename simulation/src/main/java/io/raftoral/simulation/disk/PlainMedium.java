@@ -17,9 +17,9 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 
 /**
- * A log that RocksDB keeps alone, with a table in memory in its place. RocksDB holds batches back in the process until it is
- * told to write its log out, so that a killed process loses what a power cut does: any number of the newest batches that were
- * not synced. Those that are left are in table files once it is open again.
+ * The RocksDB log layout, simulated by an in-memory table. RocksDB buffers batches in the process
+ * until its WAL is flushed, so both a kill and a power cut lose a random suffix of the unsynced
+ * batches. The surviving batches are durable after reopening.
  */
 final class PlainMedium extends LogMedium {
   private final MemoryDisk disk = new MemoryDisk();
@@ -29,11 +29,6 @@ final class PlainMedium extends LogMedium {
   private boolean failNextSync;
   private boolean failed;
 
-  /**
-   * An empty one.
-   *
-   * @param name of the log store, for messages
-   */
   PlainMedium(String name, SimRandom random) {
     this.name = name;
     this.random = random;
@@ -94,7 +89,7 @@ final class PlainMedium extends LogMedium {
     return true;
   }
 
-  /** Fails as often as it is told to. */
+  /** Injects write and sync failures. */
   private final class FailingTable extends ForwardingTable {
     FailingTable(Table next) {
       super(next);

@@ -20,9 +20,12 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 
-/** The files of our write-ahead log, which forget as Linux does, and tables in the place of RocksDB's. */
+/**
+ * The segmented log layout: write-ahead log files that lose unsynced data as on Linux, and
+ * in-memory tables instead of RocksDB.
+ */
 final class SegmentedMedium extends LogMedium {
-  /** With a quarter of them to spare when the first task to free some comes: see {@link SimMover}. */
+  /** A quarter of them are still free when reclamation starts; see {@link SimMover}. */
   private static final int MAX_SEGMENTS = 8;
 
   private final String name;
@@ -31,21 +34,15 @@ final class SegmentedMedium extends LogMedium {
   private final MemoryFiles files;
   private final MemoryDisk tables = new MemoryDisk();
 
-  /** What lies before the payload of a record: checksum, length, numbers. */
+  /** The size of a record's header: checksum, length and sequence numbers. */
   private static final int PREFIX_BYTES = 24;
 
   /** Where a record is. */
   private record Found(long place, byte[] payload) {}
 
-  /** The newest record of which another one says that it is durable. */
+  /** The newest record that a later record marks as durable. */
   private long known;
 
-  /**
-   * An empty one.
-   *
-   * @param name of the log store, for messages
-   * @param segmentBytes size of a file of the write-ahead log
-   */
   SegmentedMedium(String name, long segmentBytes, SimRandom random) {
     this.name = name;
     this.limits = new WriteAheadLog.Limits(segmentBytes, MAX_SEGMENTS);
@@ -108,15 +105,17 @@ final class SegmentedMedium extends LogMedium {
   }
 
   /**
-   * Flips a bit where the log store has to notice it: in a record of the write-ahead log that a later one knows to be durable,
-   * or in an entry that was moved to the tables. False if there is none that would be missed.
+   * Flips a bit that the log store must detect: in a write-ahead log record that a later one marks
+   * as durable, or in an entry that was moved to the tables. Returns false if there is neither.
    */
   private boolean flip(Map<Long, LogImage> media) throws IOException {
     List<Found> records = new ArrayList<>();
     TreeMap<Long, Long> firstInLog = new TreeMap<>();
     try (TableBackend moved = new TableBackend(tables.attach())) {
       WriteAheadLog.read(
-          files, "the simulated log", LogRecords.newestRecord(moved),
+          files,
+          "the simulated log",
+          LogRecords.newestRecord(moved),
           (sequence, place, payload) -> {
             if (sequence <= known) {
               records.add(new Found(place, payload));
@@ -137,7 +136,8 @@ final class SegmentedMedium extends LogMedium {
           }
         });
     if (!moved.isEmpty() && (records.isEmpty() || random.chance(0.5))) {
-      tables.flipBit(Family.LOG, moved.get(random.nextInt(moved.size())).array(), random.nextInt(1 << 16));
+      tables.flipBit(
+          Family.LOG, moved.get(random.nextInt(moved.size())).array(), random.nextInt(1 << 16));
       return true;
     }
     if (!records.isEmpty()) {
@@ -147,17 +147,19 @@ final class SegmentedMedium extends LogMedium {
     return false;
   }
 
-  /** Finds the file by what is at that place. */
+  /** Flips a bit of a record, whose file is identified by its content. */
   private void flip(Found record) throws IOException {
     int at = (int) record.place();
     int end = at + record.payload().length;
     for (int i = 0; files.exists("segment-" + i); i++) {
       byte[] content = files.read("segment-" + i, Integer.MAX_VALUE);
       if (content.length >= end && Arrays.equals(content, at, end, record.payload(), 0, end - at)) {
-        files.flipBit("segment-" + i, (int) random.between(at - PREFIX_BYTES, end - 1), random.nextInt(8));
+        files.flipBit(
+            "segment-" + i, (int) random.between(at - PREFIX_BYTES, end - 1), random.nextInt(8));
         return;
       }
     }
-    throw new IllegalStateException("the write-ahead log has a record that is in none of its files");
+    throw new IllegalStateException(
+        "the write-ahead log has a record that is in none of its files");
   }
 }

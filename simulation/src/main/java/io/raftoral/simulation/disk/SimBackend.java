@@ -8,7 +8,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** What lies under a log store, in front of the production one: sees each batch on its way, and says what became durable. */
+/** Wraps the production log backend, and reports which batches have become durable. */
 final class SimBackend implements LogBackend {
   private final LogBackend next;
   private final Consumer<Batch> durable;
@@ -19,14 +19,15 @@ final class SimBackend implements LogBackend {
    * What one batch changes.
    *
    * @param record its number in the log store
-   * @param known the newest batch that was known to be durable when it was written; our write-ahead log tells of it
+   * @param known the newest batch that was known to be durable when it was written; the write-ahead
+   *     log records this
    */
   record Batch(long record, long known, List<StoredChange> changes) {}
 
   /**
-   * Before a backend whose newest batch is {@code settled}.
+   * Wraps a backend whose newest batch is {@code settled}.
    *
-   * @param durable told of each batch that is durable, in their order
+   * @param durable receives each durable batch, in order
    */
   SimBackend(LogBackend next, long settled, Consumer<Batch> durable) {
     this.next = next;
@@ -34,7 +35,7 @@ final class SimBackend implements LogBackend {
     this.durable = durable;
   }
 
-  /** Batches that a power cut may take. */
+  /** Returns the number of batches that a power cut may lose. */
   int unsynced() {
     return unsynced.size();
   }

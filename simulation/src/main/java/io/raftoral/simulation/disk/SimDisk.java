@@ -24,18 +24,18 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One node's disk for its logs. It outlives the process; a process opens a {@link Session} on it, which is the production
- * log store on a {@link LogMedium}.
+ * A node's log disk, which outlives the process. Each process opens a {@link Session}: the
+ * production log store on a {@link LogMedium}.
  *
- * <p>A batch passes three points, each an event of its own: it is <em>written</em> (in the machine's cache: the death of
- * the process does no harm), it is <em>synced</em> (durable), and the process is <em>told</em>. Writes that wait are
- * taken together by the log store, so that one sync serves them all. What a crash leaves depends on the point: of the
- * sectors that are written and not synced, a machine that loses power keeps any, and the write-ahead log finds out which
- * batches are whole; a log that RocksDB keeps alone loses any number of its newest batches. After a failed sync the cache
- * holds what the disk does not, until the power is cut.
+ * <p>A batch passes three stages, each a separate event. It is <em>written</em> to the page cache,
+ * where it survives a process crash; <em>synced</em>; and <em>acknowledged</em>. The log store
+ * groups pending writes into one sync. A power cut keeps a random subset of the unsynced sectors,
+ * and the write-ahead log must determine which batches are complete. The RocksDB layout loses a
+ * random suffix of its unsynced batches. After a failed sync, the cache differs from the disk until
+ * the next power cut.
  *
- * <p>What is durable is read from the bytes of the batches, and compared with what the process was told: a store that
- * claims too much, or reads back something else than was written, is found at once.
+ * <p>The durable state is decoded from the batches' bytes and compared with the acknowledgements.
+ * That immediately exposes a store that acknowledges too early or reads back wrong data.
  */
 public final class SimDisk {
   private final World world;
@@ -65,7 +65,12 @@ public final class SimDisk {
    * @param type how the node keeps its log
    */
   public SimDisk(
-      World world, int node, LogLayout type, long writeMicros, long syncMicros, DiskObserver observer) {
+      World world,
+      int node,
+      LogLayout type,
+      long writeMicros,
+      long syncMicros,
+      DiskObserver observer) {
     this.world = world;
     this.node = node;
     this.type = type;
@@ -73,7 +78,8 @@ public final class SimDisk {
     this.observer = observer;
     this.writeNanos = writeMicros * 1_000;
     this.syncNanos = syncMicros * 1_000;
-    // Small bounds now and then, so that batches are cut and old entries are read back from the table.
+    // Limits are sometimes small, so that batches are split and old entries are read from the
+    // table.
     SimRandom bounds = world.random("disk.bounds." + node);
     this.maxBatchBytes = bounds.pick(512, 16 << 10, 8 << 20);
     this.tailCacheBytes = bounds.pick(256L, 8L << 10, 1L << 20);
@@ -89,17 +95,17 @@ public final class SimDisk {
     };
   }
 
-  /** Told by the disk that the process has to die now. */
+  /** Sets the action that kills the process at a crash point. */
   public void onCrash(Runnable action) {
     crash = action;
   }
 
-  /** What is durable of a group. */
+  /** Returns a group's durable log. */
   public LogImage media(long group) {
     return media.computeIfAbsent(group, key -> new LogImage());
   }
 
-  /** What the process has open, null if none runs. */
+  /** Returns the open session, or null if the node is down. */
   public @Nullable Session session() {
     return session;
   }
@@ -109,7 +115,7 @@ public final class SimDisk {
     return operations;
   }
 
-  /** Each sync takes so much longer from now on. */
+  /** Adds a delay to every later sync. */
   public void slowDown(long extraSyncNanos) {
     slowSyncNanos = extraSyncNanos;
   }
@@ -121,7 +127,7 @@ public final class SimDisk {
     }
   }
 
-  /** A bit that counts flips while the disk is not in use: {@link #open()} has to notice. */
+  /** Flips a bit of live data on a closed disk. {@link #open()} must detect it. */
   public void damage() {
     if (session != null) {
       throw new IllegalStateException("the disk of node " + node + " is in use");
@@ -130,8 +136,8 @@ public final class SimDisk {
   }
 
   /**
-   * Everything on the disk is lost, while it is not in use. What was durable stays known to the checks: its
-   * acknowledgements were true when they were sent, and still arrive.
+   * Erases a closed disk. The checks keep its durable log, because valid acknowledgements may still
+   * be in flight.
    */
   public void wipe() {
     if (session != null) {
@@ -140,14 +146,14 @@ public final class SimDisk {
     medium = newMedium();
   }
 
-  /** There is another disk, an empty one, in its place. The checks still know what was durable on the old one. */
+  /** Replaces the disk with an empty one. The old log remains available as {@link #formerMedia}. */
   public void replace() {
     wipe();
     former.putAll(media);
     media.clear();
   }
 
-  /** What was durable of a group on the disk before this one. */
+  /** Returns a group's durable log on the previous disk. */
   public LogImage formerMedia(long group) {
     return former.computeIfAbsent(group, key -> new LogImage());
   }
@@ -163,7 +169,7 @@ public final class SimDisk {
     crashCountdown = countdown;
   }
 
-  /** All faults that wait or last are taken back, save damage. */
+  /** Ends all pending and active faults, except corruption. */
   public void heal() {
     slowSyncNanos = 0;
     crashPoint = null;
@@ -211,7 +217,8 @@ public final class SimDisk {
       observer.wronglyStored(node, "a log that can be read after a crash", e.toString());
     }
     if (kept > written) {
-      observer.wronglyStored(node, "at most " + written + " batches that were not synced", kept + " after a crash");
+      observer.wronglyStored(
+          node, "at most " + written + " batches that were not synced", kept + " after a crash");
     }
     dying.backend.settle(Math.min(kept, written));
     return Math.max(written - kept, 0);
@@ -266,8 +273,17 @@ public final class SimDisk {
     private boolean closed;
 
     private Session() {
-      backend = new SimBackend(medium.open(MortalTable::new, mover), medium.durable(), SimDisk.this::settled);
-      log = new GroupCommitLog(backend, "of node " + node, !medium.created(), maxBatchBytes, tailCacheBytes, this::wake);
+      backend =
+          new SimBackend(
+              medium.open(MortalTable::new, mover), medium.durable(), SimDisk.this::settled);
+      log =
+          new GroupCommitLog(
+              backend,
+              "of node " + node,
+              !medium.created(),
+              maxBatchBytes,
+              tailCacheBytes,
+              this::wake);
       medium.markCreated();
       mover.opened();
     }
@@ -287,13 +303,25 @@ public final class SimDisk {
               && opened.term(stored.startIndex()) == stored.termAt(stored.startIndex())
               && opened.term(stored.lastIndex()) == stored.lastTerm();
       if (!same) {
-        observer.wronglyStored(node,
-            "the log " + (stored.startIndex() + 1) + " to " + stored.lastIndex() + " with " + stored.hardState()
+        observer.wronglyStored(
+            node,
+            "the log "
+                + (stored.startIndex() + 1)
+                + " to "
+                + stored.lastIndex()
+                + " with "
+                + stored.hardState()
                 + ", which is on the disk",
-            "opened " + opened.firstIndex() + " to " + opened.lastIndex() + " with " + opened.hardState());
+            "opened "
+                + opened.firstIndex()
+                + " to "
+                + opened.lastIndex()
+                + " with "
+                + opened.hardState());
       }
       VerifiedLog verified =
-          new VerifiedLog(opened, stored, (expected, actual) -> observer.wronglyStored(node, expected, actual));
+          new VerifiedLog(
+              opened, stored, (expected, actual) -> observer.wronglyStored(node, expected, actual));
       logs.put(group, verified);
       return verified;
     }
@@ -312,7 +340,8 @@ public final class SimDisk {
       boolean sync = false;
       for (LogWrite write : writes) {
         LogImage image = issued(write.group());
-        boolean overwritten = image.write(write, index -> observer.committedHash(write.group(), index));
+        boolean overwritten =
+            image.write(write, index -> observer.committedHash(write.group(), index));
         observer.issued(node, write.group(), write, image, overwritten);
         after.put(write.group(), Expected.of(image));
         sync |= write.sync();
@@ -343,7 +372,8 @@ public final class SimDisk {
     private void wake() {
       if (!busy && !closed) {
         busy = true;
-        world.after(random.exponential((double) writeNanos), node, EventKind.DISK_WRITE, this::written);
+        world.after(
+            random.exponential((double) writeNanos), node, EventKind.DISK_WRITE, this::written);
       }
     }
 
@@ -375,7 +405,7 @@ public final class SimDisk {
       answer();
     }
 
-    /** Syncs if that is due; what the log store then has to say reaches the process a little later. */
+    /** Syncs if necessary, and schedules the completion callbacks. */
     private void answer() {
       boolean synced = log.syncIsDue() && !broken();
       promised.clear();
@@ -393,7 +423,10 @@ public final class SimDisk {
     private void compare(long group, Expected expected) {
       Expected actual = Expected.of(media(group));
       if (!actual.equals(expected)) {
-        observer.wronglyStored(node, "on the disk what was acknowledged in group " + group + ": " + expected, "" + actual);
+        observer.wronglyStored(
+            node,
+            "on the disk what was acknowledged in group " + group + ": " + expected,
+            "" + actual);
       }
     }
 
@@ -420,7 +453,10 @@ public final class SimDisk {
       }
     }
 
-    /** What stands for RocksDB. While entries are moved there, the process may die between any two steps. */
+    /**
+     * Stands in for RocksDB, and may crash the process between any two steps of moving entries into
+     * it.
+     */
     private final class MortalTable extends ForwardingTable {
       MortalTable(Table next) {
         super(next);
@@ -445,7 +481,7 @@ public final class SimDisk {
       }
     }
 
-    /** What the log store has to say about one write, kept until the process hears it. */
+    /** Buffers a write's completion until it is delivered to the process. */
     private final class Answer implements Completion {
       private final Completion done;
       private final Map<Long, Expected> after;
@@ -471,11 +507,15 @@ public final class SimDisk {
         if (busy) {
           answers.add(() -> done.failed(cause));
         } else {
-          world.after(0, node, EventKind.DISK_DONE, () -> {
-            if (!closed) {
-              done.failed(cause);
-            }
-          });
+          world.after(
+              0,
+              node,
+              EventKind.DISK_DONE,
+              () -> {
+                if (!closed) {
+                  done.failed(cause);
+                }
+              });
         }
       }
     }

@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * The thread that moves entries out of the write-ahead log, as events: a task runs a little later, or, if the log needs
- * another file before that, while writers wait.
+ * Simulates the thread that moves entries out of the write-ahead log. A task runs in a later event,
+ * or synchronously if the log needs another segment before then.
  */
 final class SimMover extends AbstractExecutorService {
   private final Consumer<Runnable> later;
@@ -18,17 +18,17 @@ final class SimMover extends AbstractExecutorService {
   private boolean moving;
   private boolean dead;
 
-  /** With something that runs a task some time later. */
+  /** Creates an executor that schedules its tasks with {@code later}. */
   SimMover(Consumer<Runnable> later) {
     this.later = later;
   }
 
-  /** The store is open: from now on tasks take their time. */
+  /** Marks the store as open. Later tasks run asynchronously. */
   void opened() {
     opened = true;
   }
 
-  /** Whether a task is under way. */
+  /** Whether a task is running. */
   boolean isMoving() {
     return moving;
   }

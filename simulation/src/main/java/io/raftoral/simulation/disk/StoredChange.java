@@ -13,12 +13,11 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * One change of a group's stored log, read from the bytes that the production log store writes. The layout is that of
- * {@code docs/storage.md}, read here by code of its own: what the checks take for durable is what is on the disk, not
- * what the store was asked to put there.
+ * A change to a group's stored log, decoded from the bytes that the production log store writes.
+ * The decoder implements {@code docs/storage.md} independently, so the checks see what was actually
+ * stored.
  */
 sealed interface StoredChange {
-  /** The group whose log changes. */
   long group();
 
   /** An entry was written. */
@@ -30,7 +29,7 @@ sealed interface StoredChange {
   /** The hard state was written. */
   record Hard(long group, HardState state) implements StoredChange {}
 
-  /** Which founding the log goes back to. */
+  /** The ID of the bootstrap from which the log descends. */
   record Founded(long group, long founding) implements StoredChange {}
 
   /** The log begins after this entry. */
@@ -42,7 +41,8 @@ sealed interface StoredChange {
   /**
    * The changes of a batch.
    *
-   * @throws IllegalStateException if a record is not laid out as documented, or its checksum is wrong
+   * @throws IllegalStateException if a record is not laid out as documented, or its checksum is
+   *     wrong
    */
   static List<StoredChange> of(RawBatch batch) {
     List<StoredChange> changes = new ArrayList<>();
@@ -64,7 +64,6 @@ sealed interface StoredChange {
     return changes;
   }
 
-  /** Reads records. */
   final class Reader {
     private static final int ENTRY_KEY_BYTES = 16;
     private static final byte HARD_STATE = 1;
@@ -72,7 +71,9 @@ sealed interface StoredChange {
     private static final byte SNAPSHOT = 3;
     private static final byte FOUNDING = 4;
     private static final ConfChange.Transition[] TRANSITIONS = {
-      ConfChange.Transition.AUTO, ConfChange.Transition.JOINT_IMPLICIT, ConfChange.Transition.JOINT_EXPLICIT
+      ConfChange.Transition.AUTO,
+      ConfChange.Transition.JOINT_IMPLICIT,
+      ConfChange.Transition.JOINT_EXPLICIT
     };
     private static final ConfChange.Kind[] KINDS = {
       ConfChange.Kind.ADD_VOTER, ConfChange.Kind.ADD_LEARNER, ConfChange.Kind.REMOVE
@@ -89,7 +90,8 @@ sealed interface StoredChange {
         return;
       }
       switch (at.get()) {
-        case HARD_STATE -> changes.add(new Hard(group, new HardState(in.getLong(), in.getLong(), in.getLong())));
+        case HARD_STATE ->
+            changes.add(new Hard(group, new HardState(in.getLong(), in.getLong(), in.getLong())));
         case START -> changes.add(new Start(group, in.getLong(), in.getLong()));
         case SNAPSHOT -> changes.add(new Replaced(group, snapshot(in)));
         case FOUNDING -> changes.add(new Founded(group, in.getLong()));
@@ -103,7 +105,8 @@ sealed interface StoredChange {
 
     private static long entryIndex(Family family, byte[] key) {
       if (family != Family.LOG || key.length != ENTRY_KEY_BYTES) {
-        throw new IllegalStateException("a record of family " + family + " was deleted; only entries may be");
+        throw new IllegalStateException(
+            "a record of family " + family + " was deleted; only entries may be");
       }
       return ByteBuffer.wrap(key).getLong(Long.BYTES);
     }
@@ -143,7 +146,8 @@ sealed interface StoredChange {
       long index = in.getLong();
       long term = in.getLong();
       boolean autoLeave = in.get() != 0;
-      return new SnapshotMetadata(index, term, new ConfState(ids(in), ids(in), ids(in), ids(in), autoLeave));
+      return new SnapshotMetadata(
+          index, term, new ConfState(ids(in), ids(in), ids(in), ids(in), autoLeave));
     }
 
     private static List<Long> ids(ByteBuffer in) {

@@ -11,13 +11,13 @@ import java.util.List;
 import java.util.function.BiConsumer;
 
 /**
- * The log store's view for the core, each answer of which is compared with a plain list of what was acknowledged: a cache
- * or an index that is wrong is found when it is asked, long before the logs of two nodes differ.
+ * Compares each read from the log store with a simple list of the acknowledged writes. That exposes
+ * a faulty cache or index long before two nodes' logs diverge.
  */
 final class VerifiedLog implements GroupLog {
   private final GroupLog log;
 
-  /** Told what was written, and what was answered instead. */
+  /** Receives the expected and actual values of a mismatch. */
   private final BiConsumer<String, String> wrong;
 
   private final LogImage written;
@@ -36,10 +36,10 @@ final class VerifiedLog implements GroupLog {
   @Override
   public void persisted(LogWrite write) {
     log.persisted(write);
-    // Nobody asks this image for hashes.
+    // This image's hashes are unused.
     written.write(write, index -> LogImage.NO_HASH);
     if (!write.entries().isEmpty()) {
-      // Where the new entries begin and end, whatever they have replaced is gone.
+      // Verify at both ends that no overwritten entry is still visible.
       term(write.entries().getFirst().index());
       term(lastIndex());
     }
@@ -89,7 +89,8 @@ final class VerifiedLog implements GroupLog {
       }
       expected.add(written.entry(index));
     }
-    return verified("entries " + from + " to " + (to - 1) + " within " + maxBytes + " bytes", expected, read);
+    return verified(
+        "entries " + from + " to " + (to - 1) + " within " + maxBytes + " bytes", expected, read);
   }
 
   @Override

@@ -11,30 +11,28 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who uses the cluster. The test's thread runs all events. Side effects use it as a service does
- * that calls back: on their own threads, which wait while the test's lets time pass. Workflow code
- * must not, and for others no time passes.
+ * Coordinates the threads that call the simulated cluster. The test thread runs all events. A side
+ * effect may call the cluster from its own thread, which parks while the test thread advances time.
+ * Calls from workflow code, and concurrent calls from other threads, are errors.
  */
 final class Callers {
   private final AtomicReference<@Nullable Thread> running = new AtomicReference<>();
   private final List<Waiting> waiting = new ArrayList<>();
   private volatile @Nullable String mistake;
 
-  /**
-   * A side effect's thread that waits for something, or for a moment on the clocks of the walls.
-   */
+  /** A side effect's thread that waits for a condition or a wall-clock deadline. */
   private record Waiting(EngineThread thread, long untilMs, BooleanSupplier over) {
     private boolean isOver() {
       try {
         return over.getAsBoolean();
       } catch (RuntimeException | Error failed) {
-        // To be thrown where it is waited for.
+        // The waiting thread evaluates the condition again, and gets the exception.
         return true;
       }
     }
   }
 
-  /** What somebody has done who must not use the cluster, null if nobody has. */
+  /** Describes an illegal call of the cluster, or returns null. */
   @Nullable String mistake() {
     return mistake;
   }
@@ -84,8 +82,8 @@ final class Callers {
   }
 
   /**
-   * Lets the calling side effect wait, until something is so or a moment on the clocks of the walls
-   * has come.
+   * Parks the calling side effect until a condition holds. Time is not skipped past {@code
+   * untilMs}.
    */
   void await(long untilMs, BooleanSupplier over) {
     SimRuntime runtime = SimRuntime.ofEffect();
@@ -101,7 +99,7 @@ final class Callers {
     }
   }
 
-  /** Until when no time may be leapt over at once. */
+  /** Returns the earliest deadline of a waiter, which limits time skipping. */
   long untilMs() {
     long first = Long.MAX_VALUE;
     for (Waiting each : waiting) {
@@ -110,7 +108,7 @@ final class Callers {
     return first;
   }
 
-  /** Wakes those who have waited long enough. */
+  /** Wakes the waiters whose conditions hold. */
   void look() {
     if (!waiting.isEmpty()) {
       waiting.removeIf(

@@ -29,7 +29,6 @@ public enum Disaster {
     this.words = words;
   }
 
-  /** How many nodes a cluster needs to survive it. */
   int nodes() {
     return nodes;
   }
@@ -38,7 +37,7 @@ public enum Disaster {
     return words;
   }
 
-  /** When it may happen at a step. */
+  /** Returns the points within a step at which this fault is injected. */
   List<Moment> moments() {
     return this == SNAPSHOT_CATCH_UP ? List.of(Moment.COMMITTED) : List.of(Moment.values());
   }

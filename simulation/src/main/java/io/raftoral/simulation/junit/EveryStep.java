@@ -168,12 +168,12 @@ public final class EveryStep<I, O extends @Nullable Object> {
 
   private Session open(Disaster disaster) {
     cluster.close();
-    // So that a node that was away needs a snapshot.
+    // Compact after every entry, so that an offline node needs a snapshot.
     cluster.open(disaster == Disaster.SNAPSHOT_CATCH_UP ? 1 : Session.SNAPSHOT_ENTRIES);
     return cluster.session();
   }
 
-  /** Null if there is no such moment at this step. */
+  /** Runs the workflow with a fault at this step. Returns null if the step has no such moment. */
   private @Nullable RunDescription replay(int step, Disaster disaster, Moment moment) {
     Session session = open(disaster);
     DisasterInjector injector = new DisasterInjector(session);
@@ -213,9 +213,8 @@ public final class EveryStep<I, O extends @Nullable Object> {
   }
 
   /**
-   * Waits for the next thing that the leader applies; whether it is something else than the next
-   * step. Nothing comes any more if the run's last steps were applied together, and the run has
-   * ended with them.
+   * Waits for the leader's next applied entry, and returns whether it is an intent and not a step.
+   * Returns false if the run has already ended, because its last steps were applied together.
    */
   private boolean isAnnounced(Session session, int step) {
     if (cluster.describe(id).summary().status() != RunStatus.RUNNING) {
@@ -227,7 +226,7 @@ public final class EveryStep<I, O extends @Nullable Object> {
     return session.steps(leader).size() == step;
   }
 
-  /** The run ends, and every node hears of it. */
+  /** Waits until the run has ended on every node. */
   private void finish(Session session, LaterRequests.Course course) {
     course.await(() -> false);
     cluster.awaitEnd(id);
@@ -288,33 +287,29 @@ public final class EveryStep<I, O extends @Nullable Object> {
             : Objects.requireNonNull(run.result()));
   }
 
-  /** Deals disasters to the nodes of one cluster. */
+  /** Injects a {@link Disaster} into one cluster. */
   static final class DisasterInjector {
     private static final Duration DOWN = Duration.ofSeconds(2);
 
-    /** A cut-off leader has its lease for less than this; by then it has done what it can. */
+    /** Longer than the lease of an isolated leader, which can do no more work after it. */
     private static final Duration ALONE = Duration.ofMillis(300);
 
     private final Session session;
 
-    /** The follower that is away, 0 if none is. */
+    /** The offline follower, or 0. */
     private int away;
 
     DisasterInjector(Session session) {
       this.session = session;
     }
 
-    /**
-     * Takes a follower away before the workflow starts, if the disaster needs one that lacks
-     * something.
-     */
+    /** Stops a follower before the workflow starts, if the fault needs one that lags. */
     void prepare(Disaster disaster) {
       if (disaster == Disaster.SNAPSHOT_CATCH_UP) {
         away = other(session.control().active(), 0);
         session.control().kill(away);
-        // The next leader begins its term with an entry that it has applied, and compacted, before
-        // the first step: so the one
-        // that is away lacks entries that no node has any more.
+        // A new leader applies and compacts its initial entry before the first step. The offline
+        // follower then lacks entries that are in no node's log.
         int leader = session.control().active();
         session.control().kill(leader);
         session.control().restart(leader);
@@ -322,10 +317,7 @@ public final class EveryStep<I, O extends @Nullable Object> {
       }
     }
 
-    /**
-     * Deals the disaster, at the step that was just committed, to the node that acts for the
-     * workflow.
-     */
+    /** Injects the fault into the workflow's owner, at the step that was just committed. */
     void strike(Disaster disaster, Moment moment, String id) {
       int leader =
           disaster == Disaster.SNAPSHOT_CATCH_UP
@@ -360,10 +352,10 @@ public final class EveryStep<I, O extends @Nullable Object> {
     }
 
     /**
-     * Without the leader and the follower that is away there is no quorum: the run stands still.
-     * The witness then leads as soon as the other one has what it knows, and dies at that moment.
-     * What the first leader has is older by then, so only the follower that was away can lead when
-     * that is back.
+     * Forces the offline follower to catch up and lead. Killing the leader stalls the run. The
+     * other follower (the witness) becomes the active leader once the returning node has caught up,
+     * and is killed immediately. The first leader's log is stale by then, so only the returning
+     * node can win the next election.
      */
     private void catchUp(int leader) {
       int witness = other(leader, away);
@@ -391,7 +383,7 @@ public final class EveryStep<I, O extends @Nullable Object> {
       }
     }
 
-    /** The first node that is neither of two. */
+    /** Returns the lowest node number other than the given two. */
     private int other(int one, int another) {
       int node = 1;
       while (node == one || node == another) {

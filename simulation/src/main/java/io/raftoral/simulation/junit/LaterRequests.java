@@ -10,27 +10,29 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** What clients do at given times after the start of a workflow. */
+/** Client requests that are scheduled relative to the start of a workflow. */
 record LaterRequests(List<Event> events) {
   static final LaterRequests EMPTY = new LaterRequests(List.of());
 
-  /** Something that happens so long after the start. */
   record Event(Duration after, Consumer<RaftoralClient> requests) {}
 
-  /** Sorted by time; what is due at the same time happens in the order in which it was said. */
+  /** Returns a copy with another event. Events are sorted by time, then by insertion order. */
   LaterRequests with(Duration after, Consumer<RaftoralClient> requests) {
     return new LaterRequests(
-        Stream.concat(events.stream(), Stream.of(new Event(after, requests))).sorted(Comparator.comparing(Event::after)).toList());
+        Stream.concat(events.stream(), Stream.of(new Event(after, requests)))
+            .sorted(Comparator.comparing(Event::after))
+            .toList());
   }
 
-  /** Begins now. */
+  /** Starts the schedule at the current time. */
   Course begin(Session session, Consumer<Consumer<RaftoralClient>> sends) {
     return new Course(session, sends, session.nowMs(), new ArrayDeque<>(events));
   }
 
-  /** One course of events. */
-  record Course(Session session, Consumer<Consumer<RaftoralClient>> sends, long beganMs, Queue<Event> left) {
-    /** Lets time pass, and happen what is due by then, until something is so or nothing is left. */
+  /** One execution of the schedule. */
+  record Course(
+      Session session, Consumer<Consumer<RaftoralClient>> sends, long beganMs, Queue<Event> left) {
+    /** Advances time and sends due requests, until the condition holds or none are left. */
     void await(BooleanSupplier done) {
       while (!left.isEmpty() && !done.getAsBoolean()) {
         if (!session.awaitUntil(beganMs + left.element().after().toMillis(), done)) {

@@ -22,8 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the author of a workflow or of its test has done wrong: what, where, and what to write in
- * its place, in that order.
+ * Explains errors in a user's workflow or test. Each message gives the problem, its location and
+ * the fix, in that order.
  */
 final class Mistakes {
   private static final Logger LOG = LoggerFactory.getLogger(Mistakes.class);
@@ -34,7 +34,7 @@ final class Mistakes {
   private List<WorkflowType<?, ?>> types;
   private boolean deployed;
 
-  /** A replica that has come to something else than the leader. */
+  /** A replica that has diverged from the journal. */
   private record Diverged(int node, String workflowId, RunProblem problem) {}
 
   private @Nullable Diverged first;
@@ -45,13 +45,12 @@ final class Mistakes {
     this.types = List.copyOf(types);
   }
 
-  /** From now on nodes have this code. */
   void deployed(List<WorkflowType<?, ?>> present) {
     types = present;
     deployed = true;
   }
 
-  /** How a workflow's code has differed from node to node, null if it has not. */
+  /** Describes the first divergence, or returns null. */
   @Nullable String divergence() {
     if (divergence == null && first != null) {
       divergence = words(first);
@@ -59,10 +58,10 @@ final class Mistakes {
     return divergence;
   }
 
-  /** What the lint finds in the code comes first: the call to replace, and by what. */
+  /** Lists the lint's findings first, because they name the call to replace. */
   private String words(Diverged wrong) {
     RunProblem problem = wrong.problem;
-    // The operations are the same where only what a side effect is called with differs.
+    // If only a side effect's arguments differ, the expected and actual operations are equal.
     boolean isArgument = problem.message().contains(" of @SideEffect ");
     String seen =
         isArgument
@@ -86,7 +85,7 @@ final class Mistakes {
                         && each.name().equals(run.summary().type())
                         && each.version() == run.summary().version())
             .flatMap(each -> Calls.suspects(each).stream())
-            // What stands in the line where it showed says most.
+            // Findings on the line of the divergence come first.
             .sorted(Comparator.comparing(each -> !each.contains(place(problem.line()))))
             .toList();
     if (deployed && suspects.isEmpty()) {
@@ -111,17 +110,14 @@ final class Mistakes {
     return line.substring(Math.max(0, line.lastIndexOf('(')));
   }
 
-  /**
-   * A replica has come to something else than the leader: the code is not deterministic. The first
-   * one counts.
-   */
+  /** Records a divergence. Only the first is kept. */
   void diverged(int node, String workflowId, RunProblem problem) {
     if (first == null) {
       first = new Diverged(node, workflowId, problem);
     }
   }
 
-  /** Which code waits for a thread outside of the simulation. */
+  /** Describes the code that is blocked on a thread outside the simulation. */
   String blocking() {
     for (int node = 1; node <= control.nodes(); node++) {
       WorkflowEngine engine = control.engine(node);
@@ -163,7 +159,7 @@ final class Mistakes {
     return null;
   }
 
-  /** What a run does that was to end. */
+  /** Explains why a run has not ended. */
   String unfinished(String workflowId) {
     WorkflowEngine active = active();
     RunDescription run = active == null ? null : active.views().describe(workflowId);

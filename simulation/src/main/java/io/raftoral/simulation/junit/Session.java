@@ -54,43 +54,47 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** One cluster from its first event to its last, and the only place where its time passes. */
+/**
+ * The lifetime of one simulated cluster. Only this class advances its time.
+ *
+ * <p>Idle periods are skipped in <em>leaps</em>, which advance wall clocks and engine timers but
+ * not Raft's time.
+ */
 final class Session {
-  /** Raft time that a test waits for anything, at most. Time that is leapt over does not count. */
+  /** The timeout of every wait, in Raft time. Skipped time does not count. */
   static final Duration PATIENCE = Duration.ofMinutes(10);
 
   /**
-   * Alarms that are nearer are waited for: some of them wait for Raft, for which no time passes in
-   * a leap.
+   * Shorter idle periods are not skipped: the timer may be waiting for Raft, whose time stands
+   * still in a leap.
    */
   private static final long MIN_LEAP_NANOS = 500_000_000L;
 
   /**
-   * No time is leapt over for so long after a leap where each node acts for its share: what a node
-   * does then that is not the leader begins with messages to the others, and does not show in the
-   * log before.
+   * The minimum time between leaps if every node owns workflows. A follower's work starts with
+   * messages to its peers, so it does not appear in the log immediately.
    */
   private static final long OWNERS_NANOS = 100_000_000L;
 
-  /** After so many leaps in which nothing came, runs are given the time to fall asleep. */
+  /**
+   * After this many leaps without a commit, time skipping pauses so that waiting runs can be
+   * evicted.
+   */
   private static final int FIRST_REST_LEAPS = 50_000;
 
-  /** More than it takes for runs that wait to be laid to sleep. */
+  /** Longer than it takes to evict a waiting run. */
   private static final long REST_NANOS = 25_000_000_000L;
 
-  /**
-   * How long followers may take to go through what the leader has recorded; an election included,
-   * if it was killed.
-   */
+  /** The time allowed for shadows to catch up, including an election. */
   private static final Duration LAST = Duration.ofSeconds(3);
 
-  /** After so many entries a node compacts its log, unless a test wants snapshots. */
+  /** The log compaction threshold, unless a test needs snapshots. */
   static final int SNAPSHOT_ENTRIES = 1_000;
 
-  /** Shares are not quite equal. */
+  /** The fraction of an equal share of the slots that each node must own. */
   private static final double LEAST_SHARE = 0.7;
 
-  /** How long a leader is down that dies at an effect; others have elected one of them by then. */
+  /** The downtime of a node that crashes at a side effect. It is long enough for a failover. */
   private static final long DOWN_NANOS = 2_000_000_000L;
 
   /** A checkpoint of a workflow, in one of its branches and runs; 0 is a start. */
@@ -113,7 +117,7 @@ final class Session {
   /** For each deployment, newest first, the types that its nodes had before. */
   private final Deque<Map<Integer, List<WorkflowType<?, ?>>>> rollbacks = new ArrayDeque<>();
 
-  // When time was leapt over since the last entry was committed.
+  // The commit index at which {@code leaps} was last reset.
 
   private long committed;
   private int leaps;
@@ -183,10 +187,7 @@ final class Session {
     }
   }
 
-  /**
-   * Lets a node say what it can run, as nodes do in production; runs that begin later have this
-   * release's format.
-   */
+  /** Announces a node's workflow types, as in production. Later runs get this release's format. */
   private void announce(int node) {
     Request.Announce request =
         new Request.Announce(
@@ -291,20 +292,16 @@ final class Session {
     return control.nowMs(1);
   }
 
-  /**
-   * The steps of all workflows that a node has applied, in that order; those that it applied again
-   * twice.
-   */
+  /** Returns the steps that a node has applied, in order, including reapplied ones. */
   List<Step> steps(int node) {
     return steps.getOrDefault(node, List.of());
   }
 
-  /** Leaders that are to die at effects. */
   EffectDeaths deaths() {
     return deaths;
   }
 
-  /** How often a node has put a snapshot in place of its state. */
+  /** Returns the number of snapshots that all nodes have installed. */
   long snapshotsInstalled() {
     return marks.count(Mark.SNAPSHOT_INSTALLED);
   }
@@ -334,7 +331,7 @@ final class Session {
     return control.actsFor(workflowId);
   }
 
-  /** Lets time pass until every node has applied what one of them has by now. */
+  /** Advances time until every node reaches the currently highest applied index. */
   void awaitCatchUp() {
     long end = highestApplied();
     await(
@@ -342,10 +339,7 @@ final class Session {
         () -> IntStream.rangeClosed(1, size).allMatch(node -> applied(node) >= end));
   }
 
-  /**
-   * Lets time pass until a run has ended, or something else is so that makes it necessary to look
-   * again.
-   */
+  /** Advances time until {@code done} holds. On a timeout, explains why the run has not ended. */
   void awaitEnd(String workflowId, BooleanSupplier done) {
     await(
         () -> "workflow " + workflowId + " has not ended",
@@ -353,7 +347,7 @@ final class Session {
         done);
   }
 
-  /** Runs events, leaping over idle time, until something is so. */
+  /** Runs events, skipping idle time, until the condition holds. */
   void await(String what, BooleanSupplier done) {
     await(() -> what + " did not occur in time", () -> "", done);
   }
@@ -373,20 +367,20 @@ final class Session {
   }
 
   /**
-   * Runs events until something is so, but not beyond a moment on the clocks of the walls; returns
-   * whether it is so.
+   * Runs events until the condition holds or a wall-clock deadline passes. Returns whether it
+   * holds.
    */
   boolean awaitUntil(long untilMs, BooleanSupplier done) {
     pass(untilMs, () -> done.getAsBoolean() || nowMs() >= untilMs);
     return done.getAsBoolean();
   }
 
-  /** Lets time pass on the clocks of the walls. */
+  /** Advances wall-clock time. */
   void advance(Duration duration) {
     awaitUntil(nowMs() + duration.toMillis(), () -> false);
   }
 
-  /** Lets Raft's time pass, without a leap, until something is so or the time is over. */
+  /** Runs events, without skipping time, until the condition holds or the duration has passed. */
   boolean runFor(Duration duration, BooleanSupplier done) {
     long until = world.nowNanos() + duration.toNanos();
     BooleanSupplier over = () -> world.nowNanos() >= until || done.getAsBoolean();
@@ -403,10 +397,7 @@ final class Session {
     return done.getAsBoolean();
   }
 
-  /**
-   * Lets time pass until something is so, leaping over idle time, but not beyond a moment on the
-   * clocks of the walls.
-   */
+  /** Runs events until the condition holds. Skips idle time, but not past {@code untilMs}. */
   private void pass(long untilMs, BooleanSupplier over) {
     if (callers.isCalling()) {
       callers.await(untilMs, over);
@@ -420,7 +411,7 @@ final class Session {
     }
   }
 
-  /** One event, or one leap, of the clocks of the walls, not beyond a moment. */
+  /** Skips idle time up to {@code untilMs} at most, and runs one event. */
   private void step(long untilMs) {
     if (control.isIdle()) {
       long alarm = control.nextAlarmNanos();
@@ -437,10 +428,9 @@ final class Session {
   }
 
   /**
-   * Whether no time is leapt over for a while. Runs are laid to sleep that have waited for long
-   * enough in Raft's time; until then they are looked at again and again, and it does not show
-   * whether anything is still to come. So this is due some time after the last entry, and ever more
-   * seldom later.
+   * Whether time skipping is paused. Runs are evicted only after waiting long enough in Raft time.
+   * Until then, their periodic checks hide whether any real timer is pending. So skipping pauses
+   * some time after the last commit, and then at growing intervals.
    */
   private boolean rests() {
     if (control.committed() != committed) {
@@ -460,7 +450,7 @@ final class Session {
       world.step(untilNanos);
     } catch (IllegalStateException stopped) {
       if (world.isIntruded()) {
-        // Whoever was refused may have been waited for.
+        // The code may have been waiting for a thread whose call was rejected.
         String refused = callers.mistake();
         throw new AssertionError(refused != null ? refused : mistakes.blocking(), stopped);
       }
@@ -475,15 +465,14 @@ final class Session {
     check();
   }
 
-  /** Lets followers run the code that the leader has run. */
+  /** Lets the shadows catch up. */
   void followThrough() {
     runFor(LAST, control::isIdle);
   }
 
   /**
-   * The end of a test. Followers run the code that the leader has run, as far as it went: what a
-   * test was told by the leader may be something else on each node. No time is leapt over, no timer
-   * goes off, and no side effect begins that the test has not seen.
+   * Ends a test by letting the shadows catch up, which exposes any divergence. It skips no time,
+   * fires no timer and starts no new side effect.
    */
   void end() {
     control.runOut();
@@ -494,7 +483,10 @@ final class Session {
     check();
   }
 
-  /** Also of replicas that went on: they would have called a side effect with something else. */
+  /**
+   * Also collects divergences that did not block a replica, such as different side effect
+   * arguments.
+   */
   private void hearDifferences(int node) {
     WorkflowEngine engine = control.engine(node);
     if (engine != null) {
@@ -503,9 +495,7 @@ final class Session {
     }
   }
 
-  /**
-   * Fails if the workflows' author has made a mistake, or if Raftoral itself has broken a promise.
-   */
+  /** Fails on an error in the user's code, or if Raftoral has violated an invariant. */
   void check() {
     String wrong = callers.mistake() == null ? mistakes.divergence() : callers.mistake();
     wrong = wrong == null ? mistakes.forbiddenMutation() : wrong;
@@ -543,7 +533,7 @@ final class Session {
 
     private final Envelopes envelopes;
 
-    /** Processes so far: each is told from the one before. */
+    /** The latest process generation. */
     private long lives;
 
     private Setup(
@@ -563,7 +553,7 @@ final class Session {
       this.envelopes = envelopes;
     }
 
-    /** All nodes are alike here, and each can run what some cannot in production. */
+    /** Removes placement restrictions, because all simulated nodes are alike. */
     private static Stream<WorkflowType<?, ?>> forEveryNode(List<WorkflowType<?, ?>> types) {
       return types.stream().map(type -> type.withRunsOn(WorkflowType.EVERY_NODE));
     }
@@ -669,10 +659,7 @@ final class Session {
     }
   }
 
-  /**
-   * A replica cannot go on. If its code does something else than on the leader, that is what its
-   * author has to know.
-   */
+  /** Handles a blocked replica. A divergence is reported as an error in the user's code. */
   private void blocked(int node, String workflowId, RunProblem problem) {
     if (problem.kind() == RunProblem.Kind.DIVERGED) {
       mistakes.diverged(node, workflowId, problem);
@@ -685,9 +672,9 @@ final class Session {
     }
   }
 
-  /** Leaders that are to die at an effect, and the one that does. */
+  /** The crashes that a test has scheduled at side effects. */
   static final class EffectDeaths {
-    /** A death that was asked for. */
+    /** A scheduled crash. */
     record Plan(EffectMoment moment, String effect) {
       @Override
       public String toString() {
@@ -706,7 +693,7 @@ final class Session {
       plans.add(new Plan(moment, effect));
     }
 
-    /** Those that have not come. */
+    /** Returns the crashes that have not happened yet. */
     List<Plan> left() {
       return List.copyOf(plans);
     }

@@ -17,11 +17,11 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Asks the node of a simulated cluster that acts for the workflow, or else the leader, and lets
- * simulated time pass until it answers.
+ * Sends client requests to the workflow's owner or to the leader, and advances virtual time until
+ * the response arrives.
  */
 final class SimulatedRequester implements Requester {
-  /** How long a client waits that does not say: until the session itself gives up. */
+  /** The default client timeout. It is effectively infinite, so the session's timeout applies. */
   static final Duration PATIENCE = Duration.ofDays(36_500);
 
   private static final Duration ATTEMPT = Duration.ofSeconds(2);
@@ -112,7 +112,7 @@ final class SimulatedRequester implements Requester {
     }
   }
 
-  /** Sends it to the node whose business it is, until one has carried it out. */
+  /** Sends a command to the responsible node, and retries until it is executed. */
   private Answer execute(Request.Command command) {
     Session session = cluster.session();
     while (true) {
@@ -126,10 +126,10 @@ final class SimulatedRequester implements Requester {
     }
   }
 
-  /** Waits for something at the active node, until the client's time is over. */
+  /** Waits on the leader until the client's deadline. */
   private Answer await(Request.Wait wait, Deadline deadline) {
     Session session = cluster.session();
-    // In whole seconds: how long this machine took to get here must make no difference.
+    // Rounded up to whole seconds, so that elapsed real time does not affect the run.
     long leftMs = (deadline.leftMs() + 999) / 1_000 * 1_000;
     long untilMs = session.nowMs() + leftMs;
     while (true) {

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 public interface SimulatedTypedRun<W, O extends @Nullable Object>
     extends SimulatedRun<O>, TypedRun<W, O> {
-  // Both interfaces have these.
+  // Redeclared because both superinterfaces have these methods.
 
   @Override
   String id();

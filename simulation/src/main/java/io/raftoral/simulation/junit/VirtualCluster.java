@@ -102,15 +102,13 @@ public class VirtualCluster implements AutoCloseable {
     return new SimulatedCluster.Builder(nodes);
   }
 
-  // ------------------------------------------------------------------------------------------------- life
-
   /** Starts a fresh cluster, replacing any previous one, and returns once it has a leader. */
   public VirtualCluster open() {
     open(Session.SNAPSHOT_ENTRIES);
     return this;
   }
 
-  /** Starts a fresh cluster whose nodes compact their logs after so many entries. */
+  /** Starts a fresh cluster whose nodes compact their logs after this many entries. */
   void open(int snapshotEntries) {
     settings.reset.run();
     deployedClasses.clear();
@@ -157,8 +155,6 @@ public class VirtualCluster implements AutoCloseable {
         "the cluster is not open: register it with @RegisterExtension on a field that is not static, or call open()");
   }
 
-  // ------------------------------------------------------------------------------------------------- time
-
   /** Returns the current virtual time. */
   public Instant now() {
     return Instant.ofEpochMilli(session().nowMs());
@@ -171,9 +167,6 @@ public class VirtualCluster implements AutoCloseable {
   public void advance(Duration duration) {
     session().advance(duration);
   }
-
-  // --------------------------------------------------------------------------------------------
-  // workflows
 
   /**
    * Returns a client for the simulated cluster, with the same API as in production. Each call
@@ -307,7 +300,7 @@ public class VirtualCluster implements AutoCloseable {
     return new ClassRun<>((WorkflowType<?, R>) start.type(), id);
   }
 
-  /** Whether it is worth asking again; throws if it is not. */
+  /** Returns whether a request failed with a retryable error. Throws any other error. */
   static boolean refused(CompletableFuture<?> request) {
     try {
       request.join();
@@ -335,14 +328,14 @@ public class VirtualCluster implements AutoCloseable {
     return describe(session().awaitUpToDateOwner(id), id);
   }
 
-  /** The node that acts for a workflow; lets time pass until there is one. */
+  /** Returns a workflow's owner, advancing time until there is one. */
   int actsFor(String id) {
     Session session = session();
     session.await("an owner for " + id, () -> session.control().actsFor(id) != 0);
     return session.control().actsFor(id);
   }
 
-  /** Describes a run as any running node has it, which may be behind. */
+  /** Describes a run from one node's state, which may be stale. */
   RunDescription describe(int node, String id) {
     RunDescription run = engine(node).views().describe(id);
     if (run == null) {
@@ -366,7 +359,6 @@ public class VirtualCluster implements AutoCloseable {
       return id;
     }
 
-    /** The run as clients have it. */
     WorkflowHandle<?> handle() {
       return VirtualCluster.this.client().handle(id, TypeRef.<O>of(type.resultType()));
     }
@@ -524,9 +516,6 @@ public class VirtualCluster implements AutoCloseable {
     session().rollBack();
   }
 
-  // -----------------------------------------------------------------------------------------------
-  // faults
-
   /** Returns the names of all nodes. */
   public List<String> nodes() {
     List<String> names = new ArrayList<>();
@@ -650,9 +639,6 @@ public class VirtualCluster implements AutoCloseable {
     }
     return number;
   }
-
-  // ---------------------------------------------------------------------------------------- at
-  // every step
 
   /**
    * Prepares a test that runs a workflow repeatedly, injecting a fault at a different step each

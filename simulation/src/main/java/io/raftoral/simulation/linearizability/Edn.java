@@ -9,12 +9,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads EDN, the notation of Clojure's data (edn-format.org), as far as histories use it.
  *
- * <p>nil becomes null, maps and vectors become {@link Map} and {@link List} (lists and sets too), numbers {@link Long} or
- * {@link Double}, strings {@link String}; keywords and symbols become a {@link Name}. A tag is dropped and what it tags is
- * kept, so that {@code #jepsen.history.Op{…}} is a map.
+ * <p>nil becomes null, maps and vectors become {@link Map} and {@link List} (lists and sets too),
+ * numbers {@link Long} or {@link Double}, strings {@link String}; keywords and symbols become a
+ * {@link Name}. A tag is dropped and what it tags is kept, so that {@code #jepsen.history.Op{…}} is
+ * a map.
  */
 final class Edn {
-  /** Deeper than this nothing sensible is nested. */
+  /** No valid history is nested more deeply. */
   static final int MAX_DEPTH = 64;
 
   /** A keyword, with its colon, or a symbol. */
@@ -36,7 +37,7 @@ final class Edn {
   }
 
   /**
-   * All values of a text, one after the other.
+   * Parses all top-level values of a string.
    *
    * @throws IllegalArgumentException if it is not EDN; says in which line
    */
@@ -151,7 +152,9 @@ final class Edn {
 
   private String tokenText() {
     int from = at;
-    while (at < text.length() && !Character.isWhitespace(text.charAt(at)) && ENDS_TOKEN.indexOf(text.charAt(at)) < 0) {
+    while (at < text.length()
+        && !Character.isWhitespace(text.charAt(at))
+        && ENDS_TOKEN.indexOf(text.charAt(at)) < 0) {
       at++;
     }
     if (from == at) {
@@ -172,11 +175,13 @@ final class Edn {
       default -> {}
     }
     char first = token.charAt(0);
-    boolean number = Character.isDigit(first) || ((first == '-' || first == '+') && token.length() > 1);
+    boolean number =
+        Character.isDigit(first) || ((first == '-' || first == '+') && token.length() > 1);
     if (!number) {
       return new Name(token);
     }
-    String digits = token.endsWith("N") || token.endsWith("M") ? token.substring(0, token.length() - 1) : token;
+    String digits =
+        token.endsWith("N") || token.endsWith("M") ? token.substring(0, token.length() - 1) : token;
     try {
       return Long.valueOf(digits);
     } catch (NumberFormatException noLong) {
@@ -189,7 +194,8 @@ final class Edn {
   }
 
   private IllegalArgumentException wrong(String what) {
-    long line = 1 + text.substring(0, Math.min(at, text.length())).chars().filter(c -> c == '\n').count();
+    long line =
+        1 + text.substring(0, Math.min(at, text.length())).chars().filter(c -> c == '\n').count();
     return new IllegalArgumentException("line " + line + ": " + what);
   }
 }

@@ -2,7 +2,6 @@ package io.raftoral.simulation.linearizability;
 
 import io.raftoral.simulation.linearizability.JepsenHistory.CasRegister.Call;
 import io.raftoral.simulation.linearizability.JepsenHistory.CasRegister.Kind;
-import io.raftoral.simulation.linearizability.Model;
 import io.raftoral.simulation.linearizability.Model.Operation;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -15,17 +14,20 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A register's history as Jepsen prints it: EDN maps with {@code :process :type :f :value}, one after the other or in one
- * vector, or the lines of its log, {@code INFO jepsen.util - 4 :invoke :cas [3 0]}.
+ * A register's history as Jepsen prints it: EDN maps with {@code :process :type :f :value}, one
+ * after the other or in one vector, or the lines of its log, {@code INFO jepsen.util - 4 :invoke
+ * :cas [3 0]}.
  *
  * <ul>
- *   <li>{@code :ok} happened; {@code :info} and calls without an answer may happen at any time after they began, or never.
- *       Reads that were not answered say nothing and are left out.
- *   <li>{@code :fail} did not happen and is left out, except for a compare-and-set that says no other reason ({@code
- *       :error}) than {@code :did-not-succeed}: that one has found another value than it expected.
- *   <li>Values of {@code jepsen.independent} are pairs of key and value: each key is a register of its own. A value that
- *       is itself a pair of version and value, as in the tests of etcd, counts without its version.
- *   <li>Processes that are not numbers (the nemesis) and functions other than read, write and cas are left out.
+ *   <li>{@code :ok} happened; {@code :info} and calls without a response may happen at any time
+ *       after they began, or never. Reads without a response are left out.
+ *   <li>{@code :fail} did not happen and is left out, except for a compare-and-set whose {@code
+ *       :error} is absent or {@code :did-not-succeed}, which means that its comparison failed.
+ *   <li>Values of {@code jepsen.independent} are pairs of key and value: each key is a register of
+ *       its own. A value that is itself a pair of version and value, as in the tests of etcd,
+ *       counts without its version.
+ *   <li>Processes that are not numbers (the nemesis) and functions other than read, write and cas
+ *       are left out.
  *   <li>The order of events in the file is the order of time.
  * </ul>
  */
@@ -41,11 +43,13 @@ public final class JepsenHistory {
 
   private static final String NOT_EQUAL = ":did-not-succeed";
 
-  private record Event(int process, String type, Kind kind, @Nullable Object value, @Nullable Object error) {
-    /** Whether this is the answer of a compare-and-set that found another value. */
+  private record Event(
+      int process, String type, Kind kind, @Nullable Object value, @Nullable Object error) {
+    /** Whether this is the response of a compare-and-set whose comparison failed. */
     boolean differs() {
-      // The lines of a log have the reason in the place of the value.
-      boolean hasReason = value instanceof Edn.Name || error != null && !error.toString().equals(NOT_EQUAL);
+      // Log lines have the error instead of the value.
+      boolean hasReason =
+          value instanceof Edn.Name || error != null && !error.toString().equals(NOT_EQUAL);
       return type.equals(":fail") && kind == Kind.CAS && !hasReason;
     }
   }
@@ -55,30 +59,39 @@ public final class JepsenHistory {
   /**
    * The operations of a history.
    *
-   * @throws IllegalArgumentException if the text is no history
+   * @throws IllegalArgumentException if the text is not a history
    */
   public static List<Operation<Call, String>> read(String text) {
     List<Event> events = events(text);
     if (events.isEmpty()) {
-      throw new IllegalArgumentException("there is no operation in it: neither EDN maps with :process nor lines of a log");
+      throw new IllegalArgumentException(
+          "there is no operation in it: neither EDN maps with :process nor lines of a log");
     }
-    boolean keyed = events.stream().anyMatch(event -> event.kind() != Kind.CAS && isPair(event.value()));
+    boolean keyed =
+        events.stream().anyMatch(event -> event.kind() != Kind.CAS && isPair(event.value()));
     boolean versioned =
         keyed
-            && events.stream().filter(event -> event.kind() == Kind.WRITE).allMatch(event -> isPair(second(event.value())));
+            && events.stream()
+                .filter(event -> event.kind() == Kind.WRITE)
+                .allMatch(event -> isPair(second(event.value())));
     List<Operation<Call, String>> operations = new ArrayList<>();
     Map<Integer, Integer> open = new LinkedHashMap<>();
     for (int time = 0; time < events.size(); time++) {
       Event event = events.get(time);
-      Integer called = event.type().equals(":invoke") ? open.put(event.process(), time) : open.remove(event.process());
+      Integer called =
+          event.type().equals(":invoke")
+              ? open.put(event.process(), time)
+              : open.remove(event.process());
       if (event.type().equals(":invoke")) {
         if (called != null) {
-          throw new IllegalArgumentException("process " + event.process() + " calls again while its call " + called + " is open");
+          throw new IllegalArgumentException(
+              "process " + event.process() + " calls again while its call " + called + " is open");
         }
         continue;
       }
       if (called == null) {
-        throw new IllegalArgumentException("process " + event.process() + " answers a call that it has not made, event " + time);
+        throw new IllegalArgumentException(
+            "process " + event.process() + " answers a call that it has not made, event " + time);
       }
       Event call = events.get(called);
       if (event.type().equals(":info")) {
@@ -88,28 +101,52 @@ public final class JepsenHistory {
         if (call.kind() == Kind.READ) {
           output = edn(plain(event.value(), keyed, versioned));
         }
-        operations.add(new Operation<>(call.process(), call(call, keyed, versioned), output, called * EVENT_NANOS, time * EVENT_NANOS));
+        operations.add(
+            new Operation<>(
+                call.process(),
+                call(call, keyed, versioned),
+                output,
+                called * EVENT_NANOS,
+                time * EVENT_NANOS));
       }
     }
-    open.values().forEach(called -> addPending(operations, events.get(called), called, keyed, versioned));
+    open.values()
+        .forEach(called -> addPending(operations, events.get(called), called, keyed, versioned));
     return operations;
   }
 
   private static void addPending(
-      List<Operation<Call, String>> operations, Event call, int called, boolean keyed, boolean versioned) {
+      List<Operation<Call, String>> operations,
+      Event call,
+      int called,
+      boolean keyed,
+      boolean versioned) {
     if (call.kind() != Kind.READ) {
-      operations.add(new Operation<>(call.process(), call(call, keyed, versioned), null, called * EVENT_NANOS, 0));
+      operations.add(
+          new Operation<>(
+              call.process(), call(call, keyed, versioned), null, called * EVENT_NANOS, 0));
     }
   }
 
   private static List<Event> events(String text) {
     List<Event> events = new ArrayList<>();
-    if (text.lines().anyMatch(line -> LOG_LINE.matcher(line).matches() && !line.contains(":process"))) {
-      text.lines().map(LOG_LINE::matcher).filter(Matcher::matches).forEach(line -> {
-        List<@Nullable Object> value = Edn.read(line.group(4));
-        List<@Nullable Object> process = Edn.read(line.group(1));
-        add(events, process.getFirst(), line.group(2), line.group(3), value.isEmpty() ? null : value.getFirst(), null);
-      });
+    if (text.lines()
+        .anyMatch(line -> LOG_LINE.matcher(line).matches() && !line.contains(":process"))) {
+      text.lines()
+          .map(LOG_LINE::matcher)
+          .filter(Matcher::matches)
+          .forEach(
+              line -> {
+                List<@Nullable Object> value = Edn.read(line.group(4));
+                List<@Nullable Object> process = Edn.read(line.group(1));
+                add(
+                    events,
+                    process.getFirst(),
+                    line.group(2),
+                    line.group(3),
+                    value.isEmpty() ? null : value.getFirst(),
+                    null);
+              });
     } else {
       flatten(Edn.read(text), events);
     }
@@ -120,7 +157,11 @@ public final class JepsenHistory {
     for (Object value : values) {
       if (value instanceof Map<?, ?> map) {
         add(
-            events, map.get(":process"), String.valueOf(map.get(":type")), String.valueOf(map.get(":f")), map.get(":value"),
+            events,
+            map.get(":process"),
+            String.valueOf(map.get(":type")),
+            String.valueOf(map.get(":f")),
+            map.get(":value"),
             map.get(":error"));
       } else if (value instanceof List<?> list) {
         flatten(list, events);
@@ -149,21 +190,25 @@ public final class JepsenHistory {
       throw new IllegalArgumentException("it has more than " + MAX_EVENTS + " events");
     }
     switch (type) {
-      case ":invoke", ":ok", ":fail", ":info" -> 
+      case ":invoke", ":ok", ":fail", ":info" ->
           events.add(new Event(Math.toIntExact(number), type, kind, value, error));
-      default -> throw new IllegalArgumentException("an operation's type is :invoke, :ok, :fail or :info, but is " + type);
+      default ->
+          throw new IllegalArgumentException(
+              "an operation's type is :invoke, :ok, :fail or :info, but is " + type);
     }
   }
 
   private static Call call(Event event, boolean keyed, boolean versioned) {
-    String key = keyed ? String.valueOf(((List<?>) Objects.requireNonNull(event.value())).getFirst()) : "";
+    String key =
+        keyed ? String.valueOf(((List<?>) Objects.requireNonNull(event.value())).getFirst()) : "";
     Object value = plain(event.value(), keyed, versioned);
     return switch (event.kind()) {
       case READ -> new Call(key, Kind.READ, "", "");
       case WRITE -> new Call(key, Kind.WRITE, "", edn(value));
       case CAS -> {
         if (!(value instanceof List<?> pair) || pair.size() != 2) {
-          throw new IllegalArgumentException("the value of :cas is a pair of old and new, but is " + value);
+          throw new IllegalArgumentException(
+              "the value of :cas is a pair of old and new, but is " + value);
         }
         yield new Call(key, Kind.CAS, edn(pair.getFirst()), edn(pair.getLast()));
       }
@@ -189,14 +234,15 @@ public final class JepsenHistory {
   }
 
   /**
-   * Registers that hold any value, written as EDN: read, write and compare-and-set. A register that was never written holds
-   * {@code nil}, unless the history says that it begins with something else.
+   * Registers that hold any value, written as EDN: read, write and compare-and-set. A register that
+   * was never written holds {@code nil}, unless the history says that it begins with something
+   * else.
    */
   public static final class CasRegister implements Model<String, CasRegister.Call, String> {
-    /** What an answer says that has nothing to say but that it was done. */
+    /** The output of a successful write or compare-and-set. */
     public static final String DONE = "ok";
 
-    /** What a compare-and-set answers that found something else than it expected. */
+    /** The output of a compare-and-set whose comparison failed. */
     public static final String DIFFERS = "differs";
 
     private final String initial;
@@ -206,7 +252,6 @@ public final class JepsenHistory {
       this.initial = initial;
     }
 
-    /** What can be asked of a register. */
     public enum Kind {
       READ,
       WRITE,

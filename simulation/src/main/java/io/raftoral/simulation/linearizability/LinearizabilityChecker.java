@@ -15,17 +15,20 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a history is linearizable (Herlihy and Wing, 1990): whether each operation can be given one instant
- * between its call and its answer, so that the answers are those of the {@link Model} run in the order of these instants.
+ * Decides whether a history is linearizable (Herlihy and Wing, 1990): whether each operation can be
+ * given one instant between its call and its response, so that the responses are those of the
+ * {@link Model} run in the order of these instants.
  *
- * <p>The search is that of Wing and Gong (1993): try every operation that may come first, undo, try the next. With Lowe's
- * memoization (2016) a set of linearized operations together with a state is never visited twice. Parts of the model are
- * checked one by one. An operation without an answer may be linearized anywhere after its call, or never.
+ * <p>The search is that of Wing and Gong (1993): try every operation that may come first, undo, try
+ * the next. With Lowe's memoization (2016) a set of linearized operations together with a state is
+ * never visited twice. Partitions of the model are checked one by one. An operation without a
+ * response may be linearized anywhere after its call, or never.
  *
- * <p>Deciding is NP-complete; hence the budget, in steps of the model so that it does not depend on the machine.
+ * <p>Deciding is NP-complete; hence the budget, in steps of the model so that it does not depend on
+ * the machine.
  */
 public final class LinearizabilityChecker {
-  /** What a check may cost unless said otherwise. */
+  /** The default limit on search steps. */
   public static final long DEFAULT_BUDGET_STEPS = 20_000_000;
 
   private static final int SHOWN_OPERATIONS = 12;
@@ -38,7 +41,7 @@ public final class LinearizabilityChecker {
   }
 
   /**
-   * A checker that gives up after so many steps.
+   * A checker that gives up after this many steps.
    *
    * @param budgetSteps positive; for the whole history
    */
@@ -49,7 +52,10 @@ public final class LinearizabilityChecker {
     this.budgetSteps = budgetSteps;
   }
 
-  /** Checks a history; the operations may come in any order. One illegal part outweighs undecided ones. */
+  /**
+   * Checks a history, whose operations may be in any order. An illegal partition takes precedence
+   * over undecided ones.
+   */
   public <S, I, O> CheckResult check(Model<S, I, O> model, List<Operation<I, O>> history) {
     Map<Object, List<Operation<I, O>>> parts = new LinkedHashMap<>();
     for (Operation<I, O> operation : history) {
@@ -69,7 +75,10 @@ public final class LinearizabilityChecker {
     return new CheckResult(undecided ? Verdict.UNKNOWN : Verdict.LINEARIZABLE, null, steps);
   }
 
-  /** A call or a return in the time line, doubly linked so that an operation can be taken out and put back in O(1). */
+  /**
+   * A call or a return in the timeline, doubly linked so that an operation can be taken out and put
+   * back in O(1).
+   */
   private static final class Mark {
     final int operation;
     final long timeNanos;
@@ -123,7 +132,7 @@ public final class LinearizabilityChecker {
           }
           Operation<I, O> operation = operations.get(mark.operation);
           Optional<S> after = step(state, operation);
-          // An operation without a known end may as well never happen, unless it changes something.
+          // Skip a pending operation that changes nothing: it may as well never happen.
           boolean idle = operation.pending() && after.isPresent() && after.get().equals(state);
           if (after.isPresent() && !idle && visit(linearized, mark.operation, after.get())) {
             choices.push(new Choice<>(mark, state));
@@ -137,7 +146,7 @@ public final class LinearizabilityChecker {
           }
           continue;
         }
-        // A return whose call is not linearized yet, and nothing can come before it: something was chosen too late. Undo.
+        // No remaining call can be linearized before the next return. Backtrack.
         remember(state, firstReturn(), answered - left);
         if (choices.isEmpty()) {
           return Verdict.ILLEGAL;
@@ -152,7 +161,7 @@ public final class LinearizabilityChecker {
       return Verdict.LINEARIZABLE;
     }
 
-    /** The first operation that may come next. Those that were answered are tried before those that never were. */
+    /** Returns the first candidate. Completed operations are tried before pending ones. */
     private @Nullable Mark first() {
       return head.next != null && head.next.call ? head.next : firstPending(pendingHead.next);
     }
@@ -164,7 +173,9 @@ public final class LinearizabilityChecker {
       return call.next != null && call.next.call ? call.next : firstPending(pendingHead.next);
     }
 
-    /** Calls without an answer wait in a line of their own; they may come next if they were made before the next return. */
+    /**
+     * Pending calls have a separate list. They are candidates if they began before the next return.
+     */
     private @Nullable Mark firstPending(@Nullable Mark from) {
       Mark limit = firstReturn();
       return from != null && limit != null && from.timeNanos <= limit.timeNanos ? from : null;
@@ -191,7 +202,7 @@ public final class LinearizabilityChecker {
       return visited.add(new Visited<>(now, after));
     }
 
-    /** Builds the time line; calls before returns at the same instant, which is the more permissive reading. */
+    /** Builds the timeline. At equal times calls precede returns, which is more permissive. */
     private int link() {
       List<Mark> marks = new ArrayList<>(2 * operations.size());
       int unanswered = 0;
@@ -271,7 +282,7 @@ public final class LinearizabilityChecker {
       }
     }
 
-    /** The longest explanation that was found, where it ends, and which answers cannot come next. */
+    /** Describes the longest partial linearization, and the operation that cannot follow it. */
     String explain(Object part) {
       StringBuilder text = new StringBuilder();
       text.append("part ").append(part).append(": no order explains all answers\n");
@@ -315,7 +326,10 @@ public final class LinearizabilityChecker {
     }
 
     private static String millis(long nanos) {
-      return nanos / 1_000_000 + "." + String.format(java.util.Locale.ROOT, "%03d", nanos / 1000 % 1000) + " ms";
+      return nanos / 1_000_000
+          + "."
+          + String.format(java.util.Locale.ROOT, "%03d", nanos / 1000 % 1000)
+          + " ms";
     }
   }
 
@@ -327,13 +341,12 @@ public final class LinearizabilityChecker {
    */
   public record CheckResult(Verdict verdict, @Nullable String explained, long steps) {
 
-    /** How a history stands. */
     public enum Verdict {
       /** There is an order of the operations that explains every answer. */
       LINEARIZABLE,
       /** No order explains the history: it is not linearizable. */
       ILLEGAL,
-      /** The budget was used up before either was found. Never to be taken for a success. */
+      /** The budget ran out without a verdict. This is not a success. */
       UNKNOWN
     }
   }

@@ -4,9 +4,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Named registers that hold numbers: read, write, compare-and-set, add. What is not there reads as 0.
+ * Numeric registers with read, write, compare-and-set and add. An absent register reads as 0.
  *
- * <p>Additions are what shows that something was done twice: a repeated write of the same value can hide.
+ * <p>Additions expose duplicate execution, which a repeated write can hide.
  */
 public final class Register implements Model<Long, Register.Input, Register.Output> {
   /** The model that histories are checked against. */
@@ -14,26 +14,22 @@ public final class Register implements Model<Long, Register.Input, Register.Outp
 
   private Register() {}
 
-  /** What a client asks of a register. */
+  /** An operation on a register. */
   public sealed interface Input {
-    /** The register that is asked. */
     int key();
 
-    /** Asks for the value. */
     record Read(int key) implements Input {}
 
-    /** Sets the value. */
     record Write(int key, long value) implements Input {}
 
-    /** Hold {@code value} if you hold {@code expected}. */
+    /** Sets {@code value} if the register holds {@code expected}. */
     record Cas(int key, long expected, long value) implements Input {}
 
-    /** Adds to the value, which is a number. */
     record Add(int key, long delta) implements Input {}
   }
 
   /**
-   * What is answered.
+   * The result of an operation.
    *
    * @param value what the register held after the operation
    * @param ok false if a compare-and-set found something else
@@ -76,6 +72,8 @@ public final class Register implements Model<Long, Register.Input, Register.Outp
           case Input.Cas cas -> "cas k" + cas.key() + " " + cas.expected() + "->" + cas.value();
           case Input.Add add -> "add k" + add.key() + " +" + add.delta();
         };
-    return output == null ? asked + " -> ?" : asked + " -> " + output.value() + (output.ok() ? "" : " (not set)");
+    return output == null
+        ? asked + " -> ?"
+        : asked + " -> " + output.value() + (output.ok() ? "" : " (not set)");
   }
 }

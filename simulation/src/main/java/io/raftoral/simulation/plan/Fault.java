@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * One thing that goes wrong (or that an operator does) at one time. All times are virtual, in
- * milliseconds since the run began; what lasts, ends by itself.
+ * A fault or operator action at a given time. Times are virtual milliseconds since the start of the
+ * run. A fault with a duration ends automatically.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "fault")
 @JsonSubTypes({
@@ -66,10 +66,7 @@ public sealed interface Fault {
     AFTER_WRITE,
     /** It is durable and was not reported. */
     AFTER_SYNC,
-    /**
-     * A snapshot has taken the place of the state, and the log is still the one from before;
-     * whatever the countdown says.
-     */
+    /** A snapshot is installed, but the log is not updated yet. The countdown is ignored. */
     AFTER_SNAPSHOT
   }
 
@@ -90,11 +87,11 @@ public sealed interface Fault {
   enum Cut {
     /** The target and a random minority on one side, the rest on the other. */
     HALVES,
-    /** The target from everybody. */
+    /** The target is cut off from all other nodes. */
     ISOLATE,
     /** Nothing reaches the target; what it sends arrives. */
     DEAF,
-    /** What the target sends gets lost; it hears everything. */
+    /** The target's outgoing messages are lost; incoming ones arrive. */
     MUTE,
     /** Two halves that only the target can talk to. */
     BRIDGE,
@@ -111,11 +108,11 @@ public sealed interface Fault {
       implements Fault {}
 
   /**
-   * The network is bad for a while, everywhere.
+   * All links are degraded.
    *
    * @param loss probability that a message is lost
    * @param duplicate probability that it arrives twice
-   * @param reorder probability that it leaves the order of its link
+   * @param reorder probability that it is reordered
    * @param late probability that it arrives up to minutes late
    * @param slowdown factor on the delays
    */
@@ -129,18 +126,14 @@ public sealed interface Fault {
       double slowdown)
       implements Fault {}
 
-  /** The target takes less than it is sent, and its senders are told to hold appends back. */
+  /** The target receives slowly, so its senders get backpressure. */
   record Congestion(long atMs, Target target, long durationMs) implements Fault {}
 
-  /**
-   * A process stands still, as if stopped by a signal or a long collection; what arrives waits for
-   * it.
-   */
+  /** A process pauses, as with SIGSTOP or a long garbage collection. Its events are delayed. */
   record Pause(long atMs, Target target, long durationMs) implements Fault {}
 
   /**
-   * A machine is suspended, as when a lid is closed: its process stands still, and so does its
-   * monotonic clock, while its wall clock goes on.
+   * A machine is suspended: its process and monotonic clock stop, while its wall clock continues.
    */
   record Suspend(long atMs, Target target, long durationMs) implements Fault {}
 
@@ -156,8 +149,8 @@ public sealed interface Fault {
   /**
    * A node's next disk operation fails; the node has to stop, and is started again.
    *
-   * @param sync whether the sync fails, when it is unknown what was written; else the write, which
-   *     leaves nothing (a full disk)
+   * @param sync true to fail a sync, with an unknown result; false to fail a write, as on a full
+   *     disk
    */
   record DiskError(long atMs, Target target, long durationMs, boolean sync) implements Fault {}
 
@@ -165,8 +158,8 @@ public sealed interface Fault {
   record SlowApply(long atMs, Target target, long durationMs, long stepMs) implements Fault {}
 
   /**
-   * A node loses its disks and does not come back: it is removed, and a spare machine is added in
-   * its place, by one joint change that is asked for until it is done.
+   * A node and its disks are lost permanently. A joint membership change, which is retried until it
+   * succeeds, replaces it with a spare.
    */
   record Wipe(long atMs, Target target) implements Fault {}
 
@@ -174,11 +167,11 @@ public sealed interface Fault {
   record NewDisk(long atMs, Target target, long durationMs) implements Fault {}
 
   /**
-   * Several nodes lose their disks at once, whether or not the others can decide without them, and
-   * come back with empty ones. If they are most founders, they may found the group anew.
+   * Several nodes restart with empty disks at once, even if no quorum remains. A majority of the
+   * initial members may then bootstrap the group again.
    *
-   * @param spared keeps its data; those that follow it by number lose theirs
-   * @param lost how many those are
+   * @param spared a node that keeps its data; the next nodes by number lose theirs
+   * @param lost the number of nodes that lose their data
    */
   record NewDisks(long atMs, Target spared, int lost, long durationMs) implements Fault {}
 
@@ -203,7 +196,7 @@ public sealed interface Fault {
   /** Leadership is handed to {@code target}. */
   record Transfer(long atMs, Target target) implements Fault {}
 
-  /** What an operator asks for: one member each. */
+  /** The kind of change to one member. */
   enum Change {
     ADD_VOTER,
     ADD_LEARNER,
@@ -219,7 +212,7 @@ public sealed interface Fault {
 
   /** How a change gets from one configuration to the next. */
   enum Passage {
-    /** Directly if but one voter changes, else through a joint configuration. */
+    /** Directly if only one voter changes, else through a joint configuration. */
     AUTO,
     /** Through a joint configuration, which the leader leaves by itself. */
     JOINT,
@@ -227,21 +220,19 @@ public sealed interface Fault {
     JOINT_EXPLICIT
   }
 
-  /** The configuration is changed. Without changes: a joint configuration is to be left. */
+  /** A membership change. An empty list leaves the joint configuration. */
   record Membership(long atMs, List<MemberChange> changes, Passage passage) implements Fault {
-    /** Copies the list. */
     public Membership {
       changes = List.copyOf(changes);
     }
   }
 
   /**
-   * Many clients write at once, all through one node, and never come back for the answer. What a
-   * leader takes that is cut off becomes the tail of a log that others will overwrite; what a
-   * leader takes that is not makes its log grow past what a node that is down can be sent. Where
-   * workflows run, clients start them at once, or ask them to end.
+   * A burst of writes through one node, whose responses are ignored. On an isolated leader, they
+   * form a log tail that will be overwritten. On a healthy one, they cause compaction, so that an
+   * offline node needs a snapshot. In workflow plans, clients start or cancel workflows instead.
    *
-   * @param writes how many, or how many clients
+   * @param writes the number of writes or clients
    */
   record Rush(long atMs, Target target, int writes) implements Fault {}
 
@@ -350,7 +341,6 @@ public sealed interface Fault {
     /** The follower that holds least of it. */
     public static final Target SHORTEST_LOG = new Target(Kind.SHORTEST_LOG_FOLLOWER, 0);
 
-    /** How a node is found. */
     public enum Kind {
       LEADER,
       LONGEST_LOG_FOLLOWER,
@@ -358,7 +348,6 @@ public sealed interface Fault {
       NODE
     }
 
-    /** Checks that a number goes with a kind that needs one. */
     public Target {
       if ((kind == Kind.NODE) != (node > 0)) {
         throw new IllegalArgumentException("target " + kind + " with node " + node);

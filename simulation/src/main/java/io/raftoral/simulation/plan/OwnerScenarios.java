@@ -8,16 +8,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What the rules for owners of workflows are there for, each brought about on purpose: a process
- * that acts is cut off, comes back or gives workflows away while somebody else is about to act for
- * them.
+ * Fault sequences that target the ownership protocol: an owner is partitioned, reconnects or hands
+ * off workflows while another node is about to take them over.
  */
 final class OwnerScenarios {
   private final SimRandom random;
   private final long atMs;
   private final long timeoutMs;
 
-  /** Who leads at first, or from then on; and two that do not. */
+  /** The node that is made leader first. The next two fields are followers. */
   private final Target leader;
 
   private final Target away;
@@ -33,7 +32,7 @@ final class OwnerScenarios {
     heir = Target.node((first + 2) % nodes + 1);
   }
 
-  /** One of them, beginning at {@code atMs}. */
+  /** Returns a random scenario that starts at {@code atMs}. */
   static List<Fault> draw(SimRandom random, long atMs, int nodes, Knobs knobs) {
     OwnerScenarios scenes = new OwnerScenarios(random, atMs, nodes, knobs);
     return switch (random.nextInt(9)) {
@@ -49,14 +48,14 @@ final class OwnerScenarios {
     };
   }
 
-  /** A time from {@code from} to {@code to} tenths of an election time-out. */
+  /** A time from {@code from} to {@code to} tenths of an election timeout. */
   private long tenths(int from, int to) {
     return random.between(from * timeoutMs / 10, to * timeoutMs / 10);
   }
 
   /**
-   * A node is not heard until others get its workflows, and is heard again while that is being
-   * written. It applies entries slowly then, and may believe that it acts for them still.
+   * An owner is muted until its workflows are reassigned, and reconnects while the reassignment is
+   * being committed. It applies entries slowly, so it may still believe that it owns them.
    */
   private List<Fault> backBesideItsHeirs() {
     long cutMs = atMs + tenths(5, 10);
@@ -71,8 +70,8 @@ final class OwnerScenarios {
   }
 
   /**
-   * A node is cut off when leadership has just been handed over: the new leader has never heard of
-   * it, and it has a permit of the old one.
+   * An owner is isolated just after a leadership transfer. It holds a lease from the old leader,
+   * and has never contacted the new one.
    */
   private List<Fault> unknownToANewLeader() {
     long handedMs = atMs + tenths(5, 10);
@@ -84,9 +83,8 @@ final class OwnerScenarios {
   }
 
   /**
-   * A question is answered late, since the leader has to wait for a node that stands still until it
-   * knows that it still leads. The node that has asked is not heard any more, and then hears
-   * nothing either.
+   * A lease renewal is granted late, because the leader needs a paused node to confirm its
+   * leadership. The owner is muted meanwhile, and then isolated.
    */
   private List<Fault> lateAnswer() {
     long cutMs = atMs + tenths(5, 10);
@@ -100,12 +98,12 @@ final class OwnerScenarios {
   }
 
   /**
-   * A node that has not heard the leader for a while leads when that one's process ends, and the
-   * node whose vote it got is cut off: that one's permit is as new as can be. Nothing may have been
-   * written meanwhile, so this succeeds now and then.
+   * A node that has missed the leader's heartbeats is elected when the leader exits. Its voter,
+   * which has a fresh owner lease, is then isolated. This works only if the log has not grown
+   * meanwhile.
    */
   private List<Fault> leaderThatHeardNothing() {
-    // Of those that know of a death the one with the lowest number campaigns first.
+    // Among the nodes that detect the exit, the lowest number campaigns first.
     Target successor = Target.node(Math.min(away.node(), heir.node()));
     Target voter = Target.node(Math.max(away.node(), heir.node()));
     long cutMs = atMs + tenths(8, 12);
@@ -118,11 +116,11 @@ final class OwnerScenarios {
   }
 
   /**
-   * A node that was restarted gets workflows from others while clients end them, and hears of that
-   * late.
+   * Workflows are handed off to a restarted node while clients cancel them, and the node applies
+   * the log slowly.
    */
   private List<Fault> givenAndEnded() {
-    // If it is back soon, it takes over from its own former process, and is given little.
+    // After a quick restart, it inherits its previous process's slots and gets few handoffs.
     boolean soon = random.chance(0.25);
     long downMs = soon ? timeoutMs / 4 : tenths(13, 16);
     long backMs = atMs + timeoutMs + downMs;
@@ -137,7 +135,7 @@ final class OwnerScenarios {
         new Fault.Rush(backMs + (soon ? tenths(2, 20) : tenths(50, 60)), leader, 15));
   }
 
-  /** Messages are lost, and what they asked for may have happened all the same. */
+  /** Messages are lost, so requests may take effect without a response. */
   private List<Fault> lostAnswers() {
     return List.of(
         new Fault.Links(
@@ -171,7 +169,7 @@ final class OwnerScenarios {
         new Fault.Transfer(cutMs + tenths(1, 8), heir));
   }
 
-  /** Any process is gone, stands still or is cut off. */
+  /** A random process crashes, stalls or is partitioned. */
   private List<Fault> anything() {
     Target any = random.pick(Target.LEADER, away, heir);
     long lastsMs = tenths(1, 30);

@@ -12,13 +12,11 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Draws plans from seeds. What a plan is made of is itself drawn: which faults it knows, how often,
- * how long.
+ * Generates plans from seeds, including the kinds, frequency and duration of their faults.
  *
- * <p>Most plans are small: few nodes live for a few seconds, and one thing goes wrong. A fault in
- * the code that shows there shows soon, for such a run costs a twentieth of a large one. Every
- * fortieth plan is large: what needs a long history, many nodes or several things that go wrong at
- * once is found there.
+ * <p>Most plans are small: a few nodes, a few seconds and one kind of fault. They find bugs
+ * quickly, at a twentieth of the cost of a large plan. Every fortieth plan is large, to find bugs
+ * that need a long history, many nodes or concurrent faults.
  */
 public final class PlanGenerator {
   /** Length of the phase with faults in a large plan. */
@@ -34,30 +32,30 @@ public final class PlanGenerator {
   /** A workflow plan costs ten times as much as one with registers, and has profiles of its own. */
   private static final double SWARM_WORKFLOW_CHANCE = 0.12;
 
-  /** After how many entries a small cluster compacts its log at the latest. */
+  /** The maximum compaction threshold of a small plan, in entries. */
   private static final int MAX_SMALL_LOG = 200;
 
   /** Enough for all nodes to be replaced, and for workflows to begin on the new release. */
   private static final long UPGRADE_MS = 15_000;
 
-  /** How long it takes until all nodes have said that they know owners, and each has its share. */
+  /** The time until all nodes have announced support for ownership and received their slots. */
   private static final long OWNERS_MS = 1_000;
 
   /**
-   * For how long a node says nothing at most whose side effects stand in line: a late place is kept
-   * for two seconds.
+   * The longest outage of a node with queued side effects. An unconfirmed permit is kept for two
+   * seconds.
    */
   private static final long SILENT_MS = 4_500;
 
   private static final long MAX_OWNERS_JITTER_MICROS = 1_000;
 
   /**
-   * How many election time-outs a small cluster has before something goes wrong, to elect a leader
-   * and begin its work.
+   * The election timeouts before a small plan's first fault, for electing a leader and starting
+   * work.
    */
   private static final long SETTLING_ELECTION_TIMEOUTS = 4;
 
-  /** The kinds of faults that a plan may know. */
+  /** The kinds of faults that a plan may contain. */
   enum Kind {
     CRASH,
     CRASH_AT_DISK,
@@ -182,8 +180,8 @@ public final class PlanGenerator {
   }
 
   /**
-   * Few nodes whose workflows have owners, on a good network; then one or, now and then, several
-   * things go wrong.
+   * Generates a small cluster in which every node owns workflows, with one or occasionally three
+   * ownership scenarios.
    */
   private static SimPlan owners(long seed, int nodes) {
     SimRandom random = SimRandom.named(seed, "plan.owners");
@@ -206,9 +204,9 @@ public final class PlanGenerator {
   }
 
   /**
-   * Few nodes on a good network whose queues are busy; then one of them says nothing for longer
-   * than a late place is kept. No node stands still and no clock is wrong, so the checks can ask
-   * that places are free on time.
+   * Generates a small cluster with busy queues, in which one node is unresponsive until its
+   * unconfirmed permits expire. There are no pauses or clock faults, so the checks can require
+   * permits to be released on time.
    */
   private static SimPlan queues(long seed, int nodes) {
     SimRandom random = SimRandom.named(seed, "plan.queues");
@@ -229,12 +227,12 @@ public final class PlanGenerator {
     Fault fault =
         switch (random.nextInt(5)) {
           case 0 -> new Fault.Crash(atMs, target, silentMs, random.chance(0.5));
-          // Its next process does not answer for the one before.
+          // The new process does not confirm its predecessor's permits.
           case 1 ->
               new Fault.Crash(
                   atMs, target, random.between(1, knobs.electionTimeoutMs()), random.chance(0.5));
           case 2 -> new Fault.Partition(atMs, silentMs, Fault.Cut.ISOLATE, target, 0);
-          // It hears of its late places, and must not use them.
+          // The node learns of its unconfirmed permits, and must not use them.
           default -> new Fault.Partition(atMs, silentMs, Fault.Cut.MUTE, target, 0);
         };
     return new SimPlan(
@@ -301,8 +299,8 @@ public final class PlanGenerator {
   }
 
   /**
-   * How many workflows wait in a queue. Not where ids are used again: the world tells runs apart by
-   * them.
+   * Returns the number of queued workflows. It is 0 if IDs are reused, because the checks identify
+   * these runs by ID.
    */
   private static int queued(long seed, int workflows, long retentionMs) {
     SimRandom random = SimRandom.named(seed, "plan.queue");
@@ -311,7 +309,7 @@ public final class PlanGenerator {
         : 0;
   }
 
-  /** Three and five are what people run; one or two can hardly disagree. */
+  /** Favors three and five nodes, the usual sizes. One or two nodes can hardly disagree. */
   private static int drawNodes(SimRandom random) {
     int drawn = random.nextInt(100);
     return drawn < 3 ? 1 : drawn < 8 ? 2 : drawn < 55 ? 3 : drawn < 67 ? 4 : 5;
@@ -381,10 +379,10 @@ public final class PlanGenerator {
     };
   }
 
-  /** Effects run under a lease alone, so workflows need one. */
+  /** Draws the knobs. Workflow plans need a leader lease to run side effects. */
   static Knobs knobs(SimRandom random, Set<Kind> kinds, boolean needsLease) {
     boolean lease = random.chance(0.4) || needsLease;
-    // A lease needs a time-out of many ticks, or nothing is left of it after its margins.
+    // A lease needs a timeout of many ticks, or its safety margins would consume it.
     int electionTicks = (int) (lease ? random.between(20, 40) : random.between(6, 14));
     return new Knobs(
         lease ? random.between(10, 25) : random.between(20, 60),
@@ -407,10 +405,7 @@ public final class PlanGenerator {
         random.chance(0.25) ? (int) random.between(2, 3) : 1);
   }
 
-  /**
-   * With shorter election time-outs, unless those are short already because a lease depends on
-   * them, and smaller logs.
-   */
+  /** Shortens the log and the election timeout. With a lease, ticks are already short. */
   static Knobs quick(Knobs knobs) {
     long tickMs = knobs.leaderLease() ? knobs.tickMs() : knobs.tickMs() / 2;
     return knobs.with(tickMs, Math.min(knobs.snapshotEntries(), MAX_SMALL_LOG));
@@ -447,7 +442,7 @@ public final class PlanGenerator {
         faults.addAll(
             Scenarios.draw(random, atMs + random.between(0, 1_000), voters + spares, knobs));
       }
-      // Much of what goes wrong needs two faults within one election.
+      // Many bugs need two faults within one election.
       if (random.chance(0.25)) {
         long soon = atMs + random.between(0, random.chance(0.5) ? 20 : knobs.electionTimeoutMs());
         faults.add(
@@ -512,7 +507,7 @@ public final class PlanGenerator {
       case NEW_DISK -> new Fault.NewDisk(atMs, target, random.chance(0.5) ? shortMs : longMs);
       case RECONFIGURE -> {
         boolean preVote = random.chance(0.5);
-        // Leases rest on followers that refuse to vote: there the flag stays.
+        // Leases rely on followers that refuse to vote, so they require check-quorum.
         boolean checkQuorum = knobs.leaderLease() || random.chance(0.5);
         yield new Fault.Reconfigure(
             atMs, target, shortMs, preVote, checkQuorum, (int) random.between(1, 64));

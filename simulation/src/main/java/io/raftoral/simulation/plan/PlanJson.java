@@ -17,8 +17,8 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Plans as JSON text. A field that is not known is an error: a plan that is only half understood
- * replays something else.
+ * Reads and writes plans as JSON. Unknown fields are errors, because ignoring them would replay a
+ * different run.
  */
 public final class PlanJson {
   private static final JsonMapper MAPPER =
@@ -41,7 +41,7 @@ public final class PlanJson {
   /**
    * The plan that {@code text} describes.
    *
-   * @throws IllegalArgumentException if it is none
+   * @throws IllegalArgumentException if it is not a valid plan
    */
   public static SimPlan read(String text) {
     try {
@@ -78,16 +78,15 @@ public final class PlanJson {
     }
   }
 
-  /** A fault that lasts for another time, and is otherwise the same. */
+  /** Returns a copy of a fault with another duration. */
   static Fault lasting(Fault fault, long durationMs) {
     ObjectNode fields = MAPPER.valueToTree(fault);
     return MAPPER.treeToValue(fields.put("durationMs", durationMs), Fault.class);
   }
 
   /**
-   * Plans that have once shown something wrong, in the code or in a check, and that run after the
-   * seeds; by the names of their files. They are resources of this module, {@code
-   * regressions/*.json}, named in {@code regressions/index.txt}.
+   * Returns the plans that once exposed a bug in the code or in a check, by file name. They are
+   * resources of this module, {@code regressions/*.json}, named in {@code regressions/index.txt}.
    */
   public static Map<String, SimPlan> regressions() {
     Map<String, SimPlan> plans = new LinkedHashMap<>();

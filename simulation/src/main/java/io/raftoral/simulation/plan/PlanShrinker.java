@@ -5,15 +5,15 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Makes a failing plan small: fewer faults by delta debugging (Zeller and Hildebrandt, "Simplifying
- * and isolating failure-inducing input", 2002), then fewer operations, fewer nodes, less time,
- * rounder durations.
+ * Shrinks a failing plan: fewer faults by delta debugging (Zeller and Hildebrandt, "Simplifying and
+ * isolating failure-inducing input", 2002), then fewer operations, fewer nodes, less time, rounder
+ * durations.
  *
- * <p>A smaller plan counts only if it fails in the same way, which is for the predicate to say: a
- * shrinker that accepts any failure slips from the bug that was found to another one.
+ * <p>A smaller plan counts only if it fails in the same way, as the predicate decides. Otherwise,
+ * shrinking could drift to a different bug.
  */
 public final class PlanShrinker {
-  /** Runs spent on one plan unless said otherwise. */
+  /** The default maximum number of runs for shrinking one plan. */
   public static final int DEFAULT_BUDGET_RUNS = 400;
 
   private final Predicate<SimPlan> stillFails;

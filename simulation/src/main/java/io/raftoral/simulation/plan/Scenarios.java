@@ -7,13 +7,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Short sequences of faults that lead to where consensus is hard. Each step is likely by itself;
- * that all come in this order within a few election time-outs is not, so they are drawn as a whole.
+ * Short fault sequences that reach the hard cases of consensus. Independent random faults would
+ * rarely occur in these orders within a few election timeouts.
  */
 final class Scenarios {
   private Scenarios() {}
 
-  /** One of them, beginning at {@code atMs}. */
+  /** Returns a random scenario that starts at {@code atMs}. */
   static List<Fault> draw(SimRandom random, long atMs, int nodes, Knobs knobs) {
     return switch (random.nextInt(24)) {
       case 0, 1 -> overthrow(random, atMs, knobs);
@@ -44,10 +44,7 @@ final class Scenarios {
     return random.between(from * knobs.electionTimeoutMs(), to * knobs.electionTimeoutMs());
   }
 
-  /**
-   * A leader that nobody hears goes on taking writes, and finds another one's log when it comes
-   * back.
-   */
+  /** A partitioned leader keeps accepting writes, which conflict with its successor's log. */
   private static List<Fault> overthrow(SimRandom random, long atMs, Knobs knobs) {
     Fault.Cut cut =
         random.pick(Fault.Cut.ISOLATE, Fault.Cut.MUTE, Fault.Cut.ISOLATE, Fault.Cut.HALVES);
@@ -56,7 +53,7 @@ final class Scenarios {
         new Fault.Rush(atMs + random.between(0, 3), Target.LEADER, random.pick(1, 3, 10, 60)));
   }
 
-  /** Leader after leader is lost with writes that it alone has: figure 8 of the Raft paper. */
+  /** Successive leaders fail with unreplicated entries, as in figure 8 of the Raft paper. */
   private static List<Fault> overthrows(SimRandom random, long atMs, Knobs knobs) {
     List<Fault> faults = new ArrayList<>();
     long at = atMs;
@@ -77,10 +74,7 @@ final class Scenarios {
     return faults;
   }
 
-  /**
-   * A node is away while the log grows past what is kept, and the leader fails about when it comes
-   * back.
-   */
+  /** A node is offline while the log is compacted. It or the leader may crash when it returns. */
   private static List<Fault> straggler(SimRandom random, long atMs, int nodes, Knobs knobs) {
     List<Fault> faults = new ArrayList<>();
     Target away = random.chance(0.5) ? Target.SHORTEST_LOG : Target.node(random.nextInt(nodes) + 1);
@@ -110,7 +104,7 @@ final class Scenarios {
     return faults;
   }
 
-  /** A node that was away, and perhaps gets a snapshot, leads as soon as it is back. */
+  /** A node that was partitioned, and may need a snapshot, becomes leader as soon as it returns. */
   private static List<Fault> backToLead(SimRandom random, long atMs, int nodes, Knobs knobs) {
     Target away = Target.node(random.nextInt(nodes) + 1);
     long awayMs = timeouts(random, knobs, 4, 12);
@@ -118,7 +112,7 @@ final class Scenarios {
     faults.add(new Fault.Partition(atMs, awayMs, Fault.Cut.ISOLATE, away, 0));
     faults.add(new Fault.Rush(atMs + random.between(awayMs / 2, awayMs), Target.LEADER, 200));
     if (random.chance(0.3)) {
-      // Effects are cut short, and the next leader has to find out what became of them.
+      // Side effects are interrupted, and the next leader must determine their outcomes.
       long lostMs = atMs + random.between(awayMs / 2, awayMs);
       faults.add(new Fault.Crash(lostMs, Target.LEADER, timeouts(random, knobs, 0, 4), false));
     }
@@ -130,10 +124,7 @@ final class Scenarios {
     return faults;
   }
 
-  /**
-   * The followers of a leader that was cut off get the right entries in place of theirs, again and
-   * again.
-   */
+  /** The appends that overwrite a deposed leader's entries are duplicated and reordered. */
   private static List<Fault> repeatedCorrection(SimRandom random, long atMs, Knobs knobs) {
     long awayMs = timeouts(random, knobs, 2, 5);
     return List.of(
@@ -143,7 +134,7 @@ final class Scenarios {
         new Fault.Links(atMs + awayMs - 1, timeouts(random, knobs, 2, 6), 0, 0.7, 0.3, 0.1, 1));
   }
 
-  /** A leader that is cut off changes the members, and no other node hears of it. */
+  /** An isolated leader appends a membership change that is never replicated. */
   private static List<Fault> lostChange(SimRandom random, long atMs, int nodes, Knobs knobs) {
     Fault.MemberChange change =
         new Fault.MemberChange(random.pick(Fault.Change.values()), random.nextInt(nodes) + 1);
@@ -156,10 +147,7 @@ final class Scenarios {
             random.pick(Fault.Passage.AUTO, Fault.Passage.JOINT)));
   }
 
-  /**
-   * A leader stands still until others have elected another one, and is asked for a read when it
-   * moves again.
-   */
+  /** A leader pauses until it is replaced, and receives a read when it resumes. */
   private static List<Fault> sleepingReader(SimRandom random, long atMs, Knobs knobs) {
     long stillMs = timeouts(random, knobs, 2, 5);
     return List.of(
@@ -168,10 +156,7 @@ final class Scenarios {
         new Fault.Rush(atMs + 2, Target.LEADER, 1));
   }
 
-  /**
-   * A leader's machine is suspended while it has a lease and much to do, until others have elected
-   * another one.
-   */
+  /** A busy leader's machine is suspended during its lease, until another leader is elected. */
   private static List<Fault> closedLid(SimRandom random, long atMs, Knobs knobs) {
     return List.of(
         new Fault.Rush(atMs, Target.LEADER, random.pick(3, 10, 30)),
@@ -180,8 +165,8 @@ final class Scenarios {
   }
 
   /**
-   * A node that does not hear the leader asks another one for its vote, again and again. That one
-   * has promised the leader not to vote, and is restarted meanwhile.
+   * A node that cannot reach the leader keeps requesting the vote of a follower that has confirmed
+   * the leader's lease. That follower restarts repeatedly.
    */
   private static List<Fault> forgottenPromise(SimRandom random, long atMs, int nodes, Knobs knobs) {
     Target promised = Target.node(random.nextInt(nodes) + 1);
@@ -202,8 +187,8 @@ final class Scenarios {
   }
 
   /**
-   * A follower loses its disk, and is back before the leader that was replaced has noticed it: it
-   * hears of that one alone, while the new one counts on what the follower has forgotten.
+   * A follower loses its disk, and then reaches only a deposed leader that has not stepped down
+   * yet. The new leader relies on entries that the follower has lost.
    */
   private static List<Fault> lostUnderTwoLeaders(
       SimRandom random, long atMs, int nodes, Knobs knobs) {
@@ -225,8 +210,8 @@ final class Scenarios {
   }
 
   /**
-   * A leader that nobody hears fills its log. Others go on without it, and it gets a snapshot of
-   * theirs, whose end lies within its own log; then it dies between the two writes that this takes.
+   * An isolated leader builds a long tail, and later receives a snapshot whose index lies within
+   * that tail. It crashes between installing the snapshot and updating its log.
    */
   private static List<Fault> staleTail(SimRandom random, long atMs, int nodes, Knobs knobs) {
     Target node = Target.node(random.nextInt(nodes) + 1);
@@ -242,9 +227,9 @@ final class Scenarios {
   }
 
   /**
-   * A node is not heard for about as long as it takes until others get its workflows, and is heard
-   * again while that is being written. It applies entries slowly then, and may believe that it acts
-   * for them still. Or another leader knows nothing of it.
+   * An owner is muted until its workflows are reassigned, and reconnects while the reassignment is
+   * being committed. It applies entries slowly, so it may still believe that it owns them. In a
+   * variant, leadership moves to a node that it has never contacted.
    */
   private static List<Fault> backBesideItsHeirs(
       SimRandom random, long atMs, int nodes, Knobs knobs) {
@@ -273,8 +258,8 @@ final class Scenarios {
   }
 
   /**
-   * Most disks are lost at once, or one of two, and those who still have data may not be heard in
-   * time.
+   * A majority of the disks, or one of two, are lost at once, while a node with data may be
+   * unreachable.
    */
   private static List<Fault> mostDisks(SimRandom random, long atMs, int nodes, Knobs knobs) {
     Target spared = Target.node(random.nextInt(nodes) + 1);
@@ -293,7 +278,7 @@ final class Scenarios {
             atMs + random.between(0, 20), spared, lost, timeouts(random, knobs, 0, 2)));
   }
 
-  /** Hundreds of commands wait for a leader that nobody hears. */
+  /** Hundreds of commands are pending on an isolated leader. */
   private static List<Fault> flood(SimRandom random, long atMs, Knobs knobs) {
     List<Fault> faults = new ArrayList<>();
     faults.add(
@@ -306,8 +291,8 @@ final class Scenarios {
   }
 
   /**
-   * A node learns from a snapshot what clients have just asked for, and leads before any node has
-   * carried it out.
+   * A node learns of recent client requests from a snapshot, and becomes leader before any node has
+   * executed them.
    */
   private static List<Fault> heir(SimRandom random, long atMs, int nodes, Knobs knobs) {
     Target away = Target.node(random.nextInt(nodes) + 1);
@@ -325,10 +310,7 @@ final class Scenarios {
     return faults;
   }
 
-  /**
-   * Leadership goes round so fast that state machines, which are slow, have not heard of the last
-   * change yet.
-   */
+  /** Leadership moves back and forth faster than a slow state machine learns of it. */
   private static List<Fault> thereAndBack(SimRandom random, long atMs, int nodes, Knobs knobs) {
     List<Fault> faults = new ArrayList<>();
     long lastsMs = timeouts(random, knobs, 1, 4);
@@ -343,10 +325,7 @@ final class Scenarios {
     return faults;
   }
 
-  /**
-   * A leader is replaced and elected again while its state machine stands still, and believes in
-   * the first term.
-   */
+  /** A leader is replaced and reelected while its state machine is stalled in the first term. */
   private static List<Fault> relapse(SimRandom random, long atMs, int nodes, Knobs knobs) {
     Target node = Target.node(random.nextInt(nodes) + 1);
     long awayMs = atMs + timeouts(random, knobs, 1, 3);
@@ -360,8 +339,7 @@ final class Scenarios {
   }
 
   /**
-   * The leader dies when a change of members is committed, and who follows it has not applied that
-   * yet.
+   * Leadership changes when a membership change is committed, but not yet applied by the successor.
    */
   private static List<Fault> changeUnderWay(SimRandom random, long atMs, int nodes, Knobs knobs) {
     List<Fault> faults = new ArrayList<>();
@@ -381,8 +359,7 @@ final class Scenarios {
         new Fault.Membership(
             atMs + 1, List.of(change), random.pick(Fault.Passage.AUTO, Fault.Passage.JOINT)));
     if (random.chance(0.4)) {
-      // Who is to take over learns in one breath that the change is committed and that it should
-      // campaign.
+      // The transferee learns of the commit together with the request to campaign.
       faults.add(new Fault.Transfer(atMs + 1, Target.node(random.nextInt(nodes) + 1)));
     } else {
       faults.add(

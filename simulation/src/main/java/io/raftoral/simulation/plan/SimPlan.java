@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
  * @param profile what the plan was drawn from
  * @param nodes how many nodes vote at the beginning
  * @param spares how many nodes stand by to be added later
- * @param knobs configuration and surroundings
+ * @param knobs configuration and environment
  * @param workload what clients do
  * @param faults sorted by time
- * @param faultMs how long faults and clients go on
+ * @param faultMs how long the fault phase lasts
  * @param healMs how long the healed cluster then has to recover
  */
 public record SimPlan(
@@ -39,7 +39,7 @@ public record SimPlan(
   /** The version of the format that this code reads. */
   public static final int FORMAT = 1;
 
-  /** As many nodes as the checks are written for. */
+  /** The largest cluster that the checks support. */
   public static final int MAX_NODES = 9;
 
   /** Checks ranges, sorts the faults. */
@@ -79,56 +79,51 @@ public record SimPlan(
     return nodes + spares;
   }
 
-  /** The same with other faults. */
   public SimPlan withFaults(List<Fault> newFaults) {
     return new SimPlan(
         format, seed, profile, nodes, spares, knobs, workload, newFaults, faultMs, healMs);
   }
 
-  /** The same with another workload. */
   public SimPlan withWorkload(Workload newWorkload) {
     return new SimPlan(
         format, seed, profile, nodes, spares, knobs, newWorkload, faults, faultMs, healMs);
   }
 
-  /** The same with other knobs. */
   public SimPlan withKnobs(Knobs newKnobs) {
     return new SimPlan(
         format, seed, profile, nodes, spares, newKnobs, workload, faults, faultMs, healMs);
   }
 
-  /** The same with another number of nodes. */
   public SimPlan withNodes(int newNodes, int newSpares) {
     return new SimPlan(
         format, seed, profile, newNodes, newSpares, knobs, workload, faults, faultMs, healMs);
   }
 
-  /** The same with other phases. */
   public SimPlan withTimes(long newFaultMs, long newHealMs) {
     return new SimPlan(
         format, seed, profile, nodes, spares, knobs, workload, faults, newFaultMs, newHealMs);
   }
 
   /**
-   * How the cluster is configured and how its surroundings behave when nothing is wrong.
+   * The cluster's configuration, and its environment's behavior without faults.
    *
    * @param tickMs length of a tick
-   * @param electionTicks a follower waits so many ticks, up to twice as many, before it campaigns
+   * @param electionTicks a follower waits this many ticks, up to twice as many, before it campaigns
    * @param heartbeatTicks ticks between two heartbeats
-   * @param preVote whether a candidate asks first
-   * @param checkQuorum whether a leader steps down that a quorum does not answer
+   * @param preVote whether pre-vote is enabled
+   * @param checkQuorum whether a leader steps down without a responsive quorum
    * @param leaderLease whether leaders hold a lease; then clocks drift only as far as the lease
    *     allows for
-   * @param leaseReads whether reads trust the lease; then no process is paused either, for the core
-   *     counts ticks
-   * @param latencyMicros shortest time on the network
-   * @param jitterMicros mean of what comes on top
+   * @param leaseReads whether reads trust the lease; then no process is paused either, because the
+   *     core counts ticks
+   * @param latencyMicros minimum network latency
+   * @param jitterMicros mean additional latency
    * @param loss probability that a message is lost
    * @param ordered whether a link keeps its messages in order, as one connection does
    * @param writeMicros mean time of a write to the disk's cache
    * @param syncMicros mean time of a sync
-   * @param snapshotEntries a node compacts its log when it has grown by so many entries
-   * @param maxInFlightMessages appends under way to one follower
+   * @param snapshotEntries a node compacts its log when it has grown by this many entries
+   * @param maxInFlightMessages appends in flight to one follower
    * @param maxBytesPerMessage size of an append
    * @param applyMicros mean time of a step of the state machine
    * @param groups Raft groups on these nodes, which share driver, disk and network; registers are
@@ -160,7 +155,6 @@ public record SimPlan(
             50, 10, 2, true, true, false, false, 200, 300, 0, true, 20, 200, 400, 64, 16 * 1024, 20,
             1);
 
-    /** Refuses what cannot run. */
     public Knobs {
       if (tickMs < 1 || electionTicks < 2 || heartbeatTicks < 1 || groups < 1) {
         throw new IllegalArgumentException(
@@ -175,7 +169,7 @@ public record SimPlan(
       }
     }
 
-    /** The same with ticks of another length, and another length of the log. */
+    /** Returns a copy with another tick length and compaction threshold. */
     public Knobs with(long newTickMs, int newSnapshotEntries) {
       return new Knobs(
           newTickMs,
@@ -205,22 +199,19 @@ public record SimPlan(
   }
 
   /**
-   * What clients ask of the cluster. Each client has one request at a time.
+   * The client workload. Each client has one request in flight at a time.
    *
-   * @param clients how many there are
-   * @param operations how many operations each begins at most
-   * @param thinkMs mean time between an answer and the next operation
-   * @param keys how many registers they share
-   * @param readPercent how many of the operations read
-   * @param valueBytes padding of each command, so that size limits are met
-   * @param workflows how many workflows are started; 0 without the workflow engine
-   * @param schedules how many schedules start workflows beside them
-   * @param retentionMs how long workflows are kept that are over, after which their ids are used
-   *     again; 0 for ever
-   * @param questions how much of what it must be capable of the healed cluster is asked to show; 0
-   *     for everything
-   * @param queued how many workflows wait in a queue, beside the others; 0 without one
-   * @param owners which nodes act for workflows; null if the seed decides
+   * @param operations the maximum number of operations per client
+   * @param thinkMs the mean time between a response and the next operation
+   * @param keys the number of shared registers
+   * @param readPercent the percentage of reads
+   * @param valueBytes the padding of each command, so that size limits are reached
+   * @param workflows the number of workflows; 0 to replicate registers instead
+   * @param schedules the number of schedules, which start additional workflows
+   * @param retentionMs how long finished runs are kept before their IDs are reused; 0 for forever
+   * @param questions the number of liveness probes after healing; 0 for all
+   * @param queued the number of additional workflows that are started in a queue
+   * @param owners which nodes own workflows; null to derive that from the seed
    */
   public record Workload(
       int clients,
@@ -239,7 +230,7 @@ public record SimPlan(
     /** A few clients that keep the cluster busy. */
     public static final Workload DEFAULT = new Workload(4, 2_000, 60, 4, 40, 16, 0, 0);
 
-    /** One whose workflows are kept for ever. */
+    /** Creates a workload that keeps finished runs forever. */
     public Workload(
         int clients,
         int operations,
@@ -264,7 +255,7 @@ public record SimPlan(
           null);
     }
 
-    /** The same with other numbers of clients and operations. */
+    /** Returns a copy with other numbers of clients and operations. */
     public Workload limited(int newClients, int newOperations) {
       return new Workload(
           newClients,
@@ -281,7 +272,6 @@ public record SimPlan(
           owners);
     }
 
-    /** The same with another number of workflows. */
     public Workload withWorkflows(int newWorkflows) {
       return new Workload(
           clients,
@@ -298,7 +288,6 @@ public record SimPlan(
           owners);
     }
 
-    /** The same with another number of schedules. */
     public Workload withSchedules(int newSchedules) {
       return new Workload(
           clients,
@@ -315,7 +304,7 @@ public record SimPlan(
           owners);
     }
 
-    /** The same with another time for which workflows are kept that are over; 0 for ever. */
+    /** Returns a copy with another retention; 0 keeps finished runs forever. */
     public Workload withRetentionMs(long newRetentionMs) {
       return new Workload(
           clients,
@@ -332,7 +321,7 @@ public record SimPlan(
           owners);
     }
 
-    /** The same with another number of questions at the end; 0 for all. */
+    /** Returns a copy with another number of liveness probes; 0 runs all. */
     public Workload withQuestions(int newQuestions) {
       return new Workload(
           clients,
@@ -349,7 +338,6 @@ public record SimPlan(
           owners);
     }
 
-    /** The same with another number of workflows that wait in a queue. */
     public Workload withQueued(int newQueued) {
       return new Workload(
           clients,
@@ -366,7 +354,7 @@ public record SimPlan(
           owners);
     }
 
-    /** The same with a policy that the seed does not decide. */
+    /** Returns a copy with a fixed owner policy. */
     public Workload withOwners(OwnerPolicy newOwners) {
       return new Workload(
           clients,
@@ -384,11 +372,11 @@ public record SimPlan(
     }
   }
 
-  /** Which nodes act for workflows, as every process of a plan asks for it. */
+  /** Which nodes own workflows. All processes of a plan have the same policy. */
   public enum OwnerPolicy {
-    /** The leader acts for all. */
+    /** The leader owns all workflows. */
     LEADER,
-    /** Each node acts for a share. */
+    /** Each node owns a share. */
     EVERY_NODE;
 
     @Override
@@ -406,7 +394,7 @@ public record SimPlan(
     SWARM,
     /** Lost messages, transfers, pauses and leaders that die: many elections. */
     ELECTION,
-    /** Cuts of every shape. */
+    /** All kinds of network partitions. */
     PARTITION,
     /** Processes and machines that die, also in the middle of a disk operation. */
     CRASH,
@@ -433,13 +421,13 @@ public record SimPlan(
     /** Partial rollouts and rollbacks of workflow code, with crashes and partitions. */
     DEPLOY,
     /**
-     * Workflows that all have owners and are busy with side effects, and one thing that their rules
-     * are there for.
+     * Workflows with many side effects on every node, under faults that target the ownership
+     * protocol.
      */
     OWNERS,
     /**
-     * Queues that are always busy, and a node that dies or is cut off while its side effects stand
-     * in line.
+     * Busy queues, and a node that crashes or is partitioned while its side effects wait for
+     * permits.
      */
     QUEUES;
 

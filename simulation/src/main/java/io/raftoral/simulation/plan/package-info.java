@@ -1,6 +1,6 @@
 /**
- * Simulation plans: what a run is made of, as values; their JSON, how they are drawn from a seed
- * and how they shrink. Runs nothing itself.
+ * Simulation plans, the immutable descriptions of runs, and their generation, shrinking and JSON
+ * format.
  */
 @ApiStatus.Internal
 @NullMarked

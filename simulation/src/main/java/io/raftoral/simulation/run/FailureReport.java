@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 
-/** Makes a failure small and tells a person about it. */
+/** Shrinks a failing plan and writes a readable report. */
 public final class FailureReport {
   private static final int SHOWN_LINES = 60;
   private static final int PAGE_LINES = 3_000;
@@ -31,35 +31,55 @@ public final class FailureReport {
    *
    * @param small the run of the smallest plan that was found to fail in the same way
    * @param planFile where that plan was written
-   * @param page where its time line was written
+   * @param page where its timeline was written
    */
   public record Shrunk(RunResult original, RunResult small, Path planFile, Path page) {
 
-    /** Everything a person needs, the replay command last. */
+    /** Returns the report, which ends with the replay command. */
     public String text() {
       SimPlan plan = small.plan();
       Violation violation = Objects.requireNonNull(small.violation());
       OwnerPolicy owners = plan.workload().owners();
-      return "FAILED seed " + plan.seed() + " (profile " + plan.profile() + (owners == null ? "" : ", owners " + owners) + ", "
-          + plan.nodes() + " nodes): " + violation
-          + "\n\nshrunk from " + original.plan().faults().size() + " faults to " + plan.faults().size() + ":\n"
+      return "FAILED seed "
+          + plan.seed()
+          + " (profile "
+          + plan.profile()
+          + (owners == null ? "" : ", owners " + owners)
+          + ", "
+          + plan.nodes()
+          + " nodes): "
+          + violation
+          + "\n\nshrunk from "
+          + original.plan().faults().size()
+          + " faults to "
+          + plan.faults().size()
+          + ":\n"
           + faults(plan)
           + "\nlast events, without heartbeats:\n"
           + Trace.columns(last(small, SHOWN_LINES), plan.allNodes())
-          + "\nplan:     " + planFile
-          + "\ntimeline: " + page
-          + "\nreplay:   ./raftoral simulate --plan " + planFile + "\n";
+          + "\nplan:     "
+          + planFile
+          + "\ntimeline: "
+          + page
+          + "\nreplay:   ./raftoral simulate --plan "
+          + planFile
+          + "\n";
     }
 
     private static String faults(SimPlan plan) {
       StringBuilder text = new StringBuilder();
-      plan.faults().forEach(fault -> text.append(String.format(Locale.ROOT, "  %6d ms  %s%n", fault.atMs(), Describe.fault(fault))));
+      plan.faults()
+          .forEach(
+              fault ->
+                  text.append(
+                      String.format(
+                          Locale.ROOT, "  %6d ms  %s%n", fault.atMs(), Describe.fault(fault))));
       return text.toString();
     }
   }
 
   /**
-   * Shrinks a failure and writes its plan and its time line into a directory.
+   * Shrinks a failure and writes its plan and its timeline into a directory.
    *
    * @param budgetRuns how many runs shrinking may take; 0 not to shrink
    */
@@ -73,22 +93,31 @@ public final class FailureReport {
               return again != null && again.invariant() == invariant;
             },
             budgetRuns);
-    // A liveness failure is seen at the end; what matters for it may lie anywhere before.
-    boolean late = invariant.kind() == Invariant.Kind.LIVENESS || invariant == Invariant.I8_LINEARIZABLE;
-    SimPlan small = shrinker.shrink(failed.plan(), late ? failed.plan().faultMs() : violation.atNanos() / 1_000_000);
+    // These failures are detected only at the end, so any earlier fault may matter.
+    boolean late =
+        invariant.kind() == Invariant.Kind.LIVENESS || invariant == Invariant.I8_LINEARIZABLE;
+    SimPlan small =
+        shrinker.shrink(
+            failed.plan(), late ? failed.plan().faultMs() : violation.atNanos() / 1_000_000);
     RunResult again = Simulation.run(small, Trace.full());
     if (again.violation() == null) {
-      throw new IllegalStateException("plan of seed " + small.seed() + " failed once and passes now: not deterministic");
+      throw new IllegalStateException(
+          "plan of seed " + small.seed() + " failed once and passes now: not deterministic");
     }
     OwnerPolicy owners = small.workload().owners();
-    String name = "seed-" + small.seed() + "-" + small.profile() + (owners == null ? "" : "-" + owners);
+    String name =
+        "seed-" + small.seed() + "-" + small.profile() + (owners == null ? "" : "-" + owners);
     Path planFile = directory.resolve(name + ".json");
     Path page = directory.resolve(name + ".html");
     PlanJson.write(planFile, small);
     try {
-      Files.writeString(page, HtmlTimeline.render(
-          "seed " + small.seed(), again.violation() + "\nreplay   ./raftoral simulate --plan " + planFile,
-          last(again, PAGE_LINES), small.allNodes()));
+      Files.writeString(
+          page,
+          HtmlTimeline.render(
+              "seed " + small.seed(),
+              again.violation() + "\nreplay   ./raftoral simulate --plan " + planFile,
+              last(again, PAGE_LINES),
+              small.allNodes()));
     } catch (IOException e) {
       throw new UncheckedIOException("cannot write " + page + ": " + e.getMessage(), e);
     }
@@ -96,13 +125,12 @@ public final class FailureReport {
   }
 
   private static List<TraceLine> last(RunResult run, int count) {
-    List<TraceLine> lines = run.trace().stream().filter(line -> !Describe.isRoutine(line.subject())).toList();
+    List<TraceLine> lines =
+        run.trace().stream().filter(line -> !Describe.isRoutine(line.subject())).toList();
     return lines.subList(Math.max(0, lines.size() - count), lines.size());
   }
 
-  // ------------------------------------------------------------------------------------- non-determinism
-
-  /** Where two runs of the plan first differ, for a person; says so if they do not. */
+  /** Runs a plan twice, and describes the first difference between the runs. */
   public static String firstDifference(SimPlan plan) {
     List<Long> first = new ArrayList<>();
     RunResult one = Simulation.run(plan, Trace.full(), world -> first.add(world.hash()));
@@ -121,7 +149,10 @@ public final class FailureReport {
     if (different[0] < 0) {
       return "but not when both are looked at";
     }
-    return "first different event is number " + different[0] + "; around it\n" + difference(one.trace(), two.trace());
+    return "first different event is number "
+        + different[0]
+        + "; around it\n"
+        + difference(one.trace(), two.trace());
   }
 
   private static String difference(List<TraceLine> one, List<TraceLine> two) {

@@ -8,22 +8,28 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What became of one run.
+ * The result of one run.
  *
  * @param hash over everything that happened: equal for equal runs
  * @param violation null if every invariant held
- * @param trace what was kept of it
+ * @param trace the retained trace lines
  */
 public record RunResult(
-    SimPlan plan, long hash, Counts counts, Marks marks, @Nullable Violation violation, List<TraceLine> trace) {
+    SimPlan plan,
+    long hash,
+    Counts counts,
+    Marks marks,
+    @Nullable Violation violation,
+    List<TraceLine> trace) {
 
   /**
-   * How much happened.
+   * Statistics of one or more runs.
    *
    * @param workflows that have ended
    * @param checkpoints positions of all journals
    * @param effects that have begun
-   * @param cutEffects that were cut short by a crash, a lost lease or a transfer: failovers in the middle of a step
+   * @param cutEffects that were interrupted by a crash, a lost lease or a transfer: failovers in
+   *     the middle of a step
    * @param undecided histories that the linearizability checker could not decide
    */
   public record Counts(
@@ -46,7 +52,6 @@ public record RunResult(
     /** The counts of no run. */
     public static final Counts NONE = new Counts(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
 
-    /** The sum of both. */
     public Counts plus(Counts that) {
       return new Counts(
           runs + that.runs,

@@ -23,19 +23,19 @@ import org.jspecify.annotations.Nullable;
  * One run of one plan, from the first event to the verdict.
  *
  * <p>Two phases: in the first, faults happen and only safety is checked, after every event. Then
- * everything is healed, and the cluster must answer every client, agree, and come to rest within a
- * bound. At last the clients' history is checked.
+ * everything is healed, and the cluster must serve every client and converge within a deadline.
+ * Finally, the clients' history is checked.
  */
 public final class Simulation {
   private static final long POLL_NANOS = 100_000_000;
 
-  /** On top, for workflows to sleep their sleeps to the end. */
+  /** Extra time for workflows to finish their sleeps. */
   private static final long WORKFLOW_NANOS = 60_000_000_000L;
 
-  /** How long silence from before the healing may still lead to an election. */
+  /** How long heartbeats that were missed before healing may still cause an election. */
   private static final long CALM_ELECTION_TIMEOUTS = 3;
 
-  /** At least so long for nodes to agree when workflows have ended. */
+  /** The minimum time allowed for convergence after the workflows have ended. */
   private static final long REST_NANOS = 5_000_000_000L;
 
   private static final int RECOVERY_ELECTION_TIMEOUTS = 60;
@@ -50,7 +50,7 @@ public final class Simulation {
   private long undecided;
   private long nextSampleNanos;
 
-  /** Whether a group that was founded anew is being watched. */
+  /** Whether the run is waiting for convergence after a second bootstrap. */
   private boolean startsAnew;
 
   private Simulation(
@@ -77,16 +77,16 @@ public final class Simulation {
   /**
    * Runs a plan.
    *
-   * @param observer told after every event, with the world as it is then
+   * @param observer called after every event
    */
   public static RunResult run(SimPlan plan, Trace trace, @Nullable Consumer<World> observer) {
     return new Simulation(plan, trace, EngineThreads.Kind.best(), observer).run();
   }
 
   /**
-   * Runs a plan before the eyes of an onlooker, for tests that promise more than the invariants.
+   * Runs a plan with an observer, for tests that check more than the invariants.
    *
-   * @param onlooker shown the cluster after every event
+   * @param onlooker called after every event
    */
   public static RunResult run(SimPlan plan, Consumer<ClusterControl> onlooker) {
     Simulation simulation = new Simulation(plan, Trace.recent(), EngineThreads.Kind.best(), null);
@@ -181,8 +181,8 @@ public final class Simulation {
   }
 
   /**
-   * Most founders have lost their data: the new group has to settle, and nodes with older data have
-   * to stop.
+   * After a second bootstrap, waits for the new group to converge and for nodes with old data to
+   * stop.
    */
   private void awaitNewGroup() {
     startsAnew = true;
@@ -215,8 +215,8 @@ public final class Simulation {
   }
 
   /**
-   * Followers of a leader that stood still until it was healed may yet elect another one, and so
-   * may those that a removed node has asked for votes. Then all come to rest once more.
+   * Waits for late elections, caused by a leader that was paused until healing or by a removed
+   * node, and then for convergence.
    */
   private boolean calm() {
     cluster.switchOffOutsiders();
@@ -226,9 +226,7 @@ public final class Simulation {
         && await(Invariant.PROGRESS, cluster::nodesDifferIn, world.nowNanos() + REST_NANOS);
   }
 
-  /**
-   * The cluster is at rest: it has to stay so, and then to show that it can still do everything.
-   */
+  /** Checks that the converged cluster stays idle, and then passes the liveness probes. */
   private boolean passesLivenessCheck() {
     LivenessCheck check = cluster.livenessCheck();
     if (!runUntil(world.nowNanos() + check.restNanos())) {
@@ -282,8 +280,8 @@ public final class Simulation {
     while (last != null) {
       if (world.nowNanos() >= deadline) {
         if (!startsAnew && !cluster.canRecover()) {
-          // A change of members that was under way went through, and counts on machines that are
-          // broken for good.
+          // A pending membership change has completed, and the new quorum needs permanently failed
+          // machines.
           return true;
         }
         cluster

@@ -1,4 +1,4 @@
-/** Running plans: one, many seeds, and what to say about a failure. */
+/** Runs plans and reports their failures. */
 @ApiStatus.Internal
 @NullMarked
 package io.raftoral.simulation.run;

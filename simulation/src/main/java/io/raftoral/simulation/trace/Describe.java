@@ -8,11 +8,11 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Messages in as few characters as carry the meaning, and faults in words. */
+/** Formats messages and faults for traces. */
 public final class Describe {
   private Describe() {}
 
-  /** Whatever a trace tells of. */
+  /** Formats the subject of a trace line. */
   public static String subject(@Nullable Object subject) {
     return switch (subject) {
       case Message message -> message(message);
@@ -21,10 +21,7 @@ public final class Describe {
     };
   }
 
-  /**
-   * Whether a person who looks for a cause can do without it: what a leader and its followers
-   * always say.
-   */
+  /** Whether this is a heartbeat or its response, which failure reports omit. */
   public static boolean isRoutine(@Nullable Object subject) {
     return subject instanceof Message.Heartbeat || subject instanceof Message.HeartbeatResponse;
   }
@@ -134,7 +131,6 @@ public final class Describe {
     return constant.name().toLowerCase(Locale.ROOT).replace('_', ' ');
   }
 
-  /** A message. */
   public static String message(Message message) {
     return switch (message) {
       case Message.AppendRequest m ->

@@ -7,9 +7,12 @@ import java.util.Locale;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The last lines of a run, or all of them, and a listener that sees them as they come. */
+/**
+ * Records the events of a run, either all or the most recent, and optionally passes them to a
+ * listener.
+ */
 public final class Trace {
-  /** Lines that are kept when not all are. */
+  /** The size of the ring buffer of recent lines. */
   public static final int RECENT = 512;
 
   private static final int COLUMN = 34;
@@ -40,7 +43,6 @@ public final class Trace {
     return new Trace(null, listener);
   }
 
-  /** Adds a line. */
   public void add(long atNanos, TraceLine.Kind kind, int node, int peer, @Nullable Object subject) {
     TraceLine line = new TraceLine(atNanos, kind, node, peer, subject);
     ring[(int) (count++ % RECENT)] = line;
@@ -64,9 +66,7 @@ public final class Trace {
     return lines;
   }
 
-  // ------------------------------------------------------------------------------------------- as text
-
-  /** Lines as text: the time, one column a node, and what happened under the node it happened on. */
+  /** Formats lines as a table, with the time and one column per node. */
   public static String columns(List<TraceLine> lines, int nodes) {
     StringBuilder text = new StringBuilder(String.format(Locale.ROOT, "%12s ", "ms"));
     for (int node = 1; node <= nodes; node++) {
@@ -120,7 +120,6 @@ public final class Trace {
    */
   public record TraceLine(long atNanos, Kind kind, int node, int peer, @Nullable Object subject) {
 
-    /** What a line is about. */
     public enum Kind {
       SEND,
       RECEIVE,

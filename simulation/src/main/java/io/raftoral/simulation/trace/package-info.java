@@ -1,4 +1,4 @@
-/** What happened, kept for a person: the last events as columns, and a whole run as a page. */
+/** Event traces, and their rendering as text columns or an HTML timeline. */
 @ApiStatus.Internal
 @NullMarked
 package io.raftoral.simulation.trace;

@@ -14,23 +14,23 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reference: carries out one branch of a {@link Program} without an engine, one operation after
- * the other, taking every outcome from the journal. Where the journal does not say what the program
- * does next, the run was wrong.
+ * The reference interpreter. It executes one branch of a {@link Program} sequentially, without an
+ * engine, and takes every outcome from the journal. A mismatch between the two means that the run
+ * was wrong.
  */
 final class BranchReplay {
   private final JournalWalk walk;
   private long variable;
   private final List<Long> list = new ArrayList<>();
 
-  /** As it is written: sorted by its keys, which have quotes. */
+  /** Sorted by quoted key, like the recorded JSON. */
   private final SortedMap<String, Long> map = new TreeMap<>();
 
   BranchReplay(JournalWalk walk) {
     this.walk = walk;
   }
 
-  /** What the branch returns; throws what it throws. */
+  /** Interprets the branch, and returns its result or throws its exception. */
   long run(String program) {
     for (int i = 0; i < program.length(); i++) {
       switch (program.charAt(i)) {
@@ -90,7 +90,7 @@ final class BranchReplay {
         case 'q' -> walk.see(!walk.take("version").value().equals("0"));
         case 'v' -> walk.see(walk.take("version").value());
         case '!' -> throw new Program.Declined();
-        // The rest is a run of its own; what ended here was ended from outside.
+        // The rest belongs to the next run, so this one can only have been ended externally.
         case '~' ->
             throw new ProgramCheck.Wrong(
                 "a run that goes on as another one ends as \"" + walk.next().kind() + '"');
@@ -106,7 +106,7 @@ final class BranchReplay {
 
   private String effect(long shown, boolean cancellable) {
     EffectLedger.Place place = walk.shows(shown);
-    // What is handled while the effect runs is not waited for.
+    // The output commit does not cover handlers that run during the effect.
     walk.commits();
     while (true) {
       walk.goesOn(place);
@@ -123,10 +123,7 @@ final class BranchReplay {
     }
   }
 
-  /**
-   * One that may run at most once. If it was begun, what became of it is to be said before anything
-   * else.
-   */
+  /** Replays an at-most-once effect. Once it has started, its outcome precedes a cancellation. */
   private String effectOnce(long shown) {
     EffectLedger.Place place = walk.shows(shown);
     while (walk.isShared() && !List.of("cancel", "effect").contains(walk.next().kind())) {
@@ -159,7 +156,7 @@ final class BranchReplay {
     }
   }
 
-  /** One whose attempts have a time-out together. */
+  /** Replays an effect with a total timeout across its attempts. */
   private String hurried(long shown) {
     long deadlineMs = walk.timeAt(walk.now()) + Program.TOTAL_TIMEOUT.toMillis();
     for (int attempt = 1; ; attempt++) {
@@ -176,8 +173,7 @@ final class BranchReplay {
   }
 
   /**
-   * An effect that may run at most once, which has a branch of its own where updates may come
-   * meanwhile.
+   * Replays an at-most-once effect, which has its own branch if updates may be handled meanwhile.
    */
   private String once(Function<BranchReplay, String> effect) {
     if (!walk.handles() || walk.isShared()) {
@@ -208,8 +204,8 @@ final class BranchReplay {
   }
 
   /**
-   * What decided the branches. If it was one of them, the others are waited for, and updates taken
-   * all the while.
+   * Returns what decided the join. If one branch did, the others are awaited while updates are
+   * handled.
    */
   private String joined() {
     String decidedBy = walk.awaitUndisturbed("join").value();
@@ -268,7 +264,7 @@ final class BranchReplay {
     }
   }
 
-  /** A request to end has to wait until this is done. */
+  /** Replays a compensation, which cannot be cancelled. */
   private void undo() {
     walk.see(outcome(effect(walk.seen(), false)));
   }

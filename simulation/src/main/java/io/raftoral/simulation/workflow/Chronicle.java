@@ -23,11 +23,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How every run has ended, as the first node had it that applied the end: under retention a run may
- * be gone before its client asks. Knows too which runs were removed, and that none was removed
- * before its time.
+ * Records how each run ended, as seen by the first node to apply its end, because retention may
+ * delete a run before its client reads the result. Also checks that no run is deleted early.
  *
- * <p>Read from what nodes write to their state stores.
+ * <p>It observes the writes to the nodes' state stores.
  */
 final class Chronicle {
   /** The end of a workflow. */
@@ -45,11 +44,7 @@ final class Chronicle {
   private long clockMs;
   private long applied;
 
-  /**
-   * An empty one.
-   *
-   * @param retentionMs how long runs are kept that are over, 0 for ever
-   */
+  /** Creates an empty archive. A retention of 0 keeps finished runs forever. */
   Chronicle(Report report, long retentionMs) {
     this.report = report;
     this.retentionMs = retentionMs;
@@ -59,9 +54,6 @@ final class Chronicle {
   boolean forgets() {
     return retentionMs > 0;
   }
-
-  // ------------------------------------------------------------------------------------- what
-  // nodes write
 
   /** A node is about to apply entries. */
   void applying(List<Committed> entries) {
@@ -109,7 +101,7 @@ final class Chronicle {
         "removed at " + clockMs + ": " + what);
   }
 
-  /** A node has applied entries: if it is the first, what has ended is looked at. */
+  /** Archives the runs that these entries have ended, if no other node has applied them yet. */
   void applied(List<Committed> entries, WorkflowEngine engine) {
     applied = Math.max(applied, entries.getLast().index());
     for (long run : fresh) {
@@ -126,7 +118,7 @@ final class Chronicle {
     fresh.clear();
   }
 
-  /** What a node has of the newest run of an id, which it has. */
+  /** Reads the newest run of an ID, which must exist on this node. */
   static Finished finished(WorkflowEngine engine, String id) {
     RunDescription run = Objects.requireNonNull(engine.views().describe(id));
     List<HistoryEntry> journal = new ArrayList<>();
@@ -139,10 +131,7 @@ final class Chronicle {
     return new Finished(run.summary(), run.input().substring(1, run.input().length() - 1), journal);
   }
 
-  // --------------------------------------------------------------------------------------- what is
-  // known
-
-  /** How the newest workflow of an id has ended that has, null if none has. */
+  /** Returns the latest end of a workflow with this ID, or null. */
   @Nullable Ending newest(String id) {
     List<Ending> known = endings.get(id);
     return known == null ? null : known.getLast();
@@ -168,7 +157,7 @@ final class Chronicle {
     return removed.containsKey(run);
   }
 
-  /** The ends of all workflows whose ids begin so. */
+  /** Returns the ends of all workflows with this ID prefix. */
   List<Ending> beginningWith(String prefix) {
     return endings.subMap(prefix, prefix + Character.MAX_VALUE).values().stream()
         .flatMap(List::stream)

@@ -101,9 +101,6 @@ final class DeploymentWorkload {
     world.after(nanos, World.NOBODY, EventKind.CLIENT, action);
   }
 
-  // ------------------------------------------------------------------------------------------
-  // deployments
-
   private List<Integer> nodesToRestart() {
     return IntStream.rangeClosed(1, cluster.nodes())
         .filter(node -> deployed.contains(node) != rollingForward)
@@ -207,8 +204,6 @@ final class DeploymentWorkload {
     phaseByIndex.put(index, phase);
     runs.values().forEach(run -> run.phases.add(phase));
   }
-
-  // ------------------------------------------------------------------------------------------------- runs
 
   /**
    * Whether a replica is expected to block: its run used the new build, and the node was rolled

@@ -17,9 +17,9 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The outside world: it sees every effect begin and end, remembers all of them, and knows what must
- * be true of them. Judged by what the nodes' disks and elections say, never by what an engine says
- * of itself.
+ * Simulates the external service that side effects call. It records the start and end of every
+ * effect, and checks them against the nodes' disks and elections, independently of what engines
+ * report.
  */
 final class EffectLedger {
   /**
@@ -30,10 +30,10 @@ final class EffectLedger {
   record Place(String branch, long position) {}
 
   /**
-   * One begin of an effect.
+   * One execution of a side effect.
    *
-   * @param known the last position of its branch that any node had applied then; 0 if this one need
-   *     not have been the only active one
+   * @param known the last position of its branch that any node had applied at its start; 0 if
+   *     leases cannot be trusted
    */
   record Call(
       EffectContext context,
@@ -65,19 +65,19 @@ final class EffectLedger {
   }
 
   /**
-   * How long a process that stood still may take to notice that its lease is over, and to interrupt
-   * its effects.
+   * How long a resumed process may take to notice that its lease is over, and to interrupt its
+   * effects.
    */
   private static final long RESUMED_NANOS = 200_000_000;
 
-  /** How long it may take from when an effect gets its token until it reaches the world. */
+  /** The maximum time from an effect's getting its fencing token until it calls the service. */
   private static final long TOKEN_NANOS = 100_000_000;
 
   /** How long a thread that was interrupted may take to notice. */
   private static final long NOTICE_NANOS = 1_000_000;
 
   /**
-   * What a workflow has done to the world.
+   * A workflow's calls to the service.
    *
    * @param calls in order
    * @param answers what they returned, as {@code run/place/value}
@@ -87,7 +87,7 @@ final class EffectLedger {
       this(new ArrayList<>(), new HashSet<>(), cooperativeRuns);
     }
 
-    /** Whether the world has answered {@code value} to the effect that began at {@code place}. */
+    /** Whether the service has returned {@code value} to the effect that began at {@code place}. */
     boolean answered(long run, Place place, String value) {
       return answers.contains(answer(run, place.branch() + place.position(), value));
     }
@@ -109,12 +109,12 @@ final class EffectLedger {
   private final Set<String> atMostOnce = new HashSet<>();
   private final Map<String, Seen> byWorkflow = new HashMap<>();
 
-  /** Effects that the world will not let happen any more. */
+  /** The keys of effects that the service rejects, because a verification has ruled them out. */
   private final Set<String> ruledOut = new HashSet<>();
 
   /**
-   * How far effects have come that take several steps, by their operation keys: as they said, and
-   * as was found later.
+   * The reported progress of multi-step effects, by operation key. {@code found} has the progress
+   * that later attempts read.
    */
   private final Map<String, Long> reported = new HashMap<>();
 
@@ -124,7 +124,7 @@ final class EffectLedger {
   /** What at-most-once effects have returned, by their keys. */
   private final Map<String, Long> outcomes = new HashMap<>();
 
-  /** What the keys of a run's effects begin with. */
+  /** The prefix of each run's effect keys. */
   private final Map<Long, String> prefixes = new HashMap<>();
 
   private final Set<String> clusters = new HashSet<>();
@@ -135,19 +135,16 @@ final class EffectLedger {
   private final Set<Long> handedOver = new HashSet<>();
   private final OwnerHistory owners;
 
-  /** Which version of the table of owners each node has applied since when. */
+  /** By node and time: the applied version of the owner table. */
   private final Map<Integer, TreeMap<Long, Long>> versions = new HashMap<>();
 
-  /**
-   * The newest token that the effects of a workflow have had; of all, as long as workflows have no
-   * owners.
-   */
+  /** The newest fencing token of each workflow. Without an owner table, all share the empty key. */
   private final Map<String, Long> newestTokens = new HashMap<>();
 
   /** The newest run of workflows that a client knows to be terminated. */
   private final Map<String, Long> terminated = new HashMap<>();
 
-  /** What the effects of workflows from the queue call. */
+  /** Checks the concurrency of the effects of queued workflows. */
   private final ServiceLoad service;
 
   private long newestValue;
@@ -155,9 +152,9 @@ final class EffectLedger {
   private long cut;
 
   /**
-   * An empty one.
+   * Creates an empty ledger.
    *
-   * @param leasesHold whether clocks are as good as a lease needs them to be
+   * @param leasesHold whether clock drift is within the tolerance of leases
    */
   EffectLedger(
       World world,
@@ -178,7 +175,7 @@ final class EffectLedger {
     return ++newestValue;
   }
 
-  /** Whether clocks are as good as leases need them to be. */
+  /** Whether clock drift is within the tolerance of leases. */
   boolean trustsLeases() {
     return leasesHold;
   }
@@ -188,7 +185,7 @@ final class EffectLedger {
     service.limits(limits);
   }
 
-  /** How many of them run on a node. */
+  /** Returns the number of running effects of queued workflows on a node. */
   long limitedOn(int node) {
     return running.stream()
         .filter(call -> call.node() == node && QueuedWork.isQueued(call.context().workflowId()))
@@ -205,23 +202,20 @@ final class EffectLedger {
     return calls;
   }
 
-  /**
-   * How many effects were cut short, by the death of their process or because it lost the right to
-   * run them.
-   */
+  /** Returns the number of effects that were interrupted by a crash or a loss of ownership. */
   long cut() {
     return cut;
   }
 
-  /** Everything a workflow has done to the world. */
+  /** Returns a workflow's calls to the service. */
   Seen seen(String workflowId) {
     return byWorkflow.computeIfAbsent(workflowId, id -> new Seen(journals.cooperativeRuns()));
   }
 
   /**
-   * An effect begins.
+   * Records and checks the start of an effect.
    *
-   * @param shown what its workflow has seen by now, as it tells the world
+   * @param shown a hash of all values that the workflow has observed so far
    */
   Call begin(EffectContext effect, int node, boolean once, long shown) {
     // The key ends in /run/branch.position; what comes before may hold anything.
@@ -340,14 +334,14 @@ final class EffectLedger {
   }
 
   /**
-   * A run calls its effects by one name, whichever release runs them; the cluster's id, which comes
-   * into it once, never changes.
+   * Checks that a run's effect keys keep their prefix across releases, and that the cluster ID in
+   * them never changes.
    */
   private void named(EffectContext effect, int node, long run) {
     String key = effect.operationKey();
     String prefix = key.substring(0, key.lastIndexOf("/" + run + "/"));
     String known = prefixes.putIfAbsent(run, prefix);
-    // One of them without the id, of runs of the first format.
+    // Two prefixes are valid, because runs of the first format have no cluster ID.
     boolean another = clusters.add(prefix.substring(0, prefix.indexOf('/'))) && clusters.size() > 2;
     if (known != null && !known.equals(prefix) || another) {
       cluster.violated(
@@ -358,7 +352,7 @@ final class EffectLedger {
     }
   }
 
-  /** What is true of an effect only as long as no other node can lead. */
+  /** Checks token order and mutual exclusion, which hold only if leases can be trusted. */
   private void beside(Call call) {
     String workflow = call.context().workflowId();
     long newestToken =
@@ -385,10 +379,7 @@ final class EffectLedger {
     }
   }
 
-  /**
-   * The leader of a term asks another node to take over: by then its effects are interrupted, and
-   * soon they are over.
-   */
+  /** Checks that a leader has interrupted its effects before it transfers leadership. */
   void handsOver(int node, long term) {
     if (owners.inForce()) {
       return;
@@ -415,15 +406,12 @@ final class EffectLedger {
     }
   }
 
-  /** An effect of several steps says how many are done. */
+  /** Records the progress of a multi-step effect. */
   void reports(EffectContext effect, long steps) {
     reported.merge(effect.operationKey(), steps, Math::max);
   }
 
-  /**
-   * An attempt of such an effect begins, and finds that {@code steps} are done already, which it
-   * returns.
-   */
+  /** Checks and returns the progress from which an attempt resumes. */
   long goesOn(EffectContext effect, int node, long steps) {
     long known = reported.getOrDefault(effect.operationKey(), 0L);
     long before = leasesHold ? found.getOrDefault(effect.operationKey(), 0L) : 0;
@@ -441,7 +429,7 @@ final class EffectLedger {
     return steps;
   }
 
-  /** A replica takes over what an effect has returned elsewhere. */
+  /** Checks that an outcome that a shadow replays came from the service. */
   void takenOver(int node, long value) {
     if (!values.contains(value)) {
       cluster.violated(
@@ -454,18 +442,13 @@ final class EffectLedger {
     terminated.merge(workflowId, run, Math::max);
   }
 
-  /** An effect's execution is over. */
   void end(Call call) {
     running.remove(call);
     endedNanos.put(call, world.nowNanos());
     service.ends(call);
   }
 
-  /**
-   * It has happened.
-   *
-   * @return what it returns
-   */
+  /** Performs an effect, and returns its unique result. */
   long happened(EffectContext effect) {
     long value = fresh();
     if (ruledOut.contains(effect.idempotencyKey())) {
@@ -484,12 +467,7 @@ final class EffectLedger {
     values.add(value);
   }
 
-  /**
-   * The workflow asks what became of an at-most-once effect. One that was cut short may have
-   * happened all the same.
-   *
-   * @param luck decides outcomes that are unknown
-   */
+  /** Verifies the outcome of an at-most-once effect. An interrupted one may still have happened. */
   Verified<Long> becameOf(EffectContext effect, SimRandom luck) {
     Long known = outcomes.get(effect.idempotencyKey());
     if (known != null) {
@@ -515,7 +493,7 @@ final class EffectLedger {
     cut++;
   }
 
-  /** An effect's execution was interrupted, as it took too long. */
+  /** Records that an effect has timed out. */
   void timedOut(Call call) {
     running.remove(call);
     endedNanos.put(call, world.nowNanos());
@@ -531,7 +509,7 @@ final class EffectLedger {
     }
   }
 
-  /** A process died, and what it was doing with it. */
+  /** Ends the effects of a process that has died. */
   void died(int node) {
     versions.remove(node);
     int before = running.size();

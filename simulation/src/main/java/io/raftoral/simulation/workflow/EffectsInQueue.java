@@ -24,20 +24,20 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a {@link QueueModel}, and a {@link HolderModel} of each process, what commands do to the
- * side effects of their queue.
+ * Feeds the permit commands and events of side effects to a {@link QueueModel}, and to each
+ * process's {@link HolderModel}.
  *
- * <p>A question passes from its process to its run when that falls asleep, and back to the process
- * that asks for the same effect when the run is awake. To the model it is the same one all the
- * while: so it has to keep its place in line.
+ * <p>A permit request moves from its process to its run when the run is suspended, and back to a
+ * process when the run resumes. The model treats it as one request, so it must keep its queue
+ * position.
  */
 final class EffectsInQueue {
-  /** How long a place waits for the code of a run that it has woken. */
+  /** How long a resumed run has to claim the permit that woke it. */
   private static final long CLAIMED_WITHIN_MS = 10_000;
 
   private static final long NOT_GIVEN = Long.MAX_VALUE;
 
-  /** A side effect's question for a place. */
+  /** A side effect's request for a permit. */
   private static final class Question {
     private final String id;
     private final QueueEntry entry;
@@ -45,7 +45,7 @@ final class EffectsInQueue {
     private long givenMs = NOT_GIVEN;
     private long passes;
 
-    /** The run that keeps it, while one does. */
+    /** The suspended run that holds the request, if any. */
     private long run;
 
     private Question(String id, QueueEntry entry, String effect) {
@@ -60,16 +60,16 @@ final class EffectsInQueue {
   private final Function<RunInfo, List<Long>> turnsOf;
   private final Map<Holder, HolderModel> holders = new LinkedHashMap<>();
 
-  /** By who has them, and by number. Those that runs keep are {@link Holder#NOBODY}'s. */
+  /** Requests by holder and number. Those of suspended runs belong to {@link Holder#NOBODY}. */
   private final Map<Holder, TreeMap<Long, Question>> questions = new HashMap<>();
 
   private final Set<Long> asleep = new HashSet<>();
   private long asked;
 
   /**
-   * Of the one queue in which side effects wait.
+   * Creates the check for the queue that limits side effects.
    *
-   * @param turnsOf under which numbers the state has the turns that a run keeps
+   * @param turnsOf returns the stored request numbers of a suspended run
    */
   EffectsInQueue(QueueModel model, Report report, Function<RunInfo, List<Long>> turnsOf) {
     this.model = model;
@@ -82,7 +82,7 @@ final class EffectsInQueue {
     holders.values().forEach(holder -> holder.checkOverdue(nowMs, ledMs, keptForMs()));
   }
 
-  /** In how many places the newest process of a node may run side effects. */
+  /** Returns the number of permits that a node's newest process may use. */
   long usable(int node) {
     return holders.keySet().stream()
         .filter(holder -> holder.node() == node)
@@ -112,10 +112,7 @@ final class EffectsInQueue {
     }
   }
 
-  // ----------------------------------------------------------------------------------------------
-  // commands
-
-  /** Nothing else here knows how commands for places are encoded. */
+  /** Decodes a permit command. Only this method depends on the encoding. */
   private void request(WorkflowProto.Command command, List<Applied> events, long nowMs) {
     if (command.hasAskPlace()) {
       WorkflowProto.AskPlace ask = command.getAskPlace();
@@ -209,7 +206,7 @@ final class EffectsInQueue {
       returns(answer.holder(), List.of(answer.number()));
       return;
     }
-    // A place that was given to a run is told once more, to the process that claims it.
+    // A grant to a suspended run is reported again to the process that claims it.
     if (question.givenMs == NOT_GIVEN) {
       model.lends(question.id, answer.reuse());
       model.begins(question.id, now.groupMs());
@@ -225,9 +222,6 @@ final class EffectsInQueue {
           "run " + question.run + " sleeps on");
     }
   }
-
-  // --------------------------------------------------------------------------------- turns that
-  // runs keep
 
   private void sleeps(RunInfo run, WorkflowProto.Rest rest) {
     asleep.add(run.run());
@@ -256,7 +250,8 @@ final class EffectsInQueue {
   }
 
   /**
-   * Takes the turn from a run that it has kept for such a question; null if it has none, or sleeps.
+   * Removes and returns the run's matching request. Returns null if there is none, or if the run is
+   * still suspended.
    */
   private @Nullable Question claim(long run, Question question) {
     List<Long> fitting =

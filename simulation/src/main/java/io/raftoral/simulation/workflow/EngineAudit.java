@@ -16,8 +16,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an engine says of itself when all workflows have ended: its counters, its lists and its
- * digest have to fit to each other, to what the other nodes say, and to what clients were told.
+ * Audits an engine after all workflows have ended. Its counters, run lists and digest must agree
+ * with each other, with the other nodes, and with the clients' results.
  */
 final class EngineAudit {
   private static final int PAGE_SIZE = 7;

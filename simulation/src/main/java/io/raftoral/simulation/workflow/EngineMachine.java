@@ -15,17 +15,19 @@ import io.raftoral.workflow.engine.quarantine.CrashStore;
 import java.util.List;
 
 /**
- * The production engine of one life of a process, on a simulated state store. Batches of entries
- * are handed to it whole or in pieces, as the seed decides: how they are cut must make no
- * difference.
+ * The production engine of one process generation, on a simulated state store. Batches of entries
+ * are split at random, which must not affect the result.
  */
 public final class EngineMachine implements StateMachine {
   private static final double CUT_CHANCE = 0.3;
 
-  /** Otherwise the engine writes when it wants to, mostly when a thread reads. */
+  /**
+   * The chance of writing applied state immediately. Otherwise the engine writes lazily, usually on
+   * a read.
+   */
   private static final double AT_ONCE_CHANCE = 0.3;
 
-  /** Told of what is applied. */
+  /** Receives the state machine's events. */
   public interface Observer {
     /**
      * An entry was applied.
@@ -50,10 +52,10 @@ public final class EngineMachine implements StateMachine {
   private final SimRandom random;
   private final Observer observer;
 
-  /** What is being received, or was last. */
+  /** The snapshot that was staged most recently. */
   private SnapshotMetadata staged = SnapshotMetadata.EMPTY;
 
-  /** An engine on what the disk has. */
+  /** Opens an engine on the disk's current state. */
   public EngineMachine(
       int node,
       EngineSetup setup,
@@ -94,17 +96,16 @@ public final class EngineMachine implements StateMachine {
   }
 
   /**
-   * Others may have a turn after a read, unless it is the applier's: no thread waits for a lock
-   * here.
+   * Allows preemption after a read, except for the applier: simulated threads must not block on its
+   * lock.
    */
-  @SuppressWarnings("NullAway") // the engine reads while it is made
+  @SuppressWarnings("NullAway") // the engine's constructor reads
   private void looked(byte[] key) {
     if (engine == null || !engine.isCurrentThreadApplying()) {
       runtime.looked(key);
     }
   }
 
-  /** The engine itself, for requests. */
   public WorkflowEngine engine() {
     return engine;
   }
@@ -114,12 +115,10 @@ public final class EngineMachine implements StateMachine {
     return state.keysOfWork();
   }
 
-  /** Its threads and timers. */
   public SimRuntime runtime() {
     return runtime;
   }
 
-  /** Gives the engine its group. */
   public void bind(Group group) {
     engine.bind(group);
   }
@@ -173,7 +172,7 @@ public final class EngineMachine implements StateMachine {
 
   @Override
   public void restore(SnapshotStaging staging) {
-    // What the engine has yet to write is not of the snapshot.
+    // Flush the engine's buffered writes, which do not belong to the snapshot.
     engine.view().close();
     state.next(staged.index());
     state.restoring(true);

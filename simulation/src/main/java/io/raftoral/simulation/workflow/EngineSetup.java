@@ -13,12 +13,12 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What the engines of a cluster are made of, and who is told of what they do. */
+/** Configures a cluster's engines and receives their events. */
 public interface EngineSetup {
-  /** How a node's engine is configured in this life of its process. */
+  /** Returns the engine configuration for a node's new process. */
   EngineConfig config(int node, SimRandom random);
 
-  /** What it can run. */
+  /** Returns the workflow types of a node's new process. */
   List<WorkflowType<?, ?>> types(int node, SimRuntime runtime);
 
   /**
@@ -34,7 +34,6 @@ public interface EngineSetup {
     return Map.of();
   }
 
-  /** Told of what it does. */
   NodeListener listener(int node);
 
   /** Where a node records its crashes; null if it does not. */
@@ -42,18 +41,16 @@ public interface EngineSetup {
     return null;
   }
 
-  /** Which threads it runs on. */
   EngineThreads.Kind threads();
 
   /**
-   * How likely others have their turn where a thread of a node has looked at applied state, in this
-   * life of its process.
+   * Returns the probability that a new process's threads are preempted after reading applied state.
    */
   default double overtaken(SimRandom random) {
     return 0;
   }
 
-  /** Whether clocks may be set while somebody waits for a moment on them. */
+  /** Whether wall clocks may jump while a timer is pending. */
   default boolean clocksAreSet() {
     return true;
   }
@@ -62,8 +59,8 @@ public interface EngineSetup {
   default void applying(int node, List<Committed> entries) {}
 
   /**
-   * Whether their records have to be {@linkplain #recordWritten written} before anything else
-   * follows from them.
+   * Whether the records of these entries must be {@linkplain #recordWritten written} before the
+   * engine reacts to them.
    */
   default boolean watchesWrites(List<Committed> entries) {
     return true;
@@ -85,8 +82,8 @@ public interface EngineSetup {
   /**
    * A node has written or removed a record of a run.
    *
-   * @param before what it had there, null if nothing
-   * @param value what it has there, null if nothing
+   * @param before the previous value, or null
+   * @param value the new value, or null for a deletion
    */
   default void recordWritten(
       int node, StateKey key, byte @Nullable [] before, byte @Nullable [] value) {}

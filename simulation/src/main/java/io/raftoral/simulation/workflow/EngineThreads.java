@@ -4,15 +4,16 @@ import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import java.util.Arrays;
 
 /**
- * Gives threads their turns, one at a time, in an order that events decide.
+ * Runs engine threads one at a time, in an order that the event queue determines.
  *
- * <p>Two implementations do the same, event for event: {@link ScheduledThreads} runs virtual threads on the simulator's
- * own thread, which needs a constructor of the JDK that is not public; {@link HandedOverThreads} hands a baton from
- * thread to thread, which any JDK can do, at a third of the speed. Runs with either have the same hash.
+ * <p>Both implementations produce the same events and trace hash. {@link ScheduledThreads} runs
+ * virtual threads on the simulator's thread, which needs a non-public JDK constructor. {@link
+ * HandedOverThreads} passes control from thread to thread, which works on any JDK at a third of the
+ * speed.
  */
 public sealed interface EngineThreads permits ScheduledThreads, HandedOverThreads {
 
-  /** Plans the next turn of a thread. */
+  /** Schedules a thread's next turn, in which it runs until it parks. */
   @FunctionalInterface
   interface Turns {
     /** Runs {@code turn} as an event of its own, soon; never, if the process has died by then. */
@@ -21,9 +22,9 @@ public sealed interface EngineThreads permits ScheduledThreads, HandedOverThread
 
   /** Where the threads come from. */
   enum Kind {
-    /** The simulator's own scheduler under virtual threads. */
+    /** Virtual threads on the simulator's own scheduler. */
     SCHEDULED,
-    /** A baton between virtual threads of the JDK's scheduler. */
+    /** Virtual threads on the JDK's scheduler, with an explicit handoff of control. */
     HANDED_OVER;
 
     /** The faster of those that this JVM allows. */
@@ -47,13 +48,16 @@ public sealed interface EngineThreads permits ScheduledThreads, HandedOverThread
   /** The thread whose turn it is. */
   EngineRuntime.EngineThread current();
 
-  /** Ends the turn of the calling thread until it is woken or interrupted; at once, if it was before. */
+  /**
+   * Parks the calling thread until it is woken or interrupted. Returns immediately if that has
+   * already happened.
+   */
   void park();
 
-  /** Ends the turn of the calling thread, which gets another one soon, whether it is woken or not. */
+  /** Yields to other threads. */
   void pause();
 
-  /** Where a thread is, without the runtime: whoever parks there is where it was parked from. */
+  /** Returns a thread's stack trace without the simulator's frames. */
   static StackTraceElement[] shown(Thread thread) {
     return Arrays.stream(thread.getStackTrace())
         .filter(frame -> !frame.getClassName().startsWith(SimRuntime.class.getName()))

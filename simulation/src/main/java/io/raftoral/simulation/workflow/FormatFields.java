@@ -20,12 +20,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which fields commands and records may have in a format of the group: those of the release that
- * brought it. Releases ignore a field that they do not know, so one that comes too early makes
- * nodes differ, and nothing else says so.
+ * The protobuf fields that each cluster format allows in commands and records. Older releases
+ * ignore unknown fields, so using one too early would make nodes diverge silently.
  *
- * <p>The resource of each format has a line for each message, with its name and the numbers of its
- * fields.
+ * <p>Each format's resource has one line per message, with its name and field numbers.
  */
 final class FormatFields {
   private static final List<Map<String, Set<Integer>>> BY_FORMAT =
@@ -54,7 +52,7 @@ final class FormatFields {
     }
   }
 
-  /** A field that the message has, and should not have in this format; null if there is none. */
+  /** Returns a field of the message that this format does not allow, or null. */
   static @Nullable String tooEarly(int format, Message message) {
     return format > BY_FORMAT.size() ? null : strange(BY_FORMAT.get(format - 1), message);
   }
@@ -83,7 +81,7 @@ final class FormatFields {
     return null;
   }
 
-  /** The same of what is stored under a key. */
+  /** Returns a field of a stored record that this format does not allow, or null. */
   static @Nullable String tooEarly(int format, StateKey key, byte[] value) {
     if (key.isId() && format < Format.THIRD && value.length != Long.BYTES) {
       return "more than the number of a run";

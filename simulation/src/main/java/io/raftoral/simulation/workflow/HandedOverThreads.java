@@ -11,16 +11,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Virtual threads of the JDK's own scheduler, of which only the one that holds the baton runs: the thread that gives a
- * thread its turn waits until the thread has given the baton back. Needs nothing that is not public.
+ * Runs virtual threads on the JDK's scheduler, one at a time, using only public APIs. The simulator
+ * hands a semaphore (the baton) to a thread, and waits until the thread returns it.
  *
- * <p>Keeps the book that the JDK keeps for {@link ScheduledThreads}: a thread that waits for its turn, or has it, takes
- * a wake-up as a permit for its next {@link #park}.
+ * <p>Parking behaves as in {@link ScheduledThreads}: waking a runnable or running thread gives it a
+ * permit for its next {@link #park}.
  */
 final class HandedOverThreads implements EngineThreads {
   private static final Logger LOG = LoggerFactory.getLogger(HandedOverThreads.class);
 
-  /** Side effects that may block take their time. */
+  /** Generous, because side effects may be allowed to block. */
   private static final long PATIENCE_MS = 10_000;
 
   private final Turns turns;
@@ -28,14 +28,17 @@ final class HandedOverThreads implements EngineThreads {
   private final Consumer<String> told;
   private @Nullable BatonThread running;
 
-  /** What a test was told that waited no more for a thread. It has the baton for good, so nothing runs after it. */
+  /**
+   * The failure message if the test stopped waiting for a thread. That thread keeps the baton, so
+   * no other can run.
+   */
   private @Nullable String lost;
 
   HandedOverThreads(Turns turns) {
     this(turns, PATIENCE_MS, LOG::warn);
   }
 
-  /** Tells of threads that do not give the baton back for so long, in real time. */
+  /** Creates a scheduler that warns of threads that keep the baton for this long, in real time. */
   HandedOverThreads(Turns turns, long patienceMs, Consumer<String> told) {
     this.turns = turns;
     this.patienceMs = patienceMs;
@@ -113,10 +116,13 @@ final class HandedOverThreads implements EngineThreads {
     }
 
     private String waitingAt(String place) {
-      return "the simulated cluster waits for " + Objects.requireNonNull(thread).getName() + ", which loops or blocks at " + place;
+      return "the simulated cluster waits for "
+          + Objects.requireNonNull(thread).getName()
+          + ", which loops or blocks at "
+          + place;
     }
 
-    /** Where code is that nobody knows from the JDK; empty if that does not show. */
+    /** Returns the topmost stack frame outside the JDK, or an empty string. */
     private String place() {
       return Arrays.stream(stackTrace())
           .filter(each -> !each.getClassName().startsWith("java."))
@@ -126,9 +132,9 @@ final class HandedOverThreads implements EngineThreads {
     }
 
     /**
-     * Waits for so long that whoever looks at a test that hangs has to be told why.
+     * Waits for the baton, and returns false when it is time to warn.
      *
-     * @throws AssertionError if the test is interrupted, as it is by a time-out
+     * @throws AssertionError if the test is interrupted, for example by its timeout
      */
     private boolean hasReturned() {
       try {

@@ -16,16 +16,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * I9 as far as it concerns journals: the same on every node, without gaps, never written over, and
- * written by those who may.
+ * Checks the journal part of I9: journals are equal on all nodes, have no gaps, are never
+ * overwritten, and have only valid authors.
  *
- * <p>Who may are the rules Fence and Chain of decision 0006, written down a second time. An outcome
- * stands in an entry of the very term in which it was computed, or under the present epoch of its
- * run where workflows have owners; and it continues what its author knew: either everything before
- * it was read from the journal, or the outcome before it is the author's own.
+ * <p>The Fence and Chain rules of decision 0006 are reimplemented here. Fence: an outcome is
+ * committed in the term in which it was computed or, with an owner table, under its run's current
+ * epoch. Chain: its author has either read all earlier outcomes from the journal, or written the
+ * preceding one.
  *
- * <p>Read from the bytes of the log and of the state store. Each entry is judged once, on the first
- * node that applies it.
+ * <p>The checks decode the log and the state store. Each entry is checked once, on the first node
+ * that applies it.
  */
 final class JournalChecks {
   private static final int FORK_BYTES = 2 * Integer.BYTES;
@@ -43,7 +43,7 @@ final class JournalChecks {
   private final Map<Branch, Long> lastOf = new HashMap<>();
   private final Map<Place, WorkflowProto.By> authors = new HashMap<>();
 
-  /** What was proposed for each place, whether it was accepted or not. */
+  /** All proposed outcomes, including rejected ones. */
   private final Set<Proposed> proposed = new HashSet<>();
 
   private final Set<Long> cooperativeRuns = new HashSet<>();
@@ -51,10 +51,10 @@ final class JournalChecks {
   private long newestProgram;
 
   /**
-   * Of a cluster without journals.
+   * Creates the checks for an empty cluster.
    *
-   * @param order is told what the log has
-   * @param owners knows who owns workflows at the place of the log that is read
+   * @param order receives the log indexes of requests and outcomes
+   * @param owners the owner table as of the entry that is being checked
    */
   JournalChecks(Report report, LogOrder order, OwnerHistory owners) {
     this.report = report;
@@ -96,10 +96,7 @@ final class JournalChecks {
     }
   }
 
-  /**
-   * A node has written a record: outcomes of one position or of several, whose last one the key
-   * names.
-   */
+  /** Checks a written journal record, which holds one or more positions. The key names the last. */
   void written(int node, StateKey key, byte @Nullable [] before, byte[] value) {
     long run = key.run();
     long last = key.position();
@@ -144,7 +141,7 @@ final class JournalChecks {
     }
   }
 
-  /** A command was applied, and all is written that came of it. */
+  /** Checks a command after its state changes have been written. */
   void read(int node, Committed entry, WorkflowProto.Command command) {
     if (command.hasStart()) {
       order.started(command.getStart().getWorkflowId(), entry.index());
@@ -161,7 +158,7 @@ final class JournalChecks {
     WorkflowProto.By by = outcomes.getBy();
     Place place = new Place(outcomes.getRun().getRun(), outcomes.getBranch(), outcomes.getFirst());
     if (command.hasCheckpoint() && !proposed.add(new Proposed(place, by))) {
-      // It would be refused, and its thread built anew for nothing.
+      // The duplicate would be rejected, which needlessly rebuilds its thread.
       report.violated(
           Invariant.PROPOSALS,
           node,
@@ -169,7 +166,7 @@ final class JournalChecks {
           "position " + place.position() + " of run " + place.run() + " is there again, by " + by);
     }
     if (!command.hasCheckpoint() || !Objects.equals(by, authors.get(place))) {
-      // Something else, or it was rejected: no position is written twice.
+      // Not a checkpoint, or a rejected one.
       return;
     }
     order.filled(
@@ -204,7 +201,9 @@ final class JournalChecks {
     }
   }
 
-  /** Whose outcome is before this one; a branch goes on from where it was forked. */
+  /**
+   * Returns the author of the preceding outcome, which is the fork for a branch's first position.
+   */
   private WorkflowProto.@Nullable By authorBefore(Place place) {
     if (place.position() > 1) {
       return authors.get(new Place(place.run(), place.branch(), place.position() - 1));

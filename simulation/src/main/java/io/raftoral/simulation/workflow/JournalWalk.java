@@ -10,12 +10,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way along one branch's journal, as the code has gone that wrote it: it waits, handles what
- * came meanwhile, hears that it is to end. An entry that cannot stand where it stands is a fault of
- * the run.
+ * Reads one branch's journal in step with the reference interpreter, including its waits, handlers
+ * and cancellation. An unexpected entry means that the run was wrong.
  */
 final class JournalWalk {
-  /** The branch learned that it is to end. */
+  /** The branch has observed a cancellation. */
   static final class Cancelled extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -24,7 +23,7 @@ final class JournalWalk {
     }
   }
 
-  /** The journal ends here, from outside. */
+  /** The run was terminated or timed out here. */
   static final class Stopped extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -46,8 +45,7 @@ final class JournalWalk {
   private long latestMs;
   private long updates;
 
-  // The newest of each kind that came, by their numbers: a run before may have taken the first
-  // ones.
+  // The numbers of the last received messages. An earlier run may have received the first ones.
   private long lastSignal;
   private long lastNote;
   private long lastUpdate;
@@ -68,7 +66,7 @@ final class JournalWalk {
   HistoryEntry next() {
     HistoryEntry entry = journals.peek(label);
     if (entry == null) {
-      // The journals of branches end anywhere if the run does.
+      // A branch's journal may end anywhere when its run ends.
       throw new Stopped("cut short");
     }
     if (Journals.STOPS.contains(entry.kind())) {
@@ -94,7 +92,7 @@ final class JournalWalk {
     return entry;
   }
 
-  /** Where the journal of a branch begins that was forked at {@code fork}. */
+  /** Returns a reader at the start of a branch of {@code fork}. */
   JournalWalk branch(HistoryEntry fork, int number) {
     return new JournalWalk(journals, label + fork.position() + "." + number + ".", seen, latestMs);
   }
@@ -113,12 +111,12 @@ final class JournalWalk {
     return "branch " + label;
   }
 
-  /** What was seen so far. */
+  /** Returns the hash of all values observed so far. */
   long seen() {
     return seen;
   }
 
-  /** How many updates were taken. */
+  /** Returns the number of accepted updates. */
   long updates() {
     return updates;
   }
@@ -128,12 +126,15 @@ final class JournalWalk {
     return journals.passed(label);
   }
 
-  /** An effect is called here, and shown a value. */
+  /** Records that an effect starts at the branch's next position, with this hash as its input. */
   EffectLedger.Place shows(long shown) {
     return journals.shows(label, shown);
   }
 
-  /** The effect at {@code place} goes on here. */
+  /**
+   * Records that the next position may hold the outcome of the effect that started at {@code
+   * place}. Handlers may have run in between.
+   */
   void goesOn(EffectLedger.Place place) {
     journals.goesOn(place);
   }
@@ -153,12 +154,12 @@ final class JournalWalk {
     journals.passesOver(label, applied, WorkflowRequests.END);
   }
 
-  /** Whoever waits, or calls an effect, does so when all before it is applied. */
+  /** Marks all earlier positions as applied, which a wait or an effect requires. */
   void commits() {
     applied = length();
   }
 
-  /** The branch is about to go on with something else than what has a handler. */
+  /** Records that the branch continues without running a handler. */
   void nothingToHandle() {
     if (handles()) {
       journals.passesOver(label, applied, WorkflowRequests.updateId(lastUpdate + 1));
@@ -166,7 +167,7 @@ final class JournalWalk {
     }
   }
 
-  /** Likewise, though it waits or looks for a signal. */
+  /** Records that the branch waits or polls for a signal, and receives none. */
   void noSignal() {
     if (label.isEmpty()) {
       journals.passesOver(label, applied, WorkflowRequests.signalId(lastSignal + 1));
@@ -178,14 +179,14 @@ final class JournalWalk {
   }
 
   /**
-   * Waits as the code does: updates are taken until one of {@code ends} comes, or {@code enough}
-   * have: null then.
+   * Replays a wait, handling messages until an entry of a kind in {@code ends}. Returns null if the
+   * update count reaches {@code enough} first.
    */
   @Nullable HistoryEntry await(long enough, String... ends) {
     List<String> awaited = List.of(ends);
     while (updates < enough) {
       if (!awaited.contains("child-end")) {
-        // The end of a child may be taken while what was before it is still on its way.
+        // A child's end may be recorded while earlier outcomes are still in flight.
         commits();
       }
       cancellable();
@@ -205,7 +206,7 @@ final class JournalWalk {
     return null;
   }
 
-  /** Waits as the code does where a request to end has to wait. */
+  /** Replays a wait that defers cancellation. */
   HistoryEntry awaitUndisturbed(String end) {
     while (!next().kind().equals(end)) {
       handled();
@@ -217,7 +218,7 @@ final class JournalWalk {
     return take(end);
   }
 
-  /** The signal that is there, null if none is. */
+  /** Replays a poll, and returns the signal or null. */
   @Nullable HistoryEntry poll() {
     if (isReceived(next())) {
       return received();
@@ -227,7 +228,7 @@ final class JournalWalk {
     return null;
   }
 
-  /** Whether it is a signal that the program asks for, and has no handler. */
+  /** Whether the entry is a signal that the program receives explicitly, without a handler. */
   private static boolean isReceived(HistoryEntry entry) {
     return entry.kind().equals("signal") && entry.name().equals(Program.SIGNAL);
   }
@@ -270,7 +271,7 @@ final class JournalWalk {
     journals.answered(Long.parseLong(update.value()), answer.value());
   }
 
-  /** Whether this branch takes updates. */
+  /** Whether this branch runs handlers. */
   boolean handles() {
     return label.isEmpty();
   }
@@ -298,7 +299,7 @@ final class JournalWalk {
     return ms;
   }
 
-  /** Sets a timer; returns when it is over. */
+  /** Replays the start of a timer, and returns its deadline. */
   long timer(Duration duration) {
     HistoryEntry set = take("timer-set");
     long deadlineMs = timeAt(set);
@@ -319,7 +320,7 @@ final class JournalWalk {
     fired(await("timer-fired"), deadlineMs);
   }
 
-  /** Whether it was the timer that came, which must not be early. */
+  /** Returns whether the entry is a fired timer, and checks that it is not early. */
   boolean fired(HistoryEntry came, long deadlineMs) {
     if (!came.kind().equals("timer-fired")) {
       return false;

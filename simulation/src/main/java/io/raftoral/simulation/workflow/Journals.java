@@ -9,11 +9,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The journals of a run's branches, each read from its beginning to its end, and what was learned
- * on the way.
+ * The journals of a run's branches, with a read cursor for each, and the facts collected while
+ * replaying them.
  */
 final class Journals {
-  /** How journals end that do not end by themselves. */
+  /** The entry kinds that end a run externally. */
   static final Set<String> STOPS = Set.of("terminated", "timed-out");
 
   private final Map<String, List<HistoryEntry>> entries = new HashMap<>();
@@ -29,7 +29,7 @@ final class Journals {
   private final List<PassedOver> passedOver = new ArrayList<>();
 
   /**
-   * A branch went on at a position as if a request had not come.
+   * A branch continued at a position as if a request had not arrived.
    *
    * @param known the last position of the branch that was applied when it did; 0 if that is not
    *     known
@@ -92,7 +92,7 @@ final class Journals {
     next.merge(branch, 1, Integer::sum);
   }
 
-  /** The last position of a branch that was passed; 0 if none was. */
+  /** Returns the last position of a branch that was read, or 0. */
   long passed(String branch) {
     int count = next.getOrDefault(branch, 0);
     return count == 0 ? 0 : entries.getOrDefault(branch, List.of()).get(count - 1).position();
@@ -102,10 +102,7 @@ final class Journals {
     return peek(branch) == null;
   }
 
-  /**
-   * At the next position of a branch an effect begins, to which the world is shown what was seen
-   * before.
-   */
+  /** Records that an effect starts at the branch's next position, with this hash as its input. */
   EffectLedger.Place shows(String branch, long seen) {
     EffectLedger.Place place = new EffectLedger.Place(branch, passed(branch) + 1);
     shown.put(place, seen);
@@ -120,8 +117,8 @@ final class Journals {
   }
 
   /**
-   * The next position may have the outcome of an effect that began at {@code place}, before what
-   * was handled since.
+   * Records that the next position may hold the outcome of the effect that started at {@code
+   * place}. Handlers may have run in between.
    */
   void goesOn(EffectLedger.Place place) {
     EffectLedger.Place here = next(place.branch());
@@ -139,12 +136,12 @@ final class Journals {
     return done.getOrDefault(place, place);
   }
 
-  /** What the world may have been shown, by the place of the effect. */
+  /** Returns the expected input of each effect, by position. */
   Map<EffectLedger.Place, Long> shown() {
     return shown;
   }
 
-  /** At the next position, a branch does what it would not do if a request had come. */
+  /** Records that the branch's next position is valid only if this request had not arrived. */
   void passesOver(String branch, long known, String requestId) {
     if (known > 0) {
       passedOver.add(new PassedOver(branch, next(branch).position(), known, requestId));
@@ -161,7 +158,7 @@ final class Journals {
         answers.put(update, answer) == null, "update " + update + " was taken twice");
   }
 
-  /** What the run has answered to updates, by the value that came with them. */
+  /** Returns the results of updates, by argument. */
   Map<Long, String> answers() {
     return answers;
   }

@@ -3,31 +3,31 @@ package io.raftoral.simulation.workflow;
 import io.raftoral.simulation.workflow.ProgramCheck.Origin;
 
 /**
- * Which runs of a workflow id its client has to do with. Under retention an id begins another life some time after its end,
- * and in each life an operator may restart a run, so that another one goes on from it. Nodes that lag, and answers that are
- * late, tell of runs that are past.
+ * Tracks which runs of a workflow ID are current for its client. After retention has deleted a run,
+ * its ID may start a new <i>generation</i>, and in each generation an operator may restart the run.
+ * Lagging nodes and late responses may still report superseded runs.
  */
 final class Lives {
   private int number = 1;
   private long lastBefore;
   private Origin origin = Origin.NONE;
 
-  /** How many there were, the present one included. */
+  /** Returns the current generation's number, from 1. */
   int number() {
     return number;
   }
 
-  /** What the present run goes on from, or is to. */
+  /** Returns the source of the current or requested restart. */
   Origin origin() {
     return origin;
   }
 
-  /** Whether a run was over when the present life began, or was restarted. */
+  /** Whether a run belongs to an earlier generation, or was restarted. */
   boolean isPast(long run) {
     return run <= Math.max(lastBefore, origin.run());
   }
 
-  /** The id was free again, and begins another life. */
+  /** Starts a new generation, because the ID was reused. */
   void next(long last) {
     number++;
     lastBefore = last;
@@ -40,10 +40,10 @@ final class Lives {
   }
 
   /**
-   * The run that was to be restarted is removed, and the outcome of the request is unknown.
+   * Resolves a restart request with an unknown outcome, after its source run was deleted.
    *
-   * @param newest run of the id that has begun on any node
-   * @return whether it was restarted in time; otherwise it never will be
+   * @param newest the ID's newest run on any node
+   * @return whether the restart took effect; if not, it never will
    */
   boolean wasRestarted(long newest) {
     boolean restarted = newest > origin.run();

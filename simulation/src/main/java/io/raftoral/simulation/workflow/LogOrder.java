@@ -5,9 +5,9 @@ import java.util.Map;
 import java.util.TreeSet;
 
 /**
- * Where in the log requests were accepted and positions of journals filled. What a thread computes after it has seen a
- * position applied, it computes knowing everything that stands before that in the log, whichever node leads and however
- * this one came by its state: so a request that stands there has to be heard.
+ * Records the log indexes of requests and journal positions. A thread that has seen a position
+ * applied must also observe every request before it in the log, regardless of failovers and
+ * snapshots.
  */
 final class LogOrder {
   /** Stands for what did not happen. */
@@ -21,19 +21,22 @@ final class LogOrder {
   private final Map<Request, TreeSet<Long>> requests = new HashMap<>();
   private final Map<Position, Long> positions = new HashMap<>();
 
-  /** A client has asked for a workflow to start. */
+  /** Records a start request. */
   void started(String workflowId, long index) {
     starts.computeIfAbsent(workflowId, any -> new TreeSet<>()).add(index);
   }
 
-  /** Where the workflow was asked for last before {@code index}; what stands before that was for another of its id. */
+  /**
+   * Returns the index of the last start request before {@code index}. Earlier requests belong to a
+   * previous use of the ID.
+   */
   long begun(String workflowId, long index) {
     TreeSet<Long> known = starts.get(workflowId);
     Long last = known == null ? null : known.lower(index);
     return last == null ? 0 : last;
   }
 
-  /** A request stands in the log. */
+  /** Records a signal, update or cancellation. */
   void requested(String workflowId, String requestId, long index) {
     requests.computeIfAbsent(new Request(workflowId, requestId), any -> new TreeSet<>()).add(index);
   }
@@ -45,14 +48,14 @@ final class LogOrder {
     }
   }
 
-  /** Where a request to a workflow stands first behind {@code after}, {@link #NEVER} if it does not. */
+  /** Returns a request's first index above {@code after}, or {@link #NEVER}. */
   long request(String workflowId, String requestId, long after) {
     TreeSet<Long> known = requests.get(new Request(workflowId, requestId));
     Long first = known == null ? null : known.higher(after);
     return first == null ? NEVER : first;
   }
 
-  /** Where a position was filled, 0 if that is not known. */
+  /** Returns the log index that wrote a position, or 0 if unknown. */
   long position(long run, String branch, long position) {
     return positions.getOrDefault(new Position(run, branch, position), 0L);
   }

@@ -19,24 +19,32 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the queues of the profile {@code queues} busy until the cluster is healed. Then every workflow has to end, and every place has to
- * be free. {@link QueueWatch} and {@link ServiceLoad} judge what happens meanwhile.
+ * Keeps the queues of the {@code queues} profile busy until the cluster is healed. Then every
+ * workflow must end and every permit must be released. {@link QueueWatch} and {@link ServiceLoad}
+ * check the steps in between.
  *
- * <p>In half of the seeds the workflows wait: they sleep, have children and continue as new runs, a schedule starts some, and an operator
- * restarts and cancels them. In the other half they are <i>crowds</i>, whose side effects wait with keys and priorities, so that each node
- * stands in line when one of them fails.
+ * <p>In half of the seeds, runs are queued: they sleep, start children and continue as new, a
+ * schedule starts some, and an operator restarts and cancels them. In the other half, parallel side
+ * effects are queued, with keys and priorities, so that every node has waiters when one fails.
  */
 final class MixedQueueClient implements QueueWorkload {
   private static final double THINK_NANOS = 40_000_000;
   private static final Duration SECOND = Duration.ofSeconds(1);
 
-  /** The least, so that the places of a dead node are free before the healed cluster has to be at rest. */
+  /** The minimum, so that a dead node's permits expire before the recovery deadline. */
   private static final Duration KEPT_FOR = Duration.ofSeconds(QueueLimits.MIN_KEPT_SECONDS);
 
-  /** Sleeps for less than a second and for more, continues as a new run, and leaves children behind under each policy. */
-  private static final List<String> PROGRAMS = List.of("l", "ml", "aaaaatl", "lT", "l~l", "~l~m", "*l;l", "l*m;*l;", "a*l;*l;l");
+  /**
+   * Sleeps for less than a second and for more, continues as a new run, and leaves children behind
+   * under each policy.
+   */
+  private static final List<String> PROGRAMS =
+      List.of("l", "ml", "aaaaatl", "lT", "l~l", "~l~m", "*l;l", "l*m;*l;", "a*l;*l;l");
 
-  /** Of the workflows that were started last, an operator may restart or cancel so many: some wait, some run and some are over. */
+  /**
+   * The number of recent workflows that an operator may restart or cancel. They include queued,
+   * running and finished ones.
+   */
   private static final int RECENT = 12;
 
   private final SimRandom random;
@@ -46,7 +54,7 @@ final class MixedQueueClient implements QueueWorkload {
   private final int open;
   private final boolean crowds;
 
-  /** Whether side effects have keys and priorities. Without them places are lent for longer. */
+  /** Whether side effects have keys and priorities. Without them, permits are cached for longer. */
   private final boolean lines;
 
   private final QueueLimits ofRuns;
@@ -57,7 +65,7 @@ final class MixedQueueClient implements QueueWorkload {
   private boolean healed;
   private boolean freed;
 
-  /** One that keeps so many workflows open. */
+  /** Creates a client that keeps {@code open} workflows open. */
   MixedQueueClient(Scene scene, int open, QueueWatch watch) {
     this.random = scene.world().random("queue.mixed");
     this.ledger = scene.ledger();
@@ -79,7 +87,10 @@ final class MixedQueueClient implements QueueWorkload {
   }
 
   private static QueueLimits drawLimitsOfEffects(SimRandom random, boolean crowds) {
-    QueueLimits limits = QueueLimits.atMost(crowds ? random.pick(2, 3, 4) : random.pick(1, 2, 2, 3)).withRunningPerKey(1).withKeptFor(KEPT_FOR);
+    QueueLimits limits =
+        QueueLimits.atMost(crowds ? random.pick(2, 3, 4) : random.pick(1, 2, 2, 3))
+            .withRunningPerKey(1)
+            .withKeptFor(KEPT_FOR);
     if (crowds && random.chance(0.3)) {
       limits = limits.withRate(random.pick(7, 15), SECOND).withBurst(random.pick(1, 3));
     }
@@ -87,19 +98,36 @@ final class MixedQueueClient implements QueueWorkload {
   }
 
   private static Schedule drawSchedule(SimRandom random) {
-    OverlapPolicy overlap = random.chance(0.4) ? OverlapPolicy.ALLOW : random.pick(OverlapPolicy.values());
-    // No time is missed for too long.
+    OverlapPolicy overlap =
+        random.chance(0.4) ? OverlapPolicy.ALLOW : random.pick(OverlapPolicy.values());
+    // No due time falls outside the catch-up window.
     long catchUpMs = Duration.ofHours(1).toMillis();
-    return new Schedule("qs", Program.TYPE, QueueRequests.json("l"), ScheduleTiming.every(SECOND), overlap, catchUpMs, Map.of(), 0, Schedule.Progress.NONE)
+    return new Schedule(
+            "qs",
+            Program.TYPE,
+            QueueRequests.json("l"),
+            ScheduleTiming.every(SECOND),
+            overlap,
+            catchUpMs,
+            Map.of(),
+            0,
+            Schedule.Progress.NONE)
         .withQueue(QueueEntry.in(QUEUE).withKey(random.pick("", "a")));
   }
 
   void start() {
     ledger.limits(ofEffects);
-    requests.put(PLACES, ofEffects, () -> requests.put(QUEUE, ofRuns, () -> {
-      there = true;
-      createSchedule(this::next);
-    }));
+    requests.put(
+        PLACES,
+        ofEffects,
+        () ->
+            requests.put(
+                QUEUE,
+                ofRuns,
+                () -> {
+                  there = true;
+                  createSchedule(this::next);
+                }));
   }
 
   private void createSchedule(Runnable next) {
@@ -110,65 +138,84 @@ final class MixedQueueClient implements QueueWorkload {
     }
   }
 
-  // ------------------------------------------------------------------------------------------- the work
-
   private void next() {
-    step(() -> {
-      // A queue of side effects is left alone for longer: their line is to be there when a node fails.
-      if (random.chance(crowds ? 0.015 : 0.06)) {
-        interfere(crowds ? PLACES : QUEUE, random.pick(Kind.PAUSE, Kind.DRAIN, Kind.PURGE));
-      } else {
-        next();
-      }
-    });
+    step(
+        () -> {
+          // Interfere less often with queued side effects, so that there is a backlog when a node
+          // fails.
+          if (random.chance(crowds ? 0.015 : 0.06)) {
+            interfere(crowds ? PLACES : QUEUE, random.pick(Kind.PAUSE, Kind.DRAIN, Kind.PURGE));
+          } else {
+            next();
+          }
+        });
   }
 
   private void interfere(String queue, Kind kind) {
-    requests.change(queue, kind, () -> step(() -> step(() -> requests.change(queue, Kind.RESUME, this::next))));
+    requests.change(
+        queue, kind, () -> step(() -> step(() -> requests.change(queue, Kind.RESUME, this::next))));
   }
 
   private void step(Runnable next) {
-    requests.later(THINK_NANOS, () -> {
-      if (healed) {
-        return;
-      }
-      if (!crowds && !ids.isEmpty() && random.chance(0.15)) {
-        String id = ids.get(ids.size() - 1 - random.nextInt(Math.min(RECENT, ids.size())));
-        String request = requests.nextId();
-        requests.tell(random.chance(0.7) ? new Request.Restart(id, 0, 0, request) : new Request.Cancel(id, request, "not needed", random.chance(0.5)));
-      }
-      if (watch.model(QUEUE).open() < open) {
-        enter(next);
-      } else {
-        next.run();
-      }
-    });
+    requests.later(
+        THINK_NANOS,
+        () -> {
+          if (healed) {
+            return;
+          }
+          if (!crowds && !ids.isEmpty() && random.chance(0.15)) {
+            String id = ids.get(ids.size() - 1 - random.nextInt(Math.min(RECENT, ids.size())));
+            String request = requests.nextId();
+            requests.tell(
+                random.chance(0.7)
+                    ? new Request.Restart(id, 0, 0, request)
+                    : new Request.Cancel(id, request, "not needed", random.chance(0.5)));
+          }
+          if (watch.model(QUEUE).open() < open) {
+            enter(next);
+          } else {
+            next.run();
+          }
+        });
   }
 
   private void enter(Runnable next) {
-    String id = (lines ? random.pick("q", "q", "qk") : "q") + (ids.size() + 1) + (lines ? random.pick("", "", QueuedWork.FIRST, QueuedWork.LAST) : "");
+    String id =
+        (lines ? random.pick("q", "q", "qk") : "q")
+            + (ids.size() + 1)
+            + (lines ? random.pick("", "", QueuedWork.FIRST, QueuedWork.LAST) : "");
     QueueEntry entry =
         QueueEntry.in(QUEUE)
             .withKey(random.pick("", "", "a", "b"))
-            .withPriority(random.pick(QueueEntry.FIRST, QueueEntry.DEFAULT_PRIORITY, QueueEntry.DEFAULT_PRIORITY))
+            .withPriority(
+                random.pick(
+                    QueueEntry.FIRST, QueueEntry.DEFAULT_PRIORITY, QueueEntry.DEFAULT_PRIORITY))
             .withDeduplicationKey(random.pick("", "", "", "x"));
-    requests.start(QueueRequests.startOf(id, program(), entry), started -> {
-      if (started != null) {
-        ids.add(id);
-      }
-      next.run();
-    });
+    requests.start(
+        QueueRequests.startOf(id, program(), entry),
+        started -> {
+          if (started != null) {
+            ids.add(id);
+          }
+          next.run();
+        });
   }
 
   private String program() {
     if (crowds) {
-      return "(" + Program.drawBusy(random, 2, 5) + "|" + Program.drawBusy(random, 2, 5) + "|" + Program.drawBusy(random, 2, 5) + ")";
+      return "("
+          + Program.drawBusy(random, 2, 5)
+          + "|"
+          + Program.drawBusy(random, 2, 5)
+          + "|"
+          + Program.drawBusy(random, 2, 5)
+          + ")";
     }
-    // Parents that keep their places while they wait for their children would soon have all of them.
-    return !ofRuns.longSleep().isZero() && random.chance(0.1) ? "+l;l" : PROGRAMS.get(random.nextInt(PROGRAMS.size()));
+    // Parents that hold permits while awaiting their children would soon deadlock the queue.
+    return !ofRuns.longSleep().isZero() && random.chance(0.1)
+        ? "+l;l"
+        : PROGRAMS.get(random.nextInt(PROGRAMS.size()));
   }
-
-  // -------------------------------------------------------------------------------------------- the end
 
   @Override
   public void heal() {
@@ -176,7 +223,10 @@ final class MixedQueueClient implements QueueWorkload {
     requests.giveUp();
     if (there) {
       ledger.limits(QueueLimits.NONE);
-      requests.put(PLACES, QueueLimits.NONE.withKeptFor(KEPT_FOR), () -> requests.put(QUEUE, QueueLimits.NONE.withRunningPerKey(1), this::deleteSchedule));
+      requests.put(
+          PLACES,
+          QueueLimits.NONE.withKeptFor(KEPT_FOR),
+          () -> requests.put(QUEUE, QueueLimits.NONE.withRunningPerKey(1), this::deleteSchedule));
     }
   }
 
@@ -184,13 +234,14 @@ final class MixedQueueClient implements QueueWorkload {
     if (schedule == null) {
       resume();
     } else {
-      Request.Command delete = new Request.ChangeSchedule(schedule.id(), Request.ChangeSchedule.Kind.DELETE, "delete");
-      // Its creation may still be under way.
+      Request.Command delete =
+          new Request.ChangeSchedule(schedule.id(), Request.ChangeSchedule.Kind.DELETE, "delete");
+      // Its creation may still be in flight.
       createSchedule(() -> requests.ask(delete, this::resume));
     }
   }
 
-  /** Looks again and again: a pause that was long under way may come after a resume. */
+  /** Resumes the queues repeatedly, because a delayed pause may be applied after a resume. */
   private void resume() {
     freed = true;
     for (String queue : List.of(QUEUE, PLACES)) {
@@ -209,6 +260,9 @@ final class MixedQueueClient implements QueueWorkload {
     if (!there || freed && watch.model(QUEUE).open() + watch.model(PLACES).open() == 0) {
       return null;
     }
-    return "the queues: of workflows " + watch.model(QUEUE) + "; of side effects " + watch.model(PLACES);
+    return "the queues: of workflows "
+        + watch.model(QUEUE)
+        + "; of side effects "
+        + watch.model(PLACES);
   }
 }

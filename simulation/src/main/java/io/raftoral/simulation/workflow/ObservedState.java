@@ -17,18 +17,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The table under the state store in one life of a process, with a digest of everything in it that
- * costs nothing to ask for: each key and its value have a hash, the digest is the sum of all of
- * them, and a write changes it by what it writes.
+ * Wraps the state store's table in one process generation, and maintains an incremental digest: the
+ * sum of the hashes of all key-value pairs.
  */
 final class ObservedState extends ForwardingTable {
-  /** Told of records of runs as they are written. */
+  /** Receives the writes of run and schedule records. */
   interface RecordObserver {
     /**
      * A record was written or removed.
      *
-     * @param before what was there under the key, null if nothing was
-     * @param value what is there, null if nothing is
+     * @param before the previous value, or null
+     * @param value the new value, or null for a deletion
      */
     void recordWritten(StateKey key, byte @Nullable [] before, byte @Nullable [] value);
   }
@@ -39,7 +38,7 @@ final class ObservedState extends ForwardingTable {
   private final Consumer<byte[]> looked;
   private final Runnable flushing;
 
-  /** How many scans are under way, one within the other. */
+  /** The nesting depth of scans. */
   private int scans;
 
   private long digest;
@@ -48,10 +47,10 @@ final class ObservedState extends ForwardingTable {
   private boolean restoring;
 
   /**
-   * The state on a disk.
+   * Opens the state on a disk.
    *
-   * @param looked told of each key that was read, and of where what was read begins
-   * @param flushing told when a flush begins, and returns when it is to end
+   * @param looked receives each key that was read, and the start key of each scan
+   * @param flushing called when a flush starts; the flush completes when it returns
    */
   ObservedState(
       StateMedia media, RecordObserver observer, Consumer<byte[]> looked, Runnable flushing) {
@@ -90,7 +89,7 @@ final class ObservedState extends ForwardingTable {
     return digest;
   }
 
-  /** Up to which entry the last batch has brought the state. */
+  /** Returns the applied index of the last written batch. */
   long writtenIndex() {
     return writtenIndex;
   }
@@ -117,7 +116,10 @@ final class ObservedState extends ForwardingTable {
     nextIndex = index;
   }
 
-  /** While a snapshot replaces the state, journals are written that were written before. */
+  /**
+   * Suppresses write notifications during a snapshot installation, which rewrites existing
+   * journals.
+   */
   void restoring(boolean on) {
     restoring = on;
   }
@@ -140,7 +142,7 @@ final class ObservedState extends ForwardingTable {
     looked(from);
   }
 
-  /** Nobody else has a turn while the table is gone through. */
+  /** Reports a read, except during a scan, which must not be preempted. */
   private void looked(byte[] key) {
     if (scans == 0) {
       looked.accept(key);

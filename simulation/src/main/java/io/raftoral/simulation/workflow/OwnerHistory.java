@@ -13,10 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/**
- * Who owned which workflows at which place of the log: the table of owners, found out a second time
- * from the bytes of commands. Read in the order of the log.
- */
+/** All versions of the owner table, derived independently from the commands in log order. */
 final class OwnerHistory {
   private static final Table NONE =
       new Table(
@@ -28,7 +25,7 @@ final class OwnerHistory {
   /** By version. */
   private final TreeMap<Long, Table> tables = new TreeMap<>();
 
-  /** Which version each change has made, by its index. */
+  /** The table version after each change, by log index. */
   private final TreeMap<Long, Long> versions = new TreeMap<>();
 
   /** The slots of runs, as the state has them. */
@@ -39,13 +36,13 @@ final class OwnerHistory {
    *
    * @param nodes by slot
    * @param epochs by slot
-   * @param types that have slots of their own, behind the others
+   * @param types the types with dedicated slots, which follow the shared ones
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   private record Table(
       long[] nodes, long[] lives, long[] epochs, List<WorkflowProto.TypeVersion> types) {}
 
-  /** A run is written to the state of a node. */
+  /** Records a new run's slot. */
   void begins(long run, byte[] info) {
     try {
       WorkflowProto.RunInfo known = WorkflowProto.RunInfo.parseFrom(info);
@@ -107,7 +104,7 @@ final class OwnerHistory {
     }
   }
 
-  /** Nobody has the slots of a type at first. */
+  /** Adds the slots of new types, initially without an owner. */
   private void addTypes(long term, List<WorkflowProto.TypeVersion> more) {
     Table before = present();
     List<WorkflowProto.TypeVersion> types = new ArrayList<>(before.types);
@@ -151,7 +148,7 @@ final class OwnerHistory {
     return last == null ? 0 : last.getValue();
   }
 
-  /** On whose behalf outcomes of a run count now, if workflows have owners. */
+  /** Returns the epoch that a run's outcomes must currently have. */
   long epoch(long run) {
     return present().epochs[slots.getOrDefault(run, 0)];
   }

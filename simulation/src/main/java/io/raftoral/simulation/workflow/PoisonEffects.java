@@ -31,8 +31,8 @@ final class PoisonEffects {
   private static final int MAX_CRASHES_PER_NODE = 8;
 
   /**
-   * An effect that does not come back for so long runs at most once, or its run has ended. Another
-   * one takes its place.
+   * A poison effect that is not retried for this long is at-most-once, or its run has ended.
+   * Another is then chosen.
    */
   private static final int GONE_ELECTION_TIMEOUTS = 10;
 

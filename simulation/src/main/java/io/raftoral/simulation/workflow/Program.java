@@ -16,53 +16,54 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The language of random workflows: one letter an operation. A workflow interprets its input ({@link ProgramRun}), and
- * folds every value that it sees into a number. It assigns the number, shows it to the outside world and returns it: so a
- * journal whose outcomes were not computed from one another gives itself away ({@link ProgramCheck}).
+ * The language of random workflows, with one letter per operation. A workflow interprets its input
+ * ({@link ProgramRun}), and folds every value that it observes into a hash. It assigns the hash,
+ * passes it to side effects and returns it. That exposes any journal whose outcomes were not
+ * computed from one another ({@link ProgramCheck}).
  *
  * <pre>
- * a  assigns what was seen so far     c  computes a fresh value
- * n  reads the clock                  u  draws a UUID
- * t  sleeps for less than a second    T  sleeps for two seconds
- * l  effect, at least once            m  effect, at most once
- * r  as l, with retries               R  as m, retried if it proves that it did not happen
- *                                     V  as m, and the world is asked what became of it if nobody knows
- * x  effect with a time-out           k  waits until everything is committed
- * e  as r, with a time-out for all attempts together
- * h  as r, in steps that it reports; the next attempt goes on from there
- * g  draws a random number            j  looks how long the journal is
- * U  changes what was assigned        L  adds to a list
- * M  puts into a map
- * s  receives a signal, for a while   S  receives a signal, however long it takes
- * p  looks for a signal               w  waits for an update, for a while
- *                                     W  waits for an update, however long it takes; never in a branch
- * v  asks which code the run has      q  asks whether it has the newest
- * !  throws
+ *   a  assigns the hash                    c  computes a unique value
+ *   n  reads the clock                     u  draws a UUID
+ *   t  sleeps for less than a second       T  sleeps for two seconds
+ *   l  at-least-once effect                m  at-most-once effect
+ *   r  l with retries                      R  m, retried if it provably did not happen
+ *   e  r with a total timeout              V  m, verified if its outcome is unknown
+ *   h  r that resumes from its progress    x  effect with a timeout
+ *   k  waits for the commit                g  draws a random number
+ *   j  reads the journal length            U  updates the variable
+ *   L  adds to a list                      M  puts into a map
+ *   s  receives a signal, with a timeout   S  receives a signal
+ *   w  awaits an update, with a timeout    W  awaits an update (main branch only)
+ *   p  polls for a signal                  !  throws
+ *   v  calls version()                     q  calls changed()
  *
- * (ab|cd)  both branches              &lt;ab|cd>  the branch that ends first
- * {ab|cd}  the branch that is the first to succeed
- * [ab]     is undone by an effect if it fails, and then it goes on
- * +ab;     a child, waited for        *ab;     a child, left alone
- * ~        goes on as a new run, with the rest of the program
+ *   (ab|cd)  awaits all branches
+ *   &lt;ab|cd>  awaits the first branch to end
+ *   {ab|cd}  awaits the first branch to succeed
+ *   [ab]     a saga: compensates if it fails, and then continues
+ *   +ab;     starts a child and awaits it
+ *   *ab;     starts a child
+ *   ~        continues as new with the rest of the program
  * </pre>
  *
- * <p>Updates, and signals that are called notes, are taken wherever the main branch waits, whatever it waits for.
+ * <p>Updates and <i>notes</i> (signals with a handler) are handled whenever the main branch waits.
  */
 final class Program {
   static final String TYPE = "program";
-  /** The header that clients give their workflows: the id. */
+
+  /** The header in which clients pass the workflow ID. */
   static final String HEADER = "root";
 
-  /** The name of the effects that have a time-out. */
+  /** The name of the effects that have a timeout. */
   static final String TIMED = "timed";
 
-  /** Those whose attempts have a time-out together. */
+  /** The name of the effects with a total timeout. */
   static final String HURRIED = "hurried";
 
-  /** Those that say how far they have come. */
+  /** The name of the effects that report progress. */
   static final String IN_STEPS = "in-steps";
 
-  /** Those that undo something. */
+  /** The name of compensations. */
   static final String UNDO = "undo";
 
   static final String SIGNAL = "signal";
@@ -77,19 +78,20 @@ final class Program {
   static final Duration TIMEOUT = Duration.ofMillis(60);
   static final Duration TOTAL_TIMEOUT = Duration.ofMillis(150);
 
-  /** How long an effect in steps may say nothing. */
+  /** The heartbeat timeout of effects that report progress. */
   static final Duration SILENCE = Duration.ofMillis(120);
 
   static final long STEPS = 3;
 
-  /** How the failure begins that stands for an effect which the world has ruled out. */
+  /** The failure prefix of an effect that verification has ruled out. */
   static final String RULED_OUT = "io.raftoral.workflow.RuledOut";
 
   static final int ATTEMPTS = 3;
   static final int CODE_VERSION = 3;
 
   static final RetryPolicy RETRY = RetryPolicy.exponential(ATTEMPTS, Duration.ofMillis(30));
-  static final RetryPolicy RETRY_NOT_EXECUTED = RETRY.notExecutedOn(List.of(ConnectException.class));
+  static final RetryPolicy RETRY_NOT_EXECUTED =
+      RETRY.notExecutedOn(List.of(ConnectException.class));
 
   private static final String OPERATIONS = "aaaaacccnuttTllllmmmmrRVVVxkehgjULM";
   private static final String EFFECTS = "llllmmmrRa";
@@ -100,23 +102,23 @@ final class Program {
 
   private Program() {}
 
-  /** What a program does to the world: begins, takes its time, may fail. */
+  /** The external service that programs call. Calls take time and may fail. */
   interface Outside {
     long call(EffectContext effect, boolean once, boolean mayFail, long shown) throws Exception;
 
     /** A thread of a workflow begins, with the headers of its run. */
     void begins(String workflowId, Map<String, String> headers);
 
-    /** A replica takes what an effect has returned from the journal. */
+    /** Called when a shadow replays an effect's result. */
     void takenOver(long value);
 
-    /** Says what became of an effect. */
+    /** Determines the outcome of an interrupted effect. */
     Verified<Long> verify(EffectContext effect) throws Exception;
 
     long fresh();
   }
 
-  /** The program throws because its text says so. */
+  /** Thrown by the {@code !} operation, and for rejected updates. */
   static final class Declined extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -125,12 +127,10 @@ final class Program {
     }
   }
 
-  // ---------------------------------------------------------------------------------------------- drawing
-
   /** A random program. */
   static String draw(SimRandom random) {
     StringBuilder text = new StringBuilder();
-    // Half of the programs are plain sequences: they get further, and say more about what lies in between.
+    // Half of the programs are plain sequences, which run further before they end.
     boolean plain = random.chance(0.5);
     int length = (int) random.between(2, MAX_LENGTH);
     for (int i = 0; i < length; i++) {
@@ -143,17 +143,17 @@ final class Program {
     return random.chance(0.1) ? text.append('!').toString() : text.toString();
   }
 
-  /** One that ends by itself, of so many operations at most. */
+  /** Returns a program of at most {@code max} operations that needs no messages. */
   static String drawPlain(SimRandom random, int max) {
     return operations(random, max);
   }
 
-  /** One that does little but run side effects. */
+  /** Returns a program that consists mostly of side effects. */
   static String drawBusy(SimRandom random) {
     return drawBusy(random, 6, 14);
   }
 
-  /** The same with so many operations. */
+  /** Returns a program of {@code least} to {@code most} operations, mostly side effects. */
   static String drawBusy(SimRandom random, int least, int most) {
     StringBuilder text = new StringBuilder();
     for (int left = (int) random.between(least, most); left > 0; left--) {
@@ -162,9 +162,11 @@ final class Program {
     return text.toString();
   }
 
-  /** One whose branches run side effects beside one another. */
+  /** Returns a program that runs side effects in parallel branches. */
   static String drawCrowd(SimRandom random) {
-    return Stream.generate(() -> drawBusy(random, 3, 6)).limit(random.between(4, 8)).collect(Collectors.joining("|", "(", ")"));
+    return Stream.generate(() -> drawBusy(random, 3, 6))
+        .limit(random.between(4, 8))
+        .collect(Collectors.joining("|", "(", ")"));
   }
 
   private static String step(SimRandom random, int depth) {
@@ -212,12 +214,10 @@ final class Program {
     return operations.substring(random.nextInt(operations.length())).substring(0, 1);
   }
 
-  // ---------------------------------------------------------------------------------------------- reading
-
   /**
-   * What is in brackets.
+   * A bracketed part of a program.
    *
-   * @param parts the texts between the bars
+   * @param parts the subprograms between the bars
    * @param end where the closing bracket is
    */
   record Block(List<String> parts, int end) {
@@ -246,12 +246,12 @@ final class Program {
     return (int) program.chars().filter(c -> c == 's' || c == 'S' || c == 'p').count();
   }
 
-  /** How many updates a client should send, so that it waits for some in vain now and then. */
+  /** Returns the number of operations that wait for an update. */
   static int updates(String program) {
     return (int) program.chars().filter(c -> c == 'w' || c == 'W').count();
   }
 
-  /** Whether it waits for updates until they come. */
+  /** Whether the program waits for an update without a timeout. */
   static boolean needsUpdates(String program) {
     return program.indexOf('W') >= 0;
   }
@@ -268,7 +268,10 @@ final class Program {
         .nextLong();
   }
 
-  /** Whether the order in which signals are received is the order in which they came: no two branches compete. */
+  /**
+   * Whether the order in which signals are received is the order in which they came: no two
+   * branches compete.
+   */
   static boolean receivesInOrder(String program) {
     for (int i = 0; i < program.length(); i++) {
       if ("(<{".indexOf(program.charAt(i)) >= 0) {
@@ -282,12 +285,15 @@ final class Program {
     return true;
   }
 
-  /** The id of the child that a step starts; its last letter says what becomes of it when its parent ends. */
+  /**
+   * Returns the ID of the child that a step starts. Its last letter encodes the parent-close
+   * policy.
+   */
   static String childId(String parent, String path, int step) {
     return parent + "/" + path + step + "TCA".charAt(step % 3);
   }
 
-  /** What was seen, after one thing more was seen. */
+  /** Folds an observed value into the hash. */
   static long see(long seen, String value) {
     return SimRandom.mix(SimRandom.hash(seen, value));
   }
@@ -306,7 +312,7 @@ final class Program {
         (context, program) -> ProgramRun.main(context, program, version, outside));
   }
 
-  /** What has been seen before the first operation: each version of the program begins with something else. */
+  /** Returns the initial hash, which differs for each version. */
   static long seenAtFirst(int version) {
     return version - 1L;
   }

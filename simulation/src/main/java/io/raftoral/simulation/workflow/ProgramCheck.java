@@ -12,15 +12,12 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a finished run of a {@link Program} is one that the program can have had: its journal is
- * what the program does, given the values in it; timers were not early; signals came once and in
- * order; the answers of updates are those that clients got; and the world was shown, at each
- * effect, what the journal says was seen before it.
+ * Validates a finished run of a {@link Program}. Its journal must match the reference interpreter,
+ * timers must not fire early, and signals must arrive once and in order. Clients must have received
+ * the recorded update results, and each effect's input must follow from the journal.
  */
 final class ProgramCheck {
-  /**
-   * A run's fault, as a sentence; an exception because there is nothing to be done about it here.
-   */
+  /** Aborts a check with a description of the violation. */
   static final class Wrong extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -30,13 +27,13 @@ final class ProgramCheck {
   }
 
   /**
-   * What has befallen a run from outside.
+   * The external influences on a run.
    *
-   * @param stopped whether it may have been ended before its own end
-   * @param cancelled whether it may have been asked to end
-   * @param answers what clients got for updates, by the value that they had sent
-   * @param origin what it has taken over of another run
-   * @param sent which requests the log has for it
+   * @param stopped whether it may have been terminated or timed out
+   * @param cancelled whether it may have been cancelled
+   * @param answers the update results that clients received, by argument
+   * @param origin the journal prefix that it copied in a restart
+   * @param sent its requests in the log
    */
   record Circumstances(
       boolean stopped, boolean cancelled, Map<Long, String> answers, Origin origin, Sent sent) {}
@@ -48,10 +45,10 @@ final class ProgramCheck {
   }
 
   /**
-   * The part of a journal with which a run began that was restarted from a position.
+   * The journal prefix that a restarted run has copied.
    *
-   * @param run whose journal it was, 0 if there is none
-   * @param position the last one of the main branch
+   * @param run the source run, or 0
+   * @param position the last copied position of the main branch
    */
   record Origin(long run, long position) {
     static final Origin NONE = new Origin(0, 0);
@@ -61,8 +58,8 @@ final class ProgramCheck {
     }
 
     /**
-     * Whether a position was taken over: one of the main branch, or of those that were forked
-     * before it.
+     * Whether a position was copied, either in the main branch or in a branch that the prefix
+     * forks.
      */
     boolean has(String branch, long at) {
       long main = branch.isEmpty() ? at : Long.parseLong(branch.substring(0, branch.indexOf('.')));
@@ -83,10 +80,10 @@ final class ProgramCheck {
   }
 
   /**
-   * A run that has ended, as one replica tells of it.
+   * A finished run, as read from one replica.
    *
-   * @param input the program, or the rest of it if the run is one that another one went on as
-   * @param journal of all branches
+   * @param input the program, or its remainder after continue-as-new
+   * @param journal the entries of all branches
    */
   record Finished(RunSummary summary, String input, List<HistoryEntry> journal) {}
 
@@ -150,7 +147,7 @@ final class ProgramCheck {
             });
   }
 
-  /** Goes through the program and returns how it ended by itself. */
+  /** Interprets the program, and returns the kind of its final entry. */
   private String end(JournalWalk main) {
     try {
       long result = new BranchReplay(main).run(run.input());
@@ -175,7 +172,7 @@ final class ProgramCheck {
     }
   }
 
-  /** Clients send numbers from 1 on, each after the one before was taken. */
+  /** Checks the order of signals. Clients number them from 1, and send them sequentially. */
   private void signals() {
     List<Long> received = new ArrayList<>();
     for (HistoryEntry entry : run.journal()) {
@@ -201,7 +198,7 @@ final class ProgramCheck {
     }
   }
 
-  /** Whether a signal stands in the log, and only before this run was asked for. */
+  /** Whether a signal occurs in the log only before this run's start. */
   private boolean wentToAnotherRun(long signal) {
     LogOrder order = asked.sent().order();
     String workflowId = asked.sent().workflowId();
@@ -212,9 +209,8 @@ final class ProgramCheck {
   }
 
   /**
-   * Whatever was accepted before something else was applied that the run waited for has to be heard
-   * there. A run that was restarted, or goes on as another one, has requests of two; which of them
-   * it has heard is not known here.
+   * Checks that each wait observed every request that precedes it in the log. Restarted and
+   * continued runs are skipped, because their requests are split between two runs.
    */
   private void hearing() {
     Sent sent = asked.sent();
@@ -264,8 +260,7 @@ final class ProgramCheck {
   }
 
   /**
-   * The world's side: what it was shown, that what has an outcome has happened, and that the
-   * outcome was its answer.
+   * Compares the journal with the external service's calls: their inputs, occurrence and results.
    */
   private void world(EffectLedger.Seen seen) {
     long number = run.summary().run();
@@ -283,8 +278,8 @@ final class ProgramCheck {
       require(
           shown == null || call.shown() == shown,
           "the world was shown what the journal does not say: " + call);
-      // A run that was ended from outside has its end there, of which a leader may learn later than
-      // others.
+      // A terminated run has its end at that position, which its owner may apply later than other
+      // nodes.
       EffectLedger.Place done = journals.done(place);
       require(
           !asked.origin().has(journals.storedIn(done.branch()), done.position()),
@@ -328,7 +323,7 @@ final class ProgramCheck {
     return value.chars().allMatch(Character::isDigit);
   }
 
-  /** A time-out may be over before the effect has come as far as the world, and so may the node. */
+  /** Whether a timeout or crash may have stopped the effect before it reached the service. */
   private static boolean cutBefore(HistoryEntry entry) {
     return entry.value().startsWith(TimeoutException.class.getName())
         || entry.value().startsWith(Program.RULED_OUT);

@@ -28,7 +28,7 @@ final class ProgramRun {
   private final Program.Outside outside;
   private final int version;
 
-  /** Where the branch was forked; what it names has to be its own. */
+  /** The branch's fork path, which makes its variable names and child IDs unique. */
   private final String path;
 
   private final ReplicatedList<Long> list;
@@ -37,7 +37,7 @@ final class ProgramRun {
   private long seen;
   private long updates;
 
-  /** How many operations have begun: what is named after them is named once. */
+  /** The number of started operations, for unique names. */
   private int step;
 
   private ProgramRun(
@@ -194,7 +194,7 @@ final class ProgramRun {
     return seen;
   }
 
-  /** What is in brackets; returns where that ends. */
+  /** Executes a bracketed block, and returns the index of its end. */
   private int block(String program, int open) {
     Program.Block block = Program.Block.at(program, open);
     switch (program.charAt(open)) {

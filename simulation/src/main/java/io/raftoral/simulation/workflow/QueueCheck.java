@@ -8,9 +8,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether the outside world has seen what a queue promises: never more of its workflows at a time than may run, and those of one key
- * one after the other; if they have one priority, in the order in which their starts were committed. A workflow is seen from its first
- * side effect to its last.
+ * Checks a queue's guarantees as the external service observes them. The concurrency limit holds,
+ * workflows with one key do not overlap, and those with one key and priority run in start order. A
+ * workflow counts as running from its first side effect to its last.
  */
 final class QueueCheck {
   private QueueCheck() {}
@@ -18,7 +18,7 @@ final class QueueCheck {
   /** A workflow that was started into the queue. Runs are numbered in the order of the log. */
   record Entry(String id, long run, String key, int priority) {}
 
-  /** When the world has seen a workflow. */
+  /** The interval in which the service observed a workflow. */
   private record Seen(Entry entry, long fromNanos, long toNanos) {
     boolean isDuring(long nanos) {
       return fromNanos <= nanos && nanos <= toNanos;
@@ -31,13 +31,14 @@ final class QueueCheck {
   }
 
   /**
-   * What is wrong, null if nothing is.
+   * Describes a violation, or returns null.
    *
-   * @param running how many may run at a time
-   * @param freedNanos from when on any number may
-   * @param calls what a workflow has done to the world
+   * @param running the concurrency limit
+   * @param freedNanos when the limit was lifted
+   * @param calls returns a workflow's calls to the service
    */
-  static @Nullable String check(List<Entry> entries, int running, long freedNanos, Function<String, List<Call>> calls) {
+  static @Nullable String check(
+      List<Entry> entries, int running, long freedNanos, Function<String, List<Call>> calls) {
     List<Seen> seen = new ArrayList<>();
     for (Entry entry : entries) {
       List<Call> all = calls.apply(entry.id());
@@ -49,8 +50,10 @@ final class QueueCheck {
     for (int i = 0; i < seen.size(); i++) {
       Seen one = seen.get(i);
       for (Seen later : seen.subList(i + 1, seen.size())) {
-        boolean sameKey = !one.entry().key().isEmpty() && one.entry().key().equals(later.entry().key());
-        boolean wentFirst = one.entry().priority() != later.entry().priority() && later.toNanos() < one.fromNanos();
+        boolean sameKey =
+            !one.entry().key().isEmpty() && one.entry().key().equals(later.entry().key());
+        boolean wentFirst =
+            one.entry().priority() != later.entry().priority() && later.toNanos() < one.fromNanos();
         if (sameKey && !wentFirst && later.fromNanos() <= one.toNanos()) {
           return one + " and then, of the same key, " + later;
         }

@@ -23,19 +23,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A queue, those who start workflows into it, and the operator who changes its limits, pauses and resumes it. When the cluster is
- * healed all that waits has to begin and end, one after the other for each key. Then the outside world is asked what it has seen
- * ({@link QueueCheck}). Meanwhile {@link QueueModel} judges each step.
+ * Starts workflows in a queue, while an operator changes its limits, pauses and resumes it. {@link
+ * QueueModel} checks each step. After healing, all queued workflows must finish, and {@link
+ * QueueCheck} checks their side effects.
  *
- * <p>In some seeds the queue is <i>rushed</i>: more and shorter workflows come faster than they can run, with priorities and
- * deduplication keys, also while the queue is paused or drains, and the operator purges it and changes its rate.
+ * <p>Some seeds have a <i>rush</i>: many short workflows, with priorities and deduplication keys,
+ * arrive faster than they can run, even while the queue is paused or draining. The operator then
+ * also purges it and changes its rate.
  */
 final class QueueClient implements QueueWorkload {
   private static final double THINK_NANOS = 300_000_000;
   private static final int MAX_OPERATIONS = 3;
   private static final double RUSH_NANOS = 10_000_000;
 
-  /** How many more workflows a rush has: enough for a tenth place to be given while many wait. */
+  /** The additional workflows of a rush: enough that a tenth permit is granted during a backlog. */
   private static final int MORE_IN_A_RUSH = 12;
 
   private final World world;
@@ -70,7 +71,7 @@ final class QueueClient implements QueueWorkload {
   private boolean over;
   private long freedNanos = Long.MAX_VALUE;
 
-  /** One that does not exist yet, and {@code count} workflows that are to wait in it. */
+  /** Creates a client that will create the queue and start {@code count} workflows in it. */
   QueueClient(Scene scene, int count, QueueModel model, ScheduleClient.Runs runs) {
     this.world = scene.world();
     this.cluster = scene.cluster();
@@ -94,13 +95,23 @@ final class QueueClient implements QueueWorkload {
 
   void start(long withinNanos) {
     QueueLimits ofEffects = QueueLimits.atMost(places).withRunningPerKey(1);
-    world.after(random.between(0, withinNanos), World.NOBODY, EventKind.CLIENT, () -> requests.put(PLACES, ofEffects, () -> {
-      ledger.limits(ofEffects);
-      put(limits, () -> {
-        there = true;
-        next();
-      });
-    }));
+    world.after(
+        random.between(0, withinNanos),
+        World.NOBODY,
+        EventKind.CLIENT,
+        () ->
+            requests.put(
+                PLACES,
+                ofEffects,
+                () -> {
+                  ledger.limits(ofEffects);
+                  put(
+                      limits,
+                      () -> {
+                        there = true;
+                        next();
+                      });
+                }));
   }
 
   @Override
@@ -113,23 +124,31 @@ final class QueueClient implements QueueWorkload {
   }
 
   private void free() {
-    change(Kind.RESUME, () -> {
-      freedNanos = Math.min(freedNanos, world.nowNanos());
-      ledger.limits(QueueLimits.NONE);
-      // Those of dead nodes would be taken for a minute.
-      requests.put(PLACES, QueueLimits.NONE, () -> put(QueueLimits.NONE.withRunningPerKey(1), () -> {
-        freed = true;
-        look();
-      }));
-    });
+    change(
+        Kind.RESUME,
+        () -> {
+          freedNanos = Math.min(freedNanos, world.nowNanos());
+          ledger.limits(QueueLimits.NONE);
+          // Lift the limit, because the permits of dead nodes stay taken for a minute.
+          requests.put(
+              PLACES,
+              QueueLimits.NONE,
+              () ->
+                  put(
+                      QueueLimits.NONE.withRunningPerKey(1),
+                      () -> {
+                        freed = true;
+                        look();
+                      }));
+        });
   }
 
   @Override
   public @Nullable String waitsFor() {
-    return there && !over ? "the queue, into which " + entries.size() + " workflows were started" : null;
+    return there && !over
+        ? "the queue, into which " + entries.size() + " workflows were started"
+        : null;
   }
-
-  // ------------------------------------------------------------------------------------------- requests
 
   private void put(QueueLimits wanted, Runnable next) {
     requests.put(QUEUE, wanted, next);
@@ -140,32 +159,45 @@ final class QueueClient implements QueueWorkload {
   }
 
   private void next() {
-    requests.later(rushed ? RUSH_NANOS : THINK_NANOS, () -> {
-      if (healed || starts >= count) {
-        return;
-      }
-      if (rushed) {
-        nextInRush();
-        return;
-      }
-      switch (random.nextInt(6)) {
-        case 0 -> put(limits.withRunning(1), this::next);
-        case 1 -> put(limits, this::next);
-        case 2 -> change(Kind.PAUSE, () -> requests.later(THINK_NANOS, () -> {
-          if (!healed) {
-            change(Kind.RESUME, this::next);
+    requests.later(
+        rushed ? RUSH_NANOS : THINK_NANOS,
+        () -> {
+          if (healed || starts >= count) {
+            return;
           }
-        }));
-        default -> enter(this::next);
-      }
-    });
+          if (rushed) {
+            nextInRush();
+            return;
+          }
+          switch (random.nextInt(6)) {
+            case 0 -> put(limits.withRunning(1), this::next);
+            case 1 -> put(limits, this::next);
+            case 2 ->
+                change(
+                    Kind.PAUSE,
+                    () ->
+                        requests.later(
+                            THINK_NANOS,
+                            () -> {
+                              if (!healed) {
+                                change(Kind.RESUME, this::next);
+                              }
+                            }));
+            default -> enter(this::next);
+          }
+        });
   }
 
   private void nextInRush() {
     switch (rush.nextInt(14)) {
       case 0 -> put(limits.withRunning(1), this::next);
       case 1 -> put(limits, this::next);
-      case 2 -> put(limits.withRate(rush.pick(3, 7, 20), Duration.ofSeconds(1)).withBurst(rush.pick(1, 1, 3)), this::next);
+      case 2 ->
+          put(
+              limits
+                  .withRate(rush.pick(3, 7, 20), Duration.ofSeconds(1))
+                  .withBurst(rush.pick(1, 1, 3)),
+              this::next);
       case 3, 4 -> enterDuring(Kind.PAUSE, (int) rush.between(3, 10));
       case 5 -> enterDuring(Kind.DRAIN, 1);
       case 6 -> change(purges ? Kind.PURGE : Kind.RESUME, this::next);
@@ -181,7 +213,7 @@ final class QueueClient implements QueueWorkload {
     if (workflows > 0) {
       enter(() -> enterAndResume(workflows - 1));
     } else if (purges && rush.chance(0.5)) {
-      // At other times often nothing waits.
+      // Purge now, while there is a backlog.
       change(Kind.PURGE, () -> change(Kind.RESUME, this::next));
     } else {
       change(Kind.RESUME, this::next);
@@ -195,17 +227,20 @@ final class QueueClient implements QueueWorkload {
     String program = program();
     Request.StartAgain request = QueueRequests.startOf(id, program, entry);
     if (rushed && rush.chance(0.1)) {
-      // As a client does that has lost its connection. Only the second answer counts.
+      // Send the request twice, like a client that lost its connection. Only the second response
+      // counts.
       requests.ask(request, () -> {});
     }
-    requests.start(request, started -> {
-      if (started != null) {
-        entries.add(new QueueCheck.Entry(id, started.run(), entry.key(), entry.priority()));
-        // A purge terminates it as a schedule would.
-        runs.found(id, program, purges ? OverlapPolicy.TERMINATE_OTHER : OverlapPolicy.ALLOW);
-      }
-      next.run();
-    });
+    requests.start(
+        request,
+        started -> {
+          if (started != null) {
+            entries.add(new QueueCheck.Entry(id, started.run(), entry.key(), entry.priority()));
+            // A purge terminates it as a schedule would.
+            runs.found(id, program, purges ? OverlapPolicy.TERMINATE_OTHER : OverlapPolicy.ALLOW);
+          }
+          next.run();
+        });
   }
 
   private QueueEntry entry() {
@@ -215,7 +250,12 @@ final class QueueClient implements QueueWorkload {
     }
     return entry
         .withKey(rush.pick(entry.key(), entry.key(), ""))
-        .withPriority(rush.pick(QueueEntry.FIRST, QueueEntry.DEFAULT_PRIORITY, QueueEntry.DEFAULT_PRIORITY, QueueEntry.LAST))
+        .withPriority(
+            rush.pick(
+                QueueEntry.FIRST,
+                QueueEntry.DEFAULT_PRIORITY,
+                QueueEntry.DEFAULT_PRIORITY,
+                QueueEntry.LAST))
         .withDeduplicationKey(rush.pick("", "", "", "", "x", "y"));
   }
 
@@ -223,52 +263,68 @@ final class QueueClient implements QueueWorkload {
     if (rushed) {
       return Program.drawBusy(rush, 1, 2);
     }
-    // From its first side effect to its last a workflow is seen: with one alone, hardly any is beside another.
+    // Overlaps are observable only between workflows with several side effects.
     if (crowded) {
       return Program.drawCrowd(random);
     }
-    return random.chance(0.3) ? Program.drawPlain(random, MAX_OPERATIONS) : Program.drawBusy(random, 2, 4);
+    return random.chance(0.3)
+        ? Program.drawPlain(random, MAX_OPERATIONS)
+        : Program.drawBusy(random, 2, 4);
   }
 
-  // ---------------------------------------------------------------------------------------------- the end
-
-  /** Looks at the queue until it is empty. */
+  /** Polls the queue until it is empty. */
   private void look() {
     int node = 1 + random.nextInt(cluster.nodes());
-    cluster.onNode(node, engine -> {
-      QueueDescription queue = queue(engine);
-      if (over || !freed || queue == null) {
-        return;
-      }
-      if (queue.waiting() + queue.running() == 0 && model.counts().equals(new QueueModel.Counts(0, 0, queue.begun()))) {
-        judge(node, queue);
-      } else if (queue.paused()) {
-        // A pause that was long under way may have come after the last resume.
-        change(Kind.RESUME, () -> {});
-      }
-    });
-    world.after(QueueRequests.ATTEMPT_NANOS, World.NOBODY, EventKind.CLIENT, () -> {
-      if (!over) {
-        look();
-      }
-    });
+    cluster.onNode(
+        node,
+        engine -> {
+          QueueDescription queue = queue(engine);
+          if (over || !freed || queue == null) {
+            return;
+          }
+          if (queue.waiting() + queue.running() == 0
+              && model.counts().equals(new QueueModel.Counts(0, 0, queue.begun()))) {
+            judge(node, queue);
+          } else if (queue.paused()) {
+            // A delayed pause may have been applied after the last resume.
+            change(Kind.RESUME, () -> {});
+          }
+        });
+    world.after(
+        QueueRequests.ATTEMPT_NANOS,
+        World.NOBODY,
+        EventKind.CLIENT,
+        () -> {
+          if (!over) {
+            look();
+          }
+        });
   }
 
   private static @Nullable QueueDescription queue(WorkflowEngine engine) {
-    return engine.views().queues().stream().filter(queue -> queue.name().equals(QUEUE)).findFirst().orElse(null);
+    return engine.views().queues().stream()
+        .filter(queue -> queue.name().equals(QUEUE))
+        .findFirst()
+        .orElse(null);
   }
 
   private void judge(int node, QueueDescription queue) {
     over = true;
     marks.hit(Mark.QUEUE_FINISHED);
     world.note(queue.begun());
-    // A start may have come through whose client has given up, or was turned away at another attempt.
+    // A start may have succeeded although its client gave up, or another attempt was rejected.
     if (queue.begun() > starts) {
-      cluster.violated(Invariant.QUEUES, node, "each workflow to begin once, of " + starts, queue.begun() + " have begun");
+      cluster.violated(
+          Invariant.QUEUES,
+          node,
+          "each workflow to begin once, of " + starts,
+          queue.begun() + " have begun");
     }
-    String wrong = QueueCheck.check(entries, limits.running(), freedNanos, id -> ledger.seen(id).calls());
+    String wrong =
+        QueueCheck.check(entries, limits.running(), freedNanos, id -> ledger.seen(id).calls());
     if (wrong != null && ledger.trustsLeases()) {
-      cluster.violated(Invariant.QUEUES, node, "a queue for " + limits + " to keep order and number", wrong);
+      cluster.violated(
+          Invariant.QUEUES, node, "a queue for " + limits + " to keep order and number", wrong);
     }
   }
 }

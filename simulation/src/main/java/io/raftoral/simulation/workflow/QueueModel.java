@@ -17,18 +17,16 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The promises of {@code docs/queues.md} for one queue, written down a second time. The model is
- * told in the order of the log what operators have asked for and what the applier did, and reports
- * each step that the queue was not allowed to take.
+ * An independent model of one queue, as specified in {@code docs/queues.md}. It receives operator
+ * requests and the applier's decisions in log order, and reports each illegal step.
  *
- * <p>The workflows of one key and priority are a <i>line</i>. A line has a <i>turn</i> while its
- * key has room, and a new one after each of its workflows that begins. A place goes to the oldest
- * turn of the best priority, and every tenth to the oldest of all. Turns that one step has brought
- * about are equally old.
+ * <p>The workflows of one key and priority form a FIFO subqueue. A subqueue has a queue position
+ * while its key is below its limit, and gets a new one after each dispatch. A permit goes to the
+ * oldest position of the best priority, and every tenth to the oldest overall. Positions from the
+ * same step are equally old.
  *
- * <p>A side effect's question for a place counts as a workflow here, and an id stands for all runs
- * that continue one another. The model looks at all that waits in each step: it is made for a few
- * dozen.
+ * <p>A side effect's permit request counts as a workflow here, and an ID covers a whole
+ * continue-as-new chain. Each step scans all waiters, so the model suits only a few dozen.
  */
 final class QueueModel {
   private static final int FOR_THE_OLDEST = 10;
@@ -39,28 +37,28 @@ final class QueueModel {
     }
   }
 
-  /** What a description of the queue has to say. */
+  /** The counts that the queue's description must report. */
   record Counts(long waiting, long running, long begun) {}
 
   private final Report report;
   private final Marks marks;
 
-  /** All that were ever taken, by id. */
+  /** All entries that were ever accepted, by ID. */
   private final Map<String, QueueEntry> taken = new HashMap<>();
 
   /** By workflow id, in the order of their starts. */
   private final Map<String, QueueEntry> waiting = new LinkedHashMap<>();
 
-  /** The keys of those that have places, by workflow id. */
+  /** The keys of the permit holders, by workflow ID. */
   private final Map<String, String> running = new LinkedHashMap<>();
 
-  /** Those that have given their places back before a long sleep, and have not ended. */
+  /** Open workflows that released their permits before a long sleep. */
   private final Set<String> placeless = new LinkedHashSet<>();
 
-  /** Those that wait, and that a purge has to end. */
+  /** Queued workflows that a purge must terminate. */
   private final Set<String> purged = new LinkedHashSet<>();
 
-  /** The lines that have turns, and since which step. */
+  /** The step in which each eligible subqueue got its position. */
   private final Map<Line, Long> turns = new LinkedHashMap<>();
 
   /** When workflows have begun since the rate was last changed. */
@@ -95,7 +93,7 @@ final class QueueModel {
     return waiting.containsKey(id) || running.containsKey(id) || placeless.contains(id);
   }
 
-  /** How many wait or have begun, and have not ended. */
+  /** Returns the number of open workflows, whether queued or dispatched. */
   int open() {
     return waiting.size() + running.size() + placeless.size();
   }
@@ -113,9 +111,6 @@ final class QueueModel {
   long steps() {
     return steps;
   }
-
-  // ----------------------------------------------------------------------------------- what
-  // operators ask
 
   void put(QueueLimits changed) {
     if (changed.rate() != limits.rate()
@@ -140,7 +135,7 @@ final class QueueModel {
     draining = false;
   }
 
-  /** A purge that its client repeats spares those that have come since. */
+  /** Records a purge. A duplicate request does not affect workflows that were queued since. */
   void purge(String requestId) {
     if (!requestId.equals(lastPurge)) {
       lastPurge = requestId;
@@ -148,10 +143,7 @@ final class QueueModel {
     }
   }
 
-  // --------------------------------------------------------------------------------- what the
-  // applier did
-
-  /** A workflow waits from now on. */
+  /** Checks and records an enqueued workflow. */
   void takes(String id, QueueEntry entry) {
     if (taken.put(id, entry) != null) {
       violated("a workflow to be taken once", id + " is taken again");
@@ -167,8 +159,7 @@ final class QueueModel {
   }
 
   /**
-   * A child waits from now on, also if the queue is full or drains. A parent that was restarted
-   * starts it again.
+   * Enqueues a child, even if the queue is full or draining. A restarted parent may start it again.
    */
   void takesChild(String id, QueueEntry entry) {
     if (isOpen(id)) {
@@ -180,7 +171,7 @@ final class QueueModel {
   }
 
   /**
-   * A workflow was restarted, and goes to the end of its line, also if the queue is full or drains.
+   * Moves a restarted workflow to the end of its subqueue, even if the queue is full or draining.
    */
   void waitsAgain(String id) {
     QueueEntry entry = taken.get(id);
@@ -193,7 +184,7 @@ final class QueueModel {
     updateTurns();
   }
 
-  /** A workflow was restarted, and does not wait. */
+  /** Checks a restart that bypasses the queue. */
   void goesOnAtOnce(String id) {
     if (!isOpen(id) || isWaiting(id)) {
       violated(
@@ -203,7 +194,7 @@ final class QueueModel {
     steps++;
   }
 
-  /** A side effect or the run of a schedule was refused, which are not told why. */
+  /** Checks the rejection of a side effect or scheduled run, which has no reported reason. */
   void refuses(String id) {
     if (!draining && !hasEnoughWaiting()) {
       violated(
@@ -246,7 +237,7 @@ final class QueueModel {
         && waiting.values().stream().anyMatch(other -> other.deduplicationKey().equals(key));
   }
 
-  /** A workflow gets a place, at this time of the group. */
+  /** Checks and records the grant of a permit, at this cluster time. */
   void begins(String id, long nowMs) {
     QueueEntry entry = waiting.get(id);
     if (entry == null) {
@@ -320,7 +311,7 @@ final class QueueModel {
         });
   }
 
-  /** A workflow falls asleep in a wait that is to last for so long in all, or may. */
+  /** Records that a workflow is suspended in a wait of up to {@code waitMs} in total. */
   void sleeps(String id, long waitMs, boolean awaitsPlaces) {
     boolean isLong = !limits.longSleep().isZero() && waitMs >= limits.longSleep().toMillis();
     if (isLong && !awaitsPlaces && running.remove(id) != null) {
@@ -329,7 +320,7 @@ final class QueueModel {
     updateTurns();
   }
 
-  /** A side effect that waits is about to get its place, and its process may pass that on so. */
+  /** Checks the reuse mode of a permit that is about to be granted. */
   void lends(String id, PermitReuse lent) {
     QueueEntry entry = waiting.get(id);
     if (entry != null
@@ -342,19 +333,20 @@ final class QueueModel {
     }
   }
 
-  /** From now on this holds for the places that were lent. */
+  /** Sets the reuse mode of cached permits. */
   void lends(PermitReuse lent) {
     lending = lent;
   }
 
-  /** So many more side effects have had places that were lent. */
+  /** Counts side effects that have reused cached permits. */
   void passes(long more) {
     begun += more;
     steps++;
   }
 
   /**
-   * A workflow is over, and nobody has asked for that: nothing but a purge ends it while it waits.
+   * Records an end that was not requested for this workflow. If it was queued, only a purge
+   * explains that.
    */
   void ends(String id, boolean terminated) {
     if (waiting.containsKey(id)) {
@@ -366,7 +358,7 @@ final class QueueModel {
     stops(id);
   }
 
-  /** A workflow is over because its client, its parent or its schedule wants that. */
+  /** Records an end that a client, parent or schedule has requested. */
   void stops(String id) {
     waiting.remove(id);
     running.remove(id);
@@ -375,15 +367,15 @@ final class QueueModel {
     updateTurns();
   }
 
-  /** A side effect has its place or its turn no more. */
+  /** Removes a side effect's permit or pending request. */
   void forgets(String id) {
     taken.remove(id);
     stops(id);
   }
 
   /**
-   * A command is over, and with it all that follows from it. Under a rate, a later command may be
-   * the one that lets the next begin.
+   * Checks the state after a command and all its events. With a rate limit, dispatch may wait for a
+   * later command.
    */
   void settled() {
     if (!purged.isEmpty()) {
@@ -403,8 +395,6 @@ final class QueueModel {
             || lending == PermitReuse.ONE_BATCH && turns.size() <= 1
             || waiting.isEmpty());
   }
-
-  // ------------------------------------------------------------------------------------------------- room
 
   private boolean isFull() {
     return limits.running() > 0 && running.size() >= limits.running();

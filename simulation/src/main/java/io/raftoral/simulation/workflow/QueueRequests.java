@@ -20,7 +20,10 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** What a client of queues asks of the cluster, one request at a time: a new one takes the place of the one before. */
+/**
+ * Sends and retries a queue client's requests, one at a time. A new request supersedes the previous
+ * one.
+ */
 final class QueueRequests {
   static final long ATTEMPT_NANOS = 500_000_000L;
   private static final double RETRY_NANOS = 40_000_000;
@@ -35,9 +38,9 @@ final class QueueRequests {
   private int requests;
 
   /**
-   * None yet.
+   * Creates a sender.
    *
-   * @param mayBeTurnedAway whether a start is given up that the queue does not take
+   * @param mayBeTurnedAway whether to give up a start that the queue rejects
    */
   QueueRequests(Scene scene, SimRandom random, QueueModel model, boolean mayBeTurnedAway) {
     this.world = scene.world();
@@ -50,7 +53,14 @@ final class QueueRequests {
 
   /** The start of a program into a queue. */
   static Request.StartAgain startOf(String id, String program, QueueEntry entry) {
-    Request.Start start = new Request.Start(Program.TYPE, 0, id, json(program), Request.Start.NO_TIMEOUT, Map.of(Program.HEADER, id));
+    Request.Start start =
+        new Request.Start(
+            Program.TYPE,
+            0,
+            id,
+            json(program),
+            Request.Start.NO_TIMEOUT,
+            Map.of(Program.HEADER, id));
     return new Request.StartAgain(start, "start", IdReuse.NEVER, "", new byte[0], false, entry);
   }
 
@@ -63,7 +73,7 @@ final class QueueRequests {
     return "r" + ++requests;
   }
 
-  /** Nothing follows from the request that is under way, and it is not repeated. */
+  /** Abandons the request in flight: it is not retried, and its response is ignored. */
   void giveUp() {
     attempt++;
   }
@@ -76,61 +86,86 @@ final class QueueRequests {
     ask(new Request.ChangeQueue(queue, kind, nextId()), next);
   }
 
-  /** Tells {@code done} of the run, or of null if the start was turned away. */
+  /** Starts a workflow, and passes its run to {@code done}, or null if the start was rejected. */
   void start(Request.StartAgain request, Consumer<Answer.@Nullable Started> done) {
     String id = request.workflowId();
-    repeat(request, (answer, node) -> {
-      if (answer instanceof Answer.Started && !model.hasTaken(id)) {
-        cluster.violated(Invariant.QUEUES, node, "a start to return when its workflow is in the queue", id + " never was");
-      }
-      done.accept(answer instanceof Answer.Started started ? started : null);
-    });
+    repeat(
+        request,
+        (answer, node) -> {
+          if (answer instanceof Answer.Started && !model.hasTaken(id)) {
+            cluster.violated(
+                Invariant.QUEUES,
+                node,
+                "a start to return when its workflow is in the queue",
+                id + " never was");
+          }
+          done.accept(answer instanceof Answer.Started started ? started : null);
+        });
   }
 
   void ask(Request.Command request, Runnable next) {
     repeat(request, (answer, node) -> next.run());
   }
 
-  /** Asks one node once, beside the request that is under way, and does not look what comes of it. */
+  /** Sends an additional request once, and ignores its response. */
   void tell(Request.Command request) {
-    cluster.onNode(1 + random.nextInt(cluster.nodes()), engine -> {
-      var _ = engine.requests().execute(request);
-    });
+    cluster.onNode(
+        1 + random.nextInt(cluster.nodes()),
+        engine -> {
+          var _ = engine.requests().execute(request);
+        });
   }
 
-  /** Asks any node, and another one if no answer comes, until it is done. A start that is turned away has no answer. */
+  /** Retries a request on random nodes until it succeeds. A rejected start completes with null. */
   private void repeat(Request.Command request, BiConsumer<@Nullable Answer, Integer> done) {
     int mine = ++attempt;
     int node = 1 + random.nextInt(cluster.nodes());
-    world.after(ATTEMPT_NANOS, World.NOBODY, EventKind.CLIENT, () -> {
-      if (mine == attempt) {
-        repeat(request, done);
-      }
-    });
-    cluster.onNode(node, engine -> {
-      var _ = engine.requests().execute(request).whenComplete((answer, refused) -> {
-        if (mine == attempt) {
-          int next = ++attempt;
-          if (refused == null) {
-            done.accept(answer, node);
-          } else if (mayBeTurnedAway && request instanceof Request.StartAgain && isTurnedAway(refused)) {
-            done.accept(null, node);
-          } else {
-            marks.hit(Mark.COMMAND_REFUSED);
-            later(RETRY_NANOS, () -> {
-              if (next == attempt) {
-                repeat(request, done);
-              }
-            });
+    world.after(
+        ATTEMPT_NANOS,
+        World.NOBODY,
+        EventKind.CLIENT,
+        () -> {
+          if (mine == attempt) {
+            repeat(request, done);
           }
-        }
-      });
-    });
+        });
+    cluster.onNode(
+        node,
+        engine -> {
+          var _ =
+              engine
+                  .requests()
+                  .execute(request)
+                  .whenComplete(
+                      (answer, refused) -> {
+                        if (mine == attempt) {
+                          int next = ++attempt;
+                          if (refused == null) {
+                            done.accept(answer, node);
+                          } else if (mayBeTurnedAway
+                              && request instanceof Request.StartAgain
+                              && isTurnedAway(refused)) {
+                            done.accept(null, node);
+                          } else {
+                            marks.hit(Mark.COMMAND_REFUSED);
+                            later(
+                                RETRY_NANOS,
+                                () -> {
+                                  if (next == attempt) {
+                                    repeat(request, done);
+                                  }
+                                });
+                          }
+                        }
+                      });
+        });
   }
 
   private static boolean isTurnedAway(Throwable failure) {
-    return (failure instanceof CompletionException ? failure.getCause() : failure) instanceof RefusedException refused
-        && (refused.code() == RefusedException.Code.ID_IN_USE || refused.code() == RefusedException.Code.OVERLOADED);
+    return (failure instanceof CompletionException ? failure.getCause() : failure)
+            instanceof RefusedException refused
+        && (refused.code() == RefusedException.Code.ID_IN_USE
+            || refused.code() == RefusedException.Code.OVERLOADED);
   }
 
   void later(double meanNanos, Runnable action) {

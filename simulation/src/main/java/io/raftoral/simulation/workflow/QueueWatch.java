@@ -19,15 +19,14 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * Tells a {@link QueueModel} of each queue what the log does to it.
+ * Feeds the committed log to a {@link QueueModel} for each queue.
  *
- * <p>Nodes apply many commands at once, and what they write does not show which run began with
- * which command, or in which order. So an applier of its own takes the log one command at a time.
- * That the nodes do the same is checked by their numbers: the first one that applies an entry must
- * count as the models do, and all others must have its state (I5).
+ * <p>Nodes apply commands in batches, so their writes do not show which command dispatched which
+ * run. This class therefore runs its own applier, one command at a time. The first node that
+ * applies an entry must have the same counts as the models, and I5 covers the other nodes.
  */
 final class QueueWatch {
-  /** A leader is far behind that has not applied what another node has applied so long ago. */
+  /** The apply lag from which a leader is excused from its deadlines. */
   private static final long FAR_BEHIND_MS = 500;
 
   private final WorkflowCluster cluster;
@@ -39,7 +38,7 @@ final class QueueWatch {
   private final MemoryStateStore store = new MemoryStateStore(new MemoryDisk());
   private final Applier applier = new Applier(new KeyLayout(1), store);
 
-  /** After how many steps of the models their numbers were compared last. */
+  /** The models' step count at the last comparison. */
   private long compared;
 
   private long lastRead;
@@ -47,19 +46,18 @@ final class QueueWatch {
   private long term;
 
   /**
-   * When the first entry of that term was applied, or its leader was last far behind with applying:
-   * it acts on what it has applied.
+   * When the term's first entry was applied, or its leader last lagged. Deadlines count from then.
    */
   private long ledMs;
 
-  /** What another node has applied and the leader has not, by index: since when. */
+  /** By index: when another node applied an entry that the leader has not applied yet. */
   private final TreeMap<Long, Long> aheadOfLeader = new TreeMap<>();
 
   /**
-   * Before anything is applied.
+   * Creates the models of empty queues.
    *
-   * @param timely whether all clocks are right and no node stands still, so that a leader has to
-   *     act on time
+   * @param timely whether there are no clock faults or pauses, so that the leader must meet its
+   *     deadlines
    */
   QueueWatch(WorkflowCluster cluster, Marks marks, boolean timely) {
     this.cluster = cluster;
@@ -106,7 +104,7 @@ final class QueueWatch {
     }
   }
 
-  /** A node has applied entries, and written all that came of them. */
+  /** Compares a node's queue counts with the models, after it has written its state. */
   void applied(int node, WorkflowEngine engine) {
     if (applier.applied().confState().equals(ConfState.EMPTY)) {
       // The initial members are not in the log.
@@ -132,8 +130,8 @@ final class QueueWatch {
   }
 
   /**
-   * A side effect of the queue has begun on a node, where so many run now. A node that stands still
-   * may run some in places that it has lost.
+   * Checks that a node has a usable permit for each running side effect. Skipped in plans with
+   * pauses, because a paused node may use revoked permits.
    */
   void effectBegins(int node, long running) {
     if (timely && running > effects.usable(node)) {

@@ -2,11 +2,13 @@ package io.raftoral.simulation.workflow;
 
 import org.jspecify.annotations.Nullable;
 
-/** Those who use the queues of a plan. */
+/** The clients of a plan's queues. */
 interface QueueWorkload {
-  /** No workflow is started any more, and the limits go, but for that of each key: what waits has to end soon. */
+  /**
+   * Stops starting workflows and lifts all limits except those per key, so that the backlog drains.
+   */
   void heal();
 
-  /** What is not over, null if nothing. */
+  /** Describes the unfinished work, or returns null. */
   @Nullable String waitsFor();
 }

@@ -2,18 +2,21 @@ package io.raftoral.simulation.workflow;
 
 import io.raftoral.workflow.QueueEntry;
 
-/** Where workflows of the queue, their children and their side effects wait. A workflow's id says that, so every replica knows it. */
+/**
+ * Derives the queue entries of children and side effects from a workflow's ID, so that all replicas
+ * agree on them.
+ */
 final class QueuedWork {
-  /** Where the workflows wait, and their children. */
+  /** The queue of workflows and their children. */
   static final String QUEUE = "queue";
 
-  /** Where their side effects wait. */
+  /** The queue of their side effects. */
   static final String PLACES = "places";
 
-  /** In an id: the side effects have the first priority. */
+  /** Marks the ID of a workflow whose side effects have the highest priority. */
   static final String FIRST = "-first";
 
-  /** In an id: they have the last one. */
+  /** Marks the ID of a workflow whose side effects have the lowest priority. */
   static final String LAST = "-last";
 
   private QueuedWork() {}
@@ -23,17 +26,26 @@ final class QueuedWork {
     return workflowId.startsWith("q");
   }
 
-  /** Whether the side effects of such a workflow have their names for keys, of each of which one may run at a time. */
+  /**
+   * Whether a workflow's side effects use their names as queue keys, with a concurrency of one per
+   * key.
+   */
   static boolean hasKeys(String workflowId) {
     return workflowId.startsWith("qk");
   }
 
   static QueueEntry ofEffect(String workflowId, String name) {
-    int priority = workflowId.contains(FIRST) ? QueueEntry.FIRST : workflowId.contains(LAST) ? QueueEntry.LAST : QueueEntry.DEFAULT_PRIORITY;
+    int priority =
+        workflowId.contains(FIRST)
+            ? QueueEntry.FIRST
+            : workflowId.contains(LAST) ? QueueEntry.LAST : QueueEntry.DEFAULT_PRIORITY;
     return QueueEntry.in(PLACES).withKey(hasKeys(workflowId) ? name : "").withPriority(priority);
   }
 
-  /** No parent has the key of a child: it would wait for a place that it has itself. */
+  /**
+   * Returns a child's queue entry. Its key differs from its parent's, which could otherwise
+   * deadlock.
+   */
   static QueueEntry ofChild(String childId) {
     return QueueEntry.in(QUEUE).withKey(childId.endsWith("T") ? "child" : "");
   }

@@ -38,23 +38,20 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Random workflows on a simulated cluster: their code, the world outside, their clients, and what
- * must be true.
- */
+/** The random workflow workload: its programs, clients, external service and checks. */
 public final class RandomWorkflows implements EngineSetup {
   /** Most effects are short; a few last long enough to be there when leadership changes. */
   private static final double SHORT_EFFECT_NANOS = 25_000_000;
 
   private static final double LONG_EFFECT_NANOS = 400_000_000;
 
-  /** How many election time-outs a long effect takes where most are long. */
+  /** The mean duration of a long effect in slow plans, in election timeouts. */
   private static final double SLOW_ELECTIONS = 3;
 
-  /** Within which time workflows begin that are to be busy when something goes wrong. */
+  /** The window for starting workflows that must be busy when the first fault occurs. */
   private static final long EARLY_NANOS = 1_000_000_000;
 
-  /** How often it is looked whether all nodes have said what they can run. */
+  /** The interval for polling whether all nodes have announced their types. */
   private static final long KNOWN_NANOS = 20_000_000;
 
   private static final double FAIL_CHANCE = 0.4;
@@ -63,13 +60,13 @@ public final class RandomWorkflows implements EngineSetup {
   private static final long LEASE_MARGIN_MS = 20;
 
   /**
-   * What the clients of random workflows share.
+   * The state that the clients of random workflows share.
    *
-   * @param ledger what workflows have done to the world
-   * @param chronicle how they have ended
-   * @param order where in the log their requests are
-   * @param timetable what has become of schedules
-   * @param busy whether workflows do little but run side effects
+   * @param ledger the calls to the external service
+   * @param chronicle the finished runs
+   * @param order the log indexes of requests
+   * @param timetable the history of schedules
+   * @param busy whether programs consist mostly of side effects
    */
   record Scene(
       World world,
@@ -108,10 +105,10 @@ public final class RandomWorkflows implements EngineSetup {
   /** Whether most effects outlast elections, until the cluster is healed. */
   private boolean slow;
 
-  /** Whether they all have owners, and are busy with side effects from the beginning. */
+  /** Whether this is the {@code owners} profile. */
   private final boolean owned;
 
-  /** Whether the plan is there for its queues. */
+  /** Whether this is the {@code queues} profile. */
   private final boolean ofQueues;
 
   /** Whether the plan asks for owners or queues, which a group in an older format cannot have. */
@@ -122,18 +119,17 @@ public final class RandomWorkflows implements EngineSetup {
   private final PoisonEffects poison;
   private final boolean leasesHold;
 
-  /** How likely the process of a node wants each node to act for a share of the workflows. */
+  /** The probability that a process is configured to distribute workflows among all nodes. */
   private final double shares;
 
-  /** How many processes there were. */
+  /** The latest process generation. */
   private long lives;
 
   /** Ids of workflows that have begun with headers. */
   private final Set<String> withHeaders = new HashSet<>();
 
   /**
-   * The term of the last entry that each node has applied in this life of its process, or is
-   * applying.
+   * The term of the last entry that each node has applied in its current process, or is applying.
    */
   private final Map<Integer, Long> appliedTerm = new HashMap<>();
 
@@ -144,11 +140,11 @@ public final class RandomWorkflows implements EngineSetup {
   private int firstApplier;
 
   /**
-   * Workflows that have not begun.
+   * Creates the workload without starting it.
    *
    * @param leasesHold whether clocks are good enough for leases to be trusted
-   * @param retentionMs how long runs are kept that are over, 0 for ever
-   * @param fixed what every process asks for, null if the seed decides
+   * @param retentionMs how long finished runs are kept, or 0 for forever
+   * @param fixed the owner policy of all processes, null if the seed decides
    */
   public RandomWorkflows(
       World world,
@@ -191,16 +187,15 @@ public final class RandomWorkflows implements EngineSetup {
   }
 
   /**
-   * Plans a rolling upgrade: each node is restarted with a release that has version 2 of the
-   * program beside version 1. Starts ask for the newest version that every node has, which is the
-   * engine's to know: a run that began where a node lacks its code would be blocked there, which is
-   * a violation. Runs of version 1 go on under version 1.
+   * Plans a rolling upgrade to a release that has both versions of the program. Starts let the
+   * engine choose the newest version that every node has. A run that blocks on a node without its
+   * code is a violation. Existing runs keep version 1.
    */
   public void upgrade(long withinMs) {
     upgrade.plan(withinMs);
   }
 
-  /** Plans the starts of {@code count} workflows and the lives of some schedules within a time. */
+  /** Plans the starts of workflows and schedules within {@code withinMs}. */
   public void start(int count, int scheduleCount, long withinMs) {
     // In some clusters a member of an older release never comes up, and the format of their state
     // is never raised.
@@ -271,7 +266,7 @@ public final class RandomWorkflows implements EngineSetup {
     if (ofQueues) {
       MixedQueueClient client = new MixedQueueClient(scene, count, watch);
       queue = client;
-      // When the nodes have begun.
+      // Wait for the nodes to start.
       world.after(KNOWN_NANOS, World.NOBODY, EventKind.CLIENT, client::start);
     } else {
       QueueClient client =
@@ -281,7 +276,10 @@ public final class RandomWorkflows implements EngineSetup {
     }
   }
 
-  /** Who has never said what it can run is taken to have everything. */
+  /**
+   * Starts a client once all nodes have announced their types. Until then, a node is assumed to
+   * have every type.
+   */
   private void startWhenKnown(WorkflowClient client) {
     if (upgrade.isKnown()) {
       client.start(EARLY_NANOS);
@@ -290,19 +288,19 @@ public final class RandomWorkflows implements EngineSetup {
     }
   }
 
-  /** A workflow has started another one, which has to be a right one as well, and to end. */
+  /** Adds a client that awaits and validates a child. */
   private void child(String id, String program) {
     clients.add(WorkflowClient.ofChild(scene, id, program, this::child));
   }
 
-  /** A schedule has started a workflow, which has to be a right one as well, and to end. */
+  /** Adds a client that awaits and validates a scheduled or queued run. */
   private void scheduled(String id, String program, OverlapPolicy overlap) {
     WorkflowClient client = WorkflowClient.ofSchedule(scene, id, program, overlap, this::child);
     client.heal();
     clients.add(client);
   }
 
-  /** No client begins anything new; what was begun has to end. */
+  /** Stops starting new work. All started work must then finish. */
   public void heal() {
     slow = false;
     poison.fix();
@@ -370,7 +368,7 @@ public final class RandomWorkflows implements EngineSetup {
     return left == null ? format() : left;
   }
 
-  /** Why the group's state has not the newest format yet, null if it has, or may not. */
+  /** Describes an overdue format upgrade, or returns null. */
   private @Nullable String format() {
     boolean[] overdue = {false};
     for (int node = 1; node <= cluster.nodes(); node++) {
@@ -380,17 +378,17 @@ public final class RandomWorkflows implements EngineSetup {
     return overdue[0] ? "all nodes know a newer format than the group has" : null;
   }
 
-  /** Many clients at once start their workflows, or ask them to end if they run. */
+  /** Makes many clients start their workflows at once, or end those that are running. */
   public void rush(int requests) {
     clients.stream().limit(requests).forEach(WorkflowClient::hurries);
   }
 
-  /** A leader has appended that these slots, which a node has, go to another one. */
+  /** Called when a leader has appended a reassignment of this node's slots. */
   public void gives(int node, BitSet slots) {
     clients.forEach(client -> client.gives(node, slots));
   }
 
-  /** What the active engine still has of workflows that are all over, null if nothing. */
+  /** Describes the finished runs that the leader has yet to delete, or returns null. */
   private @Nullable String remains() {
     long[] runs = {-1};
     for (int node = 1; node <= cluster.nodes(); node++) {
@@ -404,7 +402,7 @@ public final class RandomWorkflows implements EngineSetup {
     return runs[0] == 0 ? null : runs[0] + " runs are not removed yet that are over";
   }
 
-  /** All workflows have ended: asks every engine what it knows of them. */
+  /** Audits every engine after all workflows have ended. */
   public void audit() {
     Map<String, RunStatus> ends = new TreeMap<>();
     for (WorkflowClient client : clients) {
@@ -413,8 +411,7 @@ public final class RandomWorkflows implements EngineSetup {
         ends.put(client.id(), end);
       }
     }
-    // Nodes that were never members, or are none any more, know nothing or what was; all members
-    // stand at the same index.
+    // Audit only the nodes at the highest index. Spare and removed nodes are empty or stale.
     long[] newest = new long[1];
     for (int node = 1; node <= cluster.nodes(); node++) {
       cluster.onNode(
@@ -444,10 +441,7 @@ public final class RandomWorkflows implements EngineSetup {
     }
   }
 
-  /**
-   * The keys that a node's state has though all schedules were removed, and all runs if they ever
-   * are.
-   */
+  /** Returns the keys that a node has left behind for deleted schedules and runs. */
   private List<StateKey> left(int node, WorkflowEngine engine) {
     boolean timers = engine.views().format() == Format.FIRST;
     return cluster.keysOfWork(node).stream()
@@ -460,7 +454,7 @@ public final class RandomWorkflows implements EngineSetup {
     return clients.stream().filter(client -> client.end() != null).count();
   }
 
-  /** How many effects were cut short by a crash, a lost lease or a transfer. */
+  /** How many effects were interrupted by a crash, a lost lease or a transfer. */
   public long cutEffects() {
     return ledger.cut();
   }
@@ -474,9 +468,6 @@ public final class RandomWorkflows implements EngineSetup {
   public long checkpoints() {
     return journals.positions();
   }
-
-  // ------------------------------------------------------------------------------------------- the
-  // engines
 
   @Override
   public EngineConfig config(int node, SimRandom nodeRandom) {
@@ -496,7 +487,8 @@ public final class RandomWorkflows implements EngineSetup {
   }
 
   /**
-   * Where queues are looked at, runs always fall asleep within the seconds that their waits take.
+   * Draws the suspension thresholds. In queue plans they are short enough that waiting runs are
+   * always suspended.
    */
   private EngineConfig.Sleep sleep(SimRandom nodeRandom) {
     return new EngineConfig.Sleep(
@@ -614,7 +606,7 @@ public final class RandomWorkflows implements EngineSetup {
       @Override
       public void runBlocked(String name, String workflowId, String problem) {
         if (skills.isScarce() && problem.startsWith("no node is up that can run")) {
-          return; // It has to go on when one is.
+          return; // It must resume once such a node is up.
         }
         if (deployments != null && deployments.mayBlock(workflowId, problem)) {
           return;
@@ -624,7 +616,7 @@ public final class RandomWorkflows implements EngineSetup {
           return;
         }
         if (problem.contains("simulated disk")) {
-          return; // Its thread has met the failure with which its node stops.
+          return; // The thread hit the disk failure that stops its node.
         }
         cluster.violated(
             Invariant.I9_JOURNAL,
@@ -655,7 +647,7 @@ public final class RandomWorkflows implements EngineSetup {
     appliedTerm.put(node, entries.getLast().term());
   }
 
-  /** What the first node writes that applies an entry is what the checks go by. */
+  /** The checks use the writes of the first node that applies an entry. */
   @Override
   public boolean watchesWrites(List<Committed> entries) {
     return entries.getLast().index() > lastRead;
@@ -686,9 +678,7 @@ public final class RandomWorkflows implements EngineSetup {
     chronicle.applied(entries, engine);
   }
 
-  /**
-   * Each command is read once: when the first node has applied it, and written all that came of it.
-   */
+  /** Checks a command once, after the first node has applied it and written its state. */
   private void read(int node, Committed entry, WorkflowProto.Command command) {
     if (owners.read(entry, command)) {
       cluster.traceWorkflow(node, "owners change: " + owners);
@@ -746,7 +736,7 @@ public final class RandomWorkflows implements EngineSetup {
     appliedTerm.remove(node);
   }
 
-  /** The world as the programs of one life of one node meet it. */
+  /** The external service, as called from one process. */
   private final class Outside implements Program.Outside {
     private final int node;
     private final SimRuntime runtime;
@@ -804,7 +794,7 @@ public final class RandomWorkflows implements EngineSetup {
 
     private void work(EffectContext effect) throws InterruptedException {
       if (!effect.effect().equals(Program.IN_STEPS)) {
-        // Who undoes something is not to be disturbed, so that requests to end have to wait.
+        // Compensations are often long, so that cancellations must wait for them.
         boolean takesLong =
             random.chance(
                 owned && slow ? 0.8 : slow || effect.effect().equals(Program.UNDO) ? 0.5 : 0.15);
@@ -821,14 +811,14 @@ public final class RandomWorkflows implements EngineSetup {
         ledger.reports(effect, done);
         effect.progress().report(done);
       }
-      // A client that finds everything done has to notice too that it is to end.
+      // An attempt that finds all steps done must still notice an interrupt.
       runtime.sleep(random.exponential(SHORT_EFFECT_NANOS));
     }
 
     private static boolean isTimedOut(EffectContext effect, long tookNanos) {
       return switch (effect.effect()) {
         case Program.TIMED -> tookNanos >= Program.TIMEOUT.toNanos() * 9 / 10;
-        // When it has to be over depends on what was before it.
+        // Its deadline depends on earlier attempts.
         case Program.HURRIED -> true;
         case Program.IN_STEPS -> tookNanos >= Program.SILENCE.toNanos() * 9 / 10;
         default -> false;
@@ -852,8 +842,8 @@ public final class RandomWorkflows implements EngineSetup {
     }
 
     /**
-     * A workflow has the headers that the first of its family was given, or none if that began in
-     * the first format.
+     * Checks that a workflow has its root ancestor's headers, or none if that started in the first
+     * format.
      */
     private void check(String workflowId, Map<String, String> headers) {
       Map<String, String> given = Map.of(Program.HEADER, workflowId.replaceFirst("/.*", ""));

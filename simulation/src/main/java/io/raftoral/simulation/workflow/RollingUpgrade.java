@@ -23,17 +23,17 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which release each node runs, and what the cluster knows of that. Where the plan has an upgrade,
- * all begin with an older one, and are restarted with this one after the other. As long as one runs
- * the older release, nothing may be in the log or the state that this would misread (decision
- * 0023); once all have announced the newest format, the group takes it by itself.
+ * Tracks each node's release and announces it to the cluster. In an upgrade plan, all nodes start
+ * with an older release and are restarted with the current one. While an old node runs, the log and
+ * state must contain nothing that it would misread (decision 0023). Once all have announced the
+ * newest format, the group must adopt it automatically.
  */
 final class RollingUpgrade {
   /**
    * A release that nodes are upgraded from.
    *
    * @param format the newest that it knows
-   * @param commands the newest version of commands that it understands: at others it stops
+   * @param commands the newest version of commands that it understands; it stops at newer ones
    */
   private record Release(String name, int format, int commands) {}
 
@@ -47,7 +47,7 @@ final class RollingUpgrade {
   private static final double AGAIN_NANOS = 100_000_000;
   private static final double CHECK_NANOS = 1_000_000_000;
 
-  /** Stands for the newest version that every node has, which is the engine's to know. */
+  /** Lets the engine choose the newest version that every node has. */
   private static final int NEWEST = 0;
 
   private final World world;
@@ -55,19 +55,19 @@ final class RollingUpgrade {
   private final Marks marks;
   private final Map<Integer, Long> upgradedNanos = new HashMap<>();
 
-  /** What all nodes begin with, where the plan has an upgrade. */
+  /** The initial release of an upgrade plan. */
   private final Release older;
 
-  /** Whose process has the older release, as long as it lives. */
+  /** The nodes whose current process runs the older release. */
   private final Set<Integer> old = new HashSet<>();
 
   /** The first entry that the older release does not understand. */
   private long newsIndex = Long.MAX_VALUE;
 
-  /** The group's formats after the first one, by the entries that brought them. */
+  /** The format upgrades, by log index. */
   private final TreeMap<Long, Integer> raises = new TreeMap<>();
 
-  /** Up to where entries were looked at for these. */
+  /** The last index that was scanned for format upgrades. */
   private long lookedAt;
 
   /** The last entry that each node has applied, or is applying. */
@@ -75,10 +75,10 @@ final class RollingUpgrade {
 
   private final SimRandom news;
 
-  /** Nodes whose first word the cluster has. */
+  /** The nodes that have announced their types at least once. */
   private final Set<Integer> known = new TreeSet<>();
 
-  /** Nodes of which the cluster has heard all that they had to say when they looked last. */
+  /** The nodes whose announcement was current at the last poll. */
   private final Set<Integer> settled = new TreeSet<>();
 
   private int requests;
@@ -111,10 +111,7 @@ final class RollingUpgrade {
     return !upgradedNanos.isEmpty();
   }
 
-  /**
-   * Whether a process of this node that begins now has the release after the one that all began
-   * with.
-   */
+  /** Whether a process that starts on this node now has the new release. */
   boolean hasNext(int node) {
     return isPlanned() && world.nowNanos() >= upgradedNanos.getOrDefault(node, Long.MAX_VALUE);
   }
@@ -208,7 +205,7 @@ final class RollingUpgrade {
     }
   }
 
-  /** Whether an active node knows that all can do more than the group does. */
+  /** Whether all nodes have announced the newest format, but the group has not adopted it. */
   boolean isOverdue(WorkflowEngine engine) {
     long newest =
         engine.views().nodes().stream()
@@ -218,25 +215,22 @@ final class RollingUpgrade {
     return newest == cluster.nodes() && engine.views().format() != Format.NEWEST;
   }
 
-  // ------------------------------------------------------------------------------------
-  // announcements
-
   /**
-   * The version of programs that is asked for now. A node that has never said anything does not
-   * count, so all have to.
+   * Returns the version for new starts. It is 1 until all nodes have announced, because the engine
+   * ignores those that have not.
    */
   int version() {
     return isPlanned() && isKnown() ? NEWEST : 1;
   }
 
-  /** Whether every node has said what it can run. */
+  /** Whether every node has announced its types. */
   boolean isKnown() {
     return known.size() == cluster.nodes();
   }
 
   /**
-   * Has a node tell the cluster what it can run, through any other, as long as the cluster does not
-   * know.
+   * Periodically announces a node's types through a random node, whenever the stored announcement
+   * is outdated.
    */
   void announce(int node) {
     world.after(

@@ -19,24 +19,23 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a {@link QueueModel} what commands do to the workflows of its queue: those of clients,
- * children, and the runs of a schedule. Where one is to wait is taken from who has asked for it,
- * and not from what the applier has kept.
+ * Feeds the events of queued workflows, including children and scheduled runs, to a {@link
+ * QueueModel}. Queue entries are taken from the requests, and not from the applier's state.
  */
 final class RunsInQueue {
   private final QueueModel model;
   private final Report report;
 
-  /** Ids of the workflows that sleep, in a queue or after it. */
+  /** The IDs of suspended workflows, whether queued or dispatched. */
   private final Set<String> asleep = new HashSet<>();
 
-  /** Where children are to wait, by id. */
+  /** The requested queue entries of children, by ID. */
   private final Map<String, QueueEntry> children = new HashMap<>();
 
   /** Ids of the workflows that the present command has ended. */
   private final Set<String> ended = new HashSet<>();
 
-  /** The one whose runs wait in the queue, null if there is none; and the id of its last run. */
+  /** The schedule whose runs are queued, or null. {@code scheduled} is the ID of its latest run. */
   private @Nullable Schedule schedule;
 
   private String scheduled = "";
@@ -46,7 +45,7 @@ final class RunsInQueue {
     this.report = report;
   }
 
-  /** A command was applied at this time of the group, and these are its events. */
+  /** Processes a command and its events, at this cluster time. */
   void read(WorkflowProto.Command command, List<Applied> events, long nowMs) {
     if (command.hasCreateSchedule() && command.getCreateSchedule().getSchedule().hasQueue()) {
       schedule = Schedule.decode(command.getCreateSchedule().getSchedule());
@@ -70,10 +69,7 @@ final class RunsInQueue {
     }
   }
 
-  /**
-   * Whether a schedule has moved on without a run, though nothing but the queue can have kept it
-   * from starting one.
-   */
+  /** Whether a schedule skipped a due time that only the queue can have rejected. */
   private boolean isSkipped(String id, List<Applied> events) {
     return schedule != null
         && schedule.id().equals(id)
@@ -126,7 +122,7 @@ final class RunsInQueue {
     }
   }
 
-  /** Where a new workflow is to wait, null if nowhere. */
+  /** Returns a new workflow's requested queue entry, or null. */
   private @Nullable QueueEntry entry(WorkflowProto.Command command, RunInfo run) {
     if (command.getStartAgain().hasQueue()) {
       return QueueCodec.decode(command.getStartAgain().getQueue());

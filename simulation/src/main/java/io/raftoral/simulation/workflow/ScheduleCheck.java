@@ -11,9 +11,8 @@ import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether the runs of a schedule are those that it has to start: one at most for each of its times, none too early, none
- * beside another unless it may, and none left out without a reason, whether the cluster was well at that time or came back
- * later.
+ * Checks a schedule's runs: at most one per due time, none early, no overlap unless the policy
+ * allows it, and no due time skipped without a reason, even after an outage.
  */
 final class ScheduleCheck {
   private final Orders orders;
@@ -21,15 +20,14 @@ final class ScheduleCheck {
   private final List<RunSummary> runs;
 
   /**
-   * What was asked for.
+   * The schedule's definition and history.
    *
-   * @param periodMs of the schedule, whose times are the multiples of it
-   * @param catchUpMs a time that was missed by more is left out
-   * @param createdMs when it was created
-   * @param extra times that were triggered or backfilled
-   * @param watchedFromMs from here on the cluster was well
-   * @param watchedToMs until here, and the schedule was neither paused nor deleted
-   * @param decisions what the log says of it
+   * @param periodMs the interval, whose multiples are the due times
+   * @param catchUpMs the catch-up window
+   * @param extra the times that were triggered or backfilled
+   * @param watchedFromMs the start of a period with a healthy cluster and an active schedule
+   * @param watchedToMs the end of that period
+   * @param decisions the schedule's decisions in the log
    */
   record Orders(
       String id,
@@ -50,7 +48,7 @@ final class ScheduleCheck {
   /**
    * What is wrong with the runs that a schedule has started, null if nothing is.
    *
-   * @param started all of them, over
+   * @param started all its runs, which must have ended
    */
   static @Nullable String check(Orders orders, List<RunSummary> started) {
     ScheduleCheck check = new ScheduleCheck(orders, started);
@@ -68,24 +66,31 @@ final class ScheduleCheck {
     }
   }
 
-  /** Each run has a time of its own, and has begun when it should; returns the last of the schedule's times. */
+  /**
+   * Checks that each run has a distinct due time and started on time. Returns the last due time.
+   */
   private long times() {
     long last = 0;
     for (RunSummary run : runs) {
-      long timeMs = Instant.parse(run.workflowId().substring(orders.id().length() + 1)).toEpochMilli();
+      long timeMs =
+          Instant.parse(run.workflowId().substring(orders.id().length() + 1)).toEpochMilli();
       boolean first = begun.add(timeMs);
       if (orders.extra().contains(timeMs)) {
-        // A request that is repeated when the run is removed gets another one.
+        // A request that is repeated after its run was deleted starts another.
         continue;
       }
       ProgramCheck.require(first, "a time has started two runs: " + run);
-      ProgramCheck.require(timeMs % orders.periodMs() == 0 && timeMs > orders.createdMs(), "no such time: " + run);
+      ProgramCheck.require(
+          timeMs % orders.periodMs() == 0 && timeMs > orders.createdMs(), "no such time: " + run);
       ProgramCheck.require(timeMs > last, "a later time came first: " + run);
       last = timeMs;
       long lateMs = run.startedAt().toEpochMilli() - timeMs;
-      boolean mayWait = orders.overlap().name().startsWith("BUFFER") || orders.overlap() == OverlapPolicy.CANCEL_OTHER;
+      boolean mayWait =
+          orders.overlap().name().startsWith("BUFFER")
+              || orders.overlap() == OverlapPolicy.CANCEL_OTHER;
       ProgramCheck.require(lateMs >= 0, "it began before its time: " + run);
-      ProgramCheck.require(lateMs <= orders.catchUpMs() || mayWait, "it began " + lateMs + " ms too late: " + run);
+      ProgramCheck.require(
+          lateMs <= orders.catchUpMs() || mayWait, "it began " + lateMs + " ms too late: " + run);
     }
     return last;
   }
@@ -95,40 +100,51 @@ final class ScheduleCheck {
       RunSummary before = runs.get(i - 1);
       RunSummary run = runs.get(i);
       ProgramCheck.require(
-          endMs(before) <= run.startedAt().toEpochMilli(), "a run began beside another one: " + run + ", " + before);
+          endMs(before) <= run.startedAt().toEpochMilli(),
+          "a run began beside another one: " + run + ", " + before);
     }
   }
 
   private void nothingLeftOut(long newest) {
     Timetable.Decisions decisions = orders.decisions();
-    for (long timeMs = orders.watchedFromMs(); timeMs < orders.watchedToMs(); timeMs += orders.periodMs()) {
+    for (long timeMs = orders.watchedFromMs();
+        timeMs < orders.watchedToMs();
+        timeMs += orders.periodMs()) {
       ProgramCheck.require(
-          decisions.decidedMs().containsKey(timeMs), "nobody has looked at " + Instant.ofEpochMilli(timeMs));
+          decisions.decidedMs().containsKey(timeMs),
+          "nobody has looked at " + Instant.ofEpochMilli(timeMs));
     }
-    decisions.decidedMs().forEach((timeMs, atMs) -> {
-      boolean missed = atMs - timeMs > orders.catchUpMs();
-      boolean started = begun.contains(timeMs);
-      ProgramCheck.require(
-          !started || !missed || orders.extra().contains(timeMs),
-          "a run for " + Instant.ofEpochMilli(timeMs) + ", which was missed for too long");
-      ProgramCheck.require(
-          started || missed || hadReason(timeMs, atMs, newest),
-          "no run for " + Instant.ofEpochMilli(timeMs) + ", and no reason for that at " + Instant.ofEpochMilli(atMs));
-    });
+    decisions
+        .decidedMs()
+        .forEach(
+            (timeMs, atMs) -> {
+              boolean missed = atMs - timeMs > orders.catchUpMs();
+              boolean started = begun.contains(timeMs);
+              ProgramCheck.require(
+                  !started || !missed || orders.extra().contains(timeMs),
+                  "a run for " + Instant.ofEpochMilli(timeMs) + ", which was missed for too long");
+              ProgramCheck.require(
+                  started || missed || hadReason(timeMs, atMs, newest),
+                  "no run for "
+                      + Instant.ofEpochMilli(timeMs)
+                      + ", and no reason for that at "
+                      + Instant.ofEpochMilli(atMs));
+            });
   }
 
-  /** Whether a time may have no run since another one was open. */
+  /** Whether the overlap policy explains why a due time has no run. */
   private boolean hadReason(long timeMs, long decidedMs, long newest) {
     return switch (orders.overlap()) {
       case ALLOW, TERMINATE_OTHER -> false;
-      // It waited when the schedule was deleted.
+      // It was still buffered when the schedule was deleted.
       case BUFFER_ALL -> timeMs > newest && wasOpen(orders.decisions().deletedMs());
       case SKIP, BUFFER_ONE, CANCEL_OTHER -> wasOpen(decidedMs);
     };
   }
 
   private boolean wasOpen(long atMs) {
-    return runs.stream().anyMatch(run -> run.startedAt().toEpochMilli() <= atMs && endMs(run) >= atMs);
+    return runs.stream()
+        .anyMatch(run -> run.startedAt().toEpochMilli() <= atMs && endMs(run) >= atMs);
   }
 
   private static long endMs(RunSummary run) {

@@ -29,21 +29,22 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A schedule, and the operator who looks after it: creates it, pauses and resumes it, starts runs beside its times. When
- * the cluster is healed it watches the schedule for some periods, in which no time may be left out without a reason, and
- * deletes it. At last all that it has started is looked at ({@link ScheduleCheck}).
+ * An operator who creates a schedule, and pauses, resumes, triggers and backfills it. After
+ * healing, it lets the schedule run for a few periods and deletes it. {@link ScheduleCheck} then
+ * validates its runs.
  */
 final class ScheduleClient {
   private static final long ATTEMPT_NANOS = 500_000_000L;
   private static final double RETRY_NANOS = 40_000_000;
   private static final double THINK_NANOS = 5_000_000_000.0;
-  /** By then no node campaigns any more because it did not hear of the leader before the healing. */
+
+  /** Long enough for elections that the faults have caused to end. */
   private static final long CALM_NANOS = 5_000_000_000L;
 
   private static final int WATCHED_PERIODS = 4;
   private static final int MAX_STEPS = 4;
 
-  /** Told of the runs of a schedule that is over. */
+  /** Receives the runs of a deleted schedule. */
   interface Runs {
     void found(String id, String program, OverlapPolicy overlap);
   }
@@ -69,7 +70,6 @@ final class ScheduleClient {
   private long watchedToMs;
   private long deletedAt;
 
-  /** One that does not exist yet. */
   ScheduleClient(Scene scene, int number, Runs runs) {
     this.world = scene.world();
     this.cluster = scene.cluster();
@@ -94,15 +94,19 @@ final class ScheduleClient {
   }
 
   void start(long withinNanos) {
-    world.after(random.between(0, withinNanos), World.NOBODY, EventKind.CLIENT, () -> {
-      if (!healed) {
-        begun = true;
-        create(() -> think(MAX_STEPS));
-      }
-    });
+    world.after(
+        random.between(0, withinNanos),
+        World.NOBODY,
+        EventKind.CLIENT,
+        () -> {
+          if (!healed) {
+            begun = true;
+            create(() -> think(MAX_STEPS));
+          }
+        });
   }
 
-  /** Whatever it was about to do, it begins to watch. */
+  /** Abandons the current operation, and starts the final observation period. */
   void heal() {
     healed = true;
     attempt++;
@@ -111,71 +115,94 @@ final class ScheduleClient {
     }
   }
 
-  /** What is not over, null if nothing. */
+  /** Describes the unfinished work, or returns null. */
   @Nullable String waitsFor() {
-    return begun && !over ? "schedule " + schedule.id() + " and what it has started; program " + program : null;
+    return begun && !over
+        ? "schedule " + schedule.id() + " and what it has started; program " + program
+        : null;
   }
 
-  /** Asks any node, and another one if no answer comes, until it is done; then tells {@code done} of the node. */
+  /**
+   * Retries a request on random nodes until it succeeds, and passes that node's engine to {@code
+   * done}.
+   */
   private void ask(
       Function<WorkflowEngine, CompletableFuture<Answer>> request, Consumer<WorkflowEngine> done) {
     int mine = ++attempt;
-    world.after(ATTEMPT_NANOS, World.NOBODY, EventKind.CLIENT, () -> {
-      if (mine == attempt) {
-        ask(request, done);
-      }
-    });
-    cluster.onNode(1 + random.nextInt(cluster.nodes()), engine -> {
-      var _ = request.apply(engine).whenComplete((nothing, refused) -> {
-        if (mine == attempt) {
-          attempt++;
-          if (refused == null) {
-            done.accept(engine);
-          } else {
-            marks.hit(Mark.COMMAND_REFUSED);
-            int next = attempt;
-            later((long) RETRY_NANOS, () -> {
-              if (next == attempt) {
-                ask(request, done);
-              }
-            });
+    world.after(
+        ATTEMPT_NANOS,
+        World.NOBODY,
+        EventKind.CLIENT,
+        () -> {
+          if (mine == attempt) {
+            ask(request, done);
           }
-        }
-      });
-    });
+        });
+    cluster.onNode(
+        1 + random.nextInt(cluster.nodes()),
+        engine -> {
+          var _ =
+              request
+                  .apply(engine)
+                  .whenComplete(
+                      (nothing, refused) -> {
+                        if (mine == attempt) {
+                          attempt++;
+                          if (refused == null) {
+                            done.accept(engine);
+                          } else {
+                            marks.hit(Mark.COMMAND_REFUSED);
+                            int next = attempt;
+                            later(
+                                (long) RETRY_NANOS,
+                                () -> {
+                                  if (next == attempt) {
+                                    ask(request, done);
+                                  }
+                                });
+                          }
+                        }
+                      });
+        });
   }
 
   private void later(long nanos, Runnable action) {
     world.after(random.exponential((double) nanos), World.NOBODY, EventKind.CLIENT, action);
   }
 
-  /** Creates it, or finds that it was. */
+  /** Creates the schedule, unless it exists. */
   private void create(Runnable next) {
-    ask(engine -> engine.requests().execute(new Request.CreateSchedule(schedule, "create")), engine -> {
-      createdMs = stored(engine).createdMs();
-      next.run();
-    });
+    ask(
+        engine -> engine.requests().execute(new Request.CreateSchedule(schedule, "create")),
+        engine -> {
+          createdMs = stored(engine).createdMs();
+          next.run();
+        });
   }
 
   private Schedule stored(WorkflowEngine engine) {
     Schedule stored = engine.views().schedule(schedule.id());
     if (stored == null) {
-      throw new IllegalStateException("schedule " + schedule.id() + " is gone, and nobody has deleted it");
+      throw new IllegalStateException(
+          "schedule " + schedule.id() + " is gone, and nobody has deleted it");
     }
     return stored;
   }
 
   private void change(Kind kind, long fromMs, long toMs, Consumer<WorkflowEngine> done) {
-    ChangeSchedule change = new ChangeSchedule(schedule.id(), kind, fromMs, toMs, "r" + ++requests, "");
+    ChangeSchedule change =
+        new ChangeSchedule(schedule.id(), kind, fromMs, toMs, "r" + ++requests, "");
     ask(engine -> engine.requests().execute(change), done);
   }
 
   private void think(int stepsLeft) {
-    later((long) THINK_NANOS, () -> {
-      if (!healed && stepsLeft > 0) {
-        step(() -> think(stepsLeft - 1));
-      }
-    });
+    later(
+        (long) THINK_NANOS,
+        () -> {
+          if (!healed && stepsLeft > 0) {
+            step(() -> think(stepsLeft - 1));
+          }
+        });
   }
 
   private void step(Runnable next) {
@@ -193,37 +220,70 @@ final class ScheduleClient {
         }
         change(Kind.BACKFILL, last - 2 * periodMs, last + 1, engine -> next.run());
       }
-      default -> change(Kind.PAUSE, 0, 0, paused -> later(2 * periodMs * 1_000_000, () -> {
-        if (!healed) {
-          change(Kind.RESUME, 0, 0, engine -> next.run());
-        }
-      }));
+      default ->
+          change(
+              Kind.PAUSE,
+              0,
+              0,
+              paused ->
+                  later(
+                      2 * periodMs * 1_000_000,
+                      () -> {
+                        if (!healed) {
+                          change(Kind.RESUME, 0, 0, engine -> next.run());
+                        }
+                      }));
     }
   }
 
-  /** While it is paused no time counts; from when it is resumed on, each does. */
+  /**
+   * Checks that no due time is processed during a pause, and then resumes and observes the
+   * schedule.
+   */
   private void pauseAndWatch() {
-    change(Kind.PAUSE, 0, 0, paused -> {
-      long taken = taken(stored(paused));
-      world.after(2 * periodMs * 1_000_000, World.NOBODY, EventKind.CLIENT, () -> {
-        for (int id = 1; id <= cluster.nodes(); id++) {
-          int node = id;
-          cluster.onNode(node, engine -> {
-            Schedule seen = engine.views().schedule(schedule.id());
-            if (seen != null && seen.progress().paused() && taken(seen) > taken) {
-              cluster.violated(Invariant.I9_JOURNAL, node, "a schedule that is paused to take no time", "" + seen.progress());
-            }
-          });
-        }
-        change(Kind.RESUME, 0, 0, engine -> {
-          watchedFromMs = stored(engine).progress().nextMs();
-          world.after(WATCHED_PERIODS * periodMs * 1_000_000, World.NOBODY, EventKind.CLIENT, this::delete);
+    change(
+        Kind.PAUSE,
+        0,
+        0,
+        paused -> {
+          long taken = taken(stored(paused));
+          world.after(
+              2 * periodMs * 1_000_000,
+              World.NOBODY,
+              EventKind.CLIENT,
+              () -> {
+                for (int id = 1; id <= cluster.nodes(); id++) {
+                  int node = id;
+                  cluster.onNode(
+                      node,
+                      engine -> {
+                        Schedule seen = engine.views().schedule(schedule.id());
+                        if (seen != null && seen.progress().paused() && taken(seen) > taken) {
+                          cluster.violated(
+                              Invariant.I9_JOURNAL,
+                              node,
+                              "a schedule that is paused to take no time",
+                              "" + seen.progress());
+                        }
+                      });
+                }
+                change(
+                    Kind.RESUME,
+                    0,
+                    0,
+                    engine -> {
+                      watchedFromMs = stored(engine).progress().nextMs();
+                      world.after(
+                          WATCHED_PERIODS * periodMs * 1_000_000,
+                          World.NOBODY,
+                          EventKind.CLIENT,
+                          this::delete);
+                    });
+              });
         });
-      });
-    });
   }
 
-  /** For how many times it has decided what to do. */
+  /** Returns how many due times were started, skipped or buffered. */
   private static long taken(Schedule seen) {
     return seen.progress().started() + seen.progress().skipped() + seen.progress().waiting().size();
   }
@@ -233,7 +293,8 @@ final class ScheduleClient {
     ask(
         engine -> {
           Schedule seen = engine.views().schedule(schedule.id());
-          watchedToMs = seen == null ? watchedToMs : Math.max(watchedToMs, seen.progress().nextMs());
+          watchedToMs =
+              seen == null ? watchedToMs : Math.max(watchedToMs, seen.progress().nextMs());
           return engine.requests().execute(change);
         },
         engine -> {
@@ -242,27 +303,33 @@ final class ScheduleClient {
         });
   }
 
-  /** Looks at what it has started, once all of that is over. */
+  /** Polls until all of the schedule's runs have ended, and checks them. */
   private void look() {
     int node = 1 + random.nextInt(cluster.nodes());
-    cluster.onNode(node, engine -> {
-      // The client may hear of the deletion before the log's reader does.
-      boolean deleted = timetable.of(schedule.id()).deletedMs() != Timetable.NEVER;
-      if (!over && deleted && engine.status().appliedIndex() >= deletedAt) {
-        List<RunSummary> started = started(engine);
-        if (started.stream().allMatch(run -> run.status().ended())) {
-          judge(node, started);
-        }
-      }
-    });
-    world.after(ATTEMPT_NANOS, World.NOBODY, EventKind.CLIENT, () -> {
-      if (!over) {
-        look();
-      }
-    });
+    cluster.onNode(
+        node,
+        engine -> {
+          // The client may learn of the deletion before the model does.
+          boolean deleted = timetable.of(schedule.id()).deletedMs() != Timetable.NEVER;
+          if (!over && deleted && engine.status().appliedIndex() >= deletedAt) {
+            List<RunSummary> started = started(engine);
+            if (started.stream().allMatch(run -> run.status().ended())) {
+              judge(node, started);
+            }
+          }
+        });
+    world.after(
+        ATTEMPT_NANOS,
+        World.NOBODY,
+        EventKind.CLIENT,
+        () -> {
+          if (!over) {
+            look();
+          }
+        });
   }
 
-  /** All that it has started, as the node has it or, if it was removed, as another one had it. An id may have had several. */
+  /** Returns all runs of the schedule, including deleted ones. An ID may have had several. */
   private List<RunSummary> started(WorkflowEngine engine) {
     String prefix = schedule.id() + "@";
     Map<Long, RunSummary> started = new TreeMap<>();
@@ -272,7 +339,9 @@ final class ScheduleClient {
       }
     }
     if (chronicle.forgets()) {
-      chronicle.beginningWith(prefix).forEach(end -> started.put(end.end().run(), end.run().summary()));
+      chronicle
+          .beginningWith(prefix)
+          .forEach(end -> started.put(end.end().run(), end.run().summary()));
     }
     return List.copyOf(started.values());
   }
@@ -284,12 +353,26 @@ final class ScheduleClient {
     String wrong =
         ScheduleCheck.check(
             new ScheduleCheck.Orders(
-                schedule.id(), periodMs, schedule.overlap(), schedule.catchUpMs(), createdMs, extra, watchedFromMs,
-                watchedToMs, timetable.of(schedule.id())),
+                schedule.id(),
+                periodMs,
+                schedule.overlap(),
+                schedule.catchUpMs(),
+                createdMs,
+                extra,
+                watchedFromMs,
+                watchedToMs,
+                timetable.of(schedule.id())),
             started);
     if (wrong != null) {
-      cluster.violated(Invariant.I9_JOURNAL, node, "the runs that schedule " + schedule.id() + " has to start", wrong);
+      cluster.violated(
+          Invariant.I9_JOURNAL,
+          node,
+          "the runs that schedule " + schedule.id() + " has to start",
+          wrong);
     }
-    started.stream().map(RunSummary::workflowId).distinct().forEach(id -> runs.found(id, program, schedule.overlap()));
+    started.stream()
+        .map(RunSummary::workflowId)
+        .distinct()
+        .forEach(id -> runs.found(id, program, schedule.overlap()));
   }
 }

@@ -12,15 +12,17 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Virtual threads whose scheduler is the event queue: whenever one can go on, the JDK hands its continuation to an
- * executor, and that executor plans an event. The event runs the continuation on the simulator's thread until it parks.
+ * Virtual threads that the event queue schedules. When one becomes runnable, the JDK passes its
+ * continuation to an executor, which schedules an event. The event runs the continuation on the
+ * simulator's thread until it parks.
  *
- * <p>A thread may come to a monitor that a thread outside has entered: two simulations in one JVM load the same class. Then
- * the event waits until it is free and goes on, as if it had been free, so that nothing depends on it.
+ * <p>A thread may block on a monitor that is held outside the simulation, for example when two
+ * simulations load the same class. The event then waits for the monitor, so that the run stays
+ * deterministic.
  *
- * <p>The builder that takes an executor is package-private in the JDK, so this needs {@code --add-opens
- * java.base/java.lang=ALL-UNNAMED}. A thread whose process has died is never run again and never unwound, as after a
- * real crash; it is garbage, provided that {@code -Djdk.trackAllThreads=false} keeps the JDK from holding on to it.
+ * <p>The JDK's builder that takes an executor is package-private, so this needs {@code --add-opens
+ * java.base/java.lang=ALL-UNNAMED}. The threads of a dead process are never resumed or unwound, as
+ * in a real crash. They are garbage collected only with {@code -Djdk.trackAllThreads=false}.
  */
 final class ScheduledThreads implements EngineThreads {
   /** What this needs of the JDK. */
@@ -28,7 +30,7 @@ final class ScheduledThreads implements EngineThreads {
 
   private static final @Nullable Internals INTERNALS = internals();
 
-  /** How long others may be in a monitor. */
+  /** The timeout for a monitor that is held outside the simulation. */
   private static final int MONITOR_SECONDS = 20;
 
   private final Turns turns;
@@ -50,13 +52,16 @@ final class ScheduledThreads implements EngineThreads {
   private static @Nullable Internals internals() {
     try {
       Constructor<?> builder =
-          Class.forName("java.lang.ThreadBuilders$VirtualThreadBuilder").getDeclaredConstructor(Executor.class);
+          Class.forName("java.lang.ThreadBuilders$VirtualThreadBuilder")
+              .getDeclaredConstructor(Executor.class);
       builder.setAccessible(true);
       Class<?> thread = Class.forName("java.lang.VirtualThread");
       return new Internals(
-          builder, field(thread, "state"), Set.of(constant(thread, "BLOCKED"), constant(thread, "UNBLOCKED")));
+          builder,
+          field(thread, "state"),
+          Set.of(constant(thread, "BLOCKED"), constant(thread, "UNBLOCKED")));
     } catch (ReflectiveOperationException | InaccessibleObjectException unavailable) {
-      // Another JDK, or one that was not asked to open itself: the other implementation does.
+      // An unsupported JDK, or no --add-opens. HandedOverThreads is used instead.
       return null;
     }
   }
@@ -79,10 +84,10 @@ final class ScheduledThreads implements EngineThreads {
   private final class Turner implements Executor {
     private @Nullable Thread thread;
 
-    /** Who runs the thread, while it runs. */
+    /** The carrier thread, while the virtual thread runs. */
     private volatile @Nullable Thread runner;
 
-    /** The monitor was free again before the thread had quite stopped. */
+    /** Whether the monitor was released before the thread had finished unmounting. */
     private boolean goesOn;
 
     @Override
@@ -92,7 +97,7 @@ final class ScheduledThreads implements EngineThreads {
       } else if (Thread.currentThread() == runner) {
         goesOn = true;
       } else if (runner == null || !isHandedOver(continuation)) {
-        // Nobody waits for it: it was in Object.wait.
+        // No event is waiting for the thread, because it was in Object.wait.
         turns.soon(() -> run(continuation));
       }
     }

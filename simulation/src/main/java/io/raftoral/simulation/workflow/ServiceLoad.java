@@ -11,11 +11,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a service sees of the side effects that a queue limits: how many at a time, in all and of a key, and how many in a time. It goes on
- * with a call whose caller has hung up, and finishes each within the time for which the queue keeps places.
+ * Checks a queue's concurrency, per-key and rate limits as the called service observes them. The
+ * service keeps working on a call whose caller has disconnected, but finishes within the queue's
+ * permit retention.
  */
 final class ServiceLoad {
-  /** For how long the service goes on with a call whose caller has hung up. */
+  /** How long the service keeps working after its caller has disconnected. */
   private static final long HUNG_UP_NANOS = 5_000_000_000L;
 
   /** The queue counts from a little before a call arrives, and in whole milliseconds. */
@@ -35,7 +36,7 @@ final class ServiceLoad {
     this.report = report;
   }
 
-  /** The queue's limits from now on: set before the first call, or looser than before. */
+  /** Sets the limits. After the first call, they may only be relaxed. */
   void limits(QueueLimits changed) {
     limits = changed;
   }
@@ -44,10 +45,20 @@ final class ServiceLoad {
     untilNanos.values().removeIf(until -> until <= call.beganNanos());
     untilNanos.put(call, call.beganNanos() + limits.keptFor().toNanos() - MARGIN_NANOS);
     if (limits.running() > 0 && untilNanos.size() > limits.running()) {
-      report.violated(Invariant.QUEUES, call.node(), limits.running() + " effects at a time", "" + untilNanos.keySet());
+      report.violated(
+          Invariant.QUEUES,
+          call.node(),
+          limits.running() + " effects at a time",
+          "" + untilNanos.keySet());
     }
-    if (limits.runningPerKey() > 0 && QueuedWork.hasKeys(call.context().workflowId()) && ofKey(call.context()) > limits.runningPerKey()) {
-      report.violated(Invariant.QUEUES, call.node(), limits.runningPerKey() + " effects of a key at a time", "" + untilNanos.keySet());
+    if (limits.runningPerKey() > 0
+        && QueuedWork.hasKeys(call.context().workflowId())
+        && ofKey(call.context()) > limits.runningPerKey()) {
+      report.violated(
+          Invariant.QUEUES,
+          call.node(),
+          limits.runningPerKey() + " effects of a key at a time",
+          "" + untilNanos.keySet());
     }
     if (limits.rate() > 0) {
       checkRate(call);
@@ -57,19 +68,25 @@ final class ServiceLoad {
   private long ofKey(EffectContext effect) {
     return untilNanos.keySet().stream()
         .map(Call::context)
-        .filter(other -> QueuedWork.hasKeys(other.workflowId()) && other.effect().equals(effect.effect()))
+        .filter(
+            other ->
+                QueuedWork.hasKeys(other.workflowId()) && other.effect().equals(effect.effect()))
         .count();
   }
 
-  /** The rate counts places when they are given, so all that have theirs may begin beside those that it allows. */
+  /** Checks the rate. It limits grants, so all current permit holders may start in addition. */
   private void checkRate(Call call) {
     arrivedNanos.add(call.beganNanos());
     for (int first = 0; first < arrivedNanos.size(); first++) {
       int count = arrivedNanos.size() - first;
       long withinNanos = call.beganNanos() - arrivedNanos.get(first);
-      if ((count - limits.burst() - limits.running()) * limits.period().toNanos() > limits.rate() * (withinNanos + MARGIN_NANOS)) {
-        report.violated(Invariant.QUEUES, call.node(),
-            "a service to see the rate of " + limits, count + " effects within " + withinNanos / 1_000_000 + " ms, the last " + call);
+      if ((count - limits.burst() - limits.running()) * limits.period().toNanos()
+          > limits.rate() * (withinNanos + MARGIN_NANOS)) {
+        report.violated(
+            Invariant.QUEUES,
+            call.node(),
+            "a service to see the rate of " + limits,
+            count + " effects within " + withinNanos / 1_000_000 + " ms, the last " + call);
         return;
       }
     }

@@ -11,15 +11,15 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The engine's threads, clock and timers in one life of a simulated process: every turn of a thread
- * and every alarm is an event, so that the seed decides their order and a crash falls between any
- * two of them.
+ * The engine's threads, clock and timers in one simulated process. Every thread turn (from resuming
+ * to parking) and every timer is an event, so the seed determines their order, and a crash can
+ * occur between any two.
  */
 public final class SimRuntime implements EngineRuntime {
   /** Mean time from waking a thread to its turn. */
   private static final double TURN_NANOS = 4_000;
 
-  /** Mean time for which a machine that is busy leaves out a thread, now and then. */
+  /** The mean length of the occasional scheduling stalls that simulate a busy machine. */
   private static final double LEFT_OUT_NANOS = 8_000_000;
 
   private static final double LEFT_OUT_CHANCE = 0.1;
@@ -27,12 +27,12 @@ public final class SimRuntime implements EngineRuntime {
   /** Mean time of work that blocks on the disk. */
   private static final double BACKGROUND_NANOS = 2_000_000;
 
-  /** How likely others write while the state is being made durable. */
+  /** The probability that a flush is preempted, so that other threads write during it. */
   private static final double OVERTAKEN_IN_A_FLUSH = 0.5;
 
   /**
-   * How likely others have their turn where work in the background has read something of schedules,
-   * or of one of the slots.
+   * The probability that background work is preempted after reading a group record, such as a
+   * schedule.
    */
   private static final double OVERTAKEN_IN_BACKGROUND = 0.2;
 
@@ -45,7 +45,7 @@ public final class SimRuntime implements EngineRuntime {
 
   /** The process that this runtime belongs to. */
   public interface Host {
-    /** Plans an event on the process: later if it is paused then, never if it is dead. */
+    /** Schedules an event, which is delayed if the process is paused and dropped if it is dead. */
     World.Event after(long localNanos, EventKind kind, Runnable action);
 
     /** The wall clock. */
@@ -54,16 +54,16 @@ public final class SimRuntime implements EngineRuntime {
     /** The monotonic clock. */
     long nanoTime();
 
-    /**
-     * How much time has been leapt over, for clocks of the wall and for timers, while nothing else
-     * moved.
-     */
+    /** Returns the total idle time that wall clocks and timers have skipped. */
     long leaptNanos();
 
     /** Whether the calling thread is the one that simulates. */
     boolean isOnOwnThread();
 
-    /** Another thread has tried to have a say in what happens. Called on that thread. */
+    /**
+     * Reports that a thread outside the simulation tried to schedule an event. Called on that
+     * thread.
+     */
     void intruded();
   }
 
@@ -85,7 +85,7 @@ public final class SimRuntime implements EngineRuntime {
   private long plannedFor;
   private long generation;
 
-  /** When an alarm goes off, on a clock that leaps with the wall clock. */
+  /** A timer's deadline, on a clock that includes skipped time. */
   private record Moment(long atNanos, long order) implements Comparable<Moment> {
     @Override
     public int compareTo(Moment that) {
@@ -96,8 +96,7 @@ public final class SimRuntime implements EngineRuntime {
   }
 
   /**
-   * Does one task after the other on a thread of its own, while entries are applied and other
-   * threads run.
+   * Runs tasks sequentially on a background thread, interleaved with the applier and other threads.
    */
   private final class Worker {
     private final String name;
@@ -132,10 +131,10 @@ public final class SimRuntime implements EngineRuntime {
   }
 
   /**
-   * A runtime for one life of a process.
+   * Creates the runtime of one process.
    *
    * @param random for identifiers
-   * @param delays for the time that things take
+   * @param delays for latencies
    */
   public SimRuntime(Host host, SimRandom random, SimRandom delays, EngineThreads.Kind kind) {
     this.host = host;
@@ -145,14 +144,13 @@ public final class SimRuntime implements EngineRuntime {
   }
 
   /**
-   * How likely others have their turn where a thread has looked at applied state and not acted on
-   * it yet.
+   * Sets the probability that a thread is preempted between reading applied state and acting on it.
    */
   void overtaken(double chance) {
     overtaken = chance;
   }
 
-  /** Nobody sets clocks: whoever waits for a moment is woken when it has come. */
+  /** Declares that clocks never jump, so waits need not recheck the time periodically. */
   void trustClocks() {
     longestWaitMs = Long.MAX_VALUE / NANOS_PER_MS / 2;
   }
@@ -163,9 +161,8 @@ public final class SimRuntime implements EngineRuntime {
   }
 
   /**
-   * A thread has looked at applied state. If it is a thread, anything may happen before it goes on,
-   * as on a real machine: what it has seen may be out of date. Not to be called while holding a
-   * lock, since the thread would keep it.
+   * May preempt a thread that has read applied state, so that what it read can become stale. The
+   * caller must not hold a lock.
    */
   void looked() {
     if (overtaken > 0 && Thread.currentThread().isVirtual() && delays.chance(overtaken)) {
@@ -175,8 +172,8 @@ public final class SimRuntime implements EngineRuntime {
   }
 
   /**
-   * Likewise, a thread has read this key of the state. Work in the background reads thousands, and
-   * few of them matter.
+   * May preempt a thread that has read this key. Background work reads thousands of keys, so its
+   * chance is low.
    */
   void looked(byte[] key) {
     if (!isInBackground()) {
@@ -216,7 +213,7 @@ public final class SimRuntime implements EngineRuntime {
         });
   }
 
-  /** Whether a thread, or work in the background, waits for its turn. */
+  /** Whether a thread or a background task is runnable. */
   public boolean hasTurns() {
     return turns > 0;
   }
@@ -262,10 +259,7 @@ public final class SimRuntime implements EngineRuntime {
     return OF_EFFECT.isBound() ? OF_EFFECT.get() : null;
   }
 
-  /**
-   * Who is told of side effects, on their own threads: when their bodies are about to run, and when
-   * they have returned.
-   */
+  /** Sets a listener that is called on a side effect's thread before and after its body. */
   void watchEffects(BiConsumer<EffectRun, Boolean> watcher) {
     effects = watcher;
   }
@@ -275,30 +269,25 @@ public final class SimRuntime implements EngineRuntime {
     effects.accept(effect, returned);
   }
 
-  /** The thread whose turn it is, to be woken when what it parks for has come. */
+  /** Returns the running thread. */
   public EngineThread current() {
     return threads.current();
   }
 
-  /**
-   * From now on no alarm goes off and no side effect begins: threads go as far as they get without.
-   */
+  /** Stops firing timers and starting side effects. Threads continue until they need either. */
   public void runOut() {
     runsOut = true;
     callOff();
   }
 
-  /** Holds the calling thread for ever, since its process is about to die. */
+  /** Parks the calling thread forever, because its process is about to die. */
   public void hold() {
     while (true) {
       park();
     }
   }
 
-  /**
-   * The state is being made durable. What is written from now on, until this returns, is no part of
-   * that.
-   */
+  /** May preempt a flush. Writes that happen meanwhile are not part of it. */
   void flushing() {
     if (isInBackground() && delays.chance(OVERTAKEN_IN_A_FLUSH)) {
       leavesOut = true;
@@ -311,10 +300,7 @@ public final class SimRuntime implements EngineRuntime {
     plan(delays.exponential(BACKGROUND_NANOS), EventKind.DISK_SYNC, () -> engineWorker.add(task));
   }
 
-  /**
-   * Runs work that the driver has for the background, which is due. It has a thread for that beside
-   * the engine's.
-   */
+  /** Runs a background task of the Raft driver, on a different thread than the engine's. */
   public void driverBackground(Runnable task) {
     driverWorker.add(task);
   }
@@ -346,16 +332,13 @@ public final class SimRuntime implements EngineRuntime {
     }
   }
 
-  // ----------------------------------------------------------------------------------------------
-  // alarms
-
   @Override
   public Cancellable schedule(long delayMs, Runnable task) {
     long ms = Math.clamp(delayMs, 0, Long.MAX_VALUE / (4 * NANOS_PER_MS));
     return at(ms * NANOS_PER_MS, task);
   }
 
-  /** Raft's time counts, which is not leapt over. */
+  /** Uses Raft's time, which is never skipped. */
   @Override
   public void schedulePoll(long delayMs, Runnable task) {
     host.after(delayMs * NANOS_PER_MS, EventKind.WORKFLOW, task);
@@ -381,7 +364,7 @@ public final class SimRuntime implements EngineRuntime {
     return alarms.isEmpty() ? -1 : Math.max(0, alarms.firstKey().atNanos() - clock());
   }
 
-  /** Time was leapt over: alarms come nearer. */
+  /** Reschedules the next timer after time was skipped. */
   public void leapt() {
     callOff();
     watch();
@@ -396,7 +379,7 @@ public final class SimRuntime implements EngineRuntime {
     }
   }
 
-  /** Keeps one event planned, for the first alarm. */
+  /** Keeps one event scheduled, for the earliest timer. */
   private void watch() {
     if (alarms.isEmpty() || runsOut) {
       callOff();
@@ -412,7 +395,8 @@ public final class SimRuntime implements EngineRuntime {
   }
 
   /**
-   * A process that was paused hears of an event later: of one that was called off meanwhile, too.
+   * Fires the earliest timer. A paused process may still receive an event that was cancelled
+   * meanwhile.
    */
   private void ring(long mine) {
     if (mine != generation) {

@@ -116,8 +116,6 @@ public final class SimWorker implements WorkerRuntime {
         });
   }
 
-  // ------------------------------------------------------------------------------------------------ faults
-
   /** Kills the process. Its threads never run again. */
   public void kill() {
     alive = false;
@@ -137,9 +135,6 @@ public final class SimWorker implements WorkerRuntime {
   boolean wasPausedSince(long nanos) {
     return pausedUntilNanos >= nanos;
   }
-
-  // -----------------------------------------------------------------------------------------------
-  // runtime
 
   @Override
   public long nowMs() {
@@ -180,9 +175,6 @@ public final class SimWorker implements WorkerRuntime {
   public void close() {
     alive = false;
   }
-
-  // -----------------------------------------------------------------------------------------------
-  // network
 
   /** Returns the members of a cluster whose nodes are named {@code n1}, {@code n2} and so on. */
   public static Answer.Members members(int nodes) {

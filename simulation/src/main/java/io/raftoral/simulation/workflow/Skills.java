@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Which nodes can run the programs. In some clusters not all can: a process may lack the code, its newest version, or a label. */
+/**
+ * Decides which nodes can run the programs. In some plans, a process may lack the workflow type,
+ * its newest version or a required label.
+ */
 final class Skills {
   private static final String LABEL = "gpu";
 
@@ -22,7 +25,7 @@ final class Skills {
   private final SimRandom random;
   private final Lacking lacking;
 
-  /** Whether the present process of a node has what others may lack. */
+  /** By node: whether its current process has the capability. */
   private final Map<Integer, Boolean> able = new HashMap<>();
 
   private boolean healed;
@@ -34,15 +37,21 @@ final class Skills {
    */
   Skills(SimRandom random, boolean vary) {
     this.random = random;
-    this.lacking = vary ? random.pick(Lacking.NOTHING, Lacking.NOTHING, Lacking.TYPE, Lacking.VERSION, Lacking.LABEL) : Lacking.NOTHING;
+    this.lacking =
+        vary
+            ? random.pick(
+                Lacking.NOTHING, Lacking.NOTHING, Lacking.TYPE, Lacking.VERSION, Lacking.LABEL)
+            : Lacking.NOTHING;
   }
 
-  /** A process of a node begins. */
+  /** Draws the capability of a node's new process. */
   void begins(int node) {
     able.put(node, lacking == Lacking.NOTHING || healed || random.chance(0.6));
   }
 
-  /** From now on each process that begins has everything. Returns the nodes whose present one has not. */
+  /**
+   * Gives all future processes the capability. Returns the nodes whose current process lacks it.
+   */
   List<Integer> heal() {
     healed = true;
     return able.keySet().stream().filter(node -> !isAble(node)).toList();
@@ -57,13 +66,16 @@ final class Skills {
     return lacking == Lacking.LABEL && isAble(node) ? Set.of(LABEL) : Set.of();
   }
 
-  /** What a node's present process has of the programs' versions. */
+  /** Returns the versions that a node's current process registers. */
   List<WorkflowType<?, ?>> types(int node, WorkflowType<?, ?> first, WorkflowType<?, ?> second) {
     return switch (lacking) {
       case NOTHING -> List.of(first);
       case LABEL -> List.of(first.withRunsOn(LABEL));
       case TYPE -> isAble(node) ? List.of(first.withRunsOn(WorkflowType.SOME_NODES)) : List.of();
-      case VERSION -> isAble(node) ? List.of(first, second.withRunsOn(WorkflowType.SOME_NODES)) : List.of(first);
+      case VERSION ->
+          isAble(node)
+              ? List.of(first, second.withRunsOn(WorkflowType.SOME_NODES))
+              : List.of(first);
     };
   }
 

@@ -9,8 +9,8 @@ import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key of the state store, for maps. Knows which keys stand for runs, told from the documented
- * layout ({@code KeyLayout}) without asking the code that is under test:
+ * A state store key that can be used in maps. It is decoded from the documented layout ({@code
+ * KeyLayout}), independently of the code under test:
  *
  * <pre>
  * group:8 slot:2 'R' run:8 3 depth:1 (fork:4 child:4)* last position:8   a record of a journal
@@ -32,13 +32,12 @@ public final class StateKey {
   private static final int EXPIRY_ENTRY = 2;
   private static final int GROUP_BYTES = 8;
 
-  /** The slot of what belongs to no run. */
+  /** The slot of records that belong to the whole group. */
   private static final int NO_RUN_SLOT = 0xFFFF;
 
   private final byte[] bytes;
   private final int hash;
 
-  /** A key that is not changed. */
   StateKey(byte[] bytes) {
     this.bytes = bytes;
     this.hash = Arrays.hashCode(bytes);
@@ -53,22 +52,22 @@ public final class StateKey {
     return Arrays.compareUnsigned(bytes, from) >= 0 && Arrays.compareUnsigned(bytes, to) < 0;
   }
 
-  /** Whether it stands for a record of a journal. */
+  /** Whether this is the key of a journal record. */
   public boolean isJournal() {
     return bytes.length > DEPTH_AT && bytes[KIND_AT] == 'R' && bytes[PART_AT] == JOURNAL;
   }
 
-  /** Whether it stands for what never changes about a run. */
+  /** Whether this is the key of a run's immutable metadata. */
   boolean isRunInfo() {
     return bytes.length == PART_AT + 1 && bytes[KIND_AT] == 'R' && bytes[PART_AT] == 0 && isOfRun();
   }
 
-  /** Whether it stands for a workflow id. */
+  /** Whether this is the key of a workflow ID record. */
   boolean isId() {
     return bytes.length > KIND_AT && bytes[KIND_AT] == 'I' && isOfRun();
   }
 
-  /** The id that it stands for. */
+  /** Returns the ID in this key. */
   String workflowId() {
     return new String(bytes, KIND_AT + 1, bytes.length - KIND_AT - 1, StandardCharsets.UTF_8);
   }
@@ -96,8 +95,8 @@ public final class StateKey {
   }
 
   /**
-   * Whether the engine's threads read the record while they hold no lock. Heads of runs and
-   * branches they read under the run's, when a branch begins.
+   * Whether engine threads read this record without a lock. They read run and branch heads under
+   * the run's lock.
    */
   static boolean isReadWithoutLock(byte[] key) {
     return key.length > KIND_AT
@@ -123,7 +122,7 @@ public final class StateKey {
     return bytes.length > KIND_AT && !isOfRun() && (bytes[KIND_AT] == 'C' || bytes[KIND_AT] == 'D');
   }
 
-  /** What is stored under it, null if that is no message. */
+  /** Returns the prototype of the stored protobuf message, or null if the value is not one. */
   @Nullable Message message() {
     if (bytes[KIND_AT] == 'C') {
       return WorkflowProto.Schedule.getDefaultInstance();
@@ -159,14 +158,14 @@ public final class StateKey {
   }
 
   /**
-   * The branch of a journal's record as people see it: {@code position.child.} for each fork, empty
+   * The branch of a journal's record in display form: {@code position.child.} for each fork, empty
    * for the main one.
    */
   public String label() {
     return bytes[DEPTH_AT] == 0 ? "" : label(path());
   }
 
-  /** The branch of a path, as people see it. */
+  /** Formats a branch path for display. */
   static String label(byte[] path) {
     StringBuilder label = new StringBuilder();
     ByteBuffer forks = ByteBuffer.wrap(path);

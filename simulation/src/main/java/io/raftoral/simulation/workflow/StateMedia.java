@@ -6,7 +6,10 @@ import io.raftoral.storage.memory.MemoryDisk;
 import io.raftoral.storage.table.Table;
 import java.util.ArrayDeque;
 
-/** The disk that holds a node's applied state. It outlives processes; a crash loses any suffix of what is not flushed. */
+/**
+ * The disk that holds a node's applied state. It outlives processes; a crash loses any suffix of
+ * what is not flushed.
+ */
 public final class StateMedia {
   private MemoryDisk disk = new MemoryDisk();
   private final ArrayDeque<Long> unsynced = new ArrayDeque<>();
@@ -16,12 +19,14 @@ public final class StateMedia {
   /** The process that runs now has seen this disk fail. */
   private boolean noticed;
 
-  /** Opens what is there, for one life of a process. */
+  /** Opens the table for a new process. */
   Table open() {
     return disk.attach();
   }
 
-  /** The process dies: of what was not flushed, anything may be lost, for the state has no log of its own. */
+  /**
+   * Loses a random suffix of the unflushed writes, because the state store has no write-ahead log.
+   */
   public void crash(SimRandom random) {
     noticed = false;
     int kept = random.nextInt(disk.unsynced() + 1);
@@ -32,7 +37,7 @@ public final class StateMedia {
     unsynced.clear();
   }
 
-  /** There is another disk, an empty one, in its place. */
+  /** Replaces the disk with an empty one. */
   public void wipe() {
     disk = new MemoryDisk();
     unsynced.clear();
@@ -49,23 +54,23 @@ public final class StateMedia {
     }
   }
 
-  /** The disk works again; a process that saw it fail stays unusable, and may say so much later. */
+  /** Repairs the disk. A process that saw it fail stays broken, and may report that much later. */
   public void heal() {
     failing = false;
     disk.repair();
   }
 
-  /** Whether an error of the store is the disk's doing. */
+  /** Whether an injected fault explains a store error. */
   public boolean explainsError() {
     return failing || noticed;
   }
 
-  /** The store could not do what it was asked for. */
+  /** Records a failed store operation. */
   void failed() {
     noticed = failing;
   }
 
-  /** Up to which index the state would survive. */
+  /** Returns the applied index that would survive a crash. */
   public long durableIndex() {
     return durableIndex;
   }

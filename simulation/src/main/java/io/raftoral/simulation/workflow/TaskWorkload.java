@@ -173,9 +173,6 @@ final class TaskWorkload implements SimWorker.Environment {
     return open.isEmpty() ? null : "workflows with tasks have not ended: " + open;
   }
 
-  // ---------------------------------------------------------------------------------------------
-  // workflows
-
   private void poll(String id) {
     if (open.containsKey(id)) {
       cluster.onNode(1 + random.nextInt(cluster.nodes()), engine -> inspect(engine, id));
@@ -246,9 +243,6 @@ final class TaskWorkload implements SimWorker.Environment {
           });
     }
   }
-
-  // -----------------------------------------------------------------------------------------------
-  // workers
 
   private void startWorker() {
     SimWorker process = new SimWorker(world, "worker." + ++started, this, threads);
@@ -354,9 +348,6 @@ final class TaskWorkload implements SimWorker.Environment {
     }
   }
 
-  // -----------------------------------------------------------------------------------------------
-  // network
-
   @Override
   public int nodes() {
     return cluster.nodes();
@@ -446,8 +437,6 @@ final class TaskWorkload implements SimWorker.Environment {
       }
     }
   }
-
-  // ------------------------------------------------------------------------------------------------ checks
 
   /** Checks a side effect whose body is about to start on a node. */
   void beforeEffect(EffectRun effect) {

@@ -14,21 +14,21 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * When it was decided about each time of each schedule: how schedules move on, read from the log by a second, plain
- * implementation. What came due while no node could act is made up for later, so that a schedule may pass a time over only
- * if that was missed for too long.
+ * An independent model of how schedules advance, which records from the log when each due time was
+ * processed. Times that are missed in an outage must be caught up, unless they are outside the
+ * catch-up window.
  */
 final class Timetable {
   /** Stands for a time that does not come. */
   static final long NEVER = Long.MAX_VALUE;
 
-  /** A time that is decided about so much later has waited for a leader. */
+  /** A due time that is processed this late counts as delayed by an outage. */
   private static final long OUTAGE_MS = 1_000;
 
   /**
-   * What has become of a schedule.
+   * A schedule's history.
    *
-   * @param decidedMs on the group's clock, by the time that was decided about
+   * @param decidedMs the cluster time at which each due time was processed
    * @param deletedMs when it was deleted, {@link #NEVER} if it was not
    */
   record Decisions(SortedMap<Long, Long> decidedMs, long deletedMs) {}
@@ -57,7 +57,7 @@ final class Timetable {
     this.marks = marks;
   }
 
-  /** What has become of a schedule that was created. */
+  /** Returns the history of a schedule, which must have been created. */
   Decisions of(String schedule) {
     Entry entry = entries.get(schedule);
     if (entry == null) {
@@ -117,7 +117,12 @@ final class Timetable {
     if (lateMs > OUTAGE_MS) {
       marks.hit(lateMs > entry.catchUpMs ? Mark.SCHEDULE_TIME_MISSED : Mark.SCHEDULE_CAUGHT_UP);
     }
-    movesOn(node, due.getId(), entry, Math.max(due.getDueMs(), atMs - entry.catchUpMs - 1), due.getNextMs());
+    movesOn(
+        node,
+        due.getId(),
+        entry,
+        Math.max(due.getDueMs(), atMs - entry.catchUpMs - 1),
+        due.getNextMs());
   }
 
   private @Nullable Entry open(String schedule) {
@@ -125,12 +130,18 @@ final class Timetable {
     return entry == null || entry.deletedMs != NEVER ? null : entry;
   }
 
-  /** The schedule waits for its first time after {@code afterMs}. */
+  /** Checks that the next due time is the first one after {@code afterMs}. */
   private void movesOn(int node, String schedule, Entry entry, long afterMs, long nextMs) {
     long first = (Math.floorDiv(afterMs, entry.periodMs) + 1) * entry.periodMs;
     if (nextMs != first) {
-      report.violated(Invariant.I9_JOURNAL, node,
-          "schedule " + schedule + " to wait for " + Instant.ofEpochMilli(first) + " next, its first time after "
+      report.violated(
+          Invariant.I9_JOURNAL,
+          node,
+          "schedule "
+              + schedule
+              + " to wait for "
+              + Instant.ofEpochMilli(first)
+              + " next, its first time after "
               + Instant.ofEpochMilli(afterMs),
           "it waits for " + Instant.ofEpochMilli(nextMs));
     }

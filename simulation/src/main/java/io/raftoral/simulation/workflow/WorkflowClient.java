@@ -27,9 +27,8 @@ import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts one workflow, through any node and as often as it takes, waits for its end at any node,
- * and checks the run. Now and then it asks again for what it has, and has to be told the same. For
- * a child it waits and checks only.
+ * Starts one workflow, retrying on random nodes, awaits its end and validates the run. It sometimes
+ * repeats a request, which must give the same response. For a child, it only waits and validates.
  */
 final class WorkflowClient {
   private static final long ATTEMPT_NANOS = 500_000_000L;
@@ -38,7 +37,7 @@ final class WorkflowClient {
   private static final int MAX_ASKED_AGAIN = 3;
   private static final double RESTART_CHANCE = 0.15;
 
-  /** Told of the children that a finished workflow has started. */
+  /** Receives the children that a finished workflow has started. */
   interface Children {
     void found(String id, String program);
   }
@@ -53,7 +52,7 @@ final class WorkflowClient {
   private final String program;
   private final IntSupplier version;
 
-  /** Whether others may end it, or ask it to end: its parent, or its schedule. */
+  /** Whether its parent or schedule may terminate the workflow. */
   private final boolean stoppable;
 
   private final boolean cancellable;
@@ -71,7 +70,8 @@ final class WorkflowClient {
   private @Nullable RunEnd ended;
 
   /**
-   * It is over and was asked for again: either it is still there, or its id begins another life.
+   * Whether a finished workflow is being started again, which either finds the old run or reuses
+   * its ID.
    */
   private boolean reviving;
 
@@ -109,17 +109,17 @@ final class WorkflowClient {
     return new WorkflowRequests(scene, world.random("requests." + id + life), id, program);
   }
 
-  /** One that will start a workflow of its own. */
+  /** Creates a client that starts its own workflow. */
   static WorkflowClient of(Scene scene, int number, IntSupplier version, Children children) {
     return new WorkflowClient(scene, "w" + number, null, version, false, false, children);
   }
 
-  /** One that waits for the child of another workflow, from now on. */
+  /** Creates a client that awaits another workflow's child. */
   static WorkflowClient ofChild(Scene scene, String id, String program, Children children) {
     return ofOthers(scene, id, program, id.endsWith("T"), id.endsWith("C"), children);
   }
 
-  /** One that waits for what a schedule has started. */
+  /** Creates a client that awaits a scheduled run. */
   static WorkflowClient ofSchedule(
       Scene scene, String id, String program, OverlapPolicy overlap, Children children) {
     boolean stoppable = overlap == OverlapPolicy.TERMINATE_OTHER;
@@ -163,8 +163,8 @@ final class WorkflowClient {
   }
 
   /**
-   * The client does at once what it would do later: starts its workflow, or gives it up. A busy one
-   * first waits until workflows move.
+   * Starts the workflow now, or ends it if it is running. In busy plans, the first call defers the
+   * end until a handoff.
    */
   void hurries() {
     if (!begun && !healed) {
@@ -176,8 +176,8 @@ final class WorkflowClient {
   }
 
   /**
-   * A node gives slots away. It may still believe that it acts for them when the client asks it to
-   * end the workflow.
+   * Sends the end request to a node that is handing off the workflow, and may still believe that it
+   * owns it.
    */
   void gives(int node, BitSet slots) {
     if (endsWithAGift && !healed) {
@@ -212,7 +212,7 @@ final class WorkflowClient {
     return ended == null ? null : ended.status();
   }
 
-  /** What is not over, null if nothing. */
+  /** Describes the unfinished work, or returns null. */
   @Nullable String waitsFor() {
     if (!begun || ended != null && !reviving) {
       return null;
@@ -224,7 +224,7 @@ final class WorkflowClient {
         + program;
   }
 
-  /** Asks for what comes next, now. */
+  /** Sends the next request. */
   private void again() {
     int mine = ++attempt;
     int node = 1 + random.nextInt(cluster.nodes());
@@ -252,11 +252,9 @@ final class WorkflowClient {
         });
   }
 
-  /**
-   * Whether a client that knows how the workflow has ended asks for it as if for the first time.
-   */
+  /** Decides whether to send another start for the finished workflow. */
   private boolean startsAgain() {
-    // Another life's children would take ids that the first one's may still have.
+    // A new generation's children would collide with the IDs of the old ones.
     boolean may =
         !chronicle.forgets() || !healed && program.chars().noneMatch(c -> c == '+' || c == '*');
     if (!random.chance(0.3) || !may) {
@@ -268,7 +266,7 @@ final class WorkflowClient {
 
   private void ask(WorkflowEngine engine, int node, int mine) {
     if (chronicle.forgets() && mine != attempt) {
-      // Where ids are used again, no client may ask with so long a delay.
+      // With ID reuse, a start that is delayed this long could create an unexpected run.
       return;
     }
     byte[] input = ("\"" + program + "\"").getBytes(StandardCharsets.UTF_8);
@@ -298,8 +296,8 @@ final class WorkflowClient {
   }
 
   /**
-   * Whether an operator may restart the workflow, once. One that was told to end has its end in its
-   * journal, and children have parents of their own to look after them.
+   * Decides whether to restart the workflow, at most once. Workflows that have children, continue
+   * as new or are ended by request are excluded.
    */
   private boolean mayRestart(WorkflowRequests asked, double chance) {
     boolean plain =
@@ -309,7 +307,7 @@ final class WorkflowClient {
     return plain && !healed && !lives.origin().exists() && timeoutMs == 0 && random.chance(chance);
   }
 
-  /** Now and then an operator has a workflow that runs begin again. */
+  /** Schedules a restart of a running workflow from its beginning. */
   private void restartSoon(Answer.Started run) {
     world.after(
         random.exponential(RETRY_NANOS),
@@ -323,7 +321,9 @@ final class WorkflowClient {
         });
   }
 
-  /** Or one that is over go on from some position of its journal. */
+  /**
+   * Sometimes plans a restart of a finished run from a random position, and returns whether it did.
+   */
   private boolean isRestarted(Finished run, WorkflowRequests asked) {
     boolean cooperative = scene.ledger().seen(id).cooperativeRuns().contains(run.summary().run());
     long last =
@@ -399,7 +399,10 @@ final class WorkflowClient {
                 });
   }
 
-  /** What a node has of the run, at the moment at which it learns of its end. */
+  /**
+   * Reads a run when the node learns of its end, and checks that its children were terminated with
+   * it.
+   */
   private Finished finished(WorkflowEngine engine, int node) {
     Finished run = Chronicle.finished(engine, id);
     for (HistoryEntry entry : run.journal()) {
@@ -417,7 +420,7 @@ final class WorkflowClient {
     return run;
   }
 
-  /** On the way from the node to the client. */
+  /** Runs an action after the latency of a response. */
   private void later(Runnable action) {
     world.after(100_000 + random.exponential(300_000), World.NOBODY, EventKind.CLIENT, action);
   }
@@ -447,9 +450,9 @@ final class WorkflowClient {
       marks.hit(Mark.ID_USED_AGAIN);
       lives.next(Objects.requireNonNull(last).run());
       ended = null;
-      // Its requests have the ids of those before: what was removed must not know them.
+      // Request IDs are reused too, so the deleted run's IDs must have been forgotten.
       requests = requests(".life" + lives.number());
-      // The answer may be so late that the client had stopped asking.
+      // The response may be so late that the client has stopped polling.
       again();
     }
     if (known == null || revived) {
@@ -473,7 +476,7 @@ final class WorkflowClient {
   private void over(RunEnd end, @Nullable Finished run, int node) {
     RunEnd known = ended;
     if (lives.isPast(end.run())) {
-      // The run after it has begun; this node has yet to hear of that.
+      // A newer run has started, which this node has not applied yet.
       return;
     }
     if (known == null && run != null) {
@@ -492,8 +495,8 @@ final class WorkflowClient {
               + " "
               + end.result());
       if (chronicle.isRemoved(lives.origin().run()) && chronicle.wasStarted(id, end.run())) {
-        // The id was free before the restart came, and an earlier request to start came through:
-        // nothing was taken over.
+        // The run expired before the restart, and a delayed start reused its ID. No journal was
+        // copied.
         lives.restart(lives.origin().run(), 0);
       }
       String wrong = wrong(run);
@@ -511,8 +514,7 @@ final class WorkflowClient {
         ended = null;
       }
     } else if (known != null && chronicle.forgets() && end.run() > known.run()) {
-      // The id was free when an earlier request to start came through, and no answer has told of
-      // that run yet.
+      // A delayed start has reused the ID, and no response has reported that run yet.
       marks.hit(Mark.ID_USED_AGAIN);
     } else if (known != null && !known.equals(end)) {
       cluster.violated(
@@ -528,7 +530,7 @@ final class WorkflowClient {
             : new Circumstances(
                 asked.terminates() || timeoutMs > 0,
                 asked.cancels(),
-                // What comes after the position is answered anew.
+                // Updates after the restart position get new results.
                 !lives.origin().exists() ? asked.answers() : Map.of(),
                 lives.origin(),
                 new Sent(scene.order(), id));
@@ -536,7 +538,7 @@ final class WorkflowClient {
       long tookMs =
           Objects.requireNonNull(run.summary().endedAt()).toEpochMilli()
               - run.summary().startedAt().toEpochMilli();
-      // A run that another one goes on as has what is left of its time.
+      // A continued run has only the remainder of the timeout.
       if (timeoutMs == 0 || tookMs < timeoutMs && run.input().equals(program)) {
         return "it timed out after " + tookMs + " ms, and had " + timeoutMs;
       }

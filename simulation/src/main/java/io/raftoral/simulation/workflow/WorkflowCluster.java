@@ -34,7 +34,7 @@ public interface WorkflowCluster {
   /** Which node was elected in a term, 0 if none. */
   int leaderOf(long term);
 
-  /** What a wall clock shows that is right. */
+  /** Returns the true wall-clock time. */
   long nowMs();
 
   /** The nodes' election timeout. */
@@ -46,7 +46,7 @@ public interface WorkflowCluster {
   /** A node's monotonic clock. */
   long nanoTime(int node);
 
-  /** Whether a node stood still at any time since then. */
+  /** Whether a node was paused at any time since {@code nanos}. */
   boolean pausedSince(int node, long nanos);
 
   /** An invariant is broken. */

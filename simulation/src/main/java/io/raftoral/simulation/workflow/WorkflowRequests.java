@@ -19,9 +19,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client sends to a workflow that runs: signals and updates, numbered, each under one
- * request id through any node until it was taken, and the next one after that. Now and then a
- * request to end.
+ * Sends numbered signals and updates to a running workflow, one at a time. Each is retried on
+ * random nodes, with the same request ID, until it is accepted. Sometimes it also cancels or
+ * terminates the workflow.
  */
 final class WorkflowRequests {
   private static final long ATTEMPT_NANOS = 400_000_000L;
@@ -49,25 +49,21 @@ final class WorkflowRequests {
   private long updated;
   private int attempt;
 
-  /** The id of the request to end. */
+  /** The request ID of the cancellation or termination. */
   static final String END = "end";
 
-  /** The id of the request with the signal of a number. */
   static String signalId(long number) {
     return "s" + number;
   }
 
-  /** The id of the request with the update of a number. */
   static String updateId(long number) {
     return "u" + number;
   }
 
-  /** The id of the request with the note of a number. */
   static String noteId(long number) {
     return "n" + number;
   }
 
-  /** What is to be done next. */
   private enum Step {
     SIGNAL,
     NOTE,
@@ -92,17 +88,17 @@ final class WorkflowRequests {
     this.terminates = random.chance(0.4);
   }
 
-  /** Whether the workflow may have been asked to end. */
+  /** Whether the workflow may have been cancelled. */
   boolean cancels() {
     return ends && !terminates;
   }
 
-  /** Whether it may have been ended without being asked. */
+  /** Whether the workflow may have been terminated. */
   boolean terminates() {
     return ends && terminates;
   }
 
-  /** What updates were answered, by the value that was sent with them. */
+  /** Returns the results of updates, by argument. */
   Map<Long, String> answers() {
     return answers;
   }
@@ -118,11 +114,11 @@ final class WorkflowRequests {
     ended = true;
   }
 
-  /** It was restarted, and may want what it did not need before. */
+  /** Resumes sending after a restart, because the new run may need more messages. */
   void resume() {
     if (ended) {
       ended = false;
-      // What was asked before may yet be answered, with the news that the workflow is over.
+      // Ignore late responses, which may report that the old run has ended.
       attempt++;
       start(run);
     }
@@ -132,12 +128,12 @@ final class WorkflowRequests {
     world.after(random.exponential(meanNanos), World.NOBODY, EventKind.CLIENT, action);
   }
 
-  /** The client wants the workflow to end, now. */
+  /** Cancels or terminates the workflow now. */
   void end() {
     end(1 + random.nextInt(cluster.nodes()));
   }
 
-  /** The same, and it asks this node first. */
+  /** Cancels or terminates the workflow, trying this node first. */
   void end(int node) {
     if (!ends) {
       ends = true;
@@ -161,7 +157,7 @@ final class WorkflowRequests {
     }
   }
 
-  /** Asks any node, and another one if no answer comes. */
+  /** Sends a request to a random node, and retries after a timeout. */
   private void attempt(Step step) {
     attempt(step, 1 + random.nextInt(cluster.nodes()));
   }
@@ -190,7 +186,7 @@ final class WorkflowRequests {
 
   private void ask(WorkflowEngine engine, Step step, int mine) {
     if (ended) {
-      // The node stood still for so long that another run may have the id.
+      // The node was paused for so long that another run may have the ID.
       return;
     }
     var _ =
@@ -244,7 +240,10 @@ final class WorkflowRequests {
     }
   }
 
-  /** A node that lags may still have a run before, which had requests of the same ids. */
+  /**
+   * Whether a node has the current run. A lagging one may have an earlier run with the same request
+   * IDs.
+   */
   private boolean knowsTheRun(WorkflowEngine engine) {
     RunDescription known = engine.views().describe(id);
     return known != null && known.summary().run() >= run;
@@ -277,8 +276,8 @@ final class WorkflowRequests {
           }
           attempt++;
           if (refused != null) {
-            // Even that the workflow is over may be old news: a node that lags may not know that it
-            // was restarted.
+            // Retry even if the run has reportedly ended: a lagging node may not know of its
+            // restart.
             marks.hit(Mark.COMMAND_REFUSED);
             later(RETRY_NANOS, () -> attempt(step));
           } else {
@@ -298,10 +297,10 @@ final class WorkflowRequests {
         noted++;
       }
       case UPDATE -> {
-        // A workflow that waits for one may have refused the last.
+        // Keep sending if the workflow needs an update, because it may have rejected this one.
         updates -= endless ? 0 : 1;
         updated++;
-        // Most clients want to know; the others go on, so that several updates wait at once.
+        // Most clients await the result. The others continue, so that several updates are pending.
         if (random.chance(0.7)) {
           attempt(Step.ANSWER);
           return;
@@ -319,7 +318,7 @@ final class WorkflowRequests {
               told);
         }
       }
-      // It goes on sending, and asking, until it learns that the workflow is over.
+      // The client keeps sending until it learns that the workflow has ended.
       case END -> marks.hit(Mark.WORKFLOW_ASKED_TO_END);
     }
     later(THINK_NANOS, this::next);

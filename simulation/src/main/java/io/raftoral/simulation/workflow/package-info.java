@@ -1,8 +1,7 @@
 /**
- * The workflow engine under simulation: its threads as events, its state on a simulated disk, the
- * outside world that its effects act upon, random workflows and what must be true of them. Depends
- * on {@code world} and {@code check}; knows nothing of nodes and networks, which are the business
- * of {@code cluster}.
+ * Runs the workflow engine on simulated threads and disks, with random workloads, a simulated
+ * external service and their checks. Depends on {@code world} and {@code check}. Nodes and networks
+ * belong to {@code cluster}.
  */
 @ApiStatus.Internal
 @NullMarked

@@ -5,8 +5,9 @@ import java.util.random.RandomGenerator;
 /**
  * One named stream of random numbers (SplitMix64; Steele, Lea, Flood, OOPSLA 2014).
  *
- * <p>Every concern of a simulation (a link, a disk, a client) draws from a stream of its own, so that taking one fault
- * out of a plan does not reshuffle the luck of everything else. Not safe for use by several threads.
+ * <p>Every concern of a simulation (a link, a disk, a client) draws from a stream of its own, so
+ * that taking one fault out of a plan does not change the other random choices. Not safe for use by
+ * several threads.
  */
 public final class SimRandom implements RandomGenerator {
   private static final long GOLDEN = 0x9E3779B97F4A7C15L;
@@ -34,12 +35,12 @@ public final class SimRandom implements RandomGenerator {
     return z ^ (z >>> 31);
   }
 
-  /** A hash of a key and its value, as good as accidents need and no better. */
+  /** Returns a non-cryptographic hash of a key and its value. */
   public static long hash(byte[] key, byte[] value) {
     return mix(hash(hash(key.length, key) + value.length, value));
   }
 
-  /** The hash that {@code start} and bytes after it have together. */
+  /** Extends the hash {@code start} with bytes. */
   public static long hash(long start, byte[] bytes) {
     long h = start;
     for (byte b : bytes) {
@@ -49,7 +50,7 @@ public final class SimRandom implements RandomGenerator {
     return h;
   }
 
-  /** The hash that {@code start} and a text after it have together. */
+  /** Extends the hash {@code start} with a string. */
   public static long hash(long start, String text) {
     long h = start;
     for (int i = 0; i < text.length(); i++) {
@@ -65,7 +66,10 @@ public final class SimRandom implements RandomGenerator {
     return mix(state);
   }
 
-  /** Uniform in {@code [0, bound)}; the bias of the multiplication is below 2^-31 and does not matter here. */
+  /**
+   * Uniform in {@code [0, bound)}; the bias of the multiplication is below 2^-31 and does not
+   * matter here.
+   */
   @Override
   public int nextInt(int bound) {
     if (bound <= 0) {
@@ -92,7 +96,10 @@ public final class SimRandom implements RandomGenerator {
     return probability > 0 && unit() < probability;
   }
 
-  /** Exponentially distributed with this mean, cut off at 20 times the mean so that no sample is absurd. */
+  /**
+   * Exponentially distributed with this mean, cut off at 20 times the mean so that no sample is
+   * absurd.
+   */
   public long exponential(double mean) {
     return (long) Math.min(20 * mean, -mean * StrictMath.log(1.0 - unit()));
   }

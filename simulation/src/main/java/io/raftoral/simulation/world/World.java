@@ -6,21 +6,21 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Virtual time and everything that is going to happen in it.
+ * The virtual clock and event queue of a simulation.
  *
- * <p>There is one thread. It takes the earliest event, moves time to it, and runs it; what the event schedules lies at
- * the same time or later. Events at the same nanosecond run in an order that is drawn from the seed, so that no code
- * under test can come to rely on one. A running hash over all events, their times and what they noted tells whether two
- * runs were the same.
+ * <p>One thread repeatedly takes the earliest event, advances the clock to it, and runs it.
+ * Simultaneous events run in a seeded random order, so that code cannot rely on their order. A
+ * running hash of all events, their times and their noted values shows whether two runs were
+ * identical.
  */
 public final class World {
   /** The owner of events that belong to no node. */
   public static final int NOBODY = 0;
 
-  /** More waiting events than this mean that something schedules without end. */
+  /** More pending events than this indicate runaway scheduling. */
   static final int MAX_PENDING_EVENTS = 4_000_000;
 
-  /** The queue is looked through for cancelled events when it has so many, and then when it has doubled. */
+  /** Cancelled events are purged at this queue size, and again whenever it has doubled. */
   private static final int MIN_FULL = 10_000;
 
   static {
@@ -39,19 +39,18 @@ public final class World {
   private Thread thread = Thread.currentThread();
   private volatile boolean intruded;
 
-  /** A world at time 0 with nothing to happen. */
+  /** Creates an empty event queue at time 0. */
   public World(long seed) {
     this.seed = seed;
     this.ties = random("world.ties");
     this.hash = SimRandom.mix(seed);
   }
 
-  /** The seed of everything. */
   public long seed() {
     return seed;
   }
 
-  /** The stream of random numbers of one concern; asking again starts it anew. */
+  /** Returns the random stream with this name. Each call starts it from the beginning. */
   public SimRandom random(String name) {
     return SimRandom.named(seed, name);
   }
@@ -76,13 +75,13 @@ public final class World {
     hash = SimRandom.mix(hash ^ value) + value;
   }
 
-  /** Is told of every event after it ran; for traces and for finding the first difference between two runs. */
+  /** Sets a listener that is called after every event. */
   public void observe(@Nullable Consumer<Event> newObserver) {
     this.observer = newObserver;
   }
 
   /**
-   * Plans an event.
+   * Schedules an event.
    *
    * @param owner the node it happens on, {@link #NOBODY} if on none
    */
@@ -90,26 +89,30 @@ public final class World {
     return at(nowNanos + Math.max(0, delayNanos), owner, kind, action);
   }
 
-  /** Plans an event at a time that is not in the past. */
+  /** Schedules an event at a time that is not in the past. */
   public Event at(long timeNanos, int owner, EventKind kind, Runnable action) {
     if (timeNanos < nowNanos) {
       throw new IllegalArgumentException("event in the past: " + timeNanos + " < " + nowNanos);
     }
     if (queue.size() >= fullAt) {
-      // Alarms that were called off would otherwise stay until their time, which may be years away.
+      // Cancelled timers would otherwise stay until their deadlines, which may be years away.
       queue.removeIf(event -> !event.isPending());
       fullAt = Math.max(MIN_FULL, 2 * queue.size());
     }
     if (queue.size() >= MAX_PENDING_EVENTS) {
-      throw new IllegalStateException("more than " + MAX_PENDING_EVENTS + " events are waiting at " + nowNanos + " ns");
+      throw new IllegalStateException(
+          "more than " + MAX_PENDING_EVENTS + " events are waiting at " + nowNanos + " ns");
     }
     Event event = new Event(timeNanos, ties.nextLong(), ++sequence, owner, kind, action);
     queue.add(event);
     return event;
   }
 
-  /** Runs the next event if it lies before {@code untilNanos}; otherwise moves time there and returns false. */
-  @SuppressWarnings("EnumOrdinal") // hashes are compared within one build alone
+  /**
+   * Runs the next event if it lies before {@code untilNanos}; otherwise moves time there and
+   * returns false.
+   */
+  @SuppressWarnings("EnumOrdinal") // hashes are compared only within one build
   public boolean step(long untilNanos) {
     thread = Thread.currentThread();
     if (intruded) {
@@ -131,7 +134,9 @@ public final class World {
       event.action = null;
       nowNanos = event.timeNanos;
       executed++;
-      hash = SimRandom.mix(hash ^ (nowNanos * 31 + (((long) event.owner) << 8) + event.kind.ordinal() + 1));
+      hash =
+          SimRandom.mix(
+              hash ^ (nowNanos * 31 + (((long) event.owner) << 8) + event.kind.ordinal() + 1));
       action.run();
       if (observer != null) {
         observer.accept(event);
@@ -145,12 +150,15 @@ public final class World {
     return Thread.currentThread() == thread || Thread.currentThread().isVirtual();
   }
 
-  /** Another thread wanted something to happen, at a time that no seed decides: the next step fails. Any thread. */
+  /**
+   * Reports nondeterministic interference by an outside thread, which fails the next step.
+   * Thread-safe.
+   */
   public void intruded() {
     intruded = true;
   }
 
-  /** Whether another thread has. */
+  /** Whether an outside thread has interfered. */
   public boolean isIntruded() {
     return intruded;
   }
@@ -160,7 +168,7 @@ public final class World {
     return queue.size();
   }
 
-  /** Something that is going to happen. */
+  /** A scheduled event. */
   public static final class Event implements Comparable<Event> {
     private final long timeNanos;
     private final long tie;
@@ -169,7 +177,8 @@ public final class World {
     private final EventKind kind;
     private @Nullable Runnable action;
 
-    private Event(long timeNanos, long tie, long sequence, int owner, EventKind kind, Runnable action) {
+    private Event(
+        long timeNanos, long tie, long sequence, int owner, EventKind kind, Runnable action) {
       this.timeNanos = timeNanos;
       this.tie = tie;
       this.sequence = sequence;
@@ -178,7 +187,7 @@ public final class World {
       this.action = action;
     }
 
-    /** It will not happen; does nothing if it has. */
+    /** Cancels the event, unless it has already run. */
     public void cancel() {
       action = null;
     }
@@ -207,7 +216,7 @@ public final class World {
     }
   }
 
-  /** What an event is about. Its place in this list is part of the hash over a run. */
+  /** The kind of an event. Its ordinal is part of the trace hash. */
   public enum EventKind {
     TICK,
     PUMP,

@@ -1,6 +1,6 @@
 /**
- * Virtual time, randomness split by name, the event queue and its hash. Depends on nothing;
- * everything in the module stands on it.
+ * Virtual time, randomness split by name, the event queue and its hash. Depends on nothing; the
+ * rest of the module builds on it.
  */
 @ApiStatus.Internal
 @NullMarked

@@ -15,7 +15,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Says whether histories of registers, as Jepsen prints them, are linearizable. */
+/** Checks whether register histories in Jepsen's format are linearizable. */
 @Command(
     name = "check-history",
     mixinStandardHelpOptions = true,
@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
       "5 invalid usage or history file. All files are checked; the precedence of exit codes is 1, 5, 2."
     })
 public final class CheckHistoryCommand implements Callable<Integer> {
-  /** What several files come to: the first of these that one of them has. */
+  /** Exit codes in order of precedence, for combining the results of several files. */
   private static final List<Integer> BY_WEIGHT =
       List.of(ExitCodes.SAFETY, ExitCodes.USAGE, ExitCodes.LIVENESS, ExitCodes.OK);
 
@@ -48,7 +48,7 @@ public final class CheckHistoryCommand implements Callable<Integer> {
 
   private final PrintStream console;
 
-  /** The command, speaking to standard output. */
+  /** Creates a command that prints to standard output. */
   public CheckHistoryCommand() {
     this(System.out);
   }

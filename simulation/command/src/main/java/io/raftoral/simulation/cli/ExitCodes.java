@@ -2,7 +2,7 @@ package io.raftoral.simulation.cli;
 
 import io.raftoral.simulation.check.Invariant;
 
-/** What the command's exit code says. */
+/** The exit codes of {@code simulate}. */
 final class ExitCodes {
   static final int OK = 0;
   static final int SAFETY = 1;

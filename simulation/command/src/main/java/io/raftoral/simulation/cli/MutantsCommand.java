@@ -12,9 +12,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/**
- * Changes production code in small ways, one at a time, and tells which changes no seed notices.
- */
+/** Mutates production code, one change at a time, and reports the mutants that no seed detects. */
 @Command(
     name = "mutants",
     mixinStandardHelpOptions = true,
@@ -69,7 +67,7 @@ public final class MutantsCommand implements Callable<Integer> {
 
   private final PrintStream console;
 
-  /** The command, speaking to standard output. */
+  /** Creates a command that prints to standard output. */
   public MutantsCommand() {
     this(System.out);
   }

@@ -8,7 +8,7 @@ import java.io.PrintStream;
 import java.time.Duration;
 import java.util.Locale;
 
-/** Says how far a long run is, at most once a second, and how it ended. */
+/** Prints progress, at most once per second, and the final statistics. */
 final class SeedReport {
   private static final long EVERY_NANOS = 1_000_000_000L;
   private static final double NANOS_PER_HOUR = 3_600e9;
@@ -24,7 +24,7 @@ final class SeedReport {
     this.total = total;
   }
 
-  /** Says it if it is time. */
+  /** Prints a progress line if one is due. */
   void tick(RunResult.Counts counts) {
     long now = System.nanoTime();
     if (now - saidNanos >= EVERY_NANOS) {
@@ -33,7 +33,7 @@ final class SeedReport {
     }
   }
 
-  /** Says where it ended, unless that was said just before. */
+  /** Prints the final progress line, unless it would repeat the previous one. */
   void end(RunResult.Counts counts) {
     if (counts.runs() != saidRuns) {
       say(counts);
@@ -54,8 +54,16 @@ final class SeedReport {
         Locale.ROOT,
         "%d/%d seeds  %.0f s  %.0fk events/s  %.1f simulated h  %d faults  %d elections  %d operations"
             + "  %d workflows  %d failovers mid-step",
-        c.runs(), total, seconds(), c.events() / seconds() / 1000, c.simulatedNanos() / NANOS_PER_HOUR, c.faults(),
-        c.elections(), c.operations(), c.workflows(), c.cutEffects());
+        c.runs(),
+        total,
+        seconds(),
+        c.events() / seconds() / 1000,
+        c.simulatedNanos() / NANOS_PER_HOUR,
+        c.faults(),
+        c.elections(),
+        c.operations(),
+        c.workflows(),
+        c.cutEffects());
   }
 
   /** The table of {@code --stats}. */
@@ -89,7 +97,7 @@ final class SeedReport {
     return text.toString();
   }
 
-  /** What the runs have left behind; the same after ten seeds and after ten thousand. */
+  /** Returns the retained heap, which should not grow with the number of seeds. */
   private static long heapAfterCollectionMb() {
     System.gc();
     Runtime runtime = Runtime.getRuntime();

@@ -15,8 +15,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs many seeds, on one or more threads. Each run is a world of its own, so that what a seed does
- * never depends on the threads. The first failure ends it.
+ * Runs a range of seeds until the first failure. Runs share no state, so results do not depend on
+ * the number of threads.
  */
 final class SeedRunner {
   private final LongFunction<SimPlan> plans;
@@ -27,8 +27,8 @@ final class SeedRunner {
   private final Marks marks = new Marks();
 
   /**
-   * Guards what follows. No monitor: the listener may run a simulation, and the JDK takes the
-   * monitors of a thread along with the virtual threads that it has run.
+   * Guards the fields below. It is not a monitor, because the listener may run a simulation, and
+   * the JDK moves a carrier thread's monitors along with the virtual threads that it runs.
    */
   private final ReentrantLock lock = new ReentrantLock();
 
@@ -37,11 +37,11 @@ final class SeedRunner {
   private @Nullable Throwable crash;
 
   /**
-   * A runner of the seeds {@code first} to {@code last}.
+   * Creates a runner for the seeds {@code first} to {@code last}.
    *
-   * @param plans the plan of a seed
-   * @param stop asked before each run
-   * @param listener told of each result, one at a time
+   * @param plans generates a seed's plan
+   * @param stop checked before each run
+   * @param listener receives each result, never concurrently
    */
   SeedRunner(
       LongFunction<SimPlan> plans,
@@ -110,7 +110,6 @@ final class SeedRunner {
     }
   }
 
-  /** How much happened in all runs so far. */
   RunResult.Counts counts() {
     return locked(() -> counts);
   }

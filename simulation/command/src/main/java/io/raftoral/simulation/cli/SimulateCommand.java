@@ -138,10 +138,9 @@ public final class SimulateCommand implements Callable<Integer> {
 
   private final PrintStream console;
 
-  /** What {@code --owners} says, null without it. */
   private @Nullable OwnerPolicy policy;
 
-  /** The command, speaking to standard output. */
+  /** Creates a command that prints to standard output. */
   public SimulateCommand() {
     this(System.out);
   }
@@ -155,7 +154,6 @@ public final class SimulateCommand implements Callable<Integer> {
     System.exit(new CommandLine(new SimulateCommand()).execute(args));
   }
 
-  /** Reads a time limit. */
   static Duration positive(String text) {
     Duration limit = Durations.parse(text);
     if (limit.isZero()) {
@@ -277,7 +275,7 @@ public final class SimulateCommand implements Callable<Integer> {
     }
   }
 
-  /** Replays the plans of a profile that have failed before. */
+  /** Replays a profile's regression plans. */
   private int regressions(Profile drawn) {
     for (Map.Entry<String, SimPlan> plan : PlanJson.regressions().entrySet()) {
       if (plan.getValue().profile() != drawn) {
@@ -294,7 +292,7 @@ public final class SimulateCommand implements Callable<Integer> {
     return ExitCodes.OK;
   }
 
-  /** Ctrl-C: the runs under way end, and the summary is printed, before the process goes. */
+  /** On Ctrl-C, delays the exit until the current runs have ended and the summary is printed. */
   private static void awaitSummary(AtomicBoolean interrupted, CountDownLatch summarized) {
     interrupted.set(true);
     try {
@@ -374,7 +372,7 @@ public final class SimulateCommand implements Callable<Integer> {
       console.println(FailureReport.of(failure, shrinkRuns, out).text());
       return ExitCodes.of(Objects.requireNonNull(failure.violation()).invariant());
     }
-    // They come last, so that a short search spends its time on new plans.
+    // Regression plans run last, so that a short search spends its time on new plans.
     boolean complete = runner[0].counts().runs() == range.count();
     int regression =
         complete && range.count() > 1 && nodes == 0 ? regressions(drawn) : ExitCodes.OK;

@@ -8,11 +8,12 @@ import java.util.List;
  * @param className binary name of the class
  * @param method name and descriptor of the method
  * @param instruction which instruction of the method is changed, counted from 0
- * @param change what becomes of it
- * @param line of the source, 0 if not known
- * @param subject what the instruction is about, for a person
+ * @param change the mutation
+ * @param line the source line, or 0 if unknown
+ * @param subject a readable description of the instruction
  */
-record Mutant(String className, String method, int instruction, Change change, int line, String subject) {
+record Mutant(
+    String className, String method, int instruction, Change change, int line, String subject) {
   /** What a mutation does to an instruction. */
   enum Change {
     /** A condition never jumps. */
@@ -29,28 +30,40 @@ record Mutant(String className, String method, int instruction, Change change, i
     SKIPS_CALL,
     /** A field keeps its value. */
     SKIPS_ASSIGNMENT,
-    /** A method without conditions says yes. */
+    /** A boolean method without branches returns true. */
     ANSWERS_TRUE,
-    /** A method without conditions says no. */
+    /** A boolean method without branches returns false. */
     ANSWERS_FALSE
   }
 
-  /** In one line, for {@link #parse}. */
+  /** Encodes the mutant as one line, for {@link #parse}. */
   String encoded() {
-    return String.join("\t", List.of(className, method, "" + instruction, change.name(), "" + line, subject));
+    return String.join(
+        "\t", List.of(className, method, "" + instruction, change.name(), "" + line, subject));
   }
 
   static Mutant parse(String encoded) {
     String[] part = encoded.split("\t", -1);
     return new Mutant(
-        part[0], part[1], Integer.parseInt(part[2]), Change.valueOf(part[3]), Integer.parseInt(part[4]), part[5]);
+        part[0],
+        part[1],
+        Integer.parseInt(part[2]),
+        Change.valueOf(part[3]),
+        Integer.parseInt(part[4]),
+        part[5]);
   }
 
   @Override
   public String toString() {
     String simple = className.substring(className.lastIndexOf('.') + 1);
     String name = method.substring(0, method.indexOf('('));
-    return simple + ":" + line + " " + name + " " + change.name().toLowerCase(java.util.Locale.ROOT).replace('_', ' ')
+    return simple
+        + ":"
+        + line
+        + " "
+        + name
+        + " "
+        + change.name().toLowerCase(java.util.Locale.ROOT).replace('_', ' ')
         + (subject.isEmpty() ? "" : " " + subject);
   }
 }

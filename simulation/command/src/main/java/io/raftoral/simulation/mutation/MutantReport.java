@@ -20,9 +20,9 @@ public final class MutantReport {
   private final Duration patience;
 
   /**
-   * A report on what the seeds {@code first} to {@code last} notice.
+   * Creates a report that runs the seeds {@code first} to {@code last} against each mutant.
    *
-   * @param patience how long one mutant may take before it counts as one that never ends
+   * @param patience the timeout after which a mutant counts as non-terminating
    */
   public MutantReport(PrintStream out, Profile profile, long first, long last, Duration patience) {
     this.out = out;
@@ -33,10 +33,10 @@ public final class MutantReport {
   }
 
   /**
-   * Tries them.
+   * Tests the mutants and prints the report.
    *
    * @param names classes or packages
-   * @param sample how many mutants at most, drawn from all by {@code draw}
+   * @param sample the maximum number of mutants, sampled with the random seed {@code draw}
    */
   public void run(List<String> names, int sample, long draw, Duration limit) {
     List<String> classes = new ArrayList<>();

@@ -26,9 +26,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All mutants of a class, and the class with one of them in it. The changes are those that mutation testing has found to
- * stand for the mistakes people make (Offutt et al., "An experimental determination of sufficient mutant operators", TOSEM
- * 1996), and two of the field's own: a state that is not reset, and a step that is left out.
+ * Enumerates and applies the mutants of a class. It uses the standard operators (Offutt et al., "An
+ * experimental determination of sufficient mutant operators", TOSEM 1996), and two that model
+ * common protocol bugs: a skipped assignment and a skipped call.
  */
 final class Mutations {
   /** Calls that change nothing a simulation could see. */
@@ -60,7 +60,11 @@ final class Mutations {
   }
 
   private static void collect(
-      String className, String signature, MethodModel method, CodeModel code, List<Mutant> mutants) {
+      String className,
+      String signature,
+      MethodModel method,
+      CodeModel code,
+      List<Mutant> mutants) {
     List<Instruction> instructions = new ArrayList<>();
     List<Integer> lines = new ArrayList<>();
     int line = 0;
@@ -76,8 +80,11 @@ final class Mutations {
     boolean branches = instructions.stream().anyMatch(BranchInstruction.class::isInstance);
     for (int i = 0; i < instructions.size(); i++) {
       Instruction next = i + 1 < instructions.size() ? instructions.get(i + 1) : null;
-      for (Change change : changes(instructions.get(i), next, constructs, !branches && answersBoolean(method))) {
-        mutants.add(new Mutant(className, signature, i, change, lines.get(i), subject(instructions.get(i))));
+      for (Change change :
+          changes(instructions.get(i), next, constructs, !branches && answersBoolean(method))) {
+        mutants.add(
+            new Mutant(
+                className, signature, i, change, lines.get(i), subject(instructions.get(i))));
       }
     }
   }
@@ -91,7 +98,7 @@ final class Mutations {
     return switch (instruction) {
       case BranchInstruction branch when operands(branch.opcode()) > 0 -> {
         List<Change> changes = new ArrayList<>(List.of(Change.NEVER_JUMPS));
-        // A check that throws and is left out is a mutant that only a second bug could show.
+        // Removing a check that throws has no effect without a second bug.
         if (!(next instanceof NewObjectInstruction made && isThrown(made))) {
           changes.add(Change.ALWAYS_JUMPS);
         }
@@ -100,9 +107,11 @@ final class Mutations {
         }
         yield changes;
       }
-      case OperatorInstruction operator when swapped(operator.opcode()) != null -> List.of(Change.SWAPS_SIGN);
+      case OperatorInstruction operator when swapped(operator.opcode()) != null ->
+          List.of(Change.SWAPS_SIGN);
       case InvokeInstruction call when isBound(call) -> List.of(Change.SWAPS_BOUND);
-      case InvokeInstruction call when isStep(call, next) && !constructs -> List.of(Change.SKIPS_CALL);
+      case InvokeInstruction call when isStep(call, next) && !constructs ->
+          List.of(Change.SKIPS_CALL);
       case FieldInstruction field when field.opcode() == Opcode.PUTFIELD && !constructs ->
           List.of(Change.SKIPS_ASSIGNMENT);
       case ReturnInstruction _ when answers -> List.of(Change.ANSWERS_TRUE, Change.ANSWERS_FALSE);
@@ -115,14 +124,18 @@ final class Mutations {
     return name.endsWith("Exception") || name.endsWith("Error") || name.endsWith("Violation");
   }
 
-  /** Whether a call is there for what it does: its answer is not used. */
+  /** Whether a call is made only for its side effects, so that its result is unused. */
   private static boolean isStep(InvokeInstruction call, @Nullable Instruction next) {
     String owner = call.owner().asInternalName();
     String name = call.name().stringValue();
-    if (name.equals("<init>") || name.startsWith("trace") || SILENT.stream().anyMatch(owner::contains)) {
+    if (name.equals("<init>")
+        || name.startsWith("trace")
+        || SILENT.stream().anyMatch(owner::contains)) {
       return false;
     }
-    boolean dropped = next instanceof StackInstruction s && (s.opcode() == Opcode.POP || s.opcode() == Opcode.POP2);
+    boolean dropped =
+        next instanceof StackInstruction s
+            && (s.opcode() == Opcode.POP || s.opcode() == Opcode.POP2);
     return dropped || call.typeSymbol().returnType().equals(ConstantDescs.CD_void);
   }
 
@@ -133,7 +146,8 @@ final class Mutations {
 
   private static String subject(Instruction instruction) {
     return switch (instruction) {
-      case InvokeInstruction call -> simple(call.owner().asInternalName()) + "." + call.name().stringValue();
+      case InvokeInstruction call ->
+          simple(call.owner().asInternalName()) + "." + call.name().stringValue();
       case FieldInstruction field -> field.name().stringValue();
       case BranchInstruction branch -> branch.opcode().name().toLowerCase(java.util.Locale.ROOT);
       default -> "";
@@ -144,24 +158,28 @@ final class Mutations {
     return internalName.substring(internalName.lastIndexOf('/') + 1);
   }
 
-  /** The class with a mutant in it. */
+  /** Returns the class file with the mutant applied. */
   static byte[] apply(byte[] original, Mutant mutant) {
     ClassFile files = ClassFile.of();
     boolean[] applied = {false};
     ClassTransform transform =
         ClassTransform.transformingMethodBodies(
-            method -> (method.methodName().stringValue() + method.methodType().stringValue()).equals(mutant.method()),
-            java.lang.classfile.CodeTransform.ofStateful(() -> {
-              int[] seen = {0};
-              return (builder, element) -> {
-                if (element instanceof Instruction instruction && seen[0]++ == mutant.instruction()) {
-                  change(builder, instruction, mutant.change());
-                  applied[0] = true;
-                } else {
-                  builder.with(element);
-                }
-              };
-            }));
+            method ->
+                (method.methodName().stringValue() + method.methodType().stringValue())
+                    .equals(mutant.method()),
+            java.lang.classfile.CodeTransform.ofStateful(
+                () -> {
+                  int[] seen = {0};
+                  return (builder, element) -> {
+                    if (element instanceof Instruction instruction
+                        && seen[0]++ == mutant.instruction()) {
+                      change(builder, instruction, mutant.change());
+                      applied[0] = true;
+                    } else {
+                      builder.with(element);
+                    }
+                  };
+                }));
     byte[] mutated = files.transformClass(files.parse(original), transform);
     if (!applied[0]) {
       throw new IllegalStateException("the class has no such instruction: " + mutant);
@@ -182,21 +200,25 @@ final class Mutations {
         }
       }
       case OperatorInstruction operator ->
-          code.with(OperatorInstruction.of(java.util.Objects.requireNonNull(swapped(operator.opcode()))));
+          code.with(
+              OperatorInstruction.of(java.util.Objects.requireNonNull(swapped(operator.opcode()))));
       case InvokeInstruction call when change == Change.SWAPS_BOUND ->
           code.invokestatic(
-              call.owner().asSymbol(), call.name().equalsString("min") ? "max" : "min", call.typeSymbol());
+              call.owner().asSymbol(),
+              call.name().equalsString("min") ? "max" : "min",
+              call.typeSymbol());
       case InvokeInstruction call -> skip(code, call);
       case FieldInstruction field -> {
         pop(code, TypeKind.from(field.typeSymbol()));
         code.pop();
       }
-      case ReturnInstruction _ -> code.pop().loadConstant(change == Change.ANSWERS_TRUE ? 1 : 0).ireturn();
+      case ReturnInstruction _ ->
+          code.pop().loadConstant(change == Change.ANSWERS_TRUE ? 1 : 0).ireturn();
       default -> throw new IllegalStateException("nothing to change at " + instruction);
     }
   }
 
-  /** Takes receiver and arguments off the stack, and puts nothing of the answer's kind there. */
+  /** Pops the receiver and arguments, and pushes the default value of the return type. */
   private static void skip(CodeBuilder code, InvokeInstruction call) {
     MethodTypeDesc type = call.typeSymbol();
     for (int i = type.parameterCount() - 1; i >= 0; i--) {
@@ -227,7 +249,8 @@ final class Mutations {
   private static int operands(Opcode opcode) {
     return switch (opcode) {
       case IFEQ, IFNE, IFLT, IFGE, IFGT, IFLE, IFNULL, IFNONNULL -> 1;
-      case IF_ICMPEQ, IF_ICMPNE, IF_ICMPLT, IF_ICMPGE, IF_ICMPGT, IF_ICMPLE, IF_ACMPEQ, IF_ACMPNE -> 2;
+      case IF_ICMPEQ, IF_ICMPNE, IF_ICMPLT, IF_ICMPGE, IF_ICMPGT, IF_ICMPLE, IF_ACMPEQ, IF_ACMPNE ->
+          2;
       default -> 0;
     };
   }

@@ -24,26 +24,23 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 
-/**
- * A change of one method of one class. A patch that changes nothing is an error: the class has
- * moved on without it.
- */
+/** A bytecode change to one method. A patch that changes nothing is outdated, and fails. */
 sealed interface Patch {
-  /** In place of an ordinal: every instruction that fits. */
+  /** The ordinal that selects every matching instruction. */
   int ALL = -1;
 
   /** The class's binary name. */
   String className();
 
-  /** The method's name; all methods of that name are meant. */
+  /** The method's name. All overloads are patched. */
   String method();
 
   /** The method does nothing but return a constant. */
   record Returns(String className, String method, long value) implements Patch {}
 
   /**
-   * Inside the method, calls of {@code callee} answer a constant instead: null where an object is
-   * due, nothing at all.
+   * Replaces the method's calls of {@code callee} with a constant, or with null for a reference
+   * type. Void calls are removed.
    */
   record CallAnswers(String className, String method, String callee, long value) implements Patch {}
 
@@ -56,14 +53,14 @@ sealed interface Patch {
       implements Patch {}
 
   /**
-   * Inside the method, the {@code ordinal}-th call of {@code callee}, from 0, answers a constant.
+   * Inside the method, the {@code ordinal}-th call of {@code callee}, from 0, returns a constant.
    */
   record OneCallAnswers(String className, String method, String callee, int ordinal, long value)
       implements Patch {}
 
   /**
    * Inside the method, the {@code ordinal}-th call of {@code callee}, whose last two arguments are
-   * longs, answers the first.
+   * longs, returns the first of them.
    */
   record CallGivesFirst(String className, String method, String callee, int ordinal)
       implements Patch {}
@@ -83,12 +80,10 @@ sealed interface Patch {
       implements Patch {}
 
   /**
-   * Inside the method, the {@code ordinal}-th read of a long variable, from 0, asks another object
-   * instead.
+   * Replaces the method's {@code ordinal}-th read of a long variable, from 0, with {@code
+   * field.callee()}.
    *
-   * @param field of this object, that has the other one
-   * @param type the field's, an interface
-   * @param callee its method, without arguments
+   * @param type the field's type, which must be an interface
    */
   record VariableAsks(
       String className, String method, int ordinal, String field, String type, String callee)
@@ -320,9 +315,9 @@ sealed interface Patch {
   }
 
   /**
-   * Puts something else in the place of an instruction.
+   * Replaces matching instructions.
    *
-   * @param ordinal which of those that are {@code wanted}, from 0 on; {@link #ALL} for each
+   * @param ordinal the zero-based index among the {@code wanted} instructions, or {@link #ALL}
    */
   private static <I extends Instruction> ClassTransform replacing(
       String method,
@@ -381,7 +376,7 @@ sealed interface Patch {
     };
   }
 
-  /** Takes receiver and arguments off the stack and puts the constant there. */
+  /** Pops the receiver and arguments, and pushes the constant. */
   private static void answer(CodeBuilder code, InvokeInstruction call, long value) {
     MethodTypeDesc type = call.typeSymbol();
     for (int i = type.parameterCount() - 1; i >= 0; i--) {

@@ -20,10 +20,10 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Bugs that the simulator has to find, each one rule of the production code switched off. */
+/** Known bugs that the simulator must detect. Each disables one rule of the production code. */
 public enum PlantedBug {
-  // The rules of the journal back each other up: where one alone would do no harm, its second line
-  // of defence goes too.
+  // The journal's rules are redundant. Where disabling one is harmless, the bug also disables its
+  // backup.
   NO_FENCE(
       "an outcome is accepted in an entry of another term than it was computed in",
       new Returns(Names.APPLIER, "fence", 1),
@@ -245,7 +245,7 @@ public enum PlantedBug {
       "a side effect's token is as old as its workflow's owner, so that whoever has seen a newer one refuses it",
       Profile.OWNERS,
       new CallGivesFirst(Names.OWNERS + "Ownership", "fencingToken", "max", 0)),
-  // Upgrades: what the group's format does not have yet, and what it has no longer.
+  // Upgrades: data that the group's format does not support yet, or no longer has.
   SCHEDULE_FIELD_TOO_EARLY(
       "schedules are stored with a field that nodes of the older release leave out",
       new CallAnswers(Names.ENGINE + "state.apply.ScheduleState", "withLastDueTime", "format", 2)),
@@ -297,7 +297,7 @@ public enum PlantedBug {
   DEDUPLICATION_KEY_KEPT(
       "a deduplication key stays taken when its run has begun",
       new Skips(Names.QUEUE_STATE, "releaseDeduplicationKey")),
-  // No queue is touched at the two places where these read that instead.
+  // isTouched is always false where these two patches read it.
   PAUSE_IGNORED(
       "runs begin while their queue is paused",
       new ReadsOtherField(Names.QUEUE_STATE, "dispatch", "paused", "isTouched")),
@@ -463,8 +463,8 @@ public enum PlantedBug {
   QUARANTINE_NEVER_ENDS(
       "an operator's release leaves the run quarantined",
       new Skips(Names.QUARANTINE + "CrashGuard", "release")),
-  // Queues in which workflows sleep, have children and are restarted, and whose side effects stand
-  // in line when a node fails.
+  // Queues with sleeping, child and restarted runs, and with side effects that wait for permits
+  // during a node failure.
   LONG_SLEEP_KEEPS_ITS_PLACE(
       "a run keeps its place through a long sleep",
       Profile.QUEUES,
@@ -560,13 +560,13 @@ public enum PlantedBug {
       "a process that does not answer for a late place loses all its places",
       Profile.QUEUES,
       new CallAnswers(Names.PLACE_STATE, "lambda$revokeExpired$0", "lastHeartbeatMs", 0)),
-  // The other field is true of every question that is read from the store.
+  // The substituted field is true for every permit request that is read from the store.
   DEAD_NODE_KEEPS_ITS_TURNS(
       "a process that does not answer for a late place stays in line",
       Profile.QUEUES,
       new ReadsOtherField(
           Names.PLACE_STATE, "lambda$revokeExpired$0", "granted", "isQuestionWritten")),
-  // Lost disks, snapshots and upgrades once more.
+  // More bugs for lost disks, snapshots and upgrades.
   FOUNDING_LEARNED_WITH_THE_LOG(
       "a node that gets a snapshot does not know the group's founding before its log is written",
       new OneCallAnswers(Names.RAFT + "Follower", "receive", "learn", 1, 0)),
@@ -892,15 +892,15 @@ public enum PlantedBug {
 
   private final String what;
 
-  /** Made by {@code List.of}, which cannot change, though its type does not say so. */
+  /** An immutable list. */
   @SuppressWarnings("ImmutableEnumChecker")
   private final List<Patch> patches;
 
   private final Profile profile;
 
   /**
-   * One that is looked for where its first patch is: in the engine where workflows run, all others
-   * in the swarm.
+   * Derives the profile from the first patch: {@code workflow} for engine classes, otherwise {@code
+   * swarm}.
    */
   PlantedBug(String what, Patch... patches) {
     this(
@@ -917,13 +917,13 @@ public enum PlantedBug {
     this.patches = List.of(patches);
   }
 
-  /** What is wrong, in a sentence. */
+  /** Describes the bug. */
   public String what() {
     return what;
   }
 
   /**
-   * What came of the search for a bug.
+   * The result of a successful search.
    *
    * @param seeds how many seeds it took
    * @param invariant which invariant was violated
@@ -938,10 +938,7 @@ public enum PlantedBug {
     return find(worker, maxSeeds, PATIENCE);
   }
 
-  /**
-   * The same, and gives up when the search has taken {@code limit} of a core's time, give or take a
-   * few seeds.
-   */
+  /** Searches for the bug, and gives up after about {@code limit} of CPU time. */
   public @Nullable Found find(WorkerJvm worker, long maxSeeds, Duration limit) {
     Duration end = worker.cpuTime().plus(limit);
     for (long first = 1;
@@ -966,7 +963,7 @@ public enum PlantedBug {
     return null;
   }
 
-  /** Where it is looked for. */
+  /** Returns the profile that is used to search for this bug. */
   public Profile profile() {
     return profile;
   }

@@ -72,7 +72,7 @@ final class ProductionClasses {
     }
   }
 
-  /** A class as it was built. */
+  /** Returns the unmodified class file. */
   static byte[] bytes(String className) {
     try (InputStream in =
         ProductionClasses.class.getResourceAsStream("/" + className.replace('.', '/') + ".class")) {

@@ -19,16 +19,16 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The other JVM, behind {@link WorkerJvm}: production classes are changed in place, and back again,
- * so that everything else stays compiled, and seeds look for each change.
+ * The main class of a {@link WorkerJvm}. It redefines production classes, runs seeds against them,
+ * and restores them, so that all other code stays JIT-compiled.
  */
 public final class SearchProcess {
-  /** The answer if no seed notices the change. */
+  /** The response if no seed detects the change. */
   static final String UNNOTICED = "-";
 
   /**
-   * The JVM does not take the changed class: a method that has lost its only jump may keep frames
-   * for it.
+   * The response if the JVM rejects the changed class, for example because of stale stack map
+   * frames after a jump was removed.
    */
   static final String REFUSED = "refused";
 
@@ -43,7 +43,7 @@ public final class SearchProcess {
     instrumentation = given;
   }
 
-  /** Answers questions, a line each; the arguments are the profiles that these will be about. */
+  /** Serves one request per input line. The arguments are the profiles to warm up. */
   public static void main(String[] profiles) throws IOException {
     PrintStream answers = System.out;
     System.setOut(System.err);
@@ -77,7 +77,10 @@ public final class SearchProcess {
     }
   }
 
-  /** What becomes of which classes: by a mutant, by a planted bug, or by nothing. */
+  /**
+   * Returns the transformations by class name for a mutant or a planted bug; none for an empty
+   * string.
+   */
   private static Map<String, UnaryOperator<byte[]>> changes(String change) {
     Map<String, UnaryOperator<byte[]>> changes = new LinkedHashMap<>();
     if (change.indexOf('\t') >= 0) {
@@ -105,9 +108,9 @@ public final class SearchProcess {
     }
   }
 
-  /** The first seed that finds something, and what it violates. */
+  /** Returns the first failing seed and the invariant that it violates. */
   private static String search(Profile profile, long first, long last) {
-    // An engine that is alone has no other to disagree with.
+    // A single engine has no replica to diverge from.
     int nodes = profile == Profile.WORKFLOW ? 3 : 0;
     for (long seed = first; seed <= last; seed++) {
       try {

@@ -23,9 +23,8 @@ import java.util.jar.Manifest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Another JVM like this one, in which changes of production classes come and go while seeds look
- * for them. Changed code may run in circles for ever: then the JVM is ended, and the next search
- * starts another.
+ * A child JVM that runs seeds against modified production classes. Modified code may loop forever.
+ * The JVM is then killed, and the next search starts a new one.
  */
 public final class WorkerJvm implements AutoCloseable {
   /** Far more than the start of a JVM and its first seeds take. */
@@ -37,7 +36,6 @@ public final class WorkerJvm implements AutoCloseable {
 
   private record Running(Process process, PrintWriter questions, BufferedReader answers) {}
 
-  /** One for searches with these profiles. */
   public WorkerJvm(Profile... profiles) {
     this.profiles = List.of(profiles);
     this.agent = agent();
@@ -59,12 +57,11 @@ public final class WorkerJvm implements AutoCloseable {
   }
 
   /**
-   * Lets seeds look for a change.
+   * Runs seeds against a change.
    *
-   * @param change a planted bug by its name, a mutant as it is encoded, or nothing
-   * @return the first seed that notices it and the invariant that is violated, {@link
-   *     SearchProcess#UNNOTICED} or {@link SearchProcess#REFUSED}; null if nothing came within
-   *     {@code patience}
+   * @param change a planted bug's name, an encoded mutant, or an empty string
+   * @return the first failing seed and its violated invariant, {@link SearchProcess#UNNOTICED} or
+   *     {@link SearchProcess#REFUSED}; null after the timeout
    * @throws UncheckedIOException if no JVM can be started
    */
   @Nullable String search(
@@ -85,7 +82,7 @@ public final class WorkerJvm implements AutoCloseable {
     }
   }
 
-  /** How much time of a core the present JVM has taken; nothing if none runs. */
+  /** Returns the CPU time of the current JVM, or zero if none is running. */
   public Duration cpuTime() {
     Running present = running;
     return present == null
@@ -93,7 +90,7 @@ public final class WorkerJvm implements AutoCloseable {
         : present.process().info().totalCpuDuration().orElse(Duration.ZERO);
   }
 
-  /** Starts the JVM now, which the first search would do otherwise, and count its time. */
+  /** Starts the JVM eagerly, so that the first search is not charged for the startup. */
   public void start() {
     search(profiles.getFirst(), 1, 0, "", READY_WITHIN);
   }
@@ -124,7 +121,7 @@ public final class WorkerJvm implements AutoCloseable {
     return started;
   }
 
-  /** The next line; null if none comes in time, or none at all. */
+  /** Returns the next line, or null on a timeout or at the end of the stream. */
   private static @Nullable String answer(Running asked, Duration within) {
     CompletableFuture<@Nullable String> line =
         CompletableFuture.supplyAsync(

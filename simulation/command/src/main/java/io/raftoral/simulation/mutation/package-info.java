@@ -1,6 +1,6 @@
 /**
- * Bugs put into the production classes of another JVM, one by one, to see which of them the simulator finds: known ones, each
- * a rule that is switched off, and small changes made at random. Depends on {@code run} and {@code plan}.
+ * Measures which bugs the simulator detects, by injecting planted bugs and random mutants into the
+ * production classes of a child JVM. Depends on {@code run} and {@code plan}.
  */
 @NullMarked
 package io.raftoral.simulation.mutation;

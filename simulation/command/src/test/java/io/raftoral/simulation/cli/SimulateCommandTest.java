@@ -82,7 +82,7 @@ class SimulateCommandTest {
     assertThat(printed()).contains("seed 9:").contains("simulate: ok");
   }
 
-  /** Left to themselves, seed 4 has owners and seed 1 has none. */
+  /** By default, every node owns workflows with seed 4, and only the leader does with seed 1. */
   @Test
   void ownersOverrulesWhatTheSeedWouldDraw() {
     assertThat(logOfWorkflows("--seeds", "4")).contains("owners change");
