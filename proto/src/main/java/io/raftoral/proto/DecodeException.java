@@ -1,8 +1,9 @@
 package io.raftoral.proto;
 
 /**
- * Bytes that are no valid record: cut off, of an unknown kind, or with a value that cannot be. Checked, because bytes
- * come from a network or a disk and may always be wrong: the reader has to decide what that means.
+ * Thrown for a record that is truncated, is of an unknown kind, or has an invalid value. It is
+ * checked because data from a network or disk can always be corrupt, and the caller must decide how
+ * to react.
  */
 public final class DecodeException extends Exception {
   private static final long serialVersionUID = 1L;
@@ -12,7 +13,7 @@ public final class DecodeException extends Exception {
     super(message);
   }
 
-  /** As above, with the failure of the layer below. */
+  /** Creates an exception with the underlying failure as its cause. */
   public DecodeException(String message, Throwable cause) {
     super(message, cause);
   }

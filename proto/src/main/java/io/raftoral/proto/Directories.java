@@ -7,16 +7,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/** Makes the names of files durable, as far as a file system lets anybody do that. */
+/** Makes directory entries durable, where the file system supports that. */
 public final class Directories {
   private Directories() {}
 
   /**
-   * Makes the names in a directory durable; the contents of its files are not its business.
+   * Syncs a directory's entries, but not the contents of its files.
    *
-   * <p>Some systems have no such thing, and write names down by themselves, at their own time. Windows opens no directory,
-   * and says that access is denied even to those who have it; some network and user-space file systems open it and call a
-   * sync an invalid argument. PostgreSQL goes on there too. Every other error is one.
+   * <p>Like PostgreSQL, this ignores the errors of systems that cannot sync directories: Windows
+   * reports "access denied", and some network and user-space file systems report "invalid
+   * argument". All other errors are thrown.
    */
   public static void sync(Path directory) throws IOException {
     try (FileChannel names = FileChannel.open(directory, StandardOpenOption.READ)) {

@@ -5,9 +5,8 @@ import com.google.protobuf.WireFormat;
 import java.io.IOException;
 
 /**
- * Reads the fields of one record and checks every value before it becomes part of one. Fields that
- * this version does not know are skipped, as proto3 has it; a known field of the wrong type is an
- * error.
+ * Reads and validates the fields of one record. Unknown fields are skipped, as in proto3. A known
+ * field with the wrong wire type is an error.
  */
 final class FieldReader {
   private final CodedInputStream in;
@@ -36,13 +35,13 @@ final class FieldReader {
     in.skipField(tag);
   }
 
-  /** Within 0 to {@link RaftCodec#MAX_NUMBER}. */
+  /** Reads a number from 0 to {@link RaftCodec#MAX_NUMBER}. */
   long number(String name) throws IOException, DecodeException {
     requireType(name, WireFormat.WIRETYPE_VARINT);
     return checked(name, in.readUInt64());
   }
 
-  /** A context that means something to its sender alone: any non-negative number. */
+  /** Reads any non-negative number, for values that only their sender interprets. */
   long opaqueNumber(String name) throws IOException, DecodeException {
     requireType(name, WireFormat.WIRETYPE_VARINT);
     long value = in.readUInt64();
@@ -66,7 +65,7 @@ final class FieldReader {
     return in.readByteArray();
   }
 
-  /** Takes the numbers of a packed run one by one. */
+  /** Consumes the elements of a packed repeated field. */
   interface NumberConsumer {
     void accept(long number) throws DecodeException;
   }
@@ -79,7 +78,7 @@ final class FieldReader {
     in.popLimit(limit);
   }
 
-  /** Reads a nested record with this same reader, which stands behind it afterwards. */
+  /** Reads a nested record, and leaves this reader positioned after it. */
   <T> T nested(String name, Body<T> body) throws IOException, DecodeException {
     requireType(name, WireFormat.WIRETYPE_LENGTH_DELIMITED);
     int length = in.readRawVarint32();

@@ -76,7 +76,7 @@ public enum MessageKind {
     return ALL[field - ALL[0].field];
   }
 
-  /** Whether the message is said in "whatever term you are in", that is with term 0. */
+  /** Whether this is a forwarded request, which has term 0 and is valid in any term. */
   boolean forwarded() {
     return forwarded;
   }

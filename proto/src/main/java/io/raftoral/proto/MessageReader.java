@@ -12,16 +12,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one {@code RaftMessage} and checks everything in it.
+ * Reads and validates one {@code RaftMessage}.
  *
- * <p>Fields may come in any order, so a body cannot become a record before the whole message is
- * read: its fields are collected here and {@link #build} puts them together. The kinds share field
- * numbers, all numbers are varints, and the few other fields have a place of their own.
+ * <p>Fields may arrive in any order, so they are collected first and {@link #build} creates the
+ * record at the end. All message kinds share the variables for numeric fields, which are varints.
+ * The few other fields have their own variables.
  */
 final class MessageReader {
   private static final byte[] NO_DATA = new byte[0];
 
-  /** Every body numbers its plain fields from 1 to 5 at most. */
+  /** The numeric fields of every body have field numbers from 1 to 5. */
   private long first;
 
   private long second;
@@ -72,8 +72,7 @@ final class MessageReader {
   }
 
   /**
-   * A node that never ran is in term 0 and may say so when it declines to pre-vote; nobody else has
-   * a reason to.
+   * Validates the term. A new node is in term 0, and may report that when it rejects a pre-vote.
    */
   private void checkTerm(MessageKind of, long term) throws DecodeException {
     if (of.forwarded()) {
@@ -103,14 +102,14 @@ final class MessageReader {
 
   private long plain(FieldReader in) throws IOException, DecodeException {
     return switch (kind) {
-      // Rounds and contexts are counters of their sender, which start anywhere.
+      // Rounds and contexts are the sender's counters, and may start at any value.
       case HEARTBEAT, HEARTBEAT_RESPONSE, READ_INDEX_REQUEST, READ_INDEX_RESPONSE ->
           in.opaqueNumber("a field of " + kind);
       case null, default -> in.number("a field of " + kind);
     };
   }
 
-  /** Reads a field that is no number; false if {@code field} is none of those. */
+  /** Reads a non-numeric field. Returns false if {@code field} is not one. */
   private boolean special(int field, FieldReader in) throws IOException, DecodeException {
     if (kind == MessageKind.APPEND_REQUEST && field == 4) {
       entries = entries == null ? new ArrayList<>() : entries;
@@ -232,8 +231,8 @@ final class MessageReader {
   }
 
   /**
-   * Checks what a correct leader keeps (Raft paper, section 5.3), so that the core need not fear
-   * for its log.
+   * Checks the invariants of an append request (Raft paper, section 5.3), so that a malformed one
+   * cannot corrupt the log.
    */
   private Message append(long from, long to, long term) throws DecodeException {
     long index = first;
@@ -300,7 +299,6 @@ final class MessageReader {
     return number == 1;
   }
 
-  // ---- The records in a message.
 
   private static Entry entry(FieldReader in) throws IOException, DecodeException {
     long term = 0;
@@ -368,7 +366,7 @@ final class MessageReader {
     return new ConfState(voters, learners, votersOutgoing, learnersNext, autoLeave);
   }
 
-  /** One id, or a packed run of them: both are valid protobuf for a repeated number. */
+  /** Reads one ID or a packed list: protobuf allows both for a repeated number. */
   private static void readIds(String name, List<Long> ids, FieldReader in)
       throws IOException, DecodeException {
     if (in.isPacked()) {

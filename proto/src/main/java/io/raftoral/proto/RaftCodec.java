@@ -15,18 +15,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns the messages of the Raft core into protobuf ({@code raft.proto}) and back. Stateless, for
- * any thread. This class has the writing half, which says what field of a record is what field of
- * the schema; {@link MessageReader} has the other.
+ * Converts Raft messages to and from protobuf ({@code raft.proto}). Stateless and thread-safe.
+ * Encoding is implemented here, and decoding in {@link MessageReader}.
  *
- * <p>Reading copies each payload once, from the given bytes into the record; writing copies it
- * once, from the record into the given stream. Reading checks every value and throws {@link
- * DecodeException}, and nothing else, whatever the bytes are.
+ * <p>Each direction copies a payload once. Decoding validates every value, and throws only {@link
+ * DecodeException} for any input.
  */
 public final class RaftCodec {
   /**
-   * The largest id, term or index that is believed. At a million entries a second it lasts for two
-   * thousand years; more can only be an attempt to make a counter run over.
+   * The largest accepted ID, term or index, which prevents counter overflow. It lasts two thousand
+   * years at a million entries per second.
    */
   public static final long MAX_NUMBER = 1L << 56;
 
@@ -36,10 +34,10 @@ public final class RaftCodec {
   /** The most entries or proposals in one message. */
   public static final int MAX_ITEMS = 1 << 20;
 
-  /** No protobuf here nests deeper than 5 levels; unknown groups may not either. */
+  /** The nesting limit, which also applies to unknown groups. The schema needs only 5 levels. */
   private static final int MAX_DEPTH = 16;
 
-  /** The field of a message that names the founding; the numbers before are left to new bodies. */
+  /** The field number of the bootstrap ID. Lower numbers are reserved for message bodies. */
   static final int FOUNDING = 50;
 
   private RaftCodec() {}
@@ -49,7 +47,7 @@ public final class RaftCodec {
     return Fields.sizeOf(message, RaftCodec::message);
   }
 
-  /** Writes a message, without a length in front. */
+  /** Writes a message without a length prefix. */
   public static void write(Message message, CodedOutputStream out) throws IOException {
     message(message, new Fields(out));
   }
@@ -234,9 +232,8 @@ public final class RaftCodec {
   }
 
   /**
-   * Writes a record's fields in the order of the schema, or only counts their bytes if there is no
-   * stream: so each record is described once, and its size and content cannot disagree. A zero, a
-   * false and an empty list are not written, as proto3 has it.
+   * Writes a record's fields in schema order, or only counts their bytes if there is no stream.
+   * Sharing this code keeps size and content consistent. Default values are omitted, as in proto3.
    */
   private static final class Fields {
     private final @Nullable CodedOutputStream out;

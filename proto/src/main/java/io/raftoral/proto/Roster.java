@@ -8,26 +8,24 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Names and addresses of the cluster's nodes, which Raft knows by number alone. Replicated, and
- * replaced as a whole: a change says which revision it was made from, and is accepted if that is
- * still in force. Who votes is not said here but by the group's configuration.
- *
- * @param revision 0 for a cluster whose members never changed: then nothing is stored, and what its
- *     nodes were founded with counts
- * @param nodes by number, those that were removed included
+ * The replicated names and addresses of the cluster's nodes, which Raft knows only by ID. A change
+ * replaces the whole roster, with a compare-and-set on its revision. The Raft configuration, not
+ * the roster, determines which nodes vote.
+ * @param revision 0 if the membership has never changed; nothing is stored then, and the initial
+ * member list applies
+ * @param nodes sorted by ID, including removed nodes
  */
 public record Roster(long revision, List<Node> nodes) {
-  /** Of a cluster whose members never changed. */
+  /** The roster of a cluster whose membership has never changed. */
   public static final Roster NONE = new Roster(0, List.of());
 
   /**
-   * A node.
-   *
-   * @param id its number in Raft, never used again
-   * @param address {@code host:port} at which others reach it
-   * @param standing what it is meant to be
+   * A current or former member.
+   * @param id its Raft ID, which is never reused
+   * @param address its advertised {@code host:port}
+   * @param standing its intended role
    * @param moved whether the address was changed explicitly, so that it takes precedence over peer
-   *     lists
+   * lists
    */
   public record Node(long id, String name, String address, Standing standing, boolean moved) {
     /** Creates a node that has not moved. */
@@ -41,13 +39,13 @@ public record Roster(long revision, List<Node> nodes) {
     }
   }
 
-  /** What a node is meant to be. Travels by name: older releases know no other constants. */
+  /** A node's intended role. It is sent by name, and older releases know only these constants. */
   public enum Standing {
     /** It votes, or will as soon as it has caught up. */
     VOTER,
-    /** It follows, and does not vote until it is promoted. */
+    /** The node replicates the log, but does not vote until it is promoted. */
     LEARNER,
-    /** It is no member any more. Kept, so that its number is not given away. */
+    /** The node was removed. Its entry remains so that its ID is not reused. */
     REMOVED
   }
 
@@ -79,17 +77,17 @@ public record Roster(long revision, List<Node> nodes) {
         .orElse(0);
   }
 
-  /** All that were not removed. */
+  /** Returns the nodes that have not been removed. */
   public List<Node> members() {
     return nodes.stream().filter(node -> node.standing() != Standing.REMOVED).toList();
   }
 
-  /** The number of the next node that joins. */
+  /** Returns the ID for the next node that joins. */
   public long nextId() {
     return nodes.stream().mapToLong(Node::id).max().orElse(0) + 1;
   }
 
-  /** The next revision, in which {@code node} stands instead of what had its number. */
+  /** Returns the next revision, in which {@code node} replaces any entry with its ID. */
   public Roster with(Node node) {
     List<Node> changed = new ArrayList<>(nodes);
     changed.removeIf(known -> known.id() == node.id());

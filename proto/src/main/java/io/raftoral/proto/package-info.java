@@ -4,7 +4,7 @@
  * <p>The schema is in {@code src/main/protobuf}; {@code io.raftoral.proto.v1} holds the classes
  * generated from it. The hot messages are written and read by hand, field by field, because
  * generated classes would make further objects for every entry ({@code CodecBenchmark} measures
- * both); tests hold both against each other.
+ * both); tests check that both agree.
  *
  * <p>{@link io.raftoral.proto.Directories} is here since both the stores and clients that save
  * backups need it.

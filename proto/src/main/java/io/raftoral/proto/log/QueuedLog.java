@@ -16,22 +16,21 @@ import org.slf4j.event.Level;
 import org.slf4j.helpers.MessageFormatter;
 
 /**
- * A logger for threads that must not wait. Whoever writes a line of a log may wait for ever: for a
- * pipe that nobody reads, a full disk, a collector at the other end of a network. A node whose
- * network or loop waited there would hang with it, so lines are written by a thread of their own,
- * in the order in which they were logged. It serves the whole process.
+ * An asynchronous logger for threads that must not block. An appender can block forever on an
+ * unread pipe, a full disk or a remote collector, which would hang a node's I/O threads or event
+ * loop. One background thread per process therefore writes all lines, in order.
  *
- * <p>Lines that find the queue full are dropped and counted; the next one that is written says how
- * many.
+ * <p>When the queue is full, lines are dropped. Their count is logged with the next line that is
+ * written.
  */
 @SuppressWarnings("deprecation") // SLF4J 1.7, which Kafka selects, has no other base class
 public final class QueuedLog extends org.slf4j.helpers.MarkerIgnoringBase {
   private static final long serialVersionUID = 1L;
 
-  /** Lines that wait to be written, of all nodes in this process. */
+  /** The capacity of the queue, which all nodes in this process share. */
   static final int MAX_WAITING = 10_000;
 
-  /** How long a node that ends waits for its last lines to be written. */
+  /** How long a node that is shutting down waits for its last lines to be written. */
   private static final long LAST_LINES_MS = 1_000;
 
   private static final int FULL_PAUSE_MS = 10;
@@ -45,13 +44,13 @@ public final class QueuedLog extends org.slf4j.helpers.MarkerIgnoringBase {
               .inheritInheritableThreadLocals(false)
               .factory());
 
-  /** When the line was begun that is being written; 0 if none is. */
+  /** When the current write started; 0 if there is none. */
   private static volatile long writingSinceNs;
 
-  /** How many of the dropped lines the log tells of. The writer's alone. */
+  /** How many dropped lines have been reported. Confined to the writer thread. */
   private static long told;
 
-  /** Whether lines are written by whoever logs. */
+  /** Whether lines are written synchronously, on the calling thread. */
   private static volatile boolean unqueued;
 
   private final transient Logger target;
@@ -62,7 +61,7 @@ public final class QueuedLog extends org.slf4j.helpers.MarkerIgnoringBase {
     name = target.getName();
   }
 
-  /** The logger that is called like {@code owner}. */
+  /** Returns the logger named after {@code owner}. */
   public static Logger of(Class<?> owner) {
     return of(owner.getName());
   }
@@ -73,29 +72,25 @@ public final class QueuedLog extends org.slf4j.helpers.MarkerIgnoringBase {
   }
 
   /**
-   * From now on all lines of this process are written by whoever logs. For simulations, where no
-   * thread may run beside those of the event queue: a simulated one that met the writer at the
-   * queue would be woken from outside.
+   * Makes logging synchronous for the whole process. Simulations need this: the writer thread could
+   * otherwise wake a simulated thread outside the scheduler's control.
    */
   public static void writeAtOnce() {
     unqueued = true;
   }
 
-  /** How many lines were dropped in this process, because the log did not take them. */
+  /** Returns how many lines this process has dropped. */
   public static long dropped() {
     return DROPPED.get();
   }
 
-  /** For how many seconds the log has not taken the line that is to be written. */
+  /** Returns how long the current write has been blocked, in seconds. */
   public static long stalledSeconds() {
     long sinceNs = writingSinceNs;
     return sinceNs == 0 ? 0 : TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - sinceNs);
   }
 
-  /**
-   * Waits until all that was logged so far is written, but not for long: for a process that may
-   * end.
-   */
+  /** Waits briefly for the queued lines to be written, in case the process is about to exit. */
   public static void awaitWritten() {
     long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(LAST_LINES_MS);
     CountDownLatch written = new CountDownLatch(1);
@@ -107,7 +102,7 @@ public final class QueuedLog extends org.slf4j.helpers.MarkerIgnoringBase {
           Thread.sleep(FULL_PAUSE_MS);
         }
       }
-      // If not by then, the log takes no lines. They are written if it does so later.
+      // A timeout means that the appender is blocked. The lines stay queued.
       var ignored = written.await(deadlineNs - System.nanoTime(), TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -150,7 +145,7 @@ public final class QueuedLog extends org.slf4j.helpers.MarkerIgnoringBase {
     }
     List<Object> values = new ArrayList<>();
     for (Object argument : arguments) {
-      // What it says now, since it may change.
+      // Format the argument now, because it may be mutable.
       values.add(MessageFormatter.format("{}", argument).getMessage());
     }
     if (thrown != null) {
@@ -187,7 +182,7 @@ public final class QueuedLog extends org.slf4j.helpers.MarkerIgnoringBase {
       }
       log(level, message, values);
     } catch (RuntimeException e) {
-      // The appender's failure, which it cannot be told through itself.
+      // The appender failed, so the failure cannot be logged.
       DROPPED.incrementAndGet();
     } finally {
       writingSinceNs = 0;

@@ -9,9 +9,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Threads that begin tasks in the order in which they came, and are given them without a lock. A
- * virtual thread that stands in line for the lock of a usual queue gets its next carrier after all
- * that computes just then, and a node's own threads stand behind it.
+ * A thread pool with a lock-free FIFO queue. With a locking queue, a virtual thread that waits for
+ * the lock may not get a carrier while the CPUs are busy, and would block the node's own threads
+ * behind it.
  */
 public final class Workers extends ThreadPoolExecutor {
   private static final int IDLE_SECONDS = 5;
@@ -20,16 +20,15 @@ public final class Workers extends ThreadPoolExecutor {
   private final AtomicInteger unfinished = new AtomicInteger();
 
   /**
-   * Threads are started when they are needed.
-   *
-   * @param maxWaiting tasks for which no thread is free; more are rejected
+   * Creates a pool that starts threads on demand.
+   * @param maxWaiting the queue capacity; further tasks are rejected
    */
   public Workers(int threads, int maxWaiting, ThreadFactory factory) {
     super(threads, threads, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedTransferQueue<>(), factory);
     this.maxWaiting = maxWaiting;
   }
 
-  /** One thread, which ends whenever it has had nothing to do for some seconds. */
+  /** Creates a pool with one thread, which exits after a few idle seconds. */
   public static Workers occasional(int maxWaiting, ThreadFactory factory) {
     Workers one = new Workers(1, maxWaiting, factory);
     one.allowCoreThreadTimeOut(true);

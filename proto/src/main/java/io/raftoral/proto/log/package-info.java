@@ -1,7 +1,4 @@
-/**
- * How a node logs, and hands other work over, without waiting for whoever takes it. For all modules
- * that have threads of a node; depends on SLF4J alone.
- */
+/** Non-blocking logging and task submission for a node's threads. Depends only on SLF4J. */
 @ApiStatus.Internal
 @NullMarked
 package io.raftoral.proto.log;
