@@ -28,16 +28,15 @@ import picocli.CommandLine.ParseResult;
 
 /** The whole command line, from arguments to exit code. */
 public final class RaftoralCli {
-  /** Narrower than this picocli cannot lay out its help. */
+  /** The minimum width at which picocli can format its help. */
   private static final int MIN_HELP_WIDTH = 55;
 
   private final Screen screen;
   private final Map<String, String> environment;
 
   /**
-   * A command line.
-   *
-   * @param environment the process's variables
+   * Creates the command line.
+   * @param environment the environment variables
    */
   public RaftoralCli(Screen screen, Map<String, String> environment) {
     this.screen = screen;
@@ -49,7 +48,7 @@ public final class RaftoralCli {
     return commandLine().execute(args);
   }
 
-  /** All commands, with what they have in common. */
+  /** Builds the command tree and its shared settings. */
   CommandLine commandLine() {
     CommandFailures failures = new CommandFailures(screen);
     return new CommandLine(new Root())
@@ -82,10 +81,7 @@ public final class RaftoralCli {
         .setExecutionExceptionHandler(failures::onExecution);
   }
 
-  /**
-   * Simulated and killed nodes are in trouble all the time, and log it; the command itself tells
-   * what matters.
-   */
+  /** Runs a command, and suppresses the expected log noise of simulated and killed nodes. */
   private static int execute(ParseResult parsed) {
     if (parsed.hasSubcommand() && isLoud(parsed.subcommand().commandSpec().userObject())) {
       Logging.quiet();

@@ -5,7 +5,7 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.ObjectNode;
 
-/** How it looks what a run does now. */
+/** Formats a run's current activities. */
 final class ActivityRows {
   private ActivityRows() {}
 

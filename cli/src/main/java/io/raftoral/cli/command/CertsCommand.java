@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code certs}: an authority for development, and certificates for nodes and clients. */
+/** {@code certs}: creates a development CA, and certificates for nodes and clients. */
 @Command(
     name = "certs",
     description = {
@@ -126,7 +126,7 @@ public final class CertsCommand implements Callable<Integer> {
     }
   }
 
-  /** No certificate outlives its authority's: nobody should find out on the day when it ends. */
+  /** Checks the CA's expiry, which also limits the lifetime of the new certificates. */
   private void checkEnd(Instant end) {
     Instant now = Instant.now();
     if (now.plus(Duration.ofDays(days)).isAfter(end)) {
@@ -148,7 +148,10 @@ public final class CertsCommand implements Callable<Integer> {
     return holder.role() == CertificateIdentity.Role.NODE ? "node" : "client";
   }
 
-  /** Also when only nodes are asked for: without one the cluster could not be asked anything. */
+  /**
+   * Returns the client names. A default is added if only nodes were requested, because a cluster
+   * needs a client certificate to be usable.
+   */
   private Stream<String> clientNames() {
     return clients.isEmpty() ? Stream.of(ConnectionOptions.DEFAULT_CERTIFICATE) : clients.stream();
   }

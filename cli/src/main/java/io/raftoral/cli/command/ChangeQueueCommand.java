@@ -105,7 +105,7 @@ abstract class ChangeQueueCommand implements Callable<Integer> {
     }
   }
 
-  /** Makes the change; returns what has become of the queue. */
+  /** Applies the change, and returns a description of the result. */
   abstract String change(Queues queues, String name);
 
   @Override

@@ -132,7 +132,7 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
     }
   }
 
-  /** Makes the change; returns what has become of the schedule. */
+  /** Applies the change, and returns a description of the result. */
   abstract String change(Schedules schedules, String id);
 
   @Override

@@ -85,7 +85,7 @@ public final class ClientCommands {
         .addSubcommand(new MemberCommand.SkipExport(screen, new ConnectionOptions(environment)));
   }
 
-  /** A command that does nothing but hold others: to call it alone is a mistake. */
+  /** A command that only groups subcommands. Running it without one is a usage error. */
   public abstract static class Group implements Runnable {
     @Spec private @Nullable CommandSpec spec;
 

@@ -36,7 +36,7 @@ public final class CommandFailures {
     this.screen = screen;
   }
 
-  /** The command line itself was wrong. */
+  /** Handles invalid arguments. */
   public int onParameters(ParameterException e, String[] args) {
     CommandLine command = e.getCommandLine();
     screen.err().println("raftoral: " + complaint(e));
@@ -60,7 +60,7 @@ public final class CommandFailures {
         : oneLine(e.getMessage());
   }
 
-  /** A command could not do what it should. */
+  /** Handles an exception from a command. */
   public int onExecution(Exception e, CommandLine command, ParseResult parsed) {
     int exitCode = exitCode(e);
     String message =
@@ -72,7 +72,7 @@ public final class CommandFailures {
       message += "; raftoral cluster status shows which nodes are unreachable";
     }
     if (exitCode == ExitCode.FAILED && !(e instanceof RaftoralException)) {
-      // A defect, not an answer: its origin belongs in the log.
+      // An unexpected exception is a bug, so log its stack trace.
       Logger log = LoggerFactory.getLogger(CommandFailures.class);
       log.error("{} failed", command.getCommandName(), e);
     }
@@ -84,7 +84,7 @@ public final class CommandFailures {
     return exitCode;
   }
 
-  /** What it all began with, if a workflow has failed for something that failed before. */
+  /** Describes the root cause of a workflow failure, if it has one. */
   private static String root(Exception e) {
     Throwable root =
         e.getCause() instanceof RecordedException recorded ? recorded.getCause() : null;

@@ -16,13 +16,13 @@ import picocli.CommandLine.Option;
 
 /** What all commands that talk to a cluster have in common. */
 final class ConnectionOptions {
-  /** The variable that saves typing {@code --peers}. */
+  /** The environment variable with the default for {@code --peers}. */
   static final String PEERS_VARIABLE = "RAFTORAL_PEERS";
 
-  /** The variable that saves typing {@code --tls}. */
+  /** The environment variable with the default for {@code --tls}. */
   static final String TLS_VARIABLE = "RAFTORAL_TLS";
 
-  /** The variable that saves typing {@code --keys}. */
+  /** The environment variable with the default for {@code --keys}. */
   static final String KEYS_VARIABLE = "RAFTORAL_KEYS";
 
   /** The client's certificate that {@code certs} makes unless told otherwise. */
@@ -113,7 +113,7 @@ final class ConnectionOptions {
         .strict();
   }
 
-  /** Of the keys that were given, null if there are none. */
+  /** Returns the codec for the configured keys, or null if there are none. */
   @Nullable ValueCodec codec() {
     String fromEnvironment = environment.getOrDefault(KEYS_VARIABLE, "");
     Path file = keys != null || fromEnvironment.isEmpty() ? keys : Path.of(fromEnvironment);

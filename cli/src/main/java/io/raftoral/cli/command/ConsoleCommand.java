@@ -14,7 +14,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code console}: a console beside a cluster, until it is told to stop. */
+/** {@code console}: runs a standalone console until the process is stopped. */
 @Command(
     name = "console",
     description = {

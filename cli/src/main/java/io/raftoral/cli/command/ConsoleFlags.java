@@ -10,10 +10,9 @@ import picocli.CommandLine.Option;
 
 /** The console and access control options of {@code node} and {@code console}. */
 final class ConsoleFlags {
-  /** How {@code certs --console} calls the files. */
+  /** The base name of the files that {@code certs --console} writes. */
   static final String CERTIFICATE = "console";
 
-  /** Where a console listens unless it is told. */
   static final String DEFAULT_ADDRESS = "127.0.0.1:7180";
 
   @Option(

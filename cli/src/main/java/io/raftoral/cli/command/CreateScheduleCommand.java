@@ -166,8 +166,8 @@ final class CreateScheduleCommand implements Callable<Integer> {
   }
 
   /**
-   * What it was so far: somebody else may have changed it since it was looked at, and would hear of
-   * this from nobody.
+   * Describes the schedule that is being replaced, so that the user notices an overwritten
+   * concurrent change.
    */
   private String before(Schedules schedules) {
     if (schedules.list().stream().noneMatch(each -> each.id().equals(id))) {

@@ -130,7 +130,7 @@ final class DescribeCommand implements Callable<Integer> {
           .computeIfAbsent(divergence.problem().message(), any -> new ArrayList<>())
           .add(divergence.node() + " at " + Times.seconds(divergence.at()));
     }
-    // Mostly the same on all nodes, and while the run is blocked by it, the same as the problem.
+    // The message is usually the same on all nodes, and repeats the problem of a blocked run.
     diverged.forEach(
         (message, where) ->
             facts.add(

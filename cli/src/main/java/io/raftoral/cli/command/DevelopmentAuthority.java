@@ -45,9 +45,9 @@ import org.bouncycastle.util.io.pem.PemObject;
 import org.bouncycastle.util.io.pem.PemWriter;
 
 /**
- * An authority in a directory: its certificate in {@code ca.pem}, its key in {@code ca.key}, and
- * beside them the certificates that it has issued. For development and small installations; an
- * organisation's own authority can issue certificates with the same alternative names.
+ * A certificate authority in a directory, which holds {@code ca.pem}, {@code ca.key} and the issued
+ * certificates. It is meant for development and small installations. Any other CA can issue
+ * certificates with the same subject alternative names.
  */
 final class DevelopmentAuthority {
   private static final String NAME = "ca";
@@ -56,9 +56,7 @@ final class DevelopmentAuthority {
   private static final BcX509ExtensionUtils KEY_IDS = new BcX509ExtensionUtils();
   private static final SecureRandom RANDOM = new SecureRandom();
 
-  /**
-   * Clocks of machines differ a little: a certificate is valid from a moment before it was made.
-   */
+  /** Certificates are backdated by this much to tolerate clock skew. */
   private static final Duration CLOCK_DIFFERENCE = Duration.ofMinutes(10);
 
   private final Path directory;
@@ -71,7 +69,7 @@ final class DevelopmentAuthority {
     this.key = key;
   }
 
-  /** Whether there is one in this directory. */
+  /** Whether the directory contains a CA. */
   static boolean exists(Path directory) {
     return Files.exists(directory.resolve(NAME + ".key"))
         || Files.exists(directory.resolve(NAME + ".pem"));
@@ -80,7 +78,7 @@ final class DevelopmentAuthority {
   /**
    * Makes an authority in a directory, which is created if it is missing.
    *
-   * @param commonName how its certificate calls it
+   * @param commonName the CA's common name
    * @throws CertificateProblemException if there is one already, or the directory cannot be written
    */
   static DevelopmentAuthority create(Path directory, String commonName, Duration lifetime)
@@ -92,7 +90,7 @@ final class DevelopmentAuthority {
       Files.createDirectories(directory);
       KeyPair keys = newKeys();
       X500Name self = name(commonName);
-      // It vouches for holders, and for no further authorities.
+      // The CA may sign only leaf certificates.
       X509v3CertificateBuilder certificate =
           certificate(self, self, keys, Instant.now().plus(lifetime))
               .addExtension(Extension.basicConstraints, true, new BasicConstraints(0))
@@ -109,7 +107,7 @@ final class DevelopmentAuthority {
   }
 
   /**
-   * The authority that was made before.
+   * Loads an existing CA.
    *
    * @throws CertificateProblemException if it is not there or cannot be read
    */
@@ -139,7 +137,7 @@ final class DevelopmentAuthority {
         file + " has no PEM block that starts with -----BEGIN " + label + "-----");
   }
 
-  /** When its own certificate ends, and with it all that it has issued. */
+  /** Returns when the CA expires, and with it all certificates that it has issued. */
   Instant end() {
     return certificate.getNotAfter().toInstant();
   }
@@ -166,10 +164,9 @@ final class DevelopmentAuthority {
   }
 
   /**
-   * Issues a certificate to a server that browsers call by these names or addresses, such as a
-   * console. It entitles to nothing in a cluster.
-   *
-   * @param file the name of its files
+   * Issues an HTTPS server certificate, for example for a console. It grants no access to a
+   * cluster.
+   * @param file the base name of its files
    */
   TlsFiles issueServer(String file, List<String> hosts, Duration lifetime)
       throws CertificateProblemException {
@@ -253,8 +250,8 @@ final class DevelopmentAuthority {
   }
 
   /**
-   * Replaces a file as a whole. What is temporary is for its owner alone, where the file system
-   * knows of owners.
+   * Replaces a file atomically. Only the owner can read the temporary file, if the file system
+   * supports permissions.
    */
   private void write(String name, PemObject content, String permissions) throws IOException {
     Path temporary = Files.createTempFile(directory, name, ".new");

@@ -7,7 +7,7 @@ import picocli.CommandLine.TypeConversionException;
 
 /** Reads durations such as {@code 250ms}, {@code 10s} or {@code 2m}. */
 public final class DurationArgument implements ITypeConverter<Duration> {
-  /** For all options of a command line. */
+  /** Creates the converter. */
   public DurationArgument() {}
 
   @Override

@@ -65,7 +65,7 @@ abstract class EndCommand implements Callable<Integer> {
     }
   }
 
-  /** Returns what has become of the run. */
+  /** Ends the run, and returns a description of the result. */
   abstract String end(RaftoralClient cluster, String id, String reason, String requestId);
 
   @Override

@@ -6,9 +6,9 @@ import io.raftoral.cli.text.ScreenTable.Column;
 import io.raftoral.cli.text.ScreenTable;
 import java.util.List;
 
-/** What is known about one thing: a name and a value a line. Values are not cut to the screen's width. */
+/** Prints one name and value per line. Values are not truncated to the screen width. */
 final class Facts {
-  /** Values may have megabytes; this much is shown, in characters. */
+  /** The maximum number of characters shown per value. */
   private static final int MAX_SHOWN = 2_000;
 
   private final ScreenTable table = new ScreenTable(List.of(Column.text(""), Column.text("")));

@@ -45,7 +45,7 @@ public final class InspectCommand implements Callable<Integer> {
   @ArgGroup(exclusive = true, multiplicity = "1")
   private Source source = new Source();
 
-  /** What is looked at. */
+  /** The data to inspect. */
   static final class Source {
     @Option(
         names = "--data",

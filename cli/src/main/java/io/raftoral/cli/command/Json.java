@@ -13,7 +13,7 @@ import tools.jackson.databind.node.ObjectNode;
 
 /** JSON as the commands take and print it. */
 final class Json {
-  /** Where {@link #argument} finds its text, for the help of options. */
+  /** The help text for options that {@link #argument} parses. */
   static final String SOURCES = "@FILE reads a file, and - reads standard input.";
 
   private Json() {}
@@ -27,12 +27,12 @@ final class Json {
     return JsonMapper.shared().writeValueAsString(node);
   }
 
-  /** A payload of the cluster; if it is encrypted, and there is no key, it says so. */
+  /** Formats a payload for display, with a placeholder if it cannot be decrypted. */
   static String shown(String json) {
     return Envelopes.NONE.show(json);
   }
 
-  /** A payload of the cluster, to be put into an answer; a string if it is no JSON after all. */
+  /** Parses a payload for JSON output. Invalid JSON becomes a string. */
   static JsonNode payload(String json) {
     try {
       return JsonMapper.shared().readTree(json);

@@ -216,7 +216,7 @@ final class ListCommand implements Callable<Integer> {
     return ExitCode.OK;
   }
 
-  /** What only the index of runs knows is asked of it. */
+  /** Fetches a page, using the search index if the filter needs it. */
   private RunPage page(RaftoralClient cluster, RunFilter filter) {
     boolean plain =
         statuses.size() < 2
@@ -291,7 +291,7 @@ final class ListCommand implements Callable<Integer> {
     }
   }
 
-  /** Since when each does not go on, with what, and why. */
+  /** Returns a table of how long each run has been stuck, on what, and why. */
   private static ScreenTable stuck(List<RunSummary> runs) {
     ScreenTable table =
         new ScreenTable(

@@ -3,15 +3,15 @@ package io.raftoral.cli.command;
 import java.nio.file.Path;
 
 /**
- * Where log lines go. To be called before anything logs: SLF4J's simple provider reads its settings
- * once. {@code simplelogger.properties} has the others.
+ * Configures logging. It must be called before anything logs, because SLF4J's simple provider reads
+ * its settings once. The defaults are in {@code simplelogger.properties}.
  */
 public final class Logging {
   private static final String PREFIX = "org.slf4j.simpleLogger.";
 
   private Logging() {}
 
-  /** Errors only: for commands that answer a question. */
+  /** Logs only errors. */
   public static void quiet() {
     setUnlessSet("defaultLogLevel", "error");
   }
@@ -23,7 +23,7 @@ public final class Logging {
     setUnlessSet("log.io.raftoral.workflow.access", "info");
   }
 
-  /** Everything into a file: for the demo, whose screen has better use. */
+  /** Redirects the log to a file, so that it does not disturb the demo's output. */
   public static void toFile(Path file) {
     setUnlessSet("logFile", file.toString());
   }

@@ -5,10 +5,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/**
- * The options that say which run of an id an action is meant for, who wants it, and whether it is
- * the same one again.
- */
+/** The options for an action's target run, caller identity and request ID. */
 final class MeantRun {
   @Option(
       names = "--run",
@@ -31,18 +28,18 @@ final class MeantRun {
           "Idempotency key: requests with the same ID are applied once (default: a new ID).")
   private @Nullable String requestId;
 
-  /** Actions of {@code client} that are meant for this run. */
+  /** Returns a client that targets this run. */
   RaftoralClient of(RaftoralClient client) {
     RaftoralClient acting = client.actingFor(by == null ? System.getProperty("user.name", "") : by);
     return number == null ? acting : acting.forRun(number);
   }
 
-  /** The id of the action: a new one if none was given. */
+  /** Returns the given request ID, or a new one. */
   String requestId() {
     return requestId == null ? UUID.randomUUID().toString() : requestId;
   }
 
-  /** From where to restart it. */
+  /** Returns the journal position to restart from. */
   long restartPoint(RaftoralClient client, String id) {
     return number == null ? client.restartPoint(id) : client.restartPoint(id, number);
   }

@@ -233,7 +233,7 @@ abstract class MemberCommand implements Callable<Integer> {
     }
   }
 
-  /** Makes the change; returns what it was, for people. */
+  /** Applies the change, and returns a description of the result. */
   abstract String change(RaftoralClient cluster);
 
   /** Makes the change in a cluster of standalone Raft servers. */

@@ -16,8 +16,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 
 /**
- * Serves the metrics of a node as Prometheus reads them, at {@code /metrics}. Without authentication: for loopback or a network of
- * one's own.
+ * Serves a node's Prometheus metrics at {@code /metrics}. It has no authentication, so it is only
+ * for loopback or a trusted network.
  */
 final class MetricsServer implements AutoCloseable {
   private static final String PATH = "/metrics";

@@ -229,7 +229,7 @@ public final class NodeCommand implements Callable<Integer> {
             + ", data in "
             + data.toAbsolutePath()
             + (console == null ? "" : ", console at " + console));
-    // A signal ends the process from elsewhere; this thread is woken only when the node gives up.
+    // This wait ends only if the node fails. Signals are handled on another thread.
     failed.await();
     screen
         .err()
@@ -325,7 +325,7 @@ public final class NodeCommand implements Callable<Integer> {
     QueuedLog.awaitWritten();
   }
 
-  /** Says in the log what an operator wants to know. */
+  /** Logs node events for operators. */
   private static final class LoggingListener implements NodeListener {
     private static final Logger LOG = QueuedLog.of("node");
 

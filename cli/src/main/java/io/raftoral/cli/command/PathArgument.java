@@ -6,11 +6,11 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * Reads files and directories. An empty text would mean the present directory, and mostly comes of
- * a variable that is not set.
+ * Parses a path. It rejects an empty string, which would mean the working directory but usually
+ * comes from an unset variable.
  */
 public final class PathArgument implements ITypeConverter<Path> {
-  /** For all options of a command line. */
+  /** Creates the converter. */
   public PathArgument() {}
 
   @Override

@@ -26,7 +26,7 @@ import picocli.CommandLine.TypeConversionException;
     },
     mixinStandardHelpOptions = true)
 final class PutQueueCommand implements Callable<Integer> {
-  /** How often others may come first. */
+  /** The maximum number of attempts if the queue is changed concurrently. */
   private static final int MAX_ATTEMPTS = 10;
 
   private final Screen screen;
@@ -86,7 +86,7 @@ final class PutQueueCommand implements Callable<Integer> {
           "A run that sleeps at least this long releases its permit and resumes without one; 0s disables this.")
   private @Nullable Duration longSleep;
 
-  /** So many in a time. */
+  /** A count per period. */
   record Rate(int count, Duration period) {}
 
   /** Reads {@code 200/1s}. */
@@ -131,8 +131,7 @@ final class PutQueueCommand implements Callable<Integer> {
               .findFirst()
               .orElse(null);
       QueueLimits limits = changed(present == null ? QueueLimits.NONE : present.limits());
-      // What is not named has to stay as it is: somebody may change it between the question and the
-      // order.
+      // Compare-and-set, so that a concurrent change to the other limits is not overwritten.
       Queues unchanged = queues.ifUnchanged(present == null ? Queues.NO_QUEUE : present.revision());
       try {
         (seen.isGiven() ? seen.of(queues) : unchanged).put(name, limits);

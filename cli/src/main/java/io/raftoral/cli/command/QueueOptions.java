@@ -4,7 +4,7 @@ import io.raftoral.workflow.QueueEntry;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Where a run waits for its turn. */
+/** The options that start a run in a queue. */
 final class QueueOptions {
   @Option(
       names = "--queue",
@@ -32,7 +32,7 @@ final class QueueOptions {
           "Reject the start if another run with this deduplication key is waiting in the queue.")
   private @Nullable String deduplicationKey;
 
-  /** Null if it begins at once. */
+  /** Returns null if no queue was given. */
   @Nullable QueueEntry entry() {
     if (queue == null) {
       if (key != null || priority != null || deduplicationKey != null) {

@@ -9,7 +9,7 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.ObjectNode;
 
-/** How a queue looks in lists. */
+/** Formats queues for output. */
 final class QueueRows {
   private QueueRows() {}
 
@@ -37,7 +37,7 @@ final class QueueRows {
         .put("revision", queue.revision());
   }
 
-  /** What a queue allows, in a few words. */
+  /** Summarizes a queue's limits. */
   static String limits(QueueLimits limits) {
     StringBuilder text =
         new StringBuilder(
@@ -54,19 +54,18 @@ final class QueueRows {
     return text.toString();
   }
 
-  /** What it does now. */
   static String state(QueueDescription queue) {
     return queue.paused()
         ? queue.draining() ? "paused, draining" : "paused"
         : queue.draining() ? "draining" : "open";
   }
 
-  /** How many begin in a second. */
+  /** Formats the starts per second. */
   static String rate(QueueDescription queue) {
     return String.format(Locale.ROOT, "%.1f", queue.begunPerSecond());
   }
 
-  /** For how long the first of those that wait has waited; empty if none does. */
+  /** Formats the age of the oldest waiting entry; empty if there is none. */
   static String age(@Nullable Instant oldest) {
     if (oldest == null) {
       return "";

@@ -19,8 +19,7 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * {@code workflow replicas}, {@code retry} and {@code skip}: what each node does about a run, and
- * can be told to do.
+ * {@code workflow replicas}, {@code retry} and {@code skip}: show a run's replicas, and retry or skip blocked ones.
  */
 abstract class ReplicasCommand implements Callable<Integer> {
   private final Screen screen;

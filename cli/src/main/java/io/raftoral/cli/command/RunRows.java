@@ -5,7 +5,7 @@ import io.raftoral.workflow.RunSummary;
 import java.util.Map;
 import tools.jackson.databind.node.ObjectNode;
 
-/** How a run looks in lists. */
+/** Formats runs for output. */
 final class RunRows {
   private RunRows() {}
 

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** How a schedule looks in lists. */
+/** Formats schedules for output. */
 final class ScheduleRows {
   private ScheduleRows() {}
 

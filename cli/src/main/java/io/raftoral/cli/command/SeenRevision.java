@@ -4,7 +4,7 @@ import io.raftoral.workflow.Queues;
 import io.raftoral.workflow.Schedules;
 import picocli.CommandLine.Option;
 
-/** The option by which a change is refused if somebody else's has come first. */
+/** The option that makes a change conditional on a revision. */
 final class SeenRevision {
   @Option(
       names = "--revision",

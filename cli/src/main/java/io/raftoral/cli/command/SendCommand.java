@@ -10,7 +10,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.node.ObjectNode;
 
-/** {@code workflow signal} and {@code update}: hand a value to a run, once a request id. */
+/** {@code workflow signal} and {@code update}. Both are deduplicated by request ID. */
 abstract class SendCommand implements Callable<Integer> {
   private final Screen screen;
   @Mixin private final ConnectionOptions client;
@@ -73,7 +73,7 @@ abstract class SendCommand implements Callable<Integer> {
     }
   }
 
-  /** Returns the answer, null if none was asked for. */
+  /** Sends the message, and returns an update's result or null for a signal. */
   abstract @Nullable String send(
       RaftoralClient cluster, String id, String name, String requestId, String json);
 

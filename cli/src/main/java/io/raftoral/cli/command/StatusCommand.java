@@ -70,10 +70,7 @@ final class StatusCommand implements Callable<Integer> {
         .max(Comparator.comparingLong(NodeStatus::term));
   }
 
-  /**
-   * Nodes whose states differ although they have applied the same, in words; there should never be
-   * any.
-   */
+  /** Describes nodes whose states differ at the same applied index, which should never happen. */
   static List<String> differences(ClusterStatus status) {
     SortedMap<Long, SortedMap<String, List<String>>> states = new TreeMap<>();
     for (NodeStatus node : status.nodes()) {

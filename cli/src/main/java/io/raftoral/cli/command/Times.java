@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Points in time as the commands take and print them. */
 final class Times {
-  /** What {@link #argument} reads, for the help of options. */
+  /** The help text for options that {@link #argument} parses. */
   static final String SYNTAX = "2026-01-31T08:00:00Z, or 10m for ten minutes ago";
 
   private Times() {}
@@ -36,7 +36,7 @@ final class Times {
     return text == null ? null : argument(option, text);
   }
 
-  /** {@code time} for people, without fractions of a second. */
+  /** {@code time} for display, without fractions of a second. */
   static String seconds(Instant time) {
     return time.truncatedTo(ChronoUnit.SECONDS).toString();
   }

@@ -1,10 +1,10 @@
 package io.raftoral.cli.command;
 
-/** The user has to change something: the message says what, in one line. Ends the command with exit code 2. */
+/** A usage error with a one-line message. The command exits with code 2. */
 public final class UsageException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** Says what is wrong. */
+  /** Creates the exception. */
   public UsageException(String message) {
     super(message);
   }

@@ -7,7 +7,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** Where the nodes' directories are: given by the user and left alone, or temporary. */
+/**
+ * The parent directory of the nodes' data. It is either temporary, or supplied by the user and
+ * never deleted.
+ */
 public final class Workspace implements AutoCloseable {
   private final Path directory;
   private final boolean temporary;
@@ -25,7 +28,7 @@ public final class Workspace implements AutoCloseable {
   /**
    * The directory that the user gave, or a temporary one.
    *
-   * @param command whose it is
+   * @param command the name of the command that uses it
    */
   public static Workspace open(String command, @Nullable Path given, Screen screen) {
     if (given != null && Files.exists(given) && !Files.isDirectory(given)) {
@@ -46,7 +49,7 @@ public final class Workspace implements AutoCloseable {
     return directory;
   }
 
-  /** Its content is not needed any more. */
+  /** Allows a temporary directory to be deleted on close. */
   public void discardable() {
     discardable = true;
   }

@@ -6,7 +6,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What clients were told about one workflow that was accepted.
+ * The clients' view of one accepted workflow.
  *
  * @param failure how it ended if not with a result, null if it completed
  * @param journal of its only run, in the order of positions

@@ -12,15 +12,15 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Cuts a node off or keeps the disk busy, now the one and now the other, as long as nodes are
- * killed. One thread runs it.
+ * Alternates between partitioning a node and saturating the disk, while nodes are being killed.
+ * Runs on one thread.
  */
 final class Disturbances {
   private static final int MAX_LASTS_MS = 3_000;
   private static final int MAX_PAUSE_MS = 1_000;
   private static final List<LinkCut> CUTS = List.of(LinkCut.values());
 
-  /** So much is written before each sync that those of the nodes have to wait. */
+  /** The bytes written per sync, which are enough to delay the nodes' syncs. */
   private static final int BURST_BYTES = 32 * 1024 * 1024;
 
   private final NodeProcesses nodes;
@@ -30,9 +30,8 @@ final class Disturbances {
   private final RandomGenerator random;
 
   /**
-   * Disturbances that have not begun.
-   *
-   * @param directory on the disk of the nodes
+   * Creates the fault injector.
+   * @param directory a directory on the same disk as the nodes' data
    */
   Disturbances(
       NodeProcesses nodes,
@@ -47,7 +46,7 @@ final class Disturbances {
     this.random = random;
   }
 
-  /** Goes on until there will be no more strikes. */
+  /** Injects faults until the last kill. */
   void run() throws IOException, InterruptedException {
     while (!killer.isOver()) {
       Thread.sleep(random.nextInt(MAX_PAUSE_MS));

@@ -5,11 +5,14 @@ import io.raftoral.workflow.RequestOutcomeUnknownException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
-/** Clients that behave as they should: what may have been carried out, or may be later, is asked again with the same ids. */
+/**
+ * Retries requests with the same IDs after retryable refusals and unknown outcomes, as a correct
+ * client does.
+ */
 final class Insistence {
   private final AtomicInteger repeats = new AtomicInteger();
 
-  /** Asks until there is an answer that asking again would not change. */
+  /** Retries until there is a final response. */
   <T> T ask(Supplier<T> question) throws InterruptedException {
     while (true) {
       try {
@@ -26,7 +29,7 @@ final class Insistence {
     }
   }
 
-  /** How often something was asked again. */
+  /** Returns the number of retries. */
   int repeats() {
     return repeats.get();
   }

@@ -13,14 +13,15 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Kills nodes with {@code kill -9}, mostly leaders, sometimes all at once, and starts them again.
- * One thread runs it. While it has a node in its hands it holds the monitor of {@code nodes}.
+ * Kills nodes with {@code kill -9} and restarts them: mostly leaders, and sometimes all at once.
+ * Each such fault is a <em>strike</em>, during which the killer holds the monitor of {@code nodes}.
+ * Runs on one thread.
  */
 final class Killer {
-  /** How long the dead stay dead, at most. */
+  /** The maximum downtime of a killed node. */
   private static final int MAX_DOWN_MS = 2_000;
 
-  /** How long a node stands still: others have taken over its workflows by then. */
+  /** How long a node is paused, which is enough for others to take over its workflows. */
   private static final Duration FROZEN = Duration.ofSeconds(4);
 
   private final NodeProcesses nodes;
@@ -41,13 +42,12 @@ final class Killer {
     /** A leader or a follower, whose data is gone when it comes back. */
     DISK,
     /**
-     * Any node, which stands still for so long that others take over its workflows, and then goes
-     * on as if nothing had been.
+     * Any node, which is paused until others have taken over its workflows, and is then resumed.
      */
     FROZEN
   }
 
-  /** They take turns, so that even a short storm has each. */
+  /** The targets rotate, so that even a short storm covers all of them. */
   private static final List<Target> TURNS =
       List.of(Target.LEADER, Target.ALL, Target.FOLLOWER, Target.LEADER);
 
@@ -63,7 +63,7 @@ final class Killer {
           Target.LEADER);
 
   /**
-   * A storm that has not begun.
+   * Creates a killer.
    *
    * @param planned how many strikes there will be
    * @param pause between them, when all nodes are back
@@ -142,8 +142,8 @@ final class Killer {
   }
 
   /**
-   * A node that loses its data is taken in by the others, so all of them have to be there and to
-   * have theirs.
+   * Waits until all voters are healthy, which a node needs in order to rejoin after losing its
+   * data.
    */
   private void awaitVoters() throws InterruptedException {
     while (true) {
@@ -198,7 +198,7 @@ final class Killer {
     return strikes;
   }
 
-  /** Waits until there were so many strikes, or there will be no more. */
+  /** Waits for {@code count} strikes, or for the last one. */
   synchronized void awaitStrikes(int count) throws InterruptedException {
     while (strikes < count && !over) {
       wait();

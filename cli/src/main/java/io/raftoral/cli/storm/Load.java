@@ -16,8 +16,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The clients. First they start all workflows; then they send each its signals, so that workflows
- * end all through the storm.
+ * The client workload. It starts all workflows and then signals them gradually, so that they finish
+ * throughout the storm.
  */
 final class Load {
   private static final int THREADS = 48;
@@ -32,7 +32,7 @@ final class Load {
   private final Insistence insistence = new Insistence();
 
   /**
-   * Clients that did nothing yet.
+   * Creates the workload.
    *
    * @param strikes how many {@code killer} plans
    */
@@ -44,13 +44,13 @@ final class Load {
     this.strikes = strikes;
   }
 
-  /** A step of one workflow's life. */
+  /** One client action on a workflow. */
   @FunctionalInterface
   private interface Step<T> {
     T run(int workflow) throws InterruptedException;
   }
 
-  /** Runs all workflows, and tells what became of each. */
+  /** Runs all workflows, and returns their outcomes. */
   List<ClientReport> run() throws InterruptedException {
     try (ExecutorService threads =
         Executors.newFixedThreadPool(THREADS, Thread.ofPlatform().daemon().factory())) {
@@ -90,8 +90,8 @@ final class Load {
 
   private ClientReport finish(int workflow) throws InterruptedException {
     String id = id(workflow);
-    // Every strike finds workflows that run, and some that are just being talked to; the last ones
-    // see all of them.
+    // Spread the signals over the strikes, so that each one hits open workflows and requests in
+    // flight.
     killer.awaitStrikes((int) (((long) strikes * workflow + workflows - 1) / workflows));
     for (int number = 1; number <= request.signals(); number++) {
       String json = Integer.toString(number);
@@ -129,7 +129,7 @@ final class Load {
     return entries;
   }
 
-  /** How far things are. */
+  /** Returns a progress line. */
   String progress() {
     return started.get()
         + " of "

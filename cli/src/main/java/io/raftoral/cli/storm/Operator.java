@@ -11,7 +11,7 @@ import java.util.List;
 
 /** Replaces one member after the other while nodes are killed, as {@code docs/members.md} says. One thread runs it. */
 final class Operator {
-  /** How long a step is repeated: each may be, and goes on where it stopped. */
+  /** How long a step is retried. Every step is idempotent and resumable. */
   private static final Duration PATIENCE = Duration.ofMinutes(3);
 
   private final NodeProcesses nodes;
@@ -21,7 +21,7 @@ final class Operator {
   private final EventLog timeline;
 
   /**
-   * An operator who has done nothing yet.
+   * Creates an operator.
    *
    * @param strikes how many {@code killer} plans; the changes are spread over them
    */

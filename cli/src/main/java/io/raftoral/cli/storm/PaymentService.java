@@ -17,8 +17,8 @@ import java.util.concurrent.Executors;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * A payment service that knows nothing of clusters and queues, on loopback. It takes its time for each call, also when the caller is dead
- * by then, and writes down when each has begun and ended.
+ * A fake payment service on loopback, which logs the start and end of each call. A call takes its
+ * full latency even if the caller has died.
  */
 final class PaymentService implements AutoCloseable {
   private static final int BACKLOG = 1_000;
@@ -55,7 +55,7 @@ final class PaymentService implements AutoCloseable {
 
   private void pay(HttpExchange exchange) throws IOException {
     ServiceCall call = JsonMapper.shared().readValue(exchange.getRequestBody(), ServiceCall.class);
-    // One that is posted again, since its answer was late, waits for the first one.
+    // A call that is retried after a timeout waits for the original.
     CompletableFuture<Void> end = new CompletableFuture<>();
     CompletableFuture<Void> first = calls.putIfAbsent(exchange.getRequestHeaders().getFirst("Raftoral-Call"), end);
     if (first == null) {

@@ -17,26 +17,22 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Compares what clients were told with what the ledger has seen.
+ * Compares the clients' results with the ledger.
  *
- * <p>The ledger sees when a call arrives, and not when it began. A node that stood still, or a call
- * that was on its way, may arrive after another node has taken the workflow over; that is what
- * fencing tokens are for, so such a call is counted as late and is no fault. No delay explains a
- * token that two nodes use, a token that falls from one step to the next, or a step that arrives
- * before any call of the step before it: each of these means that two nodes acted for the workflow
- * at a time, or that a target could not tell them apart.
- *
- * @param workflows how many were accepted
- * @param checkpoints in all journals together
- * @param effects executions, by the ledger
- * @param repeated executions that were not the first of their effect: allowed, if they may run
- *     again
- * @param unknown effects that run at most once and whose workflow was told that their outcome is
- *     unknown
- * @param takenOver workflows whose effects ran on more than one node
+ * <p>The ledger sees when a call arrives, not when it was sent. A delayed call, or one from a
+ * paused node, can arrive after a takeover. Fencing tokens exist for that case, so it counts as
+ * late and not as a violation. Delays cannot explain a token that two nodes use, a token that
+ * decreases between steps, or a step that arrives before any call of the previous step. These mean
+ * that a workflow had two owners at once, or that a service could not distinguish them.
+ * @param workflows the number of accepted workflows
+ * @param checkpoints the total in all journals
+ * @param effects the side effect executions in the ledger
+ * @param repeated repeated executions, which at-least-once side effects allow
+ * @param unknown at-most-once side effects whose outcome was reported as unknown
+ * @param takenOver workflows whose side effects ran on more than one node
  * @param late executions that arrived after one of the same workflow with a higher fencing token
- * @param faults promises that were broken, at most {@value #MAX_FAULTS}, in words
- * @param faultCount how many there are
+ * @param faults descriptions of at most {@value #MAX_FAULTS} violations
+ * @param faultCount the total number of violations
  */
 record Reconciliation(
     int workflows,
@@ -48,10 +44,10 @@ record Reconciliation(
     long late,
     List<String> faults,
     int faultCount) {
-  /** So many faults are put in words. */
+  /** The maximum number of violations that are described. */
   static final int MAX_FAULTS = 20;
 
-  /** Compares the reports with the ledger, and tells what does not fit. */
+  /** Compares the reports with the ledger. */
   static Reconciliation of(
       Errand.Request request, List<ClientReport> reports, List<ServiceCall> ledger) {
     return new Clerk(request).check(reports, ledger);
@@ -144,8 +140,8 @@ record Reconciliation(
     }
 
     /**
-     * A step begins when the outcome of the one before is committed, and no node that takes over
-     * later runs that one again.
+     * Checks that each step starts after the previous one has committed, and that no later owner
+     * repeats a committed step.
      */
     private void oneStepAfterTheOther(
         String workflow, List<ServiceCall> arrived, Map<String, List<ServiceCall>> calls) {

@@ -31,7 +31,7 @@ final class Sale {
   /** The queue in which orders wait. */
   private static final String ORDERS = "orders";
 
-  /** More than may pay at a time, so that always some wait for the payment service. */
+  /** Exceeds the payment concurrency limit, so that some orders are always waiting. */
   private static final int OPEN_ORDERS = 200;
 
   private static final int NODE_HEAP_MB = 768;
@@ -46,8 +46,8 @@ final class Sale {
   private static final long POLL_MS = 100;
 
   /**
-   * How long the lower limit waits for its first payment, beyond the time for which dead nodes may
-   * keep all its places.
+   * The timeout for the first payment under the lowered limit, in addition to the time for which
+   * dead nodes retain permits.
    */
   private static final Duration FIRST_PAYMENT = Duration.ofMinutes(1);
 
@@ -58,14 +58,13 @@ final class Sale {
   private volatile boolean over;
 
   /**
-   * What is going to happen.
-   *
-   * @param each how many orders each customer has
-   * @param payments what the payment service can take
-   * @param lowered how many payments there may be at a time for a while
-   * @param latency how long a payment takes
-   * @param pause from one kill to the next
-   * @param seed of whatever is left to chance
+   * The parameters of a sale.
+   * @param each the orders per customer
+   * @param payments the payment service's limits
+   * @param lowered the temporarily lowered concurrency limit
+   * @param latency the duration of a payment
+   * @param pause the interval between kills
+   * @param seed the random seed
    */
   record Plan(
       int customers,
@@ -81,7 +80,7 @@ final class Sale {
   }
 
   /**
-   * What has happened.
+   * The result of a sale.
    *
    * @param acceptedMs from the first order until all were accepted
    */
@@ -93,13 +92,12 @@ final class Sale {
     this.timeline = timeline;
   }
 
-  /** Something that happens beside the others. */
+  /** A concurrent task. */
   @FunctionalInterface
   private interface Part<T> {
     T run() throws IOException, InterruptedException;
   }
 
-  /** Runs it all. */
   Outcome run() throws IOException, InterruptedException {
     try (PaymentService service = PaymentService.start(plan.latency());
         NodeProcesses nodes =
@@ -174,7 +172,7 @@ final class Sale {
     return insistence.ask(() -> client.queues().describe(name));
   }
 
-  /** Each customer has one order accepted after the other. */
+  /** Submits each customer's orders sequentially. */
   private void order(RaftoralClient client, Future<SaleKills> killer) throws InterruptedException {
     try (ExecutorService clients =
         Executors.newFixedThreadPool(CLIENTS, Thread.ofVirtual().factory())) {
@@ -209,7 +207,7 @@ final class Sale {
     }
   }
 
-  /** Without nodes that are killed the sale would show nothing. */
+  /** Fails if the killer has stopped, because the sale would then prove nothing. */
   private static void checkGoesOn(Future<SaleKills> killer) throws InterruptedException {
     if (killer.isDone()) {
       end(killer);
@@ -268,8 +266,8 @@ final class Sale {
   }
 
   /**
-   * Lowers the limit when a third of the orders are paid, and lifts it after a pause, or while a
-   * third are left to show that.
+   * Lowers the limit when a third of the orders are paid. Restores it after a pause, or at the
+   * latest when a third remain.
    */
   private SaleAudit.Lowered lower(RaftoralClient client, PaymentService service)
       throws InterruptedException {
@@ -299,8 +297,8 @@ final class Sale {
   }
 
   /**
-   * A limit under which nothing is paid shows nothing, and the few places may all be a dead node's
-   * for a while.
+   * Waits for a payment that tests the lowered limit. A dead node may hold all its permits for a
+   * while.
    */
   private void awaitPayment(PaymentService service, long fromNanos) throws InterruptedException {
     long endNanos =

@@ -12,16 +12,15 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What the payment service's own log says of a sale.
- *
- * @param orders how many were accepted
- * @param payments calls that the service has taken
- * @param mostAtATime calls under way at one moment
- * @param mostWhileLowered the same while the lower limit held
- * @param mostAfterwards the same after it was lifted
- * @param mostInASecond calls that have begun within one second, wherever it begins
- * @param mostInTenSeconds the same within ten
- * @param faults promises that were broken, in words
+ * Checks the payment service's log against the queue's guarantees.
+ * @param orders the number of accepted orders
+ * @param payments the number of calls received
+ * @param mostAtATime the peak concurrency
+ * @param mostWhileLowered the peak concurrency under the lowered limit
+ * @param mostAfterwards the peak concurrency after the limit was restored
+ * @param mostInASecond the most calls started in any one-second window
+ * @param mostInTenSeconds the most calls started in any ten-second window
+ * @param faults descriptions of the violations
  */
 record SaleAudit(
     int orders,
@@ -33,9 +32,9 @@ record SaleAudit(
     int mostInTenSeconds,
     List<String> faults) {
   /**
-   * A time in which a lower limit held: all that had begun under the former one had ended by then.
-   *
-   * @param fromNanos as {@link System#nanoTime} has it
+   * The interval of a lowered limit. It starts after all calls admitted under the old limit have
+   * finished.
+   * @param fromNanos a {@link System#nanoTime} value
    */
   record Lowered(int running, long fromNanos, long toNanos) {
     /** Whether a payment began in this time. */
@@ -49,7 +48,7 @@ record SaleAudit(
     return "sale-" + customer + "-" + number;
   }
 
-  /** Holds the log against what was promised. */
+  /** Audits the log. */
   static SaleAudit of(
       int customers, int each, QueueLimits limits, Lowered lowered, List<Payment> log) {
     List<Payment> payments =
@@ -95,9 +94,8 @@ record SaleAudit(
   }
 
   /**
-   * How many calls a service may see begin within so many seconds, as docs/queues.md promises: the
-   * places that the rate gives in that time, and those that were given before, whose bodies were
-   * held up.
+   * Returns the bound from docs/queues.md on calls that start in a window: the permits that the
+   * rate grants in it, plus earlier permits whose calls were delayed.
    */
   static long mayBegin(QueueLimits limits, int seconds) {
     return limits.burst()
@@ -105,7 +103,7 @@ record SaleAudit(
         + limits.running();
   }
 
-  /** Returns the most calls that have begun within so many seconds. */
+  /** Checks the rate limit, and returns the most calls started in any window of this length. */
   private static int rate(
       List<Payment> payments, QueueLimits limits, int seconds, List<String> faults) {
     int most = within(payments, TimeUnit.SECONDS.toNanos(seconds));
@@ -120,7 +118,7 @@ record SaleAudit(
     return most;
   }
 
-  /** The most calls that were under way at one moment of a time. */
+  /** Returns the peak concurrency in an interval. */
   private static int atATime(List<Payment> payments, long fromNanos, long toNanos) {
     long[] ends = payments.stream().mapToLong(Payment::endedNanos).sorted().toArray();
     int ended = 0;
@@ -137,7 +135,7 @@ record SaleAudit(
     return most;
   }
 
-  /** The most calls that have begun within so much time. */
+  /** Returns the most calls started in any window of this length. */
   private static int within(List<Payment> payments, long nanos) {
     int most = 0;
     int first = 0;
@@ -151,9 +149,9 @@ record SaleAudit(
   }
 
   /**
-   * A customer's next order begins when the payment that counts has returned, which is one with the
-   * order's highest fencing token. A call that a dead node has left behind may still be at the
-   * service then: the queue of orders promises nothing about it.
+   * Checks that a customer's next order starts after the previous order's payment with the highest
+   * fencing token has returned. A dead node's call may still be in flight, which the queue does not
+   * rule out.
    */
   private static void oneAtATime(
       int customers, int each, List<Payment> payments, List<String> faults) {

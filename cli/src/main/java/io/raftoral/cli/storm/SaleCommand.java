@@ -86,7 +86,7 @@ public final class SaleCommand extends TrialCommand<Sale.Outcome> {
     check("--running", running, 1, 10_000);
     check("--lowered", lowered, 1, running);
     check("--rate", rate, 0, QueueLimits.MAX_RATE);
-    // A call that takes longer is sent again, and a place is to be kept until it has ended.
+    // A slower call would be retried, and a permit must be retained until its call has finished.
     check("--latency in ms", latency.toMillis(), 0, 4_000);
     check(
         "--kept-for in s",

@@ -8,14 +8,14 @@ import java.util.concurrent.TimeUnit;
 /**
  * How nodes were killed during a sale. The intervals are 0 with fewer than two kills.
  *
- * @param late how many kills came after their time, since the node before was not back
+ * @param late the kills that were delayed because the previous node was still down
  */
 record SaleKills(int count, int late, long meanIntervalMs, long longestIntervalMs) {
   /** The clock and the nodes of a sale. */
   interface Scene {
     long nowNanos();
 
-    /** Waits for a moment; false if the sale is over by then. */
+    /** Waits until the given time, and returns false if the sale has ended by then. */
     boolean lastsUntil(long nanos) throws InterruptedException;
 
     /** Returns when the node is back. */
@@ -23,8 +23,8 @@ record SaleKills(int count, int late, long meanIntervalMs, long longestIntervalM
   }
 
   /**
-   * Kills a node at each beat until the sale is over. While one is down, another would leave no majority: that kill waits for it, and the
-   * beat goes on from there.
+   * Kills a node at a fixed interval until the sale ends. To preserve the quorum, a kill waits
+   * until the previous node is back, and the interval restarts from there.
    */
   static SaleKills onABeat(Duration beat, Scene scene) throws IOException, InterruptedException {
     LongSummaryStatistics intervalsMs = new LongSummaryStatistics();

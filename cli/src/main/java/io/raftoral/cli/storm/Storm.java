@@ -32,7 +32,7 @@ final class Storm {
   /** How long one request is tried before its client repeats it. */
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
 
-  /** How long the nodes are given to agree when everything is over. */
+  /** How long the nodes may take to converge at the end. */
   private static final Duration SETTLING = Duration.ofMinutes(2);
 
   private final Plan plan;
@@ -40,15 +40,13 @@ final class Storm {
   private final EventLog timeline;
 
   /**
-   * What is going to happen.
-   *
-   * @param workflows how many there are
-   * @param request what each of them does
-   * @param strikes how often a node is killed
-   * @param pause between strikes
-   * @param seed of whatever is left to chance
-   * @param rough whether links are cut, disks are slow, nodes lose their data and members are
-   *     replaced meanwhile
+   * The parameters of a storm.
+   * @param workflows the number of workflows
+   * @param request each workflow's input
+   * @param strikes the number of kills
+   * @param pause the interval between kills
+   * @param seed the random seed
+   * @param rough whether to add partitions, slow disks, data loss and member replacements
    */
   record Plan(
       int workflows,
@@ -66,7 +64,7 @@ final class Storm {
   }
 
   /**
-   * Runs it all.
+   * Runs the storm.
    *
    * @throws IllegalStateException if a node does not start again, or the nodes do not agree in the
    *     end
@@ -129,7 +127,7 @@ final class Storm {
     return new String[] {"--effects-url", ledger.url(), "--owners", plan.owners().toString()};
   }
 
-  /** Something that happens beside the clients. */
+  /** A fault injector that runs concurrently with the clients. */
   @FunctionalInterface
   private interface Trouble {
     void run() throws IOException, InterruptedException;
@@ -168,7 +166,7 @@ final class Storm {
           return;
         }
       } catch (RaftoralException e) {
-        // A node that is busy: asked again, until the time is over.
+        // A node is busy. Retry until the deadline.
         status = null;
       }
       Thread.sleep(200);

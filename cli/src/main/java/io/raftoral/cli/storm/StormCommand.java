@@ -86,7 +86,7 @@ public final class StormCommand extends TrialCommand<Reconciliation> {
         .run();
   }
 
-  /** Workflows are to be under way through most of the storm. */
+  /** Returns a pause that keeps the workflows running for most of the storm. */
   private long pauseMs() {
     return Math.max(1, pause.toMillis() * strikes / 2 / steps);
   }

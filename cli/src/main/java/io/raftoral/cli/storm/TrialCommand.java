@@ -17,9 +17,8 @@ import picocli.CommandLine.Option;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * A command that puts processes under a load, kills them, and counts the promises that were broken.
- *
- * @param <R> what was counted
+ * A command that kills node processes under load, and reports violated guarantees.
+ * @param <R> the result type
  */
 abstract class TrialCommand<R> implements Callable<Integer> {
   final Screen screen;
@@ -46,15 +45,14 @@ abstract class TrialCommand<R> implements Callable<Integer> {
     this.name = name;
   }
 
-  /** Refuses options that make no sense. */
+  /** Validates the options. */
   abstract void checkOptions();
 
   abstract R run(Path directory, EventLog timeline) throws IOException, InterruptedException;
 
-  /** Prints what was counted. */
   abstract void print(R result);
 
-  /** The promises that were broken, or some of them; empty if all were kept. */
+  /** Returns some or all violations; empty if there were none. */
   abstract List<String> faults(R result);
 
   @Override

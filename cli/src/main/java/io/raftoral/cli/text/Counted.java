@@ -1,6 +1,6 @@
 package io.raftoral.cli.text;
 
-/** Numbers of things, as people write them. */
+/** Formats counts with singular or plural nouns. */
 public final class Counted {
   private Counted() {}
 

@@ -24,7 +24,7 @@ final class DisplayWidth {
     boolean joined = false;
     for (int i = 0; i < text.length(); ) {
       int c = text.codePointAt(i);
-      // What a joiner glues on is drawn inside the character before it.
+      // A character after a zero-width joiner merges with the previous one.
       width += joined ? 0 : of(c);
       joined = c == ZERO_WIDTH_JOINER;
       i += Character.charCount(c);

@@ -4,11 +4,11 @@ import java.util.Locale;
 import java.util.function.Supplier;
 
 /**
- * What happens, as it happens: one line an event, and between them, where lines can be overwritten, one that shows how
- * far things are. Safe for use by several threads.
+ * Prints one line per event, and a progress line that is overwritten on interactive terminals.
+ * Thread-safe.
  */
 public final class EventLog {
-  /** Progress is shown so often at most, where lines can be overwritten. */
+  /** The minimum interval between progress updates on an interactive terminal. */
   private static final long INTERACTIVE_INTERVAL_NANOS = 100_000_000L;
 
   /** How often progress is printed where lines cannot be overwritten. */
@@ -26,19 +26,19 @@ public final class EventLog {
     this.screen = screen;
   }
 
-  /** Prints something that has happened, with the time. */
+  /** Prints a timestamped event. */
   public void event(String text) {
     event(text, Tone.PLAIN);
   }
 
-  /** Prints something that has happened, with the time, in a tone. */
+  /** Prints a timestamped event in a tone. */
   public synchronized void event(String text, Tone tone) {
     clear();
     screen.line(stamp() + tone.paint(text, screen.colour()));
     redraw();
   }
 
-  /** Shows how far things are, not too often; the next event or progress takes its place. */
+  /** Shows a rate-limited progress line, which the next output replaces. */
   public synchronized void progress(Supplier<String> text) {
     long interval = screen.interactive() ? INTERACTIVE_INTERVAL_NANOS : PLAIN_INTERVAL_NANOS;
     if (System.nanoTime() - lastShown < interval) {
@@ -54,7 +54,7 @@ public final class EventLog {
     }
   }
 
-  /** Nothing more will be in progress. */
+  /** Ends the progress display. */
   public synchronized void done() {
     clear();
     shown = "";

@@ -2,9 +2,9 @@ package io.raftoral.cli.text;
 
 import tools.jackson.core.JacksonException;
 
-/** What is wrong with a piece of JSON, in words for a person. */
+/** Formats JSON parse errors for users. */
 public final class JsonProblem {
-  /** Where the parser's message turns to what only its programmer understands. */
+  /** Marks the start of internal details in the parser's message. */
   private static final String INTERNALS = " (start marker at [Source";
 
   private JsonProblem() {}

@@ -4,16 +4,15 @@ import java.io.PrintWriter;
 import java.util.Map;
 
 /**
- * Where a command writes for a person.
- *
- * @param out results
- * @param err complaints
+ * A command's output streams and terminal capabilities.
+ * @param out standard output
+ * @param err standard error
  * @param interactive whether lines may be overwritten to show progress
- * @param colour whether colours are understood and wanted
+ * @param colour whether to use colours
  * @param width in columns
  */
 public record Screen(PrintWriter out, PrintWriter err, boolean interactive, boolean colour, int width) {
-  /** The width of what is not a terminal, and of terminals that do not tell. */
+  /** The width if the output is not a terminal, or its width is unknown. */
   public static final int DEFAULT_WIDTH = 100;
 
   private static final int MIN_WIDTH = 40;

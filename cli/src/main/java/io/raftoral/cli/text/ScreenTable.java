@@ -4,8 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A table in plain text that fits a given width: first its optional columns go, from the right, then what is left of its
- * elastic columns is cut.
+ * A plain text table that fits a given width. It first drops optional columns from the right, and
+ * then truncates elastic ones.
  */
 public final class ScreenTable {
   private static final String GAP = "  ";
@@ -14,7 +14,7 @@ public final class ScreenTable {
   private final List<Column> columns;
   private final List<List<Cell>> rows = new ArrayList<>();
 
-  /** How a column behaves when there is little room. */
+  /** How a column behaves if the table is too wide. */
   public enum Fit {
     /** Always shown in full. */
     FIXED,
@@ -39,7 +39,7 @@ public final class ScreenTable {
     }
   }
 
-  /** What stands in one row of one column. */
+  /** A table cell. */
   public record Cell(String text, Tone tone) {
     /** A cell in the ordinary tone. */
     public static Cell of(Object value) {

@@ -1,6 +1,6 @@
 package io.raftoral.cli.text;
 
-/** What a piece of text means; a terminal with colours shows it. */
+/** A semantic text style, which a terminal shows as a colour. */
 public enum Tone {
   PLAIN(""),
   GOOD("\033[32m"),

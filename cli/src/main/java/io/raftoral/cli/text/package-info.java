@@ -1,4 +1,4 @@
-/** What a person sees: tables, colours, progress, and how wide all that is. Knows nothing of workflows. */
+/** Terminal output: tables, colours and progress. Independent of workflows. */
 @NullMarked
 package io.raftoral.cli.text;
 

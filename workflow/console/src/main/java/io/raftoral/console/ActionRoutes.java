@@ -29,17 +29,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
-/** What can be done to one run. Each action says by which command it can be done too. */
+/** The routes for actions on one run. Each response includes the equivalent CLI command. */
 final class ActionRoutes {
-  /** Of those who give none. */
   static final String DEFAULT_REASON = "an operator asked for it";
 
   private final RaftoralClient client;
 
   /**
-   * Actions that ask this client.
-   *
-   * @param client refuses JSON with fields that the workflow does not have
+   * Creates the routes.
+   * @param client a client that rejects unknown JSON properties
    */
   ActionRoutes(RaftoralClient client) {
     this.client = client;
@@ -116,8 +114,8 @@ final class ActionRoutes {
     if (call.dryRun()) {
       return Json.ok(new DoneView(false, command));
     }
-    // The id alone makes a plain start the same one if it is repeated, and nodes of release 0.1.0
-    // know no others.
+    // A plain start is idempotent by its workflow ID, and is the only kind that release 0.1.0
+    // supports.
     boolean plain =
         again == IdReuse.NEVER
             && signal == null
@@ -138,7 +136,7 @@ final class ActionRoutes {
     return value;
   }
 
-  /** The run that an action is meant for; 0 for whichever the id stands for. */
+  /** Returns the target run's number; 0 for the workflow's current run. */
   private static long meant(Call call) {
     return call.number("run", 1L, Long.MAX_VALUE, 0);
   }
@@ -149,7 +147,7 @@ final class ActionRoutes {
     return run == 0 ? acting : acting.forRun(run);
   }
 
-  /** A command for the run that the call is meant for. */
+  /** Starts a CLI command for the target run. */
   private static Shell command(String words, Call call) {
     Shell shell = Shell.command(words);
     long run = meant(call);
@@ -281,8 +279,8 @@ final class ActionRoutes {
   }
 
   /**
-   * Without a shadow a run has one copy of its thread less; without its active thread it would have
-   * none.
+   * Skips a shadow replica. The active replica cannot be skipped, because no node would execute the
+   * run.
    */
   private HttpAnswer skip(Call call) {
     String id = call.path("id");
@@ -307,7 +305,8 @@ final class ActionRoutes {
   }
 
   /**
-   * Who runs it actively. Nodes of release 0.2.0 do not say that of a run: the leader does there.
+   * Returns the nodes that execute the run. Release 0.2.0 reports no owner, and executes all runs
+   * on the leader.
    */
   private List<String> acting(String id) {
     String owner = client.describe(id).owner();
@@ -330,11 +329,10 @@ final class ActionRoutes {
   // answers hold
 
   /**
-   * What became of an action.
-   *
+   * The result of an action.
    * @param done false for a dry run
-   * @param command the same for a shell
-   * @param answer of a query or an update, null if there is none to give
+   * @param command the equivalent CLI command
+   * @param answer the result of a query or update; otherwise null
    */
   record DoneView(
       boolean done,
@@ -346,14 +344,13 @@ final class ActionRoutes {
     }
   }
 
-  /** What each node does about a run. */
+  /** The state of a run's replica on each node. */
   record ReplicasView(List<Replica> replicas, String command) {
 
-    /** One of them. */
     record Replica(
         String node, RunReplica.State state, @Nullable Long position, @Nullable Trouble problem) {}
 
-    /** What blocks it. */
+    /** Why a replica is blocked. */
     @JsonInclude(JsonInclude.Include.NON_NULL)
     record Trouble(
         RunProblem.Kind kind,
@@ -379,7 +376,6 @@ final class ActionRoutes {
       }
     }
 
-    /** Replicas as the client says them. */
     static ReplicasView of(List<RunReplica> replicas, String command) {
       return new ReplicasView(
           replicas.stream()
@@ -395,25 +391,24 @@ final class ActionRoutes {
     }
   }
 
-  /** What became of a restart, or would. */
+  /** The result of a restart or its dry run. */
   record RestartView(
       boolean done,
       String command,
       @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Plan restart) {
 
     /**
-     * What a restart would mean.
-     *
-     * @param position the last one of the main branch that stays
-     * @param kept how many stay
-     * @param again what may be done again, as far as it is listed
-     * @param againTotal how much that is
-     * @param signals that are delivered again
+     * A preview of a restart.
+     * @param position the last position of the main branch to keep
+     * @param kept the number of entries kept
+     * @param again a bounded list of the operations that may be repeated
+     * @param againTotal the total number of such operations
+     * @param signals the signals that are redelivered
      */
     record Plan(long position, long kept, List<Again> again, long againTotal, long signals) {
       private static final int MAX_LISTED = 100;
 
-      /** What a restart from a position would mean for a run with this journal. */
+      /** Previews a restart from a position of this journal. */
       static Plan of(
           Stream<HistoryEntry> journal, long position, LaterSignals later, Scheduling scheduling) {
         long[] counts = new long[3];
@@ -440,8 +435,8 @@ final class ActionRoutes {
       }
 
       /**
-       * Where an entry belongs on the main branch: a branch stays if the fork does that has made
-       * it.
+       * Returns an entry's position on the main branch. For a forked branch, that is the position
+       * of the fork.
        */
       private static long mainPosition(HistoryEntry entry) {
         int dot = entry.branch().indexOf('.');
@@ -449,7 +444,7 @@ final class ActionRoutes {
       }
     }
 
-    /** Something that may be done again. */
+    /** An operation that may be repeated. */
     record Again(long position, String branch, String kind, String name) {}
   }
 }

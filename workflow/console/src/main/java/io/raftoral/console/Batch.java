@@ -17,12 +17,12 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** One action on many runs: several at a time, each once, with what became of it. */
+/** Applies one action to many runs concurrently, once each, and records the outcomes. */
 final class Batch {
-  /** At a time: a cluster has to serve others too. */
+  /** Limits concurrency, so that the cluster can still serve other clients. */
   private static final int WORKERS = 16;
 
-  /** Why runs were refused is often the same thing a hundred thousand times. */
+  /** Bounds the stored error messages, which are often identical for thousands of runs. */
   private static final int MAX_DETAILS = 1_000;
 
   private final BatchFile.Head head;
@@ -33,7 +33,7 @@ final class Batch {
   private final @Nullable String[] codes;
   private final @Nullable String[] details;
 
-  /** What continuing would deal with. */
+  /** The runs that resuming the batch would process. */
   private final boolean[] left;
 
   private final Map<Result, Integer> counts = new EnumMap<>(Result.class);
@@ -45,7 +45,7 @@ final class Batch {
   private boolean stopped;
   private Instant endedAt;
 
-  /** A batch that is to begin; {@code file} is null if nothing of it is kept. */
+  /** Creates a new batch. {@code file} is null if it is not persisted. */
   Batch(BatchFile.Head head, @Nullable BatchFile file) {
     this.head = head;
     this.file = file;
@@ -60,7 +60,7 @@ final class Batch {
     endedAt = head.startedAt();
   }
 
-  /** A batch as another console of the same place has left it. */
+  /** Restores a batch from its file. */
   Batch(BatchFile.Kept kept) {
     this(kept.head(), kept.file());
     kept.lines().stream().filter(line -> line.at() >= 0 && line.at() < results.length).forEach(this::note);
@@ -79,7 +79,9 @@ final class Batch {
     return results.length;
   }
 
-  /** Begins, or goes on with what is left: runs without an answer hear the same key again. */
+  /**
+   * Starts or resumes the batch. Runs without an outcome are retried with the same request IDs.
+   */
   synchronized void begin(RaftoralClient client) {
     if (working > 0 || leftCount == 0) {
       return;
@@ -107,7 +109,7 @@ final class Batch {
         head.task().carryOut(meant, head.workflows().get(place), head.requestId(place));
         record(new BatchFile.Line(place, Result.DONE, null, null), false);
       } catch (NodeStoppedException e) {
-        // The console ends with its node: this run and the others wait for the next one.
+        // The node is shutting down. The remaining runs can be resumed after a restart.
         stop();
       } catch (RaftoralException e) {
         Problem problem = Problem.of(e);
@@ -119,7 +121,10 @@ final class Batch {
     }
   }
 
-  /** The next run to deal with; negative if the stage has none, and the last one to hear that begins the next stage or ends the batch. */
+  /**
+   * Returns the index of the next run, or a negative number if the stage has none left. The last
+   * worker to finish starts the next stage or ends the batch.
+   */
   private synchronized int take(RaftoralClient client) {
     while (next < endOfStage && !left[next]) {
       next++;
@@ -141,7 +146,9 @@ final class Batch {
     return -1;
   }
 
-  /** What is refused for the moment stays as it was in the file: not dealt with. */
+  /**
+   * Records an outcome. A temporary refusal is not persisted, so the run stays pending in the file.
+   */
   private synchronized void record(BatchFile.Line line, boolean forTheMoment) {
     note(line);
     if (forTheMoment) {
@@ -204,7 +211,7 @@ final class Batch {
         head.command());
   }
 
-  /** Leaves nothing behind. */
+  /** Deletes the batch's file. */
   void forget() {
     if (file != null) {
       file.delete();
@@ -212,10 +219,9 @@ final class Batch {
   }
 
   /**
-   * What became of runs.
-   *
-   * @param only with this result; null for all
-   * @param from the first place to look at
+   * Returns a page of outcomes.
+   * @param only the result to filter by; null for all
+   * @param from the first index to examine
    */
   synchronized BatchView.Outcomes outcomes(@Nullable Result only, int from, int limit) {
     List<Outcome> found = new ArrayList<>();
@@ -231,10 +237,9 @@ final class Batch {
   // ------------------------------------------------------------------------------------- what answers hold
 
   /**
-   * How far a batch is, or what it would be about.
-   *
-   * @param left how many runs it would deal with if it went on
-   * @param leftOut how many workflows matched with earlier runs alone, and are none of them
+   * The progress or preview of a batch.
+   * @param left the number of runs that resuming it would process
+   * @param leftOut the workflows that were excluded because only their earlier runs matched
    */
   record BatchView(
       @Nullable String batch,
@@ -252,7 +257,6 @@ final class Batch {
       String by,
       String command) {
 
-    /** Where a batch stands. */
     enum State {
       PLANNED,
       RUNNING,
@@ -260,7 +264,7 @@ final class Batch {
       STOPPED
     }
 
-    /** What became of one run. */
+    /** The outcome for one run. */
     enum Result {
       DONE,
       REFUSED,
@@ -268,13 +272,12 @@ final class Batch {
       WAITING
     }
 
-    /** One run of it. */
     record Outcome(String workflow, Result outcome, @Nullable String code, @Nullable String detail) {}
 
-    /** Part of what became of each. */
+    /** A page of outcomes. */
     record Outcomes(List<Outcome> outcomes, @Nullable String nextPageToken) {}
 
-    /** The latest ones. */
+    /** The most recent batches. */
     record All(List<BatchView> batches) {}
   }
 }

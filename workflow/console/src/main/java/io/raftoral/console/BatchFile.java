@@ -24,9 +24,9 @@ import org.slf4j.Logger;
 import tools.jackson.core.JacksonException;
 
 /**
- * Keeps a batch for the time after its console: a line says what it is about, and one for each run
- * what became of that. Only the first is synced: runs whose lines a crash has cost are dealt with
- * again, with the same keys, and those count once.
+ * Persists a batch across console restarts, as a header line and one line per outcome. Only the
+ * header is synced. Runs whose lines are lost in a crash are processed again, and their request IDs
+ * deduplicate the action.
  */
 final class BatchFile {
   private static final Logger LOG = QueuedLog.of(BatchFile.class);
@@ -36,10 +36,7 @@ final class BatchFile {
   private final Envelopes envelopes;
   private @Nullable OutputStream out;
 
-  /**
-   * Whether something could not be written. The batch goes on, and is remembered as long as its
-   * console runs.
-   */
+  /** Whether a write has failed. The batch then continues in memory only. */
   private boolean broken;
 
   private BatchFile(Path file, Envelopes envelopes) {
@@ -48,13 +45,11 @@ final class BatchFile {
   }
 
   /**
-   * What a batch is about.
-   *
-   * @param runs the number of the run that is meant of each workflow; null if that does not matter,
-   *     or was not known
-   * @param stages places in {@code workflows} from which it goes on only when all before them are
-   *     dealt with; null if there are none
-   * @param leftOut how many workflows matched with earlier runs alone
+   * A batch's definition.
+   * @param runs each workflow's target run; null if irrelevant or unknown
+   * @param stages the indexes in {@code workflows} that wait for all earlier entries to finish;
+   * null if there are none
+   * @param leftOut the workflows that were excluded because only their earlier runs matched
    */
   record Head(
       String batch,
@@ -68,33 +63,38 @@ final class BatchFile {
       Instant startedAt,
       String by,
       String command) {
-    /** Of the names of batches whose runs need no numbers; those of release 0.2.0 do. */
+    /**
+     * The name prefix of batches whose request IDs omit the run's index. Batches of release 0.2.0
+     * include it.
+     */
     private static final String NAMED = "b-";
 
-    /** The name of the batch that a request begins: the same at each console that hears of it. */
+    /**
+     * Derives a batch's name from the idempotency key, so that it is the same on every console.
+     */
     static String nameOf(String key) {
       return NAMED + UUID.nameUUIDFromBytes(key.getBytes(StandardCharsets.UTF_8));
     }
 
     /**
-     * Makes what is done to a run happen once, whichever console does it, and whatever else each
-     * has found.
+     * Returns the request ID for a run. It is the same on every console, even if their searches
+     * found different runs.
      */
     String requestId(int place) {
       return batch.startsWith(NAMED) ? batch : batch + "-" + place;
     }
   }
 
-  /** What became of the run at a place. */
+  /** The outcome for the run at index {@code at}. */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   record Line(int at, Result outcome, @Nullable String code, @Nullable String detail) {}
 
-  /** A batch as it was left. */
+  /** A batch that was read from its file. */
   record Kept(Head head, List<Line> lines, Instant changedAt, BatchFile file) {}
 
   /**
-   * Begins a file in a directory, which is made if it is not there. A batch may send values, and
-   * errors may quote some: so it is sealed.
+   * Creates the file and, if necessary, its directory. Lines are sealed, because signals and error
+   * messages can contain values.
    */
   static BatchFile create(Path directory, Head head, Envelopes envelopes) {
     BatchFile made = new BatchFile(directory.resolve(head.batch() + ENDING), envelopes);
@@ -138,7 +138,7 @@ final class BatchFile {
   }
 
   private static @Nullable Kept read(Path file, Envelopes envelopes) {
-    // A line may end within a character.
+    // A torn line may end in the middle of a character.
     try (BufferedReader in =
         new BufferedReader(
             new InputStreamReader(Files.newInputStream(file), StandardCharsets.UTF_8))) {
@@ -167,7 +167,7 @@ final class BatchFile {
     try {
       if (out == null) {
         out = Files.newOutputStream(file, StandardOpenOption.APPEND);
-        // A line that a crash has cut short must not spoil this one.
+        // Terminate any line that a crash has left incomplete.
         out.write('\n');
       }
       out.write(line(line));
@@ -181,7 +181,7 @@ final class BatchFile {
     LOG.warn("The progress of a batch cannot be stored in {}: {}", file, e.toString());
   }
 
-  /** Nothing comes for now. */
+  /** Closes the file until the next write. */
   synchronized void close() {
     if (out != null) {
       try {

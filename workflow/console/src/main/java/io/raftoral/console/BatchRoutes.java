@@ -30,15 +30,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import tools.jackson.databind.JsonNode;
 
-/**
- * One action on many runs: how many there are is said before, and what became of each afterwards.
- */
+/** The routes that preview, start and monitor batch actions. */
 final class BatchRoutes {
   private static final Logger AUDIT = LoggerFactory.getLogger("io.raftoral.console.audit");
   private static final int MAX_RUNS = 100_000;
   private static final int MAX_IDS = 10_000;
 
-  /** More ids than this are not written into a command. */
+  /** The maximum number of IDs in the equivalent CLI command. */
   private static final int MAX_WRITTEN = 100;
 
   private final RaftoralClient client;
@@ -108,8 +106,8 @@ final class BatchRoutes {
             key,
             () -> {
               Meant meant = meant(start, asOf);
-              // Replicas are helped whatever run they are of, and older members know neither queues
-              // nor runs by their numbers.
+              // A retry applies to any run, and older members support neither queues nor run
+              // numbers.
               boolean byNumbers = action != BatchAction.RETRY && namesRuns();
               EndingOrder order =
                   task.ends() && byNumbers
@@ -149,7 +147,7 @@ final class BatchRoutes {
     return under(batch);
   }
 
-  /** It has begun. */
+  /** Returns the response for a started batch. */
   private static HttpAnswer under(Batch batch) {
     return Json.answer(202, batch.view())
         .withHeaders(Map.of("Location", ConsoleServer.BASE + "/batches/" + batch.id()));
@@ -170,12 +168,11 @@ final class BatchRoutes {
   }
 
   /**
-   * Which workflows a batch is about, each once.
-   *
-   * @param runs the one that is meant of each; null if that is not known
-   * @param found what a search has said of them; empty if they were chosen by their ids
-   * @param leftOut how many others matched with runs that were restarted, continued or started anew
-   *     since
+   * The distinct workflows that a batch targets.
+   * @param runs each workflow's target run; null if unknown
+   * @param found the search results; empty if the workflows were selected by ID
+   * @param leftOut the workflows that were excluded because their matching runs have been
+   * superseded
    */
   private record Meant(
       List<String> workflows,
@@ -239,7 +236,7 @@ final class BatchRoutes {
         if (run.successor() == 0) {
           found.put(run.workflowId(), run);
         } else {
-          // Whatever is wrong with it, what has taken its place may be right.
+          // This run was superseded, and its successor may be healthy.
           earlier.add(run.workflowId());
         }
       }
@@ -262,7 +259,7 @@ final class BatchRoutes {
               .withNewest()
               .options(Shell.command("workflow list"))
               .about();
-      // As near to the order of a batch as a list tells.
+      // Approximates the batch's order with the data in a listing.
       String runs =
           task.ends() ? ".runs | sort_by(.activity.kind != \"queue\", -.run)[]" : ".runs[]";
       return list

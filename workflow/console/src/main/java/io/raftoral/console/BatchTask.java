@@ -11,7 +11,7 @@ import tools.jackson.databind.JsonNode;
  * What a batch does to each of its runs.
  *
  * @param reason of {@code CANCEL} and {@code TERMINATE}
- * @param position for {@code RESTART}; null for the one before what has failed last, in each run
+ * @param position for {@code RESTART}; null to restart each run before its last failure
  * @param signal its name, for {@code SIGNAL}
  * @param value of the signal
  */
@@ -27,9 +27,8 @@ record BatchTask(
   }
 
   /**
-   * Does it to one run.
-   *
-   * @param key makes it happen once, however often it is tried
+   * Applies the action to one run.
+   * @param key the request ID, which deduplicates retries
    */
   void carryOut(RaftoralClient client, String workflow, String key) {
     switch (action) {
@@ -43,12 +42,14 @@ record BatchTask(
     }
   }
 
-  /** Whether it ends runs, whose places in queues go to others then. */
+  /** Whether the action ends runs, which releases their queue permits. */
   boolean ends() {
     return action == BatchAction.CANCEL || action == BatchAction.TERMINATE;
   }
 
-  /** The same as a command for the run {@code {}}, as {@code xargs} replaces it. */
+  /**
+   * Returns the equivalent CLI command, with the {@code xargs} placeholder {@code {}} as the ID.
+   */
   String command() {
     Shell each = Shell.command("workflow " + action.name().toLowerCase(Locale.ROOT));
     String command =
@@ -73,7 +74,6 @@ record BatchTask(
     return String.valueOf(Objects.requireNonNullElse(value, "null"));
   }
 
-  /** What can be done to many runs. */
   enum BatchAction {
     CANCEL,
     TERMINATE,

@@ -13,24 +13,26 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The latest batches of this console. They stop with it. If it has a directory, the next console
- * there knows what they have done, and can go on with them.
+ * This console's recent batches, which stop when it stops. If the console has a directory, they can
+ * be resumed after a restart.
  */
 final class Batches {
   private static final int MAX_RUNNING = 2;
   private static final int MAX_KEPT = 20;
 
-  /** All of them together: a run takes some hundred bytes of memory. */
+  /** The limit for all batches together. Each run takes a few hundred bytes of memory. */
   private static final int MAX_RUNS = 200_000;
 
   private final RaftoralClient client;
   private final @Nullable Path directory;
   private final Envelopes envelopes;
 
-  /** By the key of the request that began each, the oldest first; null until it is asked for. */
+  /** By idempotency key, oldest first. Loaded on first use. */
   private @Nullable Map<String, Batch> kept;
 
-  /** The latest of those in {@code directory}, whose lines are in these envelopes. */
+  /**
+   * Creates a registry that stores batches in {@code directory}, sealed with {@code envelopes}.
+   */
   Batches(RaftoralClient client, @Nullable Path directory, Envelopes envelopes) {
     this.envelopes = envelopes;
     this.client = client;
@@ -50,7 +52,7 @@ final class Batches {
     return known;
   }
 
-  /** Begins a batch, or finds the one that this request has begun. */
+  /** Starts a batch, or returns the existing one with this idempotency key. */
   synchronized Batch begin(String key, Supplier<BatchFile.Head> making) {
     Batch known = kept().get(key);
     if (known != null) {
@@ -66,7 +68,7 @@ final class Batches {
     return begun;
   }
 
-  /** Goes on with what a batch has left. */
+  /** Resumes a batch. */
   synchronized void goOn(Batch batch) {
     if (batch.isOver()) {
       checkRoom();

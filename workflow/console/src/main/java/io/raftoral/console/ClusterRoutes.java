@@ -40,12 +40,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The cluster as a whole, and the interface itself. */
+/** The routes for cluster status, statistics and API metadata. */
 final class ClusterRoutes {
-  /** For classes that were never packaged. */
+  /** The version that is reported when the classes are not in a jar. */
   private static final String UNPACKAGED = "development";
 
-  /** Runs that an operator should look at: those that have got nowhere for a minute. */
+  /** Finds runs that have been stuck for a minute. */
   private static final RunSearch STUCK =
       RunSearch.ALL
           .withOrder(RunSearch.Order.OLDEST)
@@ -54,10 +54,10 @@ final class ClusterRoutes {
                   .withPageSize(RunFilter.MAX_PAGE_SIZE)
                   .withStuckFor(Duration.ofMinutes(1)));
 
-  /** How many errors are told with them. */
+  /** The maximum number of distinct errors reported. */
   private static final int MAX_ERRORS = 5;
 
-  /** For how long a failure needs somebody's attention. */
+  /** How long a failure counts as recent. */
   private static final Duration LATELY = Duration.ofHours(1);
 
   private final RaftoralClient client;
@@ -65,7 +65,7 @@ final class ClusterRoutes {
   private final Memo<RunMatches> stuck;
   private final Memo<Failed> failed;
 
-  /** As the nodes said last: who asks for the session must not wait for them. */
+  /** Cached, so that a session request never waits for the nodes. */
   private volatile String peers = "";
 
   ClusterRoutes(RaftoralClient client, ConsoleProvider.Home home) {
@@ -76,8 +76,8 @@ final class ClusterRoutes {
   }
 
   /**
-   * Workflows that have failed within the last hour, and nobody has repaired: how many in all, and
-   * by their most frequent errors.
+   * The workflows whose latest run failed in the last hour: the total, and the most frequent
+   * errors.
    */
   record Failed(long workflows, List<FailureCount> errors) {}
 
@@ -91,7 +91,7 @@ final class ClusterRoutes {
       RunMatches found = client.search(lately);
       return new Failed(found.total(), found.failures().stream().limit(MAX_ERRORS).toList());
     } catch (RefusedException older) {
-      // A console beside nodes of an older release, which cannot tell those that were repaired.
+      // Nodes of an older release cannot exclude superseded runs.
       return new Failed(0, List.of());
     }
   }
@@ -106,7 +106,7 @@ final class ClusterRoutes {
         Route.get("/activity", this::activity, "stepSeconds", "seconds"));
   }
 
-  /** Every node, without digests: pages ask again and again. */
+  /** Returns all node statuses. Digests are omitted, because browsers poll this. */
   ClusterView cluster() {
     ClusterStatus status = client.clusterStatus(false);
     peers =
@@ -167,7 +167,6 @@ final class ClusterRoutes {
 
     private static final Pattern LOOPBACK = Pattern.compile("localhost:|127\\.|\\[::1]");
 
-    /** One of them. */
     record Node(
         String node,
         String address,
@@ -193,7 +192,6 @@ final class ClusterRoutes {
         @Nullable BuildStatus build,
         List<String> warnings) {}
 
-    /** A cluster as the client says it. */
     static ClusterView of(ClusterStatus status) {
       long newest = status.nodes().stream().mapToLong(NodeStatus::commitIndex).max().orElse(0);
       // An old leader may not know yet that it was deposed.
@@ -211,8 +209,8 @@ final class ClusterRoutes {
     }
 
     /**
-     * Where a node's console is, null if only the node's own machine reaches it, and that may be
-     * another one than the reader's.
+     * Returns a node's console URL, or null if it is a loopback URL that may be on another machine
+     * than the user's.
      */
     private static @Nullable String reachable(NodeStatus node) {
       String console = node.console();
@@ -251,7 +249,7 @@ final class ClusterRoutes {
     }
   }
 
-  /** How many runs there are, and how many are in trouble. */
+  /** Run counts, including stuck and failed runs. */
   record StatisticsView(
       long total,
       long open,
@@ -263,7 +261,7 @@ final class ClusterRoutes {
       List<FailureCount> failures,
       IndexView index) {
 
-    /** A run that gets nowhere. */
+    /** A stuck run. */
     record Trouble(
         String workflow, String type, Instant since, String message, DoingView activity) {
       static @Nullable Trouble of(RunSummary run) {
@@ -276,12 +274,6 @@ final class ClusterRoutes {
       }
     }
 
-    /**
-     * Counts as the client says them.
-     *
-     * @param stuck runs that get nowhere
-     * @param failed workflows that have failed within the last hour
-     */
     static StatisticsView of(RunStatistics statistics, RunMatches stuck, Failed failed) {
       return new StatisticsView(
           statistics.counts().stream().mapToLong(Count::runs).sum(),
@@ -303,10 +295,10 @@ final class ClusterRoutes {
     }
   }
 
-  /** Workflow types, and what their runs can be sent. */
+  /** The workflow types and their handlers. */
   record TypesView(List<Kind> types) {
 
-    /** One of them; shapes are JSON Schema, null if they are not known. */
+    /** A workflow type. Its schemas are JSON Schema, or null if unknown. */
     record Kind(
         String type,
         List<Integer> versions,
@@ -316,10 +308,9 @@ final class ClusterRoutes {
         List<Handler> queries,
         List<String> searchable) {}
 
-    /** Something that runs handle, and what it takes. */
+    /** A handler and the schema of its argument. */
     record Handler(String name, @JsonRawValue @Nullable String value) {}
 
-    /** Types as the client says them. */
     static TypesView of(List<TypeDescription> types) {
       return new TypesView(
           types.stream()
@@ -347,7 +338,7 @@ final class ClusterRoutes {
     }
   }
 
-  /** What happened lately, in steps. */
+  /** A time series of recent activity. */
   record ActivityView(
       Instant from,
       Instant since,
@@ -357,7 +348,9 @@ final class ClusterRoutes {
       List<Integer> failures,
       List<Integer> effects) {
 
-    /** Seconds as the client says them, so many together; the newest step is whole. */
+    /**
+     * Aggregates per-second counts into buckets, aligned so that the newest bucket is complete.
+     */
     static ActivityView of(RunStatistics statistics, int stepSeconds) {
       List<Second> seconds = statistics.seconds();
       int left = seconds.size() % stepSeconds;

@@ -30,15 +30,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
-/** A console that listens. */
+/** A running console server. */
 final class ConsoleServer implements ConsoleProvider.Console {
-  /** Where the interface begins. */
+  /** The path prefix of the HTTP API. */
   static final String BASE = "/api/v1";
 
-  /** The first search builds the index, if the nodes are not up by then. */
+  /** The maximum number of warm-up attempts. After that, the first search builds the index. */
   private static final int MAX_WARMINGS = 300;
 
-  /** Addresses that stand for each one of the machine. */
+  /** The wildcard bind addresses. */
   private static final Set<String> EVERYWHERE = Set.of("0.0.0.0", "::");
 
   private static final Duration WARMING_PAUSE = Duration.ofSeconds(1);
@@ -116,7 +116,7 @@ final class ConsoleServer implements ConsoleProvider.Console {
         accessFile == null ? null : AccessFile.read(accessFile));
   }
 
-  /** Has the index of runs built before the first list is opened. */
+  /** Triggers building the run index before a user opens the first list. */
   private static void warm(RaftoralClient client, ClusterRoutes whole) {
     for (int i = 0; i < MAX_WARMINGS; i++) {
       try {
@@ -133,7 +133,7 @@ final class ConsoleServer implements ConsoleProvider.Console {
     }
   }
 
-  /** Everything that the interface offers; {@code openapi.yaml} has the same. */
+  /** Returns all API routes, which must match {@code openapi.yaml}. */
   static List<Route> routes(
       RaftoralClient client,
       RaftoralClient workerClient,
@@ -174,8 +174,8 @@ final class ConsoleServer implements ConsoleProvider.Console {
   }
 
   /**
-   * What browsers call it: if it listens everywhere, a name that its certificate has, and its
-   * node's before others.
+   * Returns the host that browsers use. For a wildcard address this is a name in the certificate,
+   * preferably the node's.
    */
   private static String reachedAt(
       HostPort address,

@@ -24,11 +24,11 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
 /**
- * What an agent and its language models have said to each other, read out of the journal. {@code raftoral-agents} records each call of a
- * model as a side effect {@value #MODEL}, with the answer as its value and what was new to the model as its input; and tools that are no
- * workflow code as side effects, too.
+ * Reconstructs an agent's conversation from its journal. {@code raftoral-agents} records each model
+ * call as a side effect named {@value #MODEL}, with the new messages as its input and the response
+ * as its value. Tools that are not workflow code are also side effects.
  *
- * <p>Holds the newest calls alone, however long the journal is, and the sums of all.
+ * <p>Only the latest calls are kept in memory, but the totals cover all calls.
  */
 final class Conversation {
   private static final String MODEL = "model";
@@ -45,12 +45,15 @@ final class Conversation {
   private Tokens tokens = Tokens.NONE;
   private @Nullable Cost cost;
 
-  /** What is known of a branch between two entries. */
+  /** The parsing state of one branch. */
   private static final class Branch {
     /** When it made its last entry. */
     Instant last;
 
-    /** Its last call. If that has failed, another attempt may follow; if not, the next one brings the results of its tools. */
+    /**
+     * The branch's last model call. The next call is either a retry, or carries this one's tool
+     * results.
+     */
     @Nullable Turn turn;
 
     Branch(Instant last) {
@@ -82,7 +85,9 @@ final class Conversation {
       this.told = told;
     }
 
-    /** Gives a result to the tool that has asked for it; by its name if its id is not known. Whether there is one. */
+    /**
+     * Assigns a result to its tool call, by ID or else by name. Returns whether the call was found.
+     */
     boolean returned(@Nullable String id, String name, String result) {
       for (Tool tool : tools) {
         if (id == null ? tool.result == null && tool.name.equals(name) : tool.id.equals(id)) {
@@ -116,12 +121,11 @@ final class Conversation {
   }
 
   /**
-   * An empty conversation.
-   *
-   * @param begun when the run began
-   * @param limit the most calls
-   * @param before only calls with smaller numbers
-   * @param chars how much of each text
+   * Creates an empty conversation.
+   * @param begun the run's start time
+   * @param limit the maximum number of calls
+   * @param before includes only calls with smaller numbers
+   * @param chars the maximum length of each string
    */
   Conversation(Instant begun, int limit, int before, int chars) {
     this.begun = begun;
@@ -130,7 +134,7 @@ final class Conversation {
     this.chars = chars;
   }
 
-  /** Takes a run's whole journal, and what it does now. */
+  /** Builds the view from a run's journal and current activities. */
   static ConversationView of(RunDescription run, Iterator<HistoryEntry> journal, int limit, int before, int chars) {
     Conversation conversation = new Conversation(run.summary().startedAt(), limit, before, chars);
     journal.forEachRemaining(conversation::add);
@@ -174,7 +178,7 @@ final class Conversation {
     }
   }
 
-  /** A call that is under way, or is made again later. */
+  /** Adds a call that is in flight or waiting for a retry. */
   private void add(RunActivity doing) {
     if (!doing.name().equals(MODEL) || !(doing.kind().equals("effect") || doing.kind().equals("retry"))) {
       return;
@@ -189,7 +193,7 @@ final class Conversation {
     turn.position = null;
     turn.to = null;
     if (doing.reported() != null && doing.reported().startsWith("{") && Json.isJson(doing.reported())) {
-      // Of a long answer its end alone.
+      // Progress holds only the tail of a long response.
       JsonNode heard = Json.MAPPER.readTree(doing.reported());
       turn.said = Values.cut((heard.path("from").asLong(0) > 0 ? "…" : "") + heard.path("text").asString(""), chars);
     }
@@ -207,7 +211,10 @@ final class Conversation {
     return turn;
   }
 
-  /** What was new to the model, but for the results of tools that it has asked for: they stand there. */
+  /**
+   * Returns a call's new messages, except for tool results, which are attached to the previous
+   * call.
+   */
   private List<Told> told(@Nullable Turn previous, String input) {
     if (!input.startsWith("[") || !Json.isJson(input)) {
       return input.isEmpty() ? List.of() : List.of(new Told("user", shown(input)));
@@ -251,7 +258,7 @@ final class Conversation {
     turn.said = said.isEmpty() ? null : Values.cut(said.toString(), chars);
   }
 
-  /** A value for people: a JSON string as its text. */
+  /** Formats a value for display, unquoting a JSON string. */
   private String shown(String value) {
     String json = Envelopes.NONE.show(value);
     return Values.cut(json.startsWith("\"") ? Json.MAPPER.readTree(json).asString() : json, chars);
@@ -260,11 +267,11 @@ final class Conversation {
   // ------------------------------------------------------------------------------------- what answers hold
 
   /**
-   * A conversation.
-   *
-   * @param total how many calls of models there are, of which some may have been left out
-   * @param tokens of all of them
-   * @param cost of all whose models have prices, in the currency of the newest; null if none has
+   * A page of a conversation.
+   * @param total the number of model calls, including omitted ones
+   * @param tokens the usage of all calls
+   * @param cost the total for calls with a price, in the latest call's currency; null if there are
+   * none
    */
   record ConversationView(List<TurnView> turns, int total, Tokens tokens, @Nullable Cost cost) {
 
@@ -288,7 +295,7 @@ final class Conversation {
     /** A message to the model. */
     record Told(String role, String text) {}
 
-    /** A tool that the model wanted to be called, and what has come of it. */
+    /** A tool call and its result. */
     record ToolView(String id, String name, String arguments, @Nullable String result) {}
 
     /** How many tokens calls have taken. */
@@ -300,7 +307,6 @@ final class Conversation {
       }
     }
 
-    /** Money. */
     record Cost(BigDecimal amount, String currency) {
       Cost plus(@Nullable Cost before) {
         return before != null && before.currency.equals(currency) ? new Cost(amount.add(before.amount), currency) : this;

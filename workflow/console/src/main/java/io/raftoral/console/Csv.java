@@ -14,9 +14,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
-/** Runs as lines of a table that spreadsheets open (RFC 4180). */
+/** Formats runs as CSV (RFC 4180). */
 final class Csv {
-  /** Without the mark at its beginning, spreadsheets take UTF-8 for an older encoding. */
+  /** The byte-order mark, without which spreadsheets assume a legacy encoding. */
   private static final String MARK = "\uFEFF";
 
   private static final List<String> COLUMNS =
@@ -26,13 +26,13 @@ final class Csv {
   private static final String VALUE_PREFIX = "values.";
 
   /**
-   * What a spreadsheet would not show as it is: a formula, which it would even carry out, and digits of which it would make another
-   * number, such as {@code 0815}, {@code 1E5} or a card's.
+   * Matches strings that a spreadsheet would evaluate as a formula or convert to a number, such as
+   * {@code 0815}, {@code 1E5} or a card number.
    */
   private static final Pattern TAKEN_FOR_MORE =
       Pattern.compile("[=+\\-@\\t\\r\\n].*|\\s+[=+\\-@].*|0\\d+|\\d{16,}|\\d+[eE]\\d+", Pattern.DOTALL);
 
-  /** Spreadsheets keep no more of a number. */
+  /** The numeric precision of spreadsheets. */
   private static final int MAX_DIGITS = 15;
 
   private final List<String> searchable;
@@ -85,7 +85,7 @@ final class Csv {
     return line(Stream.concat(fields, searchable.stream().map(name -> value(values.get(name))))).getBytes(StandardCharsets.UTF_8);
   }
 
-  /** Numbers stay such, so that they can be added up. */
+  /** Formats a JSON value, leaving numbers numeric so that they can be summed. */
   private static String value(@Nullable String json) {
     if (json == null) {
       return "";
@@ -94,7 +94,7 @@ final class Csv {
     return value.isString() || json.length() > MAX_DIGITS ? text(value.asString()) : json;
   }
 
-  /** A text that stays one: the apostrophe tells a spreadsheet so. */
+  /** Formats a string, with a leading apostrophe if a spreadsheet would otherwise interpret it. */
   static String text(@Nullable String value) {
     return value == null ? "" : TAKEN_FOR_MORE.matcher(value).matches() ? "'" + value : value;
   }

@@ -13,21 +13,20 @@ import java.util.Optional;
 import java.util.stream.Gatherers;
 
 /**
- * In which order a batch ends runs. One that ends gives its places in queues to those that wait, which would begin, and make an effect,
- * before the batch comes to them. So it goes in stages: runs that wait to begin; runs whose effect waits, which may have a place as runs;
- * and the rest. Those that wait go from the back of their line, since the front may begin at any time.
- *
- * @param stages the places in {@code workflows} at which a later stage begins
+ * The order in which a batch ends runs. Ending a run releases its queue permits, so waiting runs
+ * could execute side effects before the batch reaches them. The batch therefore has three stages:
+ * queued runs, runs whose side effect is queued, and all others. Each queue is processed from the
+ * back, because its front may be dispatched at any time.
+ * @param stages the indexes in {@code workflows} at which later stages start
  */
 record EndingOrder(List<String> workflows, List<Integer> stages) {
-  /** Runs that are described at a time. */
+  /** The number of concurrent describe requests. */
   private static final int AT_A_TIME = 16;
 
   /**
    * Orders workflows.
-   *
-   * @param workflows the eldest first, if that is known
-   * @param known the runs of those that need not be asked for
+   * @param workflows oldest first, if that is known
+   * @param known summaries that do not have to be fetched
    */
   static EndingOrder of(RaftoralClient client, List<String> workflows, Map<String, RunSummary> known) {
     Map<String, RunSummary> runs = new HashMap<>(known);
@@ -65,7 +64,7 @@ record EndingOrder(List<String> workflows, List<Integer> stages) {
     try {
       return client.queues().list().stream().anyMatch(queue -> queue.waiting() > 0);
     } catch (RefusedException ofAnOlderRelease) {
-      // There are no queues while such a node is a member. If the cluster refuses everything, the batch says so for each run.
+      // A cluster with an older member has no queues. The batch reports other refusals per run.
       return false;
     }
   }
@@ -74,12 +73,12 @@ record EndingOrder(List<String> workflows, List<Integer> stages) {
     try {
       return Optional.of(client.describe(workflow).summary());
     } catch (RefusedException unknown) {
-      // The batch says what is wrong with it.
+      // The batch reports the error when it reaches this run.
       return Optional.empty();
     }
   }
 
-  /** An activity does not say whether the run waits or its effect; the queue does. */
+  /** Whether a queue holds side effects or runs, which an activity does not show. */
   private static boolean effectsWait(RaftoralClient client, String name) {
     try {
       QueueDescription queue = client.queues().describe(name);
@@ -88,7 +87,7 @@ record EndingOrder(List<String> workflows, List<Integer> stages) {
       if (refused.code() != RefusedException.Code.UNKNOWN_WORKFLOW) {
         throw refused;
       }
-      // Only effects wait for a queue that is not there.
+      // Only side effects can wait for a queue that does not exist.
       return true;
     }
   }

@@ -29,9 +29,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells pages what changes, as server-sent events. What all of them want is asked for once a
- * second, however many are open. A page that reads slowly gets the newest state when it is ready,
- * and nothing is kept for it.
+ * Streams changes to browsers as server-sent events. Shared data is fetched once per second for all
+ * subscribers. A slow subscriber gets the latest state when it is ready, and nothing is buffered
+ * for it.
  */
 final class EventRoutes {
   private static final int MAX_STREAMS = 64;
@@ -40,16 +40,13 @@ final class EventRoutes {
       List.of("cluster", "statistics", "activity", "batches");
   private static final long TICK_MS = 500;
 
-  /** How long nothing may be sent: then both sides know that the other one is there. */
+  /** The keep-alive interval. */
   private static final long SILENCE_NS = Duration.ofSeconds(5).toNanos();
 
-  /**
-   * A run whose description takes long, since its values are large, is asked for less often: so
-   * much of the time at most.
-   */
+  /** A run's polling interval is at least this multiple of the time that describing it takes. */
   private static final int SHARE_OF_TIME = 20;
 
-  /** How often it is looked whether a run that is over, or unknown, has begun anew. */
+  /** How often a finished or unknown workflow is checked for a new run. */
   private static final long OVER_NS = Duration.ofSeconds(5).toNanos();
 
   private final RaftoralClient client;
@@ -103,9 +100,9 @@ final class EventRoutes {
 
   private record RunChange(RunView run, List<DoingView> doing) {}
 
-  /** What one page hears. */
+  /** One subscriber's event stream. */
   private final class Stream {
-    /** Seconds that a page has missed for longer are in the hour that it can ask for. */
+    /** The maximum backlog of activity. A subscriber can fetch older data separately. */
     static final int MAX_MISSED_SECONDS = 30;
 
     private final HttpAnswer.Sink sink;
@@ -124,7 +121,7 @@ final class EventRoutes {
       this.runs = runs.stream().map(Watched::new).toList();
     }
 
-    /** Until the page is gone. */
+    /** Sends events until the subscriber disconnects. */
     void run() throws IOException {
       // A topic may have nothing to send, and the page counts as connected only once it has
       // received something.
@@ -169,7 +166,7 @@ final class EventRoutes {
       }
     }
 
-    /** Each second once, when it is over. */
+    /** Sends the activity of each completed second once. */
     private void activity() throws IOException {
       List<byte[]> news = new ArrayList<>();
       guarded(
@@ -194,7 +191,7 @@ final class EventRoutes {
       }
     }
 
-    /** Sends what is new of a topic, or that it cannot be served at present, once. */
+    /** Sends a topic's changes, or a single error event while it is unavailable. */
     private void guarded(String topic, Supplier<List<byte[]>> view) throws IOException {
       try {
         for (byte[] json : view.get()) {
@@ -228,7 +225,7 @@ final class EventRoutes {
     }
   }
 
-  /** A run that a page looks at. */
+  /** A run that a subscriber watches. */
   private final class Watched {
     final String id;
     private long dueNs = System.nanoTime();

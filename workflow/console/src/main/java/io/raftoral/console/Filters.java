@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which runs a request means: the parameters of a list, or the filter of a batch.
+ * The run filter of a list request or a batch.
  *
  * @param status only these; null or empty for all
  */
@@ -53,7 +53,7 @@ record Filters(
       List.of(
           "type", "status", "idPrefix", "text", "failure", "startedFrom", "startedBefore", "endedFrom", "endedBefore", "parent", "stuckSeconds", "diverged", "newest", "where", "release", "changed", "unchanged");
 
-  /** Orders by the words that the interface has for them. */
+  /** The sort orders, by their API names. */
   private static final Map<String, Order> ORDERS = orders();
 
   private static Map<String, Order> orders() {
@@ -95,7 +95,7 @@ record Filters(
     return Objects.requireNonNull(ORDERS.get(call.word("sort", List.copyOf(ORDERS.keySet()), "-started")));
   }
 
-  /** The first page of what is meant. */
+  /** Returns the search for the first page. */
   RunSearch search(int pageSize) {
     RunFilter filter =
         new RunFilter(type, null, pageSize, "")
@@ -129,7 +129,7 @@ record Filters(
         .withParent(Objects.requireNonNullElse(parent, ""));
   }
 
-  /** The same for workflows as they stand now. */
+  /** Returns a copy that matches only the latest run of each workflow. */
   Filters withNewest() {
     return new Filters(
         type, status, idPrefix, text, failure, startedFrom, startedBefore, endedFrom, endedBefore, parent, stuckSeconds, diverged, true, where, release,
@@ -143,7 +143,10 @@ record Filters(
         : Stream.concat(given.stream(), Stream.of(RunSearch.RELEASE + "=" + Json.MAPPER.writeValueAsString(release))).toList();
   }
 
-  /** A condition as people write it, {@code cents>=1000}; what is no JSON is a text. */
+  /**
+   * Parses a condition such as {@code cents>=1000}. A value that is not JSON is treated as a
+   * string.
+   */
   private static VariableCondition condition(String text) {
     Matcher parts = CONDITION.matcher(text);
     if (!parts.matches()) {
@@ -157,7 +160,7 @@ record Filters(
         parts.group(1).strip(), comparison, Json.isJson(value) ? value : Json.MAPPER.writeValueAsString(value));
   }
 
-  /** The same as options of {@code workflow list}. */
+  /** Appends the equivalent options of {@code workflow list}. */
   Shell options(Shell command) {
     if (type != null) {
       command.option("type", type);

@@ -25,14 +25,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A run's journal, and what can be read out of it. Journals are read in pages, so one of any length
- * costs little memory.
+ * The routes for a run's journal and the views derived from it. Journals are read in pages to bound
+ * memory use.
  */
 final class JournalRoutes {
-  /** How many runs before one are looked at for its beginning. */
+  /** How many restarts are followed to find the original start time. */
   private static final int MAX_RESTARTS = 10;
 
-  /** Stands in a token before the last position that was told of a page. */
+  /** In a page token, precedes the last position that was returned from a partial page. */
   private static final char TOLD = '~';
 
   private final RaftoralClient client;
@@ -71,7 +71,7 @@ final class JournalRoutes {
               call.number("limit", 1, HistoryPage.MAX_PAGE_SIZE, HistoryPage.MAX_PAGE_SIZE),
               values));
     }
-    // Asked for now, so that a run which does not exist is a problem and not an empty stream.
+    // Fetched eagerly, so that an unknown run causes an error instead of an empty stream.
     HistoryDetails first = fullPage(id, beginning);
     return new HttpAnswer(
         200,
@@ -95,8 +95,8 @@ final class JournalRoutes {
   }
 
   /**
-   * A page of so many positions at most. Nodes of release 0.2.0 and older give whole pages all the
-   * same: the token of a part of one names the last position that was told.
+   * Returns at most {@code limit} entries. Release 0.2.0 and older ignore the limit, so the token
+   * of a partial page includes the last position returned.
    */
   private JournalView page(String id, String token, int limit, Values values) {
     int told = token.indexOf(TOLD);
@@ -174,8 +174,8 @@ final class JournalRoutes {
   }
 
   /**
-   * When the first step of a journal began: with the run, or with an earlier one, of which a
-   * restart has kept it.
+   * Returns when the journal's first step started, which is in an earlier run if a restart has kept
+   * that step.
    */
   private Instant begun(RunDescription run, @Nullable HistoryEntry first) {
     RunDescription of = run;
@@ -249,7 +249,7 @@ final class JournalRoutes {
   /** Part of a run's journal. */
   record JournalView(List<EntryView> entries, @Nullable String nextPageToken) {
 
-    /** One position. */
+    /** A journal entry. */
     record EntryView(
         String branch,
         long position,
@@ -261,7 +261,6 @@ final class JournalRoutes {
         @Nullable String key,
         @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Payload input,
         @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String worker) {
-      /** A position as the client says it. */
       static EntryView of(HistoryEntry entry, HistoryDetails details, Values values) {
         return new EntryView(
             entry.branch(),
@@ -277,7 +276,6 @@ final class JournalRoutes {
       }
     }
 
-    /** A page as the client says it. */
     static JournalView of(HistoryPage page, HistoryDetails details, Values values) {
       return new JournalView(
           page.entries().stream().map(entry -> EntryView.of(entry, details, values)).toList(),
@@ -285,12 +283,11 @@ final class JournalRoutes {
     }
   }
 
-  /** A replicated variable, and what it was before. */
+  /** A replicated variable and its history. */
   record VariableView(String name, Payload value, List<Change> changes, boolean more) {
 
     /** One assignment. */
     record Change(long position, String branch, Instant time, String kind, Payload value) {
-      /** An assignment as the journal has it. */
       static Change of(HistoryEntry entry, Values values) {
         return new Change(
             entry.position(),

@@ -5,8 +5,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A view that all open pages share: it is asked for anew once in a while, however many they are. One that takes long is asked for
- * less often, so that it takes a twentieth of the time at most.
+ * Caches a view that all subscribers share. An expensive view is refreshed less often, so that
+ * computing it takes at most 5% of the time.
  */
 final class Memo<T> {
   private static final int SHARE_OF_TIME = 20;
@@ -21,7 +21,7 @@ final class Memo<T> {
     maxAgeNs = maxAge.toNanos();
   }
 
-  /** The view; those who come while it is made wait for it. */
+  /** Returns the view. Concurrent callers wait for a refresh in progress. */
   synchronized T get() {
     T known = value;
     if (known == null || System.nanoTime() - dueNs >= 0) {

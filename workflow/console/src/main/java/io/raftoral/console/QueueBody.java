@@ -4,7 +4,7 @@ import io.raftoral.console.web.Problem.ProblemException;
 import io.raftoral.workflow.QueueEntry;
 import org.jspecify.annotations.Nullable;
 
-/** Where runs wait for their turn, as requests say it. */
+/** The queue settings in a request body. */
 record QueueBody(@Nullable String name, @Nullable String key, @Nullable Integer priority, @Nullable String deduplicationKey) {
   static @Nullable QueueBody of(@Nullable QueueEntry entry) {
     return entry == null
@@ -16,7 +16,7 @@ record QueueBody(@Nullable String name, @Nullable String key, @Nullable Integer 
             entry.deduplicationKey().isEmpty() ? null : entry.deduplicationKey());
   }
 
-  /** Adds what the same command has to say to {@code shell}. */
+  /** Returns the queue entry, and appends the equivalent options to {@code shell}. */
   QueueEntry entry(Shell shell) {
     if (name == null) {
       throw ProblemException.badRequest("the body needs \"queue.name\"");

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Queues, and what can be done to them. */
+/** The routes for queues. */
 final class QueueRoutes {
   private final RaftoralClient client;
 
@@ -38,7 +38,7 @@ final class QueueRoutes {
         change("/purge", "purge", (queues, name, call) -> queues.purge(name, call.idempotencyKey())));
   }
 
-  /** Something that people do to a queue. */
+  /** An operator action on a queue. */
   private interface Change {
     void make(Queues queues, String name, Call call);
   }
@@ -55,7 +55,7 @@ final class QueueRoutes {
         }).with("revision");
   }
 
-  /** Those of the caller, who may want to change only what he has seen. */
+  /** Returns the queue API, conditional on the caller's expected revision if there is one. */
   private Queues queues(Call call) {
     String revision = call.text("revision");
     return revision == null ? client.queues() : client.queues().ifUnchanged(revision);
@@ -66,7 +66,7 @@ final class QueueRoutes {
     return revision == null ? Shell.command(command) : Shell.command(command).option("revision", revision);
   }
 
-  /** What is left out is as in a queue of which nothing is said. */
+  /** The requested limits. Omitted ones get their defaults. */
   private record Limits(
       @Nullable Integer running,
       @Nullable Integer runningPerKey,
@@ -110,7 +110,6 @@ final class QueueRoutes {
 
   // ------------------------------------------------------------------------------------- what answers hold
 
-  /** A queue. */
   record QueueView(
       String queue,
       LimitsView limits,
@@ -129,24 +128,25 @@ final class QueueRoutes {
     /** All queues. */
     record All(List<QueueView> queues) {}
 
-    /** What it allows. */
     record LimitsView(int running, int runningPerKey, int rate, long periodMs, int burst, long waiting, long keptForMs, long longSleepMs) {}
 
-    /** Who has one of its places. */
+    /** A permit holder. */
     record PlaceView(String workflow, long run, String effect, String key, Instant since) {
       static PlaceView of(QueuePlace place) {
         return new PlaceView(place.workflowId(), place.run(), place.effect(), place.key(), place.since());
       }
     }
 
-    /** Who waits for one. */
+    /** A run or side effect that waits for a permit. */
     record WaitView(String workflow, long run, String effect, String key, int priority, Instant since) {
       static WaitView of(QueueWait wait) {
         return new WaitView(wait.workflowId(), wait.run(), wait.effect(), wait.key(), wait.priority(), wait.since());
       }
     }
 
-    /** A queue as the client says it, with those that have its places and wait for them if it is shown alone. */
+    /**
+     * Converts a description. Permit holders and waiters are included only if {@code alone} is set.
+     */
     static QueueView of(QueueDescription queue, boolean alone) {
       QueueLimits limits = queue.limits();
       return new QueueView(

@@ -33,7 +33,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Runs: finding them, and what one of them is and does. */
+/** The routes that search and describe runs. */
 final class RunRoutes {
   private static final int MAX_WAIT_SECONDS = 60;
   private static final int MAX_ERROR_CHARS = 500;
@@ -92,8 +92,8 @@ final class RunRoutes {
   }
 
   /**
-   * Whoever wants all of them gets them in large pages, unless runs are looked at one by one: then
-   * each is told as it is found.
+   * Returns the default page size. Exports use large pages, unless runs must be examined
+   * individually and are streamed as they are found.
    */
   private static int defaultLimit(Call call, Filters filters) {
     boolean all = call.accepts("text/csv") || call.wantsLines();
@@ -102,13 +102,15 @@ final class RunRoutes {
         : 100;
   }
 
-  /** A type may have a searchable value of its own that is called so. */
+  /**
+   * Parses the grouping. A type's searchable value may have the same name as a built-in grouping.
+   */
   private String groupBy(Call call) {
     String by = Objects.requireNonNullElse(call.text("groupBy"), "");
     return by.equals("release") && !searchable(null).contains(by) ? RunSearch.RELEASE : by;
   }
 
-  /** What runs of a type are found by, or those of all types if it is null. */
+  /** Returns the searchable values of a type, or of all types if it is null. */
   private List<String> searchable(@Nullable String type) {
     return client.types().stream()
         .filter(each -> type == null || type.equals(each.name()))
@@ -117,7 +119,7 @@ final class RunRoutes {
         .toList();
   }
 
-  /** All that match from a page on, a line for each, as they are found. */
+  /** Streams all matches from the given page on, one per line. */
   private HttpAnswer lines(
       RunMatches first,
       RunSearch search,
@@ -158,7 +160,7 @@ final class RunRoutes {
     return Json.ok(RunDetail.of(description(client, call), Values.of(call)));
   }
 
-  /** The run that a call is about: the newest of its id, or one of those before. */
+  /** Describes the requested run, which defaults to the workflow's latest. */
   static RunDescription description(RaftoralClient client, Call call) {
     String id = call.path("id");
     long run = call.number("run", 1L, Long.MAX_VALUE, 0);
@@ -175,7 +177,7 @@ final class RunRoutes {
     String id = call.path("id");
     RunMatches page = ofId(id);
     if (page.matches().isEmpty()) {
-      // Says what is wrong, if there is no run of this id.
+      // Throws the appropriate error if the ID is unknown.
       var _ = client.describe(id);
     }
     return Json.ok(RunsView.of(page, Shell.command("workflow list").option("id", id).about()));
@@ -188,7 +190,7 @@ final class RunRoutes {
       return running(id);
     }
     try {
-      // If it has ended, the time is that of the request.
+      // For a finished run, this timeout only bounds the request.
       String result =
           client.handle(id).result(Duration.ofSeconds(seconds == 0 ? MAX_WAIT_SECONDS : seconds));
       return Json.ok(new ResultView(id, RunStatus.COMPLETED, Values.of(call).show(result), null));
@@ -228,7 +230,6 @@ final class RunRoutes {
       @Nullable String error,
       @JsonRawValue @Nullable String values) {
 
-    /** A run as the client says it. */
     static RunView of(RunDescription run) {
       String type = run.failureType();
       String message = run.failureMessage();
@@ -237,12 +238,10 @@ final class RunRoutes {
       return of(run.summary(), run.parent(), error, null);
     }
 
-    /** A run that was found. */
     static RunView of(RunMatches.Match found) {
       return of(found.run(), found.parent(), found.failure(), object(found.values()));
     }
 
-    /** A run, and the id of the one that has started it. */
     private static RunView of(
         RunSummary run, String parent, String error, @Nullable String values) {
       return new RunView(
@@ -270,12 +269,11 @@ final class RunRoutes {
 
   /**
    * A page of runs.
-   *
-   * @param total how many match in all, null if that is not known
-   * @param examined how many were looked at for this page
-   * @param failures how many of all that match ended with each error
-   * @param groups the same by what was asked for
-   * @param command the same list as a command, as far as it has the conditions
+   * @param total the number of matches; null if unknown
+   * @param examined the runs examined for this page
+   * @param failures the number of matches per error
+   * @param groups the number of matches per requested group
+   * @param command the closest equivalent CLI command
    */
   record RunsView(
       List<RunView> runs,
@@ -289,12 +287,11 @@ final class RunRoutes {
       boolean groupsTruncated,
       String command) {
 
-    /** Runs that have something in common. */
+    /** The statistics of one group of runs. */
     record GroupView(String value, long runs, long open, long failed, @Nullable Long tookMs) {}
 
     /** The index of runs on the node that has answered. */
     record IndexView(boolean ready, long indexed, long omitted, @Nullable Instant completeSince) {
-      /** An index as the client says it. */
       static IndexView of(RunMatches.IndexState index) {
         return new IndexView(
             index.complete() || index.omitted() > 0,
@@ -304,12 +301,11 @@ final class RunRoutes {
       }
     }
 
-    /** JSON of a text as the text. */
+    /** Unquotes a JSON string. */
     private static String shown(String value) {
       return value.startsWith("\"") ? Json.MAPPER.readTree(value).asString() : value;
     }
 
-    /** A page as the client says it. */
     static RunsView of(RunMatches page, String command) {
       return new RunsView(
           page.matches().stream().map(RunView::of).toList(),
@@ -355,13 +351,12 @@ final class RunRoutes {
     /** A replicated variable. */
     record VariableValue(String name, Payload value) {}
 
-    /** What somebody has done to it. */
+    /** An operator action on the run. */
     record Done(Instant at, String kind, String about, String by) {}
 
-    /** A node on which the run's code did something else than was recorded. */
+    /** A divergence of one node's replica. */
     record Divergence(String node, Instant at, String message) {}
 
-    /** A run as the client describes it. */
     static RunDetail of(RunDescription run, Values values) {
       return new RunDetail(
           RunView.of(run),
@@ -403,7 +398,6 @@ final class RunRoutes {
       @Nullable Instant reportedAt,
       @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Payload reported) {
 
-    /** An activity as the client says it. */
     static DoingView of(RunActivity activity) {
       boolean waits = activity.kind().equals("retry");
       return new DoingView(
@@ -431,7 +425,6 @@ final class RunRoutes {
       return type == null ? null : new FailureView(type, run.failureMessage(), run.failureTrace());
     }
 
-    /** What a client hears that has waited for the result. */
     static FailureView of(WorkflowFailedException failed) {
       StringWriter trace = new StringWriter();
       if (failed.getCause() instanceof RecordedException recorded) {
@@ -444,7 +437,7 @@ final class RunRoutes {
     }
   }
 
-  /** What has become of a run, if anything. */
+  /** A run's status, and its result or failure. */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   record ResultView(
       String workflow, RunStatus status, @Nullable Payload result, @Nullable FailureView failure) {}

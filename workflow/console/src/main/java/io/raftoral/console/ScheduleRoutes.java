@@ -25,11 +25,11 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
-/** Schedules, and what can be done to them. */
+/** The routes for schedules. */
 final class ScheduleRoutes {
   private static final int MAX_UPCOMING = 100;
 
-  /** As many as a backfill may start. */
+  /** The maximum number of runs in a backfill. */
   private static final int MAX_BACKFILL = 1000;
 
   private final RaftoralClient client;
@@ -62,7 +62,7 @@ final class ScheduleRoutes {
         }).with("revision");
   }
 
-  /** Those of the caller, who may want to change only what he has seen. */
+  /** Returns the schedule API, conditional on the caller's expected revision if there is one. */
   private Schedules schedules(Call call) {
     String revision = call.text("revision");
     return revision == null ? client.schedules() : client.schedules().ifUnchanged(revision);
@@ -175,7 +175,6 @@ final class ScheduleRoutes {
 
   // ------------------------------------------------------------------------------------- what answers hold
 
-  /** A schedule. */
   record ScheduleView(
       String schedule,
       String type,
@@ -202,7 +201,7 @@ final class ScheduleRoutes {
     record All(List<ScheduleView> schedules) {}
 
     /**
-     * A schedule as the client says it.
+     * Converts a description.
      *
      * @param values null to leave its input out
      */

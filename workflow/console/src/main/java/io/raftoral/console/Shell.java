@@ -3,11 +3,13 @@ package io.raftoral.console;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** What the interface did as a {@code raftoral} command for a POSIX shell, whatever characters ids and values have. */
+/**
+ * Builds the {@code raftoral} command that is equivalent to an API call, quoted for a POSIX shell.
+ */
 final class Shell {
   private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9_@%+=:,./-]+");
 
-  /** A shell takes no argument of more than 128 KiB, and a tenth of that is unreadable already. */
+  /** Well below the system's limit of 128 KiB per argument, because longer ones are unreadable. */
   private static final int MAX_ARGUMENT_CHARS = 10_000;
 
   private final StringBuilder command;
@@ -22,7 +24,7 @@ final class Shell {
     return new Shell(words);
   }
 
-  /** Options come first, so that ids may begin like one. */
+  /** Adds an option. Options precede the IDs, which may start with a dash. */
   Shell option(String name, String value) {
     command.append(" --").append(name).append('=').append(quote(value));
     return this;
@@ -39,12 +41,12 @@ final class Shell {
     if (value.length() <= MAX_ARGUMENT_CHARS || !input.isEmpty()) {
       return option(name, value);
     }
-    // No line of JSON can be this word.
+    // No line of valid JSON can equal the delimiter.
     input = " <<'EOF'\n" + value + "\nEOF";
     return option(name, "-");
   }
 
-  /** What the command is about. */
+  /** Appends the positional arguments, and returns the command. */
   String about(String... subjects) {
     if (List.of(subjects).stream().anyMatch(subject -> subject.startsWith("-"))) {
       command.append(" --");
@@ -55,7 +57,7 @@ final class Shell {
     return command + input;
   }
 
-  /** A text as one word. */
+  /** Quotes a string as one shell word. */
   static String quote(String text) {
     return PLAIN.matcher(text).matches() ? text : "'" + text.replace("'", "'\\''") + "'";
   }

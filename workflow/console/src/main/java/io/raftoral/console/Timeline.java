@@ -17,11 +17,11 @@ import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes bars of a journal, whose entries say when something ended. A branch does one thing after
- * the other, so what ended began when the entry before it was made.
+ * Converts a journal to timeline bars. Entries record only end times, but a branch is sequential,
+ * so each operation started at the previous entry.
  *
- * <p>Holds a bounded number of bars, however long the journal is: those that failed, are open, or
- * took longest.
+ * <p>The number of bars is bounded. Failed, open and long operations are kept in preference to
+ * others.
  */
 public final class Timeline {
   private static final int DETAIL_CHARS = 200;
@@ -46,27 +46,27 @@ public final class Timeline {
   private final PriorityQueue<Bar> bars = new PriorityQueue<>(INTEREST);
   private int total;
 
-  /** Where each branch is that has not ended. */
+  /** The state of each open branch. */
   private final Map<String, BranchState> branches = new HashMap<>();
 
-  /** When forked branches began that have not ended. */
+  /** The start time of each open forked branch. */
   private final Map<String, Instant> forked = new LinkedHashMap<>();
 
-  /** Children that have not ended, with where they were started. */
+  /** The start entry of each open child. */
   private final Map<String, HistoryEntry> children = new LinkedHashMap<>();
 
-  /** What is known of a branch between two entries. */
+  /** The parsing state of one branch. */
   private static final class BranchState {
     /** When it made its last entry. */
     Instant last;
 
-    /** A timer that runs. */
+    /** The pending timer. */
     @Nullable HistoryEntry timer;
 
     /** Attempts of one effect, of which all have failed so far. */
     final List<Bar> attempts = new ArrayList<>();
 
-    /** Pauses since the last of them: part of the effect if another attempt follows. */
+    /** The waits since the last attempt, which count as backoff if another attempt follows. */
     final List<Bar> pauses = new ArrayList<>();
 
     /** The branches of its latest fork. */
@@ -78,12 +78,11 @@ public final class Timeline {
   }
 
   /**
-   * An empty time line.
-   *
-   * @param begun when the run began, or the one whose steps it has kept
-   * @param now where it ends if the run has not
-   * @param limit the most bars
-   * @param find what the names of the bars have in them, whatever its case; empty for all bars
+   * Creates an empty timeline.
+   * @param begun the start of the run, or of the run that it was restarted from
+   * @param now the end of the timeline if the run is open
+   * @param limit the maximum number of bars
+   * @param find a case-insensitive substring of bar names; empty for all
    */
   public Timeline(RunSummary run, Instant begun, Instant now, int limit, String find) {
     this.run = run;
@@ -102,7 +101,7 @@ public final class Timeline {
       case "effect" -> effect(branch, entry);
       case "timer-set" -> branch.timer = entry;
       case "timer-fired" -> timer(branch, entry);
-      // Effects with a time-out look at the clock between their attempts.
+      // Side effects with a timeout read the clock between attempts.
       case "now", "intent" -> {}
       default -> {
         endEffect(branch);
@@ -135,8 +134,8 @@ public final class Timeline {
   }
 
   /**
-   * When the branch began what has ended with an entry. What a restart has kept is older than the
-   * run, and the time between is nobody's.
+   * Returns when an entry's operation started. The gap between entries kept by a restart and the
+   * new run belongs to no operation.
    */
   private Instant since(BranchState branch, HistoryEntry entry) {
     boolean isFirst =
@@ -285,7 +284,7 @@ public final class Timeline {
         entry.input().isEmpty() ? null : Values.cut(entry.input(), INPUT_CHARS));
   }
 
-  /** A value is JSON, and a failure its trace. */
+  /** Distinguishes a value, which is JSON, from a failure, which is a stack trace. */
   private static State state(HistoryEntry entry) {
     return Json.isJson(entry.value()) ? State.DONE : State.FAILED;
   }
@@ -369,7 +368,7 @@ public final class Timeline {
   }
 
   /**
-   * What a run did when.
+   * A run's timeline.
    *
    * @param total how many bars there are, of which some may have been left out
    */
@@ -392,30 +391,26 @@ public final class Timeline {
     /** Something else that took time. */
     OTHER;
 
-    /** As the interface has it. */
+    /** Returns the name in the API. */
     @JsonValue
     public String word() {
       return name().toLowerCase(Locale.ROOT);
     }
   }
 
-  /** How it ended. */
+  /** The outcome of a bar's operation. */
   enum State {
-    /** As it should. */
     DONE,
-    /** With a failure. */
     FAILED,
-    /** It has not. */
     OPEN;
 
-    /** As the interface has it. */
+    /** Returns the name in the API. */
     @JsonValue
     public String word() {
       return name().toLowerCase(Locale.ROOT);
     }
   }
 
-  /** A bar. */
   record Bar(
       Kind kind,
       String name,

@@ -7,16 +7,15 @@ import io.raftoral.workflow.payload.Envelopes;
 import tools.jackson.databind.util.RawValue;
 
 /**
- * How a client wants the values of workflows.
- *
- * @param asText whether as text in place of JSON, since not every language keeps the digits of
- *     every number
- * @param chars how much of each text
+ * How workflow values are rendered in a response.
+ * @param asText whether to send JSON as a string, because some languages lose numeric precision
+ * when parsing
+ * @param chars the maximum length of each string
  */
 public record Values(boolean asText, int chars) {
   private static final int MOST = 2_000_000;
 
-  /** For answers that are values. */
+  /** Renders values as JSON. */
   public static final Values AS_JSON = new Values(false, MOST);
 
   /** For values that a program processes, and which are therefore never truncated. */
@@ -24,14 +23,14 @@ public record Values(boolean asText, int chars) {
     return new Values(call.hasTextValues(), Integer.MAX_VALUE);
   }
 
-  /** As the request says. */
+  /** Reads the settings from a request. */
   public static Values of(Call call) {
     return new Values(call.hasTextValues(), call.number("valueChars", 0, MOST, MOST));
   }
 
   /**
-   * A value, spelled as it was stored; a text if it is no JSON, such as the trace of a failure, or
-   * if it is encrypted.
+   * Renders a value exactly as stored. Anything that is not JSON, such as a stack trace or an
+   * encrypted value, becomes a string.
    */
   public Payload show(String value) {
     String stored = Envelopes.NONE.show(value);
@@ -46,7 +45,7 @@ public record Values(boolean asText, int chars) {
     return new Payload(asText ? new Payload.ValueText(json, json.length()) : new RawValue(json));
   }
 
-  /** The beginning of a text, without half a character at its end. */
+  /** Truncates a string without splitting a surrogate pair. */
   static String cut(String text, int chars) {
     if (text.length() <= chars) {
       return text;
@@ -56,9 +55,8 @@ public record Values(boolean asText, int chars) {
   }
 
   /**
-   * A value of a workflow in an answer, as {@link Values} has made it.
-   *
-   * @param shown what is written for it
+   * A rendered workflow value.
+   * @param shown the object to serialize
    */
   record Payload(@JsonValue Object shown) {
 

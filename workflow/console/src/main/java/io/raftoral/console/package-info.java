@@ -1,12 +1,11 @@
 /**
- * The console: a page for people and an HTTP interface for programs, served by a node or beside a
- * cluster. Everything that it shows and does goes through {@link
- * io.raftoral.workflow.RaftoralClient}. {@code openapi.yaml} describes the interface, and {@code
- * docs/console.md} how to use it.
+ * The web console and HTTP API, served by a node or standalone. All access to the cluster goes
+ * through {@link io.raftoral.workflow.RaftoralClient}. See {@code openapi.yaml} and {@code
+ * docs/console.md}.
  *
- * <p>{@code web} knows requests, answers and who may; this package joins them with the client. What
- * answers hold are records with the names of {@code openapi.yaml}, beside the routes that give
- * them.
+ * <p>The {@code web} package handles routing and authorization, and this package implements the
+ * routes. Response bodies are records, which are named as in {@code openapi.yaml} and declared next
+ * to their routes.
  */
 @ApiStatus.Internal
 @NullMarked

@@ -14,8 +14,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parameters of a method as one JSON: nothing for none, the value for one, an array for several. With one parameter
- * that is the same input that a plain workflow has.
+ * Encodes a method's arguments as one JSON value: null for none, the value for one, and an array
+ * for several. A single argument is encoded like the input of a plain workflow.
  */
 final class Arguments {
   private final Method method;
@@ -24,7 +24,7 @@ final class Arguments {
   /**
    * The parameters of a method.
    *
-   * @param in the workflow class, which may say more of their types than the superclass that declares the method
+   * @param in the workflow class, against which the type variables of an inherited method are resolved
    */
   Arguments(Class<?> in, Method method) {
     this.method = method;
@@ -47,9 +47,8 @@ final class Arguments {
   }
 
   /**
-   * Checks what a caller passes.
-   *
-   * @throws ConfigurationException saying what the method takes, if it takes something else
+   * Validates a caller's arguments.
+   * @throws ConfigurationException if they do not match the method's parameters
    */
   void check(@Nullable Object... given) {
     Class<?>[] parameters = method.getParameterTypes();
@@ -76,7 +75,7 @@ final class Arguments {
             .collect(Collectors.joining(", ", "(", ")"));
   }
 
-  /** The input that stands for {@code given}, of type {@link #inputType}. */
+  /** Packs arguments into an input of type {@link #inputType}. */
   @Nullable Object encode(@Nullable Object... given) {
     check(given);
     return switch (types.length) {
@@ -86,7 +85,7 @@ final class Arguments {
     };
   }
 
-  /** What the method is called with, given its input. */
+  /** Unpacks an input into the method's arguments. */
   @Nullable Object[] decode(@Nullable Object input) {
     return switch (types.length) {
       case 0 -> new Object[0];

@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** What clients do with workflow classes, on top of the plain client. */
+/** Implements client calls for annotated workflow classes on top of the plain client. */
 public final class Calls implements AnnotatedClasses {
   /** For the service loader. */
   public Calls() {}
@@ -43,8 +43,7 @@ public final class Calls implements AnnotatedClasses {
   }
 
   /**
-   * What the lint says of a workflow's code, in whichever style it is written: for tests in which
-   * it has done something else on one node than on another.
+   * Returns the lint findings of an annotated or plain workflow, to explain a divergence in a test.
    */
   public static List<String> suspects(WorkflowType<?, ?> type) {
     return type.code() instanceof Registration.Code code
@@ -144,7 +143,7 @@ public final class Calls implements AnnotatedClasses {
     return client.start(start.type(), id, start.input());
   }
 
-  /** A run whose result the compiler knows. */
+  /** A handle whose result type is inferred from a method reference. */
   private record Typed<W, R extends @Nullable Object>(
       RaftoralClient client, WorkflowClass workflow, WorkflowHandle<?> plain)
       implements TypedRun<W, R>, ForwardingHandle<R>, RunCalls<W> {
@@ -154,7 +153,7 @@ public final class Calls implements AnnotatedClasses {
     }
   }
 
-  /** A run whose result the caller knows. */
+  /** A handle whose result type the caller supplies. */
   private record Run<W>(RaftoralClient client, WorkflowClass workflow, WorkflowHandle<?> plain)
       implements WorkflowRun<W>, RunCalls<W> {
     @Override

@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/** As much of a class file as {@link Wrappers} reads: its constants, and the instructions of a method. */
+/** A minimal class file parser for {@link Wrappers}: the constant pool and method bytecode. */
 final class ClassBytes {
   private static final int CONSTANTS = 8;
   private static final int STATIC = 0x0008;
@@ -29,7 +29,7 @@ final class ClassBytes {
             default -> 5;
           };
       if (tag == 5 || tag == 6) {
-        i++; // Numbers of 64 bits have two places.
+        i++; // Longs and doubles take two constant pool slots.
       }
     }
     end = at;
@@ -66,7 +66,7 @@ final class ClassBytes {
     return null;
   }
 
-  /** What a constant of a method stands for. */
+  /** Resolves a method reference in the constant pool. */
   Wrappers.Call call(int constant) {
     int at = constants[constant];
     int named = constants[unsigned(at + 3)];

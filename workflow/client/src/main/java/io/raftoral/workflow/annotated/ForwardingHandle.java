@@ -8,12 +8,11 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A handle that asks another one.
- *
- * @param <O> what is known of the result
+ * A handle that delegates to an untyped one.
+ * @param <O> the result type
  */
 public interface ForwardingHandle<O extends @Nullable Object> extends WorkflowHandle<O> {
-  /** The handle that is asked. Its run has a result of type {@code O}. */
+  /** Returns the delegate, whose run has a result of type {@code O}. */
   WorkflowHandle<?> plain();
 
   @Override

@@ -4,7 +4,7 @@ import io.raftoral.workflow.weave.Effects;
 import java.lang.reflect.InvocationTargetException;
 import org.jspecify.annotations.Nullable;
 
-/** Calls by reflection whose own wrapping is no part of what went wrong. */
+/** Makes reflective calls, and unwraps the exceptions that they throw. */
 final class Invocation {
   private Invocation() {}
 
@@ -27,7 +27,7 @@ final class Invocation {
     }
   }
 
-  /** Calls where no checked exception may be thrown: one is thrown all the same, as the method itself would. */
+  /** Like {@link #call}, but throws checked exceptions without declaring them. */
   static <T extends @Nullable Object> T callQuietly(Reflective<T> call) {
     try {
       return call(call);
@@ -36,7 +36,7 @@ final class Invocation {
     }
   }
 
-  @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // the compiler is to believe that it is unchecked
+  @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // hides a checked exception from the compiler
   private static <E extends Exception> E sneaked(Exception e) throws E {
     throw (E) e;
   }

@@ -19,8 +19,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What clients need of a workflow class, by reflection: Java 21 has nothing that reads class files.
- * The nodes have checked the class, so only a missing entry method is a problem here.
+ * Reads a workflow class's shape by reflection, for clients on Java 21, which has no class file
+ * API. The nodes validate the class, so only a missing entry method is reported here.
  */
 final class LoadedShape {
   private final Class<?> type;
@@ -91,7 +91,7 @@ final class LoadedShape {
             .anyMatch(each -> serves(method, each));
   }
 
-  /** Whether a method says if a side effect has happened, or what its key is. */
+  /** Whether a method is a side effect's verifier or key method. */
   private static boolean serves(Method method, Method effect) {
     SideEffect annotation = effect.getAnnotation(SideEffect.class);
     return annotation != null

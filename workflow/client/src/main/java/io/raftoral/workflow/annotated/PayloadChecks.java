@@ -18,9 +18,7 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Sends a value of every type that a workflow class puts into its journal through JSON and back.
- */
+/** Checks that every payload type of a workflow class survives a JSON round trip. */
 final class PayloadChecks {
   private static final Logger LOG = LoggerFactory.getLogger(PayloadChecks.class);
 
@@ -86,8 +84,8 @@ final class PayloadChecks {
   }
 
   /**
-   * The type itself, then what it consists of: a part of which no value can be made is null in the
-   * whole.
+   * Checks a type and then each component, because a sample has null for components that cannot be
+   * created.
    */
   private void check(String what, Type type) {
     if (type == void.class || !seen.add(type)) {
@@ -102,7 +100,7 @@ final class PayloadChecks {
               + ": "
               + problem;
       if (FIRST.roundTrip(type).isEmpty()) {
-        // A service that ran with an older release starts with this one.
+        // Only a warning, so that a working service still starts after an upgrade.
         LintWarnings.warn(LOG, shown);
       } else {
         problems.add(shown);

@@ -29,14 +29,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks at a plain workflow when it is registered: at its code, at the types that it declares, and
- * at those that its code's class names in calls of the API. What is found is a warning, since a
- * service that ran with an older release starts with this one.
+ * Checks a plain workflow at registration: its code, its declared types, and the types that it
+ * passes to the API. Findings are warnings, so that a working service still starts after an
+ * upgrade.
  */
 final class PlainValues {
   private static final Logger LOG = LoggerFactory.getLogger(PlainValues.class);
 
-  /** Several workflows stand in one class, and several nodes in one process. */
+  /** Deduplicates warnings, because workflows can share a class and nodes can share a process. */
   private static final Set<String> SAID = ConcurrentHashMap.newKeySet();
 
   private static final int MAX_SAID = 1_000;
@@ -66,7 +66,7 @@ final class PlainValues {
           index, "the argument of query " + each.getKey(), each.getValue().argumentType(), lost);
       declared(index, "the result of query " + each.getKey(), each.getValue().resultType(), lost);
     }
-    // A lambda's class has no file; the class that it is written in has.
+    // A lambda has no class file, so use its enclosing class.
     int lambda = code.indexOf("$$Lambda");
     ClassModel model =
         index.find((lambda < 0 ? code : code.substring(0, lambda)).replace('.', '/'));
@@ -101,7 +101,9 @@ final class PlainValues {
     }
   }
 
-  /** Earlier releases did not look at it, so that errors have to be asked for. */
+  /**
+   * Reports findings in the code. Errors are opt-in, because earlier releases did not check it.
+   */
   private static void checkCode(String workflow, List<Finding> findings, LintPolicy policy) {
     List<String> errors = new ArrayList<>();
     for (Finding each : findings) {
@@ -122,7 +124,7 @@ final class PlainValues {
     }
   }
 
-  /** Logs them, each once, or refuses the workflow. */
+  /** Logs each problem once, or rejects the workflow if the policy requires that. */
   static void say(String workflow, List<String> lost, LintPolicy policy) {
     if (!lost.isEmpty() && policy.equals(LintPolicy.DEFAULT.withAll(Severity.ERROR))) {
       throw new ConfigurationException(
@@ -148,7 +150,7 @@ final class PlainValues {
     }
   }
 
-  /** A type as class files have it. */
+  /** Returns a type's JVM signature. */
   private static String signature(Type type) {
     return switch (type) {
       case Class<?> plain -> plain.descriptorString();

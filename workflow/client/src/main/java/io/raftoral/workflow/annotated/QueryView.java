@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * The context that a query has: it says which run is asked, and refuses everything that a query may
- * not do.
+ * The workflow context of a query. It identifies the run and rejects operations that queries may
+ * not use.
  */
 final class QueryView implements InvocationHandler {
   private final RunState run;
@@ -54,7 +54,7 @@ final class QueryView implements InvocationHandler {
             + " @Signal or an @Update to change state");
   }
 
-  /** A variable that has its value already. */
+  /** A read-only variable. */
   private final class Fixed implements ReplicatedVar<@Nullable Object> {
     private final String name;
 

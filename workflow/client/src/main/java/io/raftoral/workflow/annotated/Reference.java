@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a method reference means.
+ * The target of a method reference.
  *
  * @param type the workflow class
  * @param method its name; that of a synthetic method for a lambda
@@ -20,9 +20,8 @@ import org.jspecify.annotations.Nullable;
 record Reference(WorkflowClass type, String method, String descriptor) {
 
   /**
-   * Asks a method reference.
-   *
-   * @throws ConfigurationException if it cannot be told, or the class is no workflow
+   * Resolves a method reference.
+   * @throws ConfigurationException if it cannot be resolved, or its class is not a workflow
    */
   static Reference of(Serializable reference) {
     Class<?> made = reference.getClass();
@@ -69,7 +68,7 @@ record Reference(WorkflowClass type, String method, String descriptor) {
     return ApplicationFrames.withOriginalNames(names);
   }
 
-  /** Kotlin can be told to make a class of each reference. */
+  /** Resolves a reference that Kotlin has compiled to a class. */
   private static Reference ofClass(Class<?> made) throws NoSuchMethodException {
     String name = withoutTwins(made.getName()).replace('.', '/');
     for (Method method : made.getDeclaredMethods()) {
@@ -108,9 +107,7 @@ record Reference(WorkflowClass type, String method, String descriptor) {
     return type;
   }
 
-  /**
-   * The method that clients call while a workflow runs, if the reference is to one of this kind.
-   */
+  /** Returns the referenced handler, which must be of the given kind. */
   TypedHandler handler(HandlerMethod.Kind kind) {
     for (TypedHandler each : type.handlers()) {
       if (each.method().getName().equals(method)

@@ -29,7 +29,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Makes a workflow type of an annotated class. */
+/** Creates a workflow type from an annotated class. */
 public final class Registration {
   private final WorkflowClass workflow;
   private final WorkflowObject objects;
@@ -42,13 +42,12 @@ public final class Registration {
   }
 
   /**
-   * The workflow type of a class.
-   *
-   * @param weave whether a class that was not woven at build time is woven now
-   * @param lint what is done about code that is not deterministic
-   * @param dependencies what its constructor takes; all objects are given the same, but for what is
-   *     {@link io.raftoral.workflow.PerRun}
-   * @throws ConfigurationException if it cannot be one, with everything that has to be changed
+   * Returns the workflow type of a class.
+   * @param weave whether to weave a class that was not woven at build time
+   * @param lint the policy for nondeterministic code
+   * @param dependencies the constructor arguments, which all runs share unless they are {@link
+   * io.raftoral.workflow.PerRun}
+   * @throws ConfigurationException listing all problems, if the class is not a valid workflow
    */
   public static WorkflowType<?, ?> of(
       Class<?> type, boolean weave, LintPolicy lint, Object... dependencies) {
@@ -73,7 +72,7 @@ public final class Registration {
     return plain;
   }
 
-  /** What its runs do. */
+  /** Runs an annotated class as plain workflow code. */
   final class Code
       implements WorkflowCode<Object, Object>,
           SignalTypes,
@@ -227,7 +226,7 @@ public final class Registration {
         .call(() -> call(object, handler, handler.method(), argument));
   }
 
-  /** Assignments go to the context of whatever thread makes them. */
+  /** Records each assignment in the context of the calling thread. */
   private static final class Run implements Journaled {
     private volatile boolean hadEffects;
 

@@ -35,9 +35,7 @@ import org.slf4j.LoggerFactory;
 final class RegistrationLint {
   private static final Logger LOG = LoggerFactory.getLogger(RegistrationLint.class);
 
-  /**
-   * What the last class was checked with: applications register many in a row, and then no more.
-   */
+  /** Weakly cached, because applications register many classes at startup and none later. */
   private static WeakReference<@Nullable Shared> last = new WeakReference<>(null);
 
   private RegistrationLint() {}
@@ -128,7 +126,7 @@ final class RegistrationLint {
     }
   }
 
-  /** What is wrong with the code of a workflow class. */
+  /** Returns the findings for a workflow class. */
   static synchronized List<Finding> findings(Class<?> type) {
     String name = type.getName().replace('.', '/');
     Shared shared = shared(type.getClassLoader());
@@ -138,13 +136,10 @@ final class RegistrationLint {
         : Scan.of(shared.index, model, Application.loadedWith(type, name), shared.rules).findings();
   }
 
-  /**
-   * What is wrong with the code of a plain workflow, as far as it is written in the class whose
-   * object the code is.
-   */
+  /** Returns the findings for a plain workflow, starting from the class that contains its code. */
   static synchronized List<Finding> findings(WorkflowType<?, ?> type) {
     Class<?> code = type.code().getClass();
-    // A lambda's class has no file; the class that it is written in has.
+    // A lambda has no class file, so use its enclosing class.
     String name = code.getName().replaceAll("\\$\\$Lambda.*", "").replace('.', '/');
     Shared shared = shared(code.getClassLoader());
     ClassModel model = shared.index.find(name);
@@ -160,8 +155,8 @@ final class RegistrationLint {
   }
 
   /**
-   * What the application and its libraries say of their own calls; the first on the class path
-   * counts most.
+   * Loads the rule files of the application and its libraries. Earlier class path entries take
+   * precedence.
    */
   private static KnownCalls rules(@Nullable ClassLoader loader) {
     KnownCalls rules = KnownCalls.SHIPPED;

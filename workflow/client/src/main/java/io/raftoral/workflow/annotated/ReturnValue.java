@@ -4,7 +4,7 @@ import io.raftoral.workflow.payload.Generics;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
 
-/** What a method returns. */
+/** A method's return type. */
 record ReturnValue(Type type) {
   static ReturnValue of(Class<?> in, Method method) {
     return new ReturnValue(Generics.resolve(in, method.getGenericReturnType()));

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Signals, queries and updates by method references, in terms of the plain client. */
 public interface RunCalls<W> extends WorkflowCalls<W> {
-  /** The client that asks the run. */
+  /** Returns the client that sends the calls. */
   RaftoralClient client();
 
   /** The run's id. */

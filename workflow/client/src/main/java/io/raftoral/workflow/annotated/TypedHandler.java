@@ -7,10 +7,7 @@ import java.lang.reflect.Method;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A method that clients call while a workflow runs, with what is known of its parameters and its
- * result.
- */
+/** A signal, update or query method, with its parameter and result types. */
 record TypedHandler(
     HandlerMethod.Kind kind,
     String name,

@@ -15,9 +15,7 @@ import java.lang.reflect.Method;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/**
- * A class with {@code @DistributedWorkflow}, checked: what nodes and clients need to know of it.
- */
+/** The validated metadata of a {@code @DistributedWorkflow} class, for nodes and clients. */
 final class WorkflowClass {
   private static final ClassValue<WorkflowClass> KNOWN =
       new ClassValue<>() {
@@ -90,7 +88,7 @@ final class WorkflowClass {
     return returned;
   }
 
-  /** The methods that clients call while it runs. */
+  /** Returns the signal, update and query methods. */
   List<TypedHandler> handlers() {
     return handlers;
   }
@@ -110,7 +108,7 @@ final class WorkflowClass {
         .withSuspendOn(annotation == null ? List.of() : List.of(annotation.suspendOn()));
   }
 
-  /** A method by what its class file says of it. */
+  /** Finds a method by its owner, name and descriptor. */
   static Method method(Class<?> in, WorkflowShape.Method wanted) {
     for (Class<?> each = in; each != null; each = each.getSuperclass()) {
       for (Method method : each.getDeclaredMethods()) {
@@ -128,7 +126,7 @@ final class WorkflowClass {
             + " is missing");
   }
 
-  /** Parameters and result, as class files have them. */
+  /** Returns a method's JVM descriptor. */
   static String descriptor(Method method) {
     return MethodType.methodType(method.getReturnType(), method.getParameterTypes())
         .toMethodDescriptorString();

@@ -23,7 +23,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** How objects of a woven workflow class are made, and what is in their replicated fields. */
+/** Instantiates a woven workflow class and accesses its replicated fields. */
 final class WorkflowObject {
   /** Stands for a variable that was never assigned. */
   private static final Object ABSENT = new Object();
@@ -41,7 +41,7 @@ final class WorkflowObject {
   /**
    * Finds constructor and fields.
    *
-   * @param type the class as its author knows it
+   * @param type the original class, before weaving
    * @throws ConfigurationException if no constructor takes the dependencies
    */
   WorkflowObject(Class<?> type, Class<?> woven, Object[] dependencies) {
@@ -67,8 +67,8 @@ final class WorkflowObject {
   }
 
   /**
-   * A field's type as its author wrote it: of woven classes the JVM does not say which arguments a
-   * superclass has.
+   * Returns a field's type in the original class, because woven classes lose their superclass's
+   * type arguments.
    */
   private Type declared(Field field) {
     try {
@@ -91,7 +91,6 @@ final class WorkflowObject {
     return types;
   }
 
-  /** A new object. */
   Object create() throws Exception {
     Object[] arguments =
         Arrays.stream(dependencies)
@@ -107,7 +106,7 @@ final class WorkflowObject {
   @SuppressWarnings("unchecked") // the value is that of a field of this type
   void declare(WorkflowContext context, Object object) throws IllegalAccessException {
     for (Variable each : variables) {
-      // First as assignments know it, by the class that the field has when its generics are erased.
+      // Declare it with the erased type first, which is the type that assignments use.
       Class<?> erased = Arguments.boxed(each.field.getType());
       Object value = each.field.get(object);
       context.<@Nullable Object>replicated(
@@ -117,7 +116,7 @@ final class WorkflowObject {
     for (Field field : collections) {
       Object collection = field.get(object);
       if (collection != null) {
-        // They have declared themselves, and do not know what they hold.
+        // Collections declare their own variables, but do not know their element types.
         context.<@Nullable Object>replicated(name(collection), TypeRef.of(type(field)), collection);
       }
     }
@@ -139,7 +138,7 @@ final class WorkflowObject {
         : plain;
   }
 
-  /** Puts what is committed into an object's replicated fields. */
+  /** Loads the committed values into an object's replicated fields. */
   void fill(Object object, RunState run) throws IllegalAccessException {
     for (Variable each : variables) {
       Object committed = run.<@Nullable Object>variable(each.name, TypeRef.of(each.type), ABSENT);

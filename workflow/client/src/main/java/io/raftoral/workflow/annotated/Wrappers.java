@@ -8,15 +8,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the method that a reference means where the compiler has put a method of its own around it. Kotlin's does so, to check
- * for nulls; javac only for a lambda such as {@code (checkout, order) -> checkout.run(order)}. Clients on Java 21 ask as well,
- * which has no API for class files; the few instructions that such a method consists of are read here.
+ * Resolves a method reference through a compiler-generated wrapper method. Kotlin generates one for
+ * null checks, and javac for a lambda such as {@code (checkout, order) -> checkout.run(order)}. The
+ * bytecode is parsed by hand, because clients may run on Java 21, which has no class file API.
  */
 final class Wrappers {
-  /** Where Kotlin's checks are. */
+  /** The package of Kotlin's null checks. */
   private static final String KOTLIN = "kotlin/jvm/internal/";
 
-  /** Stands for a value that is no parameter. */
+  /** Marks a stack value that is not a parameter. */
   private static final int OTHER = -1;
 
   private Wrappers() {}
@@ -29,9 +29,9 @@ final class Wrappers {
   }
 
   /**
-   * What a method calls that only passes its parameters on, in their order; null if it does anything else.
-   *
-   * @param in its class; names have slashes
+   * Returns the call to which a method forwards its parameters in order, or null if it does
+   * anything else.
+   * @param in the internal name of the method's class
    */
   static @Nullable Call wrapped(@Nullable ClassLoader loader, String in, String method, String descriptor) {
     byte[] bytes = ClassSource.of(loader).bytes(in);
@@ -89,7 +89,7 @@ final class Wrappers {
     return slots;
   }
 
-  /** The JVM's instructions by what they mean to a method that passes its parameters on. */
+  /** The categories of JVM instructions that matter in a forwarding method. */
   private enum Instruction {
     LOAD,
     SHORT_LOAD,
@@ -99,7 +99,7 @@ final class Wrappers {
     PASSING,
     ANOTHER;
 
-    /** The first of the instructions that name one of four slots. */
+    /** The opcode of {@code iload_0}, the first load with an implicit slot. */
     static final int FIRST_SHORT_LOAD = 0x1A;
 
     static Instruction of(int opcode) {

@@ -1,7 +1,6 @@
 /**
- * Annotated classes as workflow types of the plain API: how a class is checked, made and run, and
- * how a client calls it by its class or its entry method. Depends on {@code weave}, {@code lint},
- * {@code payload} and the public API.
+ * Adapts annotated classes to the plain API: validation, instantiation, execution and typed client
+ * calls. Depends on {@code weave}, {@code lint}, {@code payload} and the public API.
  */
 @ApiStatus.Internal
 @NullMarked

@@ -4,9 +4,9 @@ import java.lang.StackWalker.StackFrame;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Where the application's own code is on a thread's stack: what people look for in a report. */
+/** Finds the application's frames in a stack trace, for error messages. */
 public final class ApplicationFrames {
-  /** What the names of woven classes end with that stand beside their originals. */
+  /** The name suffix of a woven copy of a class. */
   public static final String TWIN = "$$Woven";
 
   /**
@@ -16,7 +16,7 @@ public final class ApplicationFrames {
    */
   public static final String TRACED_TWIN = "$_Woven";
 
-  /** Raftoral between the application and the journal, or the simulated cluster, and the JDK. */
+  /** Matches the classes of Raftoral, its simulator and the JDK. */
   private static final Pattern LIBRARY =
       Pattern.compile(
           "io\\.raftoral\\.workflow\\.([A-Z]|(engine\\.[a-z]+|annotated|weave|base|payload|wire|client)\\.).*"
@@ -25,8 +25,8 @@ public final class ApplicationFrames {
   private ApplicationFrames() {}
 
   /**
-   * The innermost line of the application on the calling thread, under the name that its author
-   * knows; empty if there is none.
+   * Returns the calling thread's innermost application frame, with its original class name; empty
+   * if there is none.
    */
   public static String line() {
     List<StackFrame> own =
@@ -36,7 +36,7 @@ public final class ApplicationFrames {
                     frames
                         .filter(frame -> !LIBRARY.matcher(frame.getClassName()).matches())
                         .toList());
-    // What a compiler or the weaver has added has no line.
+    // Generated methods have no line numbers.
     return own.stream()
         .filter(frame -> frame.getLineNumber() > 0)
         .findFirst()
@@ -45,7 +45,7 @@ public final class ApplicationFrames {
         .orElse("");
   }
 
-  /** A line of a stack, with the name of the class that its author knows. */
+  /** Formats a stack frame with its original class name. */
   public static String shown(StackTraceElement frame) {
     return withOriginalNames(frame.toString());
   }

@@ -7,7 +7,10 @@ import java.nio.file.attribute.FileTime;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
-/** What a file holds, read again when its modification time, size or identity changes. Safe for use by several threads. */
+/**
+ * Caches a file's parsed content, and reloads it when the modification time, size or identity
+ * changes. Thread-safe.
+ */
 public final class ChangingFile<T> implements Callable<T> {
   private final Path file;
   private final Reader<T> reader;
@@ -21,11 +24,11 @@ public final class ChangingFile<T> implements Callable<T> {
   /** Reads a file. */
   @FunctionalInterface
   public interface Reader<T> {
-    /** What it holds now. */
+    /** Parses the file's current content. */
     T read(Path file) throws Exception;
   }
 
-  /** A file that was not read yet. */
+  /** Creates a cache that reads the file on first use. */
   public ChangingFile(Path file, Reader<T> reader) {
     this.file = file;
     this.reader = reader;
@@ -33,7 +36,7 @@ public final class ChangingFile<T> implements Callable<T> {
 
   @Override
   public T call() throws Exception {
-    // Without a lock: threads of workflows and those that serve requests ask for every value.
+    // Lock-free, because workflow and request threads call this for every value.
     BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
     Stamp now = new Stamp(attributes.lastModifiedTime(), attributes.size(), attributes.fileKey());
     Read<T> known = last;

@@ -2,12 +2,14 @@ package io.raftoral.workflow.base;
 
 import java.util.List;
 
-/** An interceptor that writes something down of exceptions. Where values are encrypted, their messages must not be in it. */
+/**
+ * An interceptor that records exceptions, and must omit their messages if values are encrypted.
+ */
 public interface Discreet {
-  /** From now on, exceptions are told as {@link DiscreetException}s. */
+  /** Makes the interceptor record exceptions as {@link DiscreetException}s. */
   void beDiscreet();
 
-  /** Tells those of these that have to know. */
+  /** Calls {@link #beDiscreet} on the interceptors that implement this interface. */
   static void tell(List<?> interceptors) {
     for (Object each : interceptors) {
       if (each instanceof Discreet discreet) {

@@ -3,8 +3,8 @@ package io.raftoral.workflow.base;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stands for an exception in logs and traces where values are secret, since messages have them too: its own message names the class, and the rest
- * says where that was thrown, and what its causes are.
+ * A redacted exception for logs and traces, used if values are encrypted, because messages can
+ * contain them. It keeps the class name, the stack trace and the redacted causes.
  */
 public final class DiscreetException extends Exception {
   private static final long serialVersionUID = 1L;
@@ -16,7 +16,7 @@ public final class DiscreetException extends Exception {
     setStackTrace(thrown.getStackTrace());
   }
 
-  /** What may be told of an exception. */
+  /** Returns a redacted copy of an exception. */
   public static DiscreetException of(Throwable thrown) {
     return of(thrown, MAX_CAUSES);
   }

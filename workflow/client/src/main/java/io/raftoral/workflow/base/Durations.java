@@ -6,17 +6,17 @@ import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Durations as people write them: numbers with units, or ISO 8601. */
+/** Parses and formats durations, as numbers with units or in ISO 8601. */
 public final class Durations {
-  /** What ISO 8601 writes in another way, or has no word for. */
+  /** Matches the units that must be converted before ISO 8601 parsing. */
   private static final Pattern NOT_ISO = Pattern.compile("(\\d{1,9})(ms|d)");
 
   private Durations() {}
 
   /**
-   * Reads one, such as {@code 500ms}, {@code 10s}, {@code 1h30m}, {@code 7d} or {@code PT10S}.
-   *
-   * @throws IllegalArgumentException if it is none, or negative; the message says how to write one
+   * Parses a duration such as {@code 500ms}, {@code 10s}, {@code 1h30m}, {@code 7d} or {@code
+   * PT10S}.
+   * @throws IllegalArgumentException if it is malformed or negative
    */
   public static Duration parse(String text) {
     String compact = text.replaceAll("\\s", "");
@@ -33,7 +33,7 @@ public final class Durations {
         return duration;
       }
     } catch (DateTimeParseException e) {
-      // Refused below, as a negative one is.
+      // Reported below.
     }
     throw new IllegalArgumentException(
         "\""
@@ -41,7 +41,7 @@ public final class Durations {
             + "\" is not a valid duration; write a number and a unit (500ms, 10s, 2m, 1h, 7d), or PT10S");
   }
 
-  /** Writes a duration of whole milliseconds as it can be read again: {@code 90m}, for example. */
+  /** Formats whole milliseconds in a form that {@link #parse} accepts, such as {@code 90m}. */
   public static String text(Duration duration) {
     if (duration.toMillisPart() != 0) {
       return duration.toMillis() + "ms";

@@ -7,11 +7,11 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** What this package does with futures, in one place. */
+/** Utilities for futures. */
 public final class Futures {
   private Futures() {}
 
-  /** Calls one of the two when the future ends, on the thread that ends it; neither may throw. */
+  /** Calls one of the callbacks on the thread that completes the future. Neither may throw. */
   public static <T extends @Nullable Object> void whenDone(
       CompletableFuture<T> future, Consumer<T> succeeded, Consumer<Throwable> failed) {
     var ignored =
@@ -25,12 +25,14 @@ public final class Futures {
             });
   }
 
-  /** Runs {@code task} when the future ends in whatever way; it may not throw. */
+  /**
+   * Runs {@code task}, which must not throw, when the future completes normally or exceptionally.
+   */
   public static void whenEnded(CompletableFuture<?> future, Runnable task) {
     var ignored = future.whenComplete((value, failure) -> task.run());
   }
 
-  /** The failure itself, without what futures wrap it in. */
+  /** Removes the wrapper exceptions that futures add. */
   public static Throwable unwrap(Throwable failure) {
     Throwable cause = failure.getCause();
     return cause != null

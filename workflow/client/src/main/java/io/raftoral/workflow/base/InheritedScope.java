@@ -1,6 +1,6 @@
 package io.raftoral.workflow.base;
 
-/** Binds what a thread sees. Apart from {@link InheritedVariables}, which Java 21 loads as well. */
+/** Holds the scoped value for {@link InheritedVariables}, which must also load on Java 21. */
 final class InheritedScope {
   private static final ScopedValue<InheritedVariables> CURRENT = ScopedValue.newInstance();
 

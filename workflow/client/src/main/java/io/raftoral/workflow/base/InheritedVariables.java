@@ -6,10 +6,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated variables of branches above, as a branch or an effect with a thread of its own sees them: with the values
- * that they had when it began. Handlers may assign them meanwhile, at a moment that no two replicas share.
+ * A snapshot of the parent branches' replicated variables, taken when a branch or side effect
+ * starts on its own thread. Handlers may assign the variables concurrently, at a different moment
+ * on each replica.
  *
- * <p>Where nothing is handled nothing is assigned, and the variables themselves are looked at.
+ * <p>A run without handlers needs no snapshot, and reads the variables directly.
  */
 public final class InheritedVariables {
   private static final InheritedVariables NONE = new InheritedVariables(Map.of());
@@ -17,9 +18,8 @@ public final class InheritedVariables {
   private final Map<String, Inherited> byName;
 
   /**
-   * A variable and the value that it had.
-   *
-   * @param variable the engine's object for it: another one of the same name has its own value
+   * A variable and its snapshot value.
+   * @param variable the engine's object, which distinguishes variables with the same name
    */
   public record Inherited(Object variable, @Nullable Object value) {}
 
@@ -27,19 +27,19 @@ public final class InheritedVariables {
     this.byName = byName;
   }
 
-  /** What this thread sees. */
+  /** Returns the current thread's snapshot. */
   public static InheritedVariables current() {
     return areBound() ? InheritedScope.get() : NONE;
   }
 
-  /** These, with the variables of one more branch, which hide those of the same name. */
+  /** Returns a copy with another branch's variables, which shadow those of the same name. */
   public InheritedVariables with(Map<String, Inherited> variables) {
     Map<String, Inherited> all = new TreeMap<>(byName);
     all.putAll(variables);
     return new InheritedVariables(Collections.unmodifiableMap(all));
   }
 
-  /** Runs code that sees these. */
+  /** Runs code with this snapshot bound. */
   public void run(Runnable body) {
     if (byName.isEmpty()) {
       body.run();
@@ -49,7 +49,7 @@ public final class InheritedVariables {
   }
 
   /** The value of a variable as this thread sees it. */
-  @SuppressWarnings({"unchecked", "NullAway", "ReferenceEquality"}) // this very variable's own value
+  @SuppressWarnings({"unchecked", "NullAway", "ReferenceEquality"}) // the value belongs to this variable
   public static <T extends @Nullable Object> T valueOf(Object variable, String name, T present) {
     Inherited inherited = current().byName.get(name);
     return inherited != null && inherited.variable == variable ? (T) inherited.value : present;
@@ -66,7 +66,7 @@ public final class InheritedVariables {
     return inherited == null ? present : (T) inherited.value;
   }
 
-  /** Whether this thread may see other values than variables have. */
+  /** Whether a snapshot is bound to this thread. */
   public static boolean areBound() {
     return JavaRelease.RUNS_NODES && InheritedScope.isBound();
   }

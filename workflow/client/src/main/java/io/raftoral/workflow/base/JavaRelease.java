@@ -1,19 +1,16 @@
 package io.raftoral.workflow.base;
 
-/**
- * Which parts of the library this JVM runs: clients run from Java 21 on, nodes and workflow code
- * from Java 25 on.
- */
+/** Checks the Java version. Clients need Java 21; nodes and workflow code need Java 25. */
 public final class JavaRelease {
   private static final int FIRST_FOR_NODES = 25;
 
-  /** Whether nodes run here, and whatever reads class files or binds scoped values for them. */
+  /** Whether this JVM can run nodes, which need the class file API and scoped values. */
   public static final boolean RUNS_NODES = Runtime.version().feature() >= FIRST_FOR_NODES;
 
   private JavaRelease() {}
 
   /**
-   * Says that a part does not run here.
+   * Returns the error message for a JVM that is too old.
    *
    * @param part what needs a newer release, such as "a node"
    */

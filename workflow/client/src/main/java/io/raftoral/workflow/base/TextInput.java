@@ -13,9 +13,8 @@ import java.nio.file.Path;
 import java.util.HexFormat;
 
 /**
- * Text as people and their programs save it: UTF-8 with or without a byte-order mark, or UTF-16,
- * which Windows calls Unicode. Whatever else there is was saved in a legacy code page, which cannot
- * be told from another, and is refused with its place.
+ * Decodes user-supplied text: UTF-8 with or without a byte-order mark, or UTF-16. Legacy code pages
+ * cannot be distinguished, so they are rejected with the position of the first invalid byte.
  */
 public final class TextInput {
   private static final char MARK = '\ufeff';
@@ -25,16 +24,15 @@ public final class TextInput {
   /**
    * The text of a file, without a byte-order mark.
    *
-   * @throws NotTextException if it is no text
+   * @throws NotTextException if the encoding is invalid
    */
   public static String read(Path file) throws IOException {
     return decode(Files.readAllBytes(file));
   }
 
   /**
-   * The text that bytes stand for, without a byte-order mark.
-   *
-   * @throws NotTextException if it is no text
+   * Decodes bytes, and removes a byte-order mark.
+   * @throws NotTextException if the encoding is invalid
    */
   public static String decode(byte[] bytes) throws NotTextException {
     Charset charset = charset(bytes);
@@ -55,7 +53,10 @@ public final class TextInput {
         : out.toString();
   }
 
-  /** By the mark; without one a zero beside the first character gives UTF-16 away. */
+  /**
+   * Detects the charset from the byte-order mark or, for UTF-16, from a zero byte in the first
+   * character.
+   */
   private static Charset charset(byte[] bytes) {
     if (bytes.length < 2) {
       return StandardCharsets.UTF_8;
@@ -70,7 +71,7 @@ public final class TextInput {
         : StandardCharsets.UTF_8;
   }
 
-  /** Bytes that are no text. The message says where, and what to do. */
+  /** Thrown for an invalid encoding. The message gives the position and the fix. */
   public static final class NotTextException extends IOException {
     private static final long serialVersionUID = 1L;
 
@@ -94,7 +95,9 @@ public final class TextInput {
       this.problem = problem;
     }
 
-    /** The problem as compilers tell it, with {@code LINE:CHARACTER} after the file's name. */
+    /**
+     * Formats the problem like a compiler error, with {@code LINE:CHARACTER} after the file name.
+     */
     public String in(String file) {
       return file + ":" + place + ": " + problem;
     }

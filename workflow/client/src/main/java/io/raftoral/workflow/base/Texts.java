@@ -3,7 +3,7 @@ package io.raftoral.workflow.base;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Texts that are stored or shown. */
+/** String utilities. */
 public final class Texts {
   private static final Pattern SEPARATORS = Pattern.compile("\\s*[,;]\\s*|\\s+");
   private static final Pattern EQUALS = Pattern.compile("\\s*=\\s*");
@@ -13,21 +13,24 @@ public final class Texts {
   private Texts() {}
 
   /**
-   * The items of a list as people type, copy and save it: commas, semicolons, spaces and line ends separate them, and there may
-   * be spaces around an equals sign, and quotation marks around it all, which files of variables keep as a part of the value. One that
-   * is missing between two commas is empty: it may stand for a variable that is not set.
+   * Splits a user-supplied list at commas, semicolons and whitespace. Ignores spaces around equals
+   * signs, and the enclosing quotes that environment files preserve. An empty item between two
+   * commas is kept, because it may indicate an unset variable.
    */
   public static List<String> items(String list) {
     String plain = QUOTED.matcher(list.strip()).replaceFirst("$2").strip();
     return List.of(SEPARATORS.split(EQUALS.matcher(plain).replaceAll("="), -1));
   }
 
-  /** The text, or its beginning and an ellipsis if it has more characters than {@code max}. Never cuts an emoji in two. */
+  /**
+   * Truncates a string that is longer than {@code max}, with an ellipsis. Never splits a surrogate
+   * pair.
+   */
   public static String cut(String text, int max) {
     return text.length() <= max ? text : start(text, max) + "…";
   }
 
-  /** The text, or its first {@code max} characters, without half an emoji at the end. */
+  /** Returns at most {@code max} leading characters, without splitting a surrogate pair. */
   public static String start(String text, int max) {
     if (text.length() <= max) {
       return text;
@@ -35,7 +38,10 @@ public final class Texts {
     return text.substring(0, Character.isHighSurrogate(text.charAt(max - 1)) ? max - 1 : max);
   }
 
-  /** The text as every replica has it: halves of emoji, which cannot be stored, are replaced. */
+  /**
+   * Replaces unpaired surrogates, which cannot be stored, so that all replicas have the same
+   * string.
+   */
   public static String storable(String text) {
     StringBuilder changed = null;
     for (int i = 0; i < text.length(); i++) {

@@ -1,7 +1,4 @@
-/**
- * What the API and the engine both need and that names nothing of either: texts that are read, cut
- * or stored, and the variables that a thread sees. Depends on the JDK alone.
- */
+/** Utilities that the API and the engine share. Depends only on the JDK. */
 @ApiStatus.Internal
 @NullMarked
 package io.raftoral.workflow.base;

@@ -26,12 +26,12 @@ public final class Annotated {
         .orElse(null);
   }
 
-  /** Whether there is one. */
+  /** Whether the element has the annotation. */
   public static boolean has(AttributedElement element, String simpleName) {
     return find(element, simpleName) != null;
   }
 
-  /** Whether a library for language models lets the model call a method, which it says with an annotation of its own. */
+  /** Whether a method has the tool annotation of an LLM library. */
   public static boolean isTool(AttributedElement element) {
     return element
         .findAttribute(Attributes.runtimeVisibleAnnotations())

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Parsed class files, each read once, and the questions asked about them. Not safe for use by several threads. */
+/** Caches parsed class files, and resolves supertypes and members. Not thread-safe. */
 public final class ClassIndex {
   private final ClassSource source;
   private final Map<String, Optional<ClassModel>> models = new HashMap<>();
@@ -47,7 +47,7 @@ public final class ClassIndex {
     return model.superclass().map(entry -> entry.asInternalName()).orElse(null);
   }
 
-  /** The class and its superclasses as far as their files are known and not the JDK's, the class first. */
+  /** Returns the class and then its superclasses, up to the first JDK class or missing file. */
   public List<ClassModel> lineage(ClassModel model) {
     List<ClassModel> lineage = new ArrayList<>();
     for (ClassModel each = model; each != null && !isPlatform(name(each)); ) {
@@ -74,7 +74,7 @@ public final class ClassIndex {
     return model.interfaces().stream().anyMatch(each -> isSubtype(each.asInternalName(), ancestor));
   }
 
-  /** The method that a call of {@code owner.name} means: declared there, inherited, or a default one. */
+  /** Resolves a call of {@code owner.name} to a declared, inherited or default method. */
   public @Nullable Declared resolve(String owner, String name, String descriptor) {
     String key = owner + "." + name + descriptor;
     Optional<Declared> known = methods.get(key);
@@ -103,7 +103,7 @@ public final class ClassIndex {
     return inherited;
   }
 
-  /** The class in {@code owner}'s lineage that declares this field, with it; null if it is not known. */
+  /** Finds a field in {@code owner} or its superclasses; null if it is unknown. */
   public @Nullable FieldModel field(String owner, String name) {
     for (ClassModel model = find(owner); model != null; ) {
       for (FieldModel field : model.fields()) {
@@ -136,14 +136,14 @@ public final class ClassIndex {
         || name.startsWith("com/sun/");
   }
 
-  /** Whether a class is an exception, or written in one, by its name. */
+  /** Whether the name suggests an exception class, or a class nested in one. */
   public static boolean isThrowable(String name) {
     int exception = name.indexOf("Exception", name.lastIndexOf('/') + 1);
     int end = exception + "Exception".length();
     return exception >= 0 && (end == name.length() || name.charAt(end) == '$') || name.endsWith("Error");
   }
 
-  /** A name as people write it. */
+  /** Formats an internal class name for messages. */
   public static String shown(String name) {
     return name.replace('/', '.');
   }

@@ -17,7 +17,7 @@ public interface ClassSource {
    */
   byte @Nullable [] bytes(String name);
 
-  /** Asks {@code other} for what this one does not have. */
+  /** Returns a source that falls back to {@code other}. */
   default ClassSource or(ClassSource other) {
     return name -> {
       byte[] found = bytes(name);

@@ -15,22 +15,17 @@ import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
 /**
- * A hash of code: of a class's file, and of those of all classes that it refers to, directly or
- * through others, as far as their packages begin with the same two names. Nodes with the same hash
- * run the same release of an application's own code, so that a difference in what they do is none
- * between releases.
+ * Fingerprints application code: hashes a class file and all classes that it references
+ * transitively, if they share its first two package segments. Nodes with equal fingerprints run the
+ * same code, so a deployment cannot explain a divergence between them.
  */
 public final class CodePrint {
   /**
-   * How many class files are read, the nearest first; further ones have no part in it. That takes
-   * some 10 ms.
+   * The maximum number of class files hashed, breadth-first. It bounds the cost to about 10 ms.
    */
   private static final int MAX_CLASSES = 200;
 
-  /**
-   * How many names of a package an application's own code has in common, such as {@code
-   * com.example}.
-   */
+  /** The number of package segments that identify an application, as in {@code com.example}. */
   private static final int COMMON_NAMES = 2;
 
   /**
@@ -49,15 +44,14 @@ public final class CodePrint {
 
   private CodePrint() {}
 
-  /** Code that was written as another class than the one that runs it. */
+  /** An adapter whose fingerprint is that of the application class that it runs. */
   public interface Written {
-    /** The class as its author knows it. */
+    /** Returns the application's original class. */
     Class<?> type();
   }
 
   /**
-   * The hash of the code that an object runs. Reads the class files when it is asked for the first
-   * time.
+   * The hash of the code that an object runs. Reads the class files on the first call.
    */
   public static int of(Object code) {
     return KNOWN.get(code instanceof Written written ? written.type() : code.getClass());
@@ -69,7 +63,7 @@ public final class CodePrint {
   }
 
   private static int compute(Class<?> type) {
-    // A lambda's class has no file; the class that it is written in has.
+    // A lambda has no class file, so use its enclosing class.
     String name = type.getName();
     int lambda = name.indexOf("$$Lambda");
     String first = (lambda < 0 ? name : name.substring(0, lambda)).replace('.', '/');
@@ -88,7 +82,7 @@ public final class CodePrint {
     return (int) hash.getValue();
   }
 
-  /** Adds a class file to the hash, and says which classes it names. */
+  /** Adds a class file to the hash, and returns the classes that it references. */
   private static List<String> referred(ClassSource source, String name, CRC32C hash) {
     List<String> names = new ArrayList<>();
     List<String> inSignatures = new ArrayList<>();
@@ -108,15 +102,14 @@ public final class CodePrint {
         }
       }
     } catch (RuntimeException unreadable) {
-      // The jar may have been replaced since this process began, whose workflows go on: they are
-      // just not compared.
+      // The jar may have been replaced since startup. Workflows continue without the comparison.
       hash.update(name.length());
     }
     names.addAll(inSignatures);
     return names;
   }
 
-  /** The beginning that names of the application's classes have. */
+  /** Returns the package prefix of the application's classes. */
   static String common(String name) {
     String[] names = name.split("/", -1);
     int count = Math.min(COMMON_NAMES, names.length - 1);

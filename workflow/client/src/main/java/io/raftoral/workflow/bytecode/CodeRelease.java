@@ -16,16 +16,15 @@ import java.util.zip.ZipEntry;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The release of an application, as the jar with a class of it says: its {@code
- * Implementation-Version}, which build tools and Spring Boot write, its module's version, the one
- * that Maven leaves in each jar, or the one in its name. Classes without a jar have a hash of their
- * code, which changes when that does.
+ * Detects an application's version from its jar: the {@code Implementation-Version}, the module
+ * version, the Maven metadata or the file name. Classes outside a jar use their code fingerprint
+ * instead.
  */
 public final class CodeRelease {
-  /** How long the name of a release is that is kept, in characters. */
+  /** The maximum length of a release name. */
   static final int MAX_CHARS = 64;
 
-  /** Where Maven leaves what it has built; a jar that holds others has several of them. */
+  /** Matches Maven's metadata file. A shaded jar has several. */
   private static final Pattern MAVEN =
       Pattern.compile("META-INF/maven/[^/]+/[^/]+/pom\\.properties");
 
@@ -43,8 +42,7 @@ public final class CodeRelease {
   private CodeRelease() {}
 
   /**
-   * The release of the code that an object runs; never empty. Reads files when it is asked for the
-   * first time.
+   * The release of the code that an object runs; never empty. Reads files on the first call.
    */
   public static String of(Object code) {
     if (code instanceof LibraryCode supplied) {

@@ -2,7 +2,7 @@ package io.raftoral.workflow.bytecode;
 
 import java.util.regex.Pattern;
 
-/** What Kotlin's compiler writes into class files that nobody has written into the source. */
+/** Recognizes code that the Kotlin compiler generates. */
 public final class KotlinCode {
   private static final Pattern GETTER = Pattern.compile("(get|is)[^a-z].*\\(\\)[^V].*");
   private static final Pattern SETTER = Pattern.compile("set[^a-z].*\\((\\[*(L[^;]*;|[^L\\[]))\\)V");
@@ -10,7 +10,10 @@ public final class KotlinCode {
 
   private KotlinCode() {}
 
-  /** Whether a method was written with this name. One that takes a value class gets a hash after it, an internal one its module. */
+  /**
+   * Whether a compiled method name matches a source name. Kotlin appends a hash for value class
+   * parameters, and the module name for internal methods.
+   */
   public static boolean isNamed(String compiled, String written) {
     return !written.isEmpty() && compiled.startsWith(written) && SUFFIX.matcher(compiled.substring(written.length())).matches();
   }

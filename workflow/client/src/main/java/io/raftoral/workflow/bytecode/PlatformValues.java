@@ -2,7 +2,7 @@ package io.raftoral.workflow.bytecode;
 
 import java.util.Set;
 
-/** Which of the JDK's own classes are values that JSON keeps: texts, numbers, times, collections. */
+/** Lists the JDK classes that JSON can represent: strings, numbers, times and collections. */
 public final class PlatformValues {
   private static final Set<String> LANG =
       Set.of("String", "Boolean", "Byte", "Short", "Character", "Integer", "Long", "Float", "Double", "Number");
@@ -12,7 +12,7 @@ public final class PlatformValues {
 
   private PlatformValues() {}
 
-  /** Whether a field of this class can be kept; the name has slashes. */
+  /** Whether the class with this internal name is one of them. */
   public static boolean contains(String name) {
     String simple = name.substring(name.lastIndexOf('/') + 1);
     return switch (name.substring(0, Math.max(0, name.lastIndexOf('/')))) {

@@ -1,6 +1,6 @@
 /**
- * Class files as the weaver and the lint read them: where their bytes come from, what they extend,
- * what is annotated. Depends on the JDK's ClassFile API alone, so that it also works inside javac.
+ * Reads class files for the weaver and the lint. Depends only on the JDK's ClassFile API, so it
+ * also works inside javac.
  */
 @ApiStatus.Internal
 @NullMarked

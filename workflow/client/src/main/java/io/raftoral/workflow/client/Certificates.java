@@ -10,7 +10,7 @@ import io.raftoral.workflow.Tls;
 import io.raftoral.workflow.TlsSource;
 import org.jspecify.annotations.Nullable;
 
-/** Makes of the certificates in a user's settings what protects connections. */
+/** Creates the transport's security configuration from the user's TLS settings. */
 public final class Certificates {
   private Certificates() {}
 

@@ -21,15 +21,13 @@ import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Between the records of the client protocol and their bytes ({@code client.proto}). What comes
- * from outside is checked here: whatever a decoder returns is a request or an answer that makes
- * sense by itself.
+ * Encodes and decodes the client protocol ({@code client.proto}). Decoding validates each message.
  */
 public final class ClientCodec {
   private ClientCodec() {}
 
   /**
-   * A request as it travels.
+   * A request with its transport flags.
    *
    * @param forwarded whether a node sent it on: it is not forwarded again
    * @param relayed whether a node sent it to the leader because it cannot reach the workflow's
@@ -49,14 +47,14 @@ public final class ClientCodec {
   }
 
   /**
-   * An answer as it travels.
+   * A response with a leader hint.
    *
    * @param leaderAddress {@code host:port} of the leader as the answering node knows it, empty if
    *     it knows none
    */
   public record Reply(Answer answer, String leaderAddress) {}
 
-  /** Bytes of a request. */
+  /** Encodes a request. */
   public static byte[] encode(Call call) {
     ClientProto.Request.Builder out =
         ClientProto.Request.newBuilder()
@@ -329,7 +327,7 @@ public final class ClientCodec {
     }
   }
 
-  /** The request that {@code bytes} hold. */
+  /** Decodes a request. */
   public static Call decodeCall(byte[] bytes) throws InvalidProtocolBufferException {
     ClientProto.Request in = ClientProto.Request.parseFrom(bytes);
     Request request =
@@ -449,7 +447,7 @@ public final class ClientCodec {
         in.getKnowsReferences());
   }
 
-  /** Bytes of an answer. */
+  /** Encodes a response. */
   public static byte[] encode(Reply reply) {
     ClientProto.Answer.Builder out =
         ClientProto.Answer.newBuilder().setLeaderAddress(reply.leaderAddress());
@@ -525,7 +523,7 @@ public final class ClientCodec {
     return out.build().toByteArray();
   }
 
-  /** The answer that {@code bytes} hold. */
+  /** Decodes a response. */
   public static Reply decodeReply(byte[] bytes) throws InvalidProtocolBufferException {
     ClientProto.Answer in = ClientProto.Answer.parseFrom(bytes);
     Answer answer =
@@ -644,8 +642,7 @@ public final class ClientCodec {
       case REFUSAL_CODE_RUN_ENDED -> Refusal.RUN_ENDED;
       case REFUSAL_CODE_UNAVAILABLE -> Refusal.UNAVAILABLE;
       case REFUSAL_CODE_LIMIT_EXCEEDED -> Refusal.LIMIT_EXCEEDED;
-      // A code that a newer node has and this client has not: the one thing it can safely be taken
-      // for.
+      // "Outcome unknown" is the only safe interpretation of a newer node's code.
       case REFUSAL_CODE_OUTCOME_UNKNOWN, REFUSAL_CODE_UNSPECIFIED, UNRECOGNIZED ->
           Refusal.OUTCOME_UNKNOWN;
     };
@@ -664,7 +661,7 @@ public final class ClientCodec {
     return value;
   }
 
-  /** Without a copy: the records promise that their bytes do not change. */
+  /** Wraps the array without copying it, because the records never modify their bytes. */
   private static ByteString wrap(byte[] bytes) {
     return UnsafeByteOperations.unsafeWrap(bytes);
   }

@@ -25,8 +25,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rest of the client protocol's larger messages: members, nodes and what these can run,
- * schedules, counts of runs.
+ * Encodes and decodes the client protocol's members, node statuses, types, schedules and
+ * statistics.
  */
 final class ClusterCodec {
   private ClusterCodec() {}
@@ -85,7 +85,7 @@ final class ClusterCodec {
     return new Answer.Members(new Roster(in.getRevision(), nodes), founders, in.getOrigin());
   }
 
-  /** A member of a standing that only later releases know is not counted on here. */
+  /** Decodes a standing. A member with an unknown one is not treated as a voter. */
   private static Roster.Standing standing(String name) {
     return known(Roster.Standing.class, name, Roster.Standing.LEARNER);
   }
@@ -180,8 +180,7 @@ final class ClusterCodec {
   static Answer.Schedules decode(ClientProto.Schedules in) throws InvalidProtocolBufferException {
     List<Schedule> schedules = new ArrayList<>();
     for (WorkflowProto.Schedule schedule : in.getSchedulesList()) {
-      // What only later releases know is shown as the default, and does not cost the client its
-      // whole answer.
+      // Show a newer release's value as the default, instead of failing the whole response.
       boolean known = schedule.getOverlap() != WorkflowProto.Overlap.UNRECOGNIZED;
       schedules.add(schedule(known ? schedule : schedule.toBuilder().clearOverlap().build()));
     }

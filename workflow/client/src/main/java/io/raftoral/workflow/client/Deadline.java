@@ -6,22 +6,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * A moment by which something has to be over, on the monotonic clock, and how long to wait before
- * trying again until then.
+ * A deadline on the monotonic clock, and the retry backoff that it bounds.
  *
  * @param atNanos on the scale of the clock
  * @param clock {@link System#nanoTime()}, unless a test controls the time
  */
 public record Deadline(long atNanos, LongSupplier clock) {
-  /** Longer waits are cut to this: about a hundred years, so that sums do not overflow. */
+  /** Timeouts are capped at about a hundred years to prevent overflow. */
   private static final Duration FOREVER = Duration.ofDays(36_500);
 
-  /** The first pause before trying again, in milliseconds, and the longest. */
+  /** The initial backoff. */
   private static final long FIRST_PAUSE_MS = 20;
 
   private static final long MAX_PAUSE_MS = 500;
 
-  /** After so many tries pauses are as long as they get. */
+  /** The number of retries after which the backoff stops growing. */
   private static final int MAX_DOUBLINGS = 5;
 
   /** A deadline that is {@code timeout} from now. */
@@ -30,33 +29,31 @@ public record Deadline(long atNanos, LongSupplier clock) {
     return new Deadline(System.nanoTime() + bounded.toNanos(), System::nanoTime);
   }
 
-  /** A deadline that is so many milliseconds from now. */
+  /** Returns a deadline that is {@code timeoutMs} from now. */
   public static Deadline afterMs(long timeoutMs) {
     return after(Duration.ofMillis(timeoutMs));
   }
 
-  /** How long there is, rounded up; 0 if it is over. */
+  /** Returns the remaining time, rounded up; 0 if the deadline has passed. */
   public long leftMs() {
     long nanos = atNanos - clock.getAsLong();
     return nanos <= 0 ? 0 : TimeUnit.NANOSECONDS.toMillis(nanos + 999_999);
   }
 
-  /** Whether it is over. */
+  /** Whether the deadline has passed. */
   public boolean isOver() {
     return atNanos - clock.getAsLong() <= 0;
   }
 
-  /** The pause after so many {@linkplain #pauseMs pauses}, cut to what is left of the time. */
+  /** Returns the {@linkplain #pauseMs backoff}, capped at the remaining time. */
   public long pauseLeftMs(int pauses) {
     return Math.min(pauseMs(pauses), leftMs());
   }
 
   /**
-   * How long to wait before trying again: doubles from {@value #FIRST_PAUSE_MS} ms to {@value
-   * #MAX_PAUSE_MS} ms, and is spread at random over the upper half of that, so that callers which
-   * were refused together do not come back together.
-   *
-   * @param pauses how many there were before this one
+   * Returns the retry backoff, which doubles from {@value #FIRST_PAUSE_MS} ms to {@value
+   * #MAX_PAUSE_MS} ms. Jitter of up to half of it keeps rejected callers from retrying together.
+   * @param pauses the number of earlier backoffs
    */
   public static long pauseMs(int pauses) {
     long upper = Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS << Math.min(pauses, MAX_DOUBLINGS));

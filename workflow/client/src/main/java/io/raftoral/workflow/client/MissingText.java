@@ -7,8 +7,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Finds null where a request needs a text, while the caller is still on the stack: such as an order
- * without an id. A node would fail at it, and could not say whose mistake it is.
+ * Rejects null strings in a request, such as a missing ID, on the caller's thread. A later failure
+ * on a node would not show the caller's stack.
  */
 final class MissingText {
   private static final ClassValue<List<RecordComponent>> TEXTS =
@@ -24,7 +24,7 @@ final class MissingText {
   private MissingText() {}
 
   /**
-   * Looks at what a request says.
+   * Validates a request.
    *
    * @throws NullPointerException that names what is missing
    */

@@ -31,33 +31,31 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Asks the nodes of a cluster, one after the other, until one answers.
+ * Sends a request to the nodes of a cluster in turn, until one responds.
  *
- * <p>Every request is idempotent, so it may be repeated even if it may have been executed; what is
- * kept in mind is whether it may have been, because then a time-out means "unknown" and not
- * "refused". The node that answered last is asked first, and the leader before it if its address is
- * known: that saves a hop, and is no more than a hint.
+ * <p>Every request is idempotent and can be retried. If any attempt may have been executed, a
+ * timeout is reported as "outcome unknown" instead of "refused". The first attempt goes to the
+ * hinted leader, which saves a hop, or else to the node that responded last.
  */
 final class NetworkRequester implements Requester {
   /**
-   * How long one node is given before the next one is asked. A node that hangs must not eat all the
-   * time there is; a wait for the end of a run is cut into slices of this length, which go to one
-   * node after the other.
+   * The timeout per attempt, so that a hung node cannot use up the whole deadline. Long waits are
+   * split into attempts of this length, which rotate over the nodes.
    */
   static final long ATTEMPT_MS = 5_000;
 
   /** How many connections are kept: the given addresses, and leaders that were hinted at. */
   static final int MAX_CHANNELS = 64;
 
-  /** How much longer than told a channel may take to report that there was no answer. */
+  /** The extra time that a channel gets to report its own timeout. */
   private static final long CHANNEL_GRACE_MS = 200;
 
-  /** What went wrong before anything did. */
+  /** The problem to report before the first attempt. */
   private static final String NOTHING_YET = "no node was contacted";
 
   private static final Logger log = QueuedLog.of(NetworkRequester.class);
 
-  /** Nodes that the user named. */
+  /** The configured addresses. */
   private final List<HostPort> addresses;
 
   /** Opens a connection to a node. */
@@ -75,10 +73,7 @@ final class NetworkRequester implements Requester {
   /** Counted down once, by {@link #close()}. */
   private final CountDownLatch closed = new CountDownLatch(1);
 
-  /**
-   * Which address is asked first: where the last answer came from, or where a leader was said to
-   * be.
-   */
+  /** The address to try first: the hinted leader, or the node that responded last. */
   private volatile HostPort preferred;
 
   NetworkRequester(List<HostPort> addresses, Function<HostPort, RequestChannel> connector) {
@@ -163,31 +158,31 @@ final class NetworkRequester implements Requester {
           preferred = leader;
         }
       } catch (ConfigurationException e) {
-        // A hint that cannot be read is no hint; the node that gave it did answer.
+        // Ignore a malformed hint. The response itself is valid.
         log.debug("{} named a leader address that cannot be read", answered, e);
       }
     }
   }
 
-  /** One request's way from node to node. Confined to the caller's thread. */
+  /** The retry state of one request. Confined to the caller's thread. */
   private final class Attempts {
     private final Request request;
     private final byte[] bytes;
     private final Deadline deadline;
 
-    /** How often it has paused since a node answered. */
+    /** The number of backoffs since the last response. */
     private int pauses;
 
     /** Whether an attempt may have been executed without our knowing. */
     private boolean maybeExecuted;
 
-    /** The last answer that said no, null if there was none. */
+    /** The last refusal, or null. */
     private Answer.@Nullable Refused refused;
 
-    /** Who gave it, and why. An attempt that the end of the time cuts short is not to hide that. */
+    /** The source and reason of the last refusal, which a final timeout must not hide. */
     private String refusal = "";
 
-    /** Whether a node has said that what is waited for had not come; only time was missing then. */
+    /** Whether a node has responded that the awaited result is not ready. */
     private boolean waited;
 
     /** What went wrong last, for the message. */
@@ -216,15 +211,15 @@ final class NetworkRequester implements Requester {
           throw over("no response in time");
         }
         target = next(target);
-        // Once around without a pause: a node that is down is noticed at once, and the next one may
-        // be fine.
+        // Back off only after trying every node: a dead one fails fast, and the next may be
+        // healthy.
         if (asked % addresses.size() == 0) {
           pause();
         }
       }
     }
 
-    /** Asks one node; null if it is worth while to ask another one. */
+    /** Sends the request to one node. Returns null if another node should be tried. */
     private @Nullable Answer attempt(HostPort target) {
       long timeoutMs = Math.clamp(deadline.leftMs(), 1, ATTEMPT_MS);
       try {
@@ -242,7 +237,7 @@ final class NetworkRequester implements Requester {
         }
         if (cause instanceof RequestFailedException failure
             && failure.reason() == RequestFailedException.Reason.TOO_LARGE) {
-          // It will not become smaller, and no node takes more than another.
+          // A retry cannot help, because all nodes have the same size limit.
           throw new LimitExceededException(problem);
         }
       } catch (TimeoutException | CancellationException e) {
@@ -255,8 +250,7 @@ final class NetworkRequester implements Requester {
         maybeExecuted = true;
         problem = target + " sent a response that this client cannot decode: " + e.getMessage();
       } catch (TransportException e) {
-        // A hint may lead to where this client must not go, such as to another machine without
-        // encryption.
+        // A hinted address may be forbidden, such as a remote host without TLS.
         problem = at(target, e);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
@@ -266,13 +260,15 @@ final class NetworkRequester implements Requester {
       return null;
     }
 
-    /** What went wrong, and where; most messages say that themselves. */
+    /** Describes a failure, and adds the address unless the message contains it. */
     private static String at(HostPort target, Throwable cause) {
       String message = String.valueOf(cause.getMessage());
       return message.contains(target.toString()) ? message : target + ": " + message;
     }
 
-    /** Time was over before anything could be sent: whatever went wrong before that is why. */
+    /**
+     * Whether the attempt timed out before sending, so that the previous failure is the real cause.
+     */
     private static boolean saysNothingNew(Throwable cause) {
       return cause instanceof RequestFailedException failure
           && failure.reason() == RequestFailedException.Reason.TIMED_OUT
@@ -318,8 +314,8 @@ final class NetworkRequester implements Requester {
     }
 
     /**
-     * What to throw when there will be no more attempts. Requests that ask or wait have changed
-     * nothing.
+     * Returns the exception to throw after the last attempt. Reads and waits cannot have changed
+     * anything.
      */
     private RaftoralException over(String why) {
       String before = refusal.isEmpty() || refusal.equals(problem) ? "" : "; before: " + refusal;

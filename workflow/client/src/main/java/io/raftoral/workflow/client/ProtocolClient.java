@@ -75,22 +75,21 @@ import org.jspecify.annotations.Nullable;
 public final class ProtocolClient implements RaftoralClient {
   static final Payloads PAYLOADS = Payloads.ofRequests();
 
-  /** Asks a node. */
   private final Requester requester;
 
-  /** How long a request may take unless the call says otherwise. */
+  /** The default request timeout. */
   private final Duration timeout;
 
-  /** For starts that bring none of their own. */
+  /** The default start options. */
   private final StartOptions options;
 
-  /** Whether JSON is refused that has more fields than its type. */
+  /** Whether unknown JSON properties are rejected. */
   private final boolean strict;
 
   /** The run that signals and other changes are meant for. */
   private final long run;
 
-  /** For whom it acts; empty if that is not to be kept. */
+  /** The caller identity to record; empty for none. */
   private final String by;
 
   /** The first one is the outermost. */
@@ -103,7 +102,7 @@ public final class ProtocolClient implements RaftoralClient {
   private final Tasks tasks;
 
   /**
-   * A client that asks {@code requester}, which it closes in the end; the first interceptor is the
+   * Creates a client that owns {@code requester}; the first interceptor is the
    * outermost.
    *
    * @param codec of the cluster's values, null if there is none
@@ -141,7 +140,7 @@ public final class ProtocolClient implements RaftoralClient {
         async);
   }
 
-  /** Where its requests go, without a codec. */
+  /** Returns the underlying requester, which does not encrypt values. */
   Requester requester() {
     return requester instanceof SealingRequester sealing ? sealing.next() : requester;
   }
@@ -612,7 +611,7 @@ public final class ProtocolClient implements RaftoralClient {
 
   @Override
   public RunPage list(RunFilter filter) {
-    // The other half is for the last answer.
+    // Reserve half of the timeout for the last request.
     return fullPage(filter, timeout.dividedBy(2), this::page);
   }
 
@@ -634,10 +633,9 @@ public final class ProtocolClient implements RaftoralClient {
   }
 
   /**
-   * Asks until the page is full or the list is over. A node looks at a bounded number of runs for
-   * each request, so that what it finds among many others may be little, or nothing yet.
-   *
-   * @param time after which it is returned as it is
+   * Fetches until the page is full or the list ends. A node scans a bounded number of runs per
+   * request, so one response may have few matches or none.
+   * @param time after which a partial page is returned
    */
   static RunPage fullPage(RunFilter filter, Duration time, Function<RunFilter, RunPage> ask) {
     Deadline deadline = Deadline.after(time);
@@ -792,10 +790,9 @@ public final class ProtocolClient implements RaftoralClient {
   }
 
   /**
-   * A handle on a run.
-   *
-   * @param run the one that was started or found, as the id may have stood for another one before;
-   *     {@link Request.AwaitEnd#ANY} if that is not known
+   * Creates a handle.
+   * @param run the run number, which distinguishes it from earlier runs with this ID; {@link
+   * Request.AwaitEnd#ANY} if unknown
    */
   private <O extends @Nullable Object> WorkflowHandle<O> handle(
       String id, long run, Function<byte[], O> decoder) {
@@ -840,14 +837,14 @@ public final class ProtocolClient implements RaftoralClient {
     };
   }
 
-  /** Null is a result only where the type allows it, which is the caller's to know. */
+  /** Decodes a result. The caller's type determines whether it may be null. */
   @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"})
   private static <O extends @Nullable Object> O result(String id, Type resultType, byte[] json) {
     Object value = PAYLOADS.decode("the result of workflow \"" + id + "\"", resultType, json);
     return (O) value;
   }
 
-  /** The number of the run. */
+  /** Starts a run and returns its number. */
   private long start(String type, int version, String id, byte[] inputJson, StartOptions own) {
     StartCall start = prepareStart(type, version, id, inputJson, own);
     return intercepted(0, start.call(), () -> sendStart(start.request().get()));
@@ -865,10 +862,10 @@ public final class ProtocolClient implements RaftoralClient {
     StartOptions wanted = own.equals(StartOptions.DEFAULT) ? options : own;
     Duration limit = wanted.timeout();
     long limitMs = limit == null ? Request.Start.NO_TIMEOUT : limit.toMillis();
-    // Never early: a part of a millisecond counts as a whole one.
+    // Round up, so that the run never starts early.
     long delayMs = wanted.delay().plusNanos(999_999).toMillis();
     boolean plain = wanted.equals(new StartOptions(limit));
-    // Once for all attempts of an interceptor.
+    // Generated once, so that an interceptor's retries share the ID.
     String requestId = wanted.requestId() != null ? wanted.requestId() : plain ? "" : requestId();
     ClientCall call = new ClientCall("start", id, type, wanted.headers());
     return new StartCall(
@@ -918,10 +915,7 @@ public final class ProtocolClient implements RaftoralClient {
         Deadline.after(timeout));
   }
 
-  /**
-   * The answer as the kind that was asked for. If a node answers another question, it is unknown
-   * what it did.
-   */
+  /** Casts a response to the expected kind. Any other kind means that the outcome is unknown. */
   static <A extends Answer> A expected(Class<A> kind, Answer answer) {
     if (!kind.isInstance(answer)) {
       throw unexpected(answer);
@@ -934,7 +928,7 @@ public final class ProtocolClient implements RaftoralClient {
         "the node sent an unexpected response type: " + answer.getClass().getSimpleName());
   }
 
-  /** Carries out a request that is the whole of its call, inside the interceptors. */
+  /** Runs a call that consists of one request through the interceptors. */
   <T extends @Nullable Object> T intercepted(Request request, Supplier<T> body) {
     ClientCall call = interceptors.isEmpty() ? null : call(request);
     return call == null ? body.get() : intercepted(0, call, body);
@@ -946,7 +940,7 @@ public final class ProtocolClient implements RaftoralClient {
         : interceptors.get(next).intercept(call, () -> intercepted(next + 1, call, body));
   }
 
-  /** What a client has called to make a request; null for what does not concern runs. */
+  /** Describes a request for the interceptors; null if it does not concern a run. */
   private static @Nullable ClientCall call(Request request) {
     return switch (request) {
       case Request.Signal signal ->

@@ -67,7 +67,7 @@ final class ProtocolQueues implements Queues {
 
   @Override
   public void delete(String name) {
-    // A mistyped name is noticed here: deleting itself may be repeated, and finds nothing then.
+    // Detects a mistyped name. The deletion is idempotent, so it accepts unknown names.
     var ignored = describe(name);
     change(name, Kind.DELETE);
   }

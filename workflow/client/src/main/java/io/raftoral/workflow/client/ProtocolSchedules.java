@@ -106,7 +106,7 @@ final class ProtocolSchedules implements Schedules {
 
   @Override
   public void delete(String id) {
-    // A mistyped id is noticed here: deleting itself may be repeated, and finds nothing then.
+    // Detects a mistyped ID. The deletion is idempotent, so it accepts unknown IDs.
     describe(id);
     change(id, Kind.DELETE, 0, 0);
   }

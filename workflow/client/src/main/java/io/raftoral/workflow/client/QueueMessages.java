@@ -14,11 +14,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** What the client protocol says of queues. */
+/** Encodes and decodes the queue messages of the client protocol. */
 final class QueueMessages {
   private QueueMessages() {}
 
-  /** Reads something that came from outside, and may be nonsense. */
+  /** Decodes untrusted input, and reports invalid values as protocol errors. */
   static <T> T checked(Supplier<T> decoded) throws InvalidProtocolBufferException {
     try {
       return decoded.get();

@@ -21,7 +21,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Makes clients that are outside the cluster. */
+/** Creates clients that connect over the network. */
 public final class RemoteClient implements ClientProvider {
   /** For the service loader. */
   public RemoteClient() {}
@@ -50,7 +50,7 @@ public final class RemoteClient implements ClientProvider {
     return ((ProtocolClient) client).withPayloadStore(store);
   }
 
-  /** Asks nodes without a client's semantics: for a node that wants to join. */
+  /** Creates a bare requester, which a joining node uses to contact the cluster. */
   public static Requester requester(List<HostPort> addresses, String cluster, Security security) {
     return new NetworkRequester(
         addresses,
@@ -85,7 +85,9 @@ public final class RemoteClient implements ClientProvider {
     return address;
   }
 
-  /** Asks a node of this process that may not have started yet, or may be another one by now. */
+  /**
+   * Sends requests to a node in this process, which may not have started yet or may be replaced.
+   */
   private record NodeRequester(Supplier<RaftoralNode> node) implements Requester {
     @Override
     public Answer ask(Request request, Deadline deadline) {
@@ -114,7 +116,7 @@ public final class RemoteClient implements ClientProvider {
       return client.requester();
     }
 
-    /** The node lives on without its client. */
+    /** Closing the client does not close the node. */
     @Override
     public void close() {}
   }

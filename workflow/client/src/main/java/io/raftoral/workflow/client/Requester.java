@@ -7,17 +7,15 @@ import io.raftoral.workflow.worker.WorkerRuntime;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Where a client's requests go: into the node of its own process, or over the network to whichever
- * node answers. A seam, so that both kinds of client are one class with the same semantics.
+ * Delivers a client's requests, either to the local node or over the network. This seam gives
+ * embedded and remote clients one implementation and the same semantics.
  */
 public interface Requester extends AutoCloseable {
 
   /**
-   * Asks until there is an answer that trying again would not change, or until the time is over.
-   * Blocks.
-   *
-   * @return anything but {@link Answer.Refused}; {@link Answer.StillRunning} if the time was over
-   * @throws RaftoralException what the refusal means, or that the time was over
+   * Sends a request, and blocks and retries until there is a final response or the deadline passes.
+   * @return never {@link Answer.Refused}; {@link Answer.StillRunning} if a wait timed out
+   * @throws RaftoralException for a refusal or a timeout
    */
   Answer ask(Request request, Deadline deadline);
 

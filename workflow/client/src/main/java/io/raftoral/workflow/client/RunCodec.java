@@ -31,7 +31,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Runs as the client protocol has them: how they are searched for, and what is shown of them. */
+/** Encodes and decodes the run filters and descriptions of the client protocol. */
 final class RunCodec {
   private RunCodec() {}
 
@@ -289,8 +289,8 @@ final class RunCodec {
   }
 
   /**
-   * A status that only later releases know is open, or over without success: {@link RunStatus} gets
-   * no new constants.
+   * Decodes a status. An unknown one maps to running or unsuccessful, because {@link RunStatus}
+   * cannot gain constants.
    */
   private static RunStatus shown(ClientProto.RunSummary in) {
     try {

@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** A run by its id. */
+/** A handle that addresses a run by its workflow ID. */
 final class RunHandle<O extends @Nullable Object> implements WorkflowHandle<O>, AsyncMessages {
   private final ProtocolClient client;
   private final Duration timeout;
@@ -20,10 +20,9 @@ final class RunHandle<O extends @Nullable Object> implements WorkflowHandle<O>, 
   private final Function<Duration, CompletableFuture<O>> asyncResults;
 
   /**
-   * A handle.
-   *
-   * @param timeout how long its run may take to end unless the call says otherwise
-   * @param results wait for the end
+   * Creates a handle.
+   * @param timeout the default timeout for awaiting the result
+   * @param results waits for the result
    */
   RunHandle(
       ProtocolClient client,

@@ -33,9 +33,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts the values of requests into {@link Envelopes}, and takes those of answers out. What it
- * cannot open stays sealed where a program asked for the value, which then says why; where people
- * asked, they are told that it is encrypted.
+ * Seals the values of requests in {@link Envelopes}, and opens those of responses. A result that
+ * cannot be opened stays sealed, so that decoding it reports the reason. Values for display are
+ * marked as encrypted instead.
  */
 public record SealingRequester(Requester next, Envelopes envelopes) implements Requester {
 
@@ -259,7 +259,7 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
         page.groups());
   }
 
-  /** A run's description as people see it who have these envelopes' codec, or none. */
+  /** Prepares a run's description for display, decrypting the values that the codec can. */
   public static RunDescription shown(Envelopes envelopes, RunDescription run) {
     Map<String, String> variables = new LinkedHashMap<>();
     run.variables().forEach((name, json) -> variables.put(name, envelopes.show(json)));

@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
  * Finds out, after a wait has timed out, whether any node can run the workflow that was waited for.
  */
 final class WaitDiagnosis {
-  /** Shorter waits ask whether a run has ended, and for nothing else. */
+  /** Shorter waits are treated as polls, and are not diagnosed. */
   private static final Duration MIN_WAIT_TO_ASK_WHY = Duration.ofSeconds(1);
 
   private static final Duration MAX_TO_ASK_WHY = Duration.ofSeconds(2);
@@ -30,7 +30,7 @@ final class WaitDiagnosis {
     this.requester = requester;
   }
 
-  /** For a caller that has waited that long for the end of a run. */
+  /** Returns the exception for a wait for a result that has timed out. */
   StillRunningException stillRunning(String id, Duration waited) {
     String problem = problem(id, waited);
     return new StillRunningException(
@@ -45,8 +45,7 @@ final class WaitDiagnosis {
   }
 
   /**
-   * Ends a message to a caller that has waited that long for something else; empty if a node runs
-   * the workflow, or might.
+   * Returns a suffix for other timeout messages; empty if some node may be running the workflow.
    */
   String reason(String id, Duration waited) {
     return nobody(problem(id, waited));
@@ -57,8 +56,8 @@ final class WaitDiagnosis {
   }
 
   /**
-   * What keeps all nodes from running a workflow; empty if one runs it, or might, or if they cannot
-   * be asked in a small part of the time that the caller has waited.
+   * Returns why no node can run a workflow. Empty if one may be running it, or if the nodes do not
+   * respond within a fraction of {@code waited}.
    */
   private String problem(String id, Duration waited) {
     if (waited.compareTo(MIN_WAIT_TO_ASK_WHY) < 0 || !CONCURRENT.tryAcquire()) {

@@ -12,27 +12,26 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A channel that notices when its node hangs. The port of a process that was stopped is still open:
- * connections to it are made, and nothing is ever answered. So if a node has been silent for a
- * while that was asked something, it is asked what it can answer at once. If it does not, all that
- * waits for it fails, and the callers can ask another node.
+ * A channel that detects a hung node. A stopped process still accepts connections, but never
+ * responds. If requests are pending and nothing has been received for a while, the channel sends a
+ * cheap probe. If that times out, the pending requests fail so that their callers can try another
+ * node.
  *
- * <p>Requests that take their time, such as waiting for a result, are not disturbed by that, and
- * nothing is asked of a node that answers others meanwhile.
+ * <p>Long waits on a healthy node are not affected, and a node that is responding to other requests
+ * is not probed.
  */
 public final class WatchedChannel implements RequestChannel {
   /**
-   * How long things may take, in milliseconds.
-   *
-   * @param silence before a node is asked whether it is there
-   * @param pulse until it says so
-   * @param again before it is asked again, if it is there and has yet to answer the rest
+   * The probe timing, in milliseconds.
+   * @param silence the time without a response before the first probe
+   * @param pulse the probe's timeout
+   * @param again the interval between probes while requests remain pending
    */
   record Patience(long silence, long pulse, long again) {
     static final Patience USUAL = new Patience(300, 700, 5_000);
   }
 
-  /** Needs no leader, and no thread of the node's but the one that reads it. */
+  /** The probe. A node serves it on its I/O thread, even without a leader. */
   private static final byte[] PULSE =
       ClientCodec.encode(new ClientCodec.Call(new Request.AskMembers(false), true));
 
@@ -42,13 +41,10 @@ public final class WatchedChannel implements RequestChannel {
   private final Patience patience;
   private final AtomicLong numbers = new AtomicLong();
 
-  /** What was not answered yet, by number. */
+  /** The pending requests, by number. */
   private final Map<Long, CompletableFuture<byte[]>> asked = new ConcurrentHashMap<>();
 
-  /**
-   * When the node is looked at next, on the monotonic clock; {@link #NEVER} if nothing waits for
-   * it.
-   */
+  /** The time of the next check, on the monotonic clock; {@link #NEVER} if none is scheduled. */
   private final AtomicLong nextLookNanos = new AtomicLong(NEVER);
 
   private volatile long heardNanos = System.nanoTime();
@@ -71,7 +67,7 @@ public final class WatchedChannel implements RequestChannel {
   @Override
   public CompletableFuture<byte[]> request(byte[] body, Duration timeout) {
     if (asked.isEmpty()) {
-      // Until now there was nothing to be heard.
+      // Time without pending requests does not count as unresponsiveness.
       heardNanos = System.nanoTime();
     }
     CompletableFuture<byte[]> told = new CompletableFuture<>();
@@ -92,7 +88,7 @@ public final class WatchedChannel implements RequestChannel {
     return told;
   }
 
-  /** Looks at the node in so many milliseconds, unless that happens earlier anyway. */
+  /** Schedules a check, unless an earlier one is scheduled. */
   private void lookWithin(long delayMs) {
     long dueNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(delayMs);
     long next = nextLookNanos.get();
@@ -100,7 +96,7 @@ public final class WatchedChannel implements RequestChannel {
       CompletableFuture.delayedExecutor(delayMs, TimeUnit.MILLISECONDS, Runnable::run)
           .execute(
               () -> {
-                // Otherwise an earlier look has taken its place.
+                // Skip this check if an earlier one has replaced it.
                 if (nextLookNanos.compareAndSet(dueNanos, NEVER)) {
                   look();
                 }
@@ -137,7 +133,7 @@ public final class WatchedChannel implements RequestChannel {
         });
   }
 
-  /** The node may still carry out what it was asked, if it comes to itself. */
+  /** Fails a request as possibly executed, because the node may resume. */
   private void hangs(long number, CompletableFuture<byte[]> told) {
     asked.remove(number);
     told.completeExceptionally(

@@ -1,7 +1,4 @@
-/**
- * What the determinism lint looks for, and what its findings do: settings, which a node and the
- * compiler are given. The search itself is in {@code lint.scan}.
- */
+/** The rules and severities of the determinism lint. The analysis is in {@code lint.scan}. */
 @ApiStatus.Internal
 @NullMarked
 package io.raftoral.workflow.lint;

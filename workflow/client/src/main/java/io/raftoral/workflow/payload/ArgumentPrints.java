@@ -9,31 +9,29 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a method is called with, so short that it is recorded with the method's outcome: replicas
- * find out whether they would have called it with the same. Two bytes stand for the code that calls
- * it, since other releases may well do something else; three bytes for each argument, zeros for one
- * that cannot be compared.
- *
+ * Short hashes of a call's arguments. They are recorded with the outcome, so that replicas can
+ * check that they would have passed the same values. Two bytes identify the calling code, because
+ * another build may pass different values. Each argument takes three bytes, which are zero if it
+ * cannot be compared.
  * @param site the method, or null for a task
- * @param prints not to be changed
+ * @param prints must not be modified
  */
 public record ArgumentPrints(@Nullable Site site, byte[] prints) {
-  /** In place of arguments that are not known. */
+  /** The placeholder for unknown arguments. */
   public static final byte[] UNKNOWN = {};
 
   private static final int HEAD = 2;
   private static final int EACH = 3;
 
-  /** How many arguments are looked at. */
+  /** The maximum number of arguments hashed. */
   private static final int MAX_ARGUMENTS = 16;
 
-  /** An effect that can be told with what its method is called. */
+  /** A side effect that can record its argument hashes. */
   public interface Recorder<T extends @Nullable Object> extends Effect<T> {
     /**
-     * A changed copy.
-     *
-     * @param arguments is given a hash of the workflow's code, before the effect begins, which may
-     *     change them; and only if they are to be recorded
+     * Returns a copy that records argument hashes.
+     * @param arguments computes them from the code fingerprint; it is called only if they are
+     * recorded, and before the side effect can mutate the arguments
      */
     Effect<T> withArguments(IntFunction<ArgumentPrints> arguments);
   }
@@ -44,9 +42,8 @@ public record ArgumentPrints(@Nullable Site site, byte[] prints) {
     private final Method method;
 
     /**
-     * A method.
-     *
-     * @param shown names it in reports
+     * Creates the site of a method.
+     * @param shown its name in reports
      */
     public Site(String shown, Method method) {
       this.shown = shown;
@@ -54,7 +51,7 @@ public record ArgumentPrints(@Nullable Site site, byte[] prints) {
     }
 
     /**
-     * What it is called with.
+     * Hashes the arguments of a call.
      *
      * @param code a hash of the code that calls it
      */
@@ -91,10 +88,7 @@ public record ArgumentPrints(@Nullable Site site, byte[] prints) {
     return prints;
   }
 
-  /**
-   * Which argument differs from those that were recorded, the first one; null if none does, as far
-   * as they can be compared.
-   */
+  /** Returns the first comparable argument that differs from the recorded call, or null. */
   public @Nullable String difference(byte[] recorded) {
     int index = firstDifference(recorded);
     return site != null && index >= 0 && Arrays.equals(recorded, 0, HEAD, prints, 0, HEAD)

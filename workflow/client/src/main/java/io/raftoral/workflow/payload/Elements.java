@@ -28,17 +28,20 @@ import tools.jackson.databind.type.CollectionType;
 import tools.jackson.databind.type.MapType;
 
 /**
- * What collections are written as: the elements of a set in an order that is the same in every JVM, and decimals in
- * collections of anything as {@link ExactNumbers.Decimal}. Other serializers are replaced here by those that keep or refuse
- * what would be lost.
+ * Customizes Jackson's serializers. Sets are written in an order that is the same in every JVM, and
+ * decimals in untyped collections as {@link ExactNumbers.Decimal}. Lossy serializers are replaced
+ * by ones that preserve or reject the value.
  */
 final class Elements extends ValueSerializerModifier {
   private static final long serialVersionUID = 1L;
 
-  /** Attribute of a writer whose bytes are compared: a set that has no order is refused. */
+  /**
+   * The attribute of a writer whose output replicas compare. It rejects sets that cannot be
+   * ordered.
+   */
   static final Object STABLE = "raftoral.stable";
 
-  /** Whether this is the spelling of release 0.1.0. */
+  /** Whether to use the encoding of release 0.1.0. */
   private final boolean first;
 
   Elements(boolean first) {
@@ -135,8 +138,8 @@ final class Elements extends ValueSerializerModifier {
         : ordered;
   }
 
-  /** By the elements' own order, if they have one; else by what they are as JSON. */
-  @SuppressWarnings("unchecked") // whether they can be compared shows when they are
+  /** Sorts elements by their natural order, or else by their JSON. */
+  @SuppressWarnings("unchecked") // incomparable elements are handled below
   private Collection<?> ordered(Collection<?> elements, SerializationContext context) {
     List<@Nullable Object> sorted = new ArrayList<>(elements);
     Object sample = sorted.getFirst();
@@ -162,12 +165,12 @@ final class Elements extends ValueSerializerModifier {
     return elements;
   }
 
-  /** Serializes what a preparation makes of the value; it may also refuse the value. */
+  /** Transforms or rejects a value before serializing it. */
   static class Prepared extends ValueSerializer<Object> {
     final ValueSerializer<Object> usual;
     private final BiFunction<Object, SerializationContext, Object> preparation;
 
-    @SuppressWarnings("unchecked") // it is given what it was made for
+    @SuppressWarnings("unchecked") // the serializer only receives its own type
     Prepared(ValueSerializer<?> usual, BiFunction<Object, SerializationContext, Object> preparation) {
       this.usual = (ValueSerializer<Object>) usual;
       this.preparation = preparation;
@@ -201,13 +204,13 @@ final class Elements extends ValueSerializerModifier {
   }
 
   /**
-   * Names the class of a value that a sealed type permits where nothing says that the value is one: in a list or a generic
-   * record of which only the class is known.
+   * Adds the type name to a sealed type's subclass where the declared type is erased, as in a raw
+   * list or generic record.
    */
   private static final class SelfNaming extends Prepared {
     private final JavaType type;
 
-    /** Known once the serializer is in its place. */
+    /** Set when Jackson initializes the serializer. */
     private final @Nullable TypeSerializer types;
 
     SelfNaming(ValueSerializer<?> usual, JavaType type, @Nullable TypeSerializer types) {
@@ -221,7 +224,7 @@ final class Elements extends ValueSerializerModifier {
       return new SelfNaming(usual.createContextual(context, property), type, context.findTypeSerializer(type));
     }
 
-    /** Called where no type is declared that would name it. */
+    /** Jackson calls this if the declared type does not add a type name. */
     @Override
     public void serialize(Object value, JsonGenerator generator, SerializationContext context) {
       if (types == null) {

@@ -15,9 +15,9 @@ import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.deser.DeserializationProblemHandler;
 
 /**
- * Enums whose constants have texts of their own. Release 0.1.0 writes {@code toString()}; runs of a newer format have the
- * name, since two constants may share a text, and texts change between releases. A text is still read where it says which
- * constant is meant.
+ * Handles enums that override {@code toString()}. Release 0.1.0 writes that string. Newer formats
+ * write the name, because the strings can be ambiguous and can change. An unambiguous string is
+ * still accepted when reading.
  */
 final class EnumTexts extends DeserializationProblemHandler {
   private static final Map<Type, Boolean> OCCUR = new ConcurrentHashMap<>();
@@ -86,7 +86,10 @@ final class EnumTexts extends DeserializationProblemHandler {
     };
   }
 
-  /** Whether each text says which constant is meant, to readers of names and of texts alike. */
+  /**
+   * Whether each string identifies its constant, whether it is read as a name or as {@code
+   * toString()}.
+   */
   static boolean areClear(Enum<?>[] constants) {
     Set<String> names = new HashSet<>();
     Set<String> texts = new HashSet<>();

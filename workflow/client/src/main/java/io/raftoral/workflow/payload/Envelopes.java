@@ -17,14 +17,14 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Values as a {@link ValueCodec} has encoded them: {@code encrypted(KEY:BYTES)}, or {@code
- * encrypted(KEY:BYTES:DIGEST)} where starts are compared, in Base64. No JSON begins so, so a value
- * says by itself whether it is in an envelope. It is text, since values stand in texts too, such as
- * what a run's history has of an exception.
+ * Wraps values that a {@link ValueCodec} has encoded, as {@code encrypted(KEY:BYTES)} in Base64.
+ * Start inputs, which must be comparable, use {@code encrypted(KEY:BYTES:DIGEST)}. No JSON has this
+ * prefix, so envelopes are self-describing. They are text because they are also embedded in
+ * strings, such as stack traces.
  *
- * <p><em>Sealing</em> puts a value into an envelope, <em>opening</em> takes it out. A large value
- * is <em>offloaded</em> to the payload store instead. Its {@link ValueReference} counts as sealed,
- * and opening it blocks for the download.
+ * <p><em>Sealing</em> puts a value into an envelope, and <em>opening</em> takes it out. A large
+ * value is <em>offloaded</em> to the payload store instead. Its {@link ValueReference} counts as
+ * sealed, and opening it blocks for the download.
  */
 public final class Envelopes {
   /** Without a codec: values stay as they are, and those in envelopes cannot be read. */
@@ -36,7 +36,7 @@ public final class Envelopes {
   private static final String BEGIN = "encrypted(";
   private static final byte[] MARK = BEGIN.getBytes(StandardCharsets.US_ASCII);
 
-  /** In a text that was cut, the end may be missing. */
+  /** Matches an embedded envelope, which may be truncated. */
   private static final Pattern IN_TEXT =
       Pattern.compile(
           "encrypted\\(([A-Za-z0-9._-]{1,64}):([A-Za-z0-9_-]++)(?::([A-Za-z0-9_-]++))?+(\\)|…|$)");
@@ -56,7 +56,7 @@ public final class Envelopes {
     this.codec = codec;
   }
 
-  /** Of this codec, null for none. */
+  /** Returns the envelopes for a codec, which may be null. */
   public static Envelopes of(@Nullable ValueCodec codec) {
     return codec == null ? NONE : new Envelopes(codec, null);
   }
@@ -150,10 +150,7 @@ public final class Envelopes {
         : Payloads.bytes(BEGIN + reference.keyId() + ":" + ENCODER.encodeToString(content) + ")");
   }
 
-  /**
-   * Whether there is a codec: then values are nobody's business who does not have it, and are not
-   * to be logged.
-   */
+  /** Whether a codec is configured. Values are then confidential, and must not be logged. */
   public boolean areSecret() {
     return codec != null;
   }
@@ -198,18 +195,12 @@ public final class Envelopes {
   // ----------------------------------------------------------------------------------------------
   // sealing
 
-  /**
-   * A value as it is stored; the same one if it is sealed already, or if there is nothing to seal
-   * it with.
-   */
+  /** Seals a value. Returns it unchanged if it is already sealed or encryption is off. */
   public byte[] seal(byte[] json) {
     return seal(json, false);
   }
 
-  /**
-   * The same for the input of a start, which can be compared with another one; see {@link
-   * #compare}.
-   */
+  /** Seals the input of a start, with a digest for {@link #compare}. */
   public byte[] sealInput(byte[] json) {
     return seal(json, true);
   }
@@ -246,8 +237,8 @@ public final class Envelopes {
   }
 
   /**
-   * The same for a text, such as the message of an exception; there is nothing to hide about an
-   * empty one. Whoever calls this knows that it is not sealed: a text may look as if it were.
+   * Seals a non-empty string, such as an exception message. The caller must know that it is not
+   * sealed yet, because plain text can look like an envelope.
    */
   public String seal(String text) {
     ValueCodec by = codec;
@@ -348,7 +339,7 @@ public final class Envelopes {
     }
   }
 
-  /** Says that a value is sealed where nobody has expected that. */
+  /** Returns the exception for a value that is unexpectedly sealed. */
   static PayloadException unreadable(String what, byte[] stored) {
     ValueReference reference = ValueReference.of(stored);
     return reference == null
@@ -364,14 +355,14 @@ public final class Envelopes {
             + ", and no value codec is configured: configure the cluster's value codec on this node or client");
   }
 
-  /** A text that {@link #seal(String)} has sealed. */
+  /** Opens a string that {@link #seal(String)} has sealed. */
   public String open(String what, String text) {
     return isSealed(text) ? Payloads.text(open(what, Payloads.bytes(text))) : text;
   }
 
   /**
-   * The parts of an envelope that is nothing else; null if it is none. Values may be long, so no
-   * pattern looks at them.
+   * Parses a string that is exactly one envelope, or returns null. Avoids regular expressions,
+   * because values can be large.
    */
   private static @Nullable Parts parts(String text) {
     int keyEnd = text.indexOf(':');
@@ -398,18 +389,13 @@ public final class Envelopes {
 
   /** Whether two stored inputs are the same value. */
   public enum Comparison {
-    /** They are. */
     SAME,
-    /** They are not. */
     DIFFERENT,
-    /** Only their values can tell: one is not sealed, or they have different keys. */
+    /** The inputs must be decrypted to compare them: only one is sealed, or their keys differ. */
     UNKNOWN
   }
 
-  /**
-   * Compares stored inputs without a key: the same on every node, since all it looks at is what is
-   * stored.
-   */
+  /** Compares stored inputs without decrypting them, so the result is the same on every node. */
   public static Comparison compare(byte[] one, byte[] other) {
     if (Arrays.equals(one, other)) {
       return Comparison.SAME;
@@ -437,7 +423,7 @@ public final class Envelopes {
   // ----------------------------------------------------------------------------------------- what
   // people see
 
-  /** A stored value for people: JSON, or a JSON string which says that it is encrypted. */
+  /** A stored value for display: JSON, or a JSON string which says that it is encrypted. */
   public String show(String stored) {
     Parts parts = isSealed(stored) ? parts(stored) : null;
     if (parts == null) {
@@ -460,7 +446,7 @@ public final class Envelopes {
     }
   }
 
-  /** A text for people that may have sealed parts, such as the trace of an exception. */
+  /** Prepares a string with embedded envelopes, such as a stack trace, for display. */
   public String showText(String text) {
     return text.contains(BEGIN)
         ? IN_TEXT.matcher(text).replaceAll(found -> Matcher.quoteReplacement(shown(found)))
@@ -482,7 +468,7 @@ public final class Envelopes {
     return "encrypted (key " + key + ", " + size + ")";
   }
 
-  /** Null without codec or key. */
+  /** Decrypts an envelope; null if the codec or key is missing. */
   private @Nullable String opened(Parts parts) {
     try {
       return codec == null ? null : Payloads.text(codec.decode(parts.value));

@@ -13,24 +13,19 @@ import tools.jackson.databind.SerializationContext;
 import tools.jackson.databind.ValueSerializer;
 
 /**
- * Numbers that keep all their digits. Reads whole numbers from {@code 5.0} and refuses {@code
- * 19.99}, which Jackson would cut, and finds {@linkplain Decimal decimals} where nothing says that
- * they are some.
+ * A parser that preserves numeric precision. For an integer it accepts {@code 5.0} and rejects
+ * {@code 19.99}, which Jackson would truncate. It also recognizes {@linkplain Decimal decimals} in
+ * untyped values.
  */
 final class ExactNumbers extends JsonParserDelegate {
-  /**
-   * Of a whole number that is written with an exponent: a few characters would else become
-   * gigabytes.
-   */
+  /** Limits integers with an exponent, where a few characters could expand to gigabytes. */
   private static final int MAX_BITS = 1 << 16;
 
   ExactNumbers(JsonParser parser) {
     super(parser);
   }
 
-  /**
-   * Whether there may be anything for it to do: a digit that is followed by a dot or an exponent.
-   */
+  /** Whether this parser is needed: the JSON has a digit followed by a dot or an exponent. */
   static boolean mayMatter(byte[] json) {
     boolean digit = false;
     for (byte each : json) {
@@ -55,7 +50,7 @@ final class ExactNumbers extends JsonParserDelegate {
         return whole;
       }
     } catch (ArithmeticException fraction) {
-      // Said below.
+      // Reported below.
     }
     throw new StreamReadException(
         this,
@@ -121,19 +116,19 @@ final class ExactNumbers extends JsonParserDelegate {
         : super.getNumberValue();
   }
 
-  /** Whether a place of this type may hold any number. */
+  /** Whether this declared type can hold any kind of number. */
   static boolean isUntyped(JavaType type) {
     return type.getRawClass() != BigDecimal.class
         && type.getRawClass().isAssignableFrom(BigDecimal.class);
   }
 
   /**
-   * A decimal where nothing says that it is one, as in a map of anything: it has an exponent of
-   * zero, {@code 19.90e0}. To everybody that is the same number; who reads it back gets a {@link
-   * BigDecimal} with all its digits, and not a double.
+   * A decimal in an untyped position, such as a map of objects. It is marked with a zero exponent,
+   * as in {@code 19.90e0}. Other parsers read the same number, and this one restores a {@link
+   * BigDecimal} instead of a double.
    */
   record Decimal(BigDecimal value) {
-    /** Of more places than this the zeros are not written out. */
+    /** The largest scale that is written in plain notation. */
     private static final int PLAIN_PLACES = 40;
 
     /** The number as JSON. */
@@ -147,8 +142,8 @@ final class ExactNumbers extends JsonParserDelegate {
     }
 
     /**
-     * Whether the text of a number was written here: exponents of ordinary numbers are not zero,
-     * and do not begin with two zeros.
+     * Whether a number has this marker. Ordinary exponents are not zero, and do not start with two
+     * zeros.
      */
     static boolean isOne(String number) {
       int exponent = number.lastIndexOf('e');
@@ -159,7 +154,7 @@ final class ExactNumbers extends JsonParserDelegate {
     }
   }
 
-  /** Writes what a map, a list or an array of anything holds. */
+  /** Writes decimals in untyped maps, lists and arrays. */
   static final class Writer extends ValueSerializer<Decimal> {
     @Override
     public void serialize(Decimal decimal, JsonGenerator generator, SerializationContext context) {
@@ -167,7 +162,7 @@ final class ExactNumbers extends JsonParserDelegate {
     }
   }
 
-  /** Writes properties: as usual, but for those that may be anything. */
+  /** Writes decimal properties, and marks those whose declared type is untyped. */
   static final class OfProperty extends Elements.Prepared {
     OfProperty(ValueSerializer<Object> usual) {
       super(usual, (value, context) -> value);

@@ -17,12 +17,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an exception has besides a message, each field as JSON, and the exception made anew of that.
- * Its own constructors are not called, as in deserialization: they may want anything, and most
- * change the message.
+ * Records an exception's fields as JSON, and rebuilds the exception from them. Like Java
+ * deserialization, it bypasses the exception's constructors, which take arbitrary arguments and
+ * often change the message.
  */
 public final class ExceptionFields {
-  /** How long all fields of an exception may be together, in characters of JSON. */
+  /** The maximum total length of an exception's fields as JSON. */
   static final int MAX_CHARS = 64 << 10;
 
   private static final Payloads PAYLOADS = Payloads.of(2);
@@ -209,8 +209,8 @@ public final class ExceptionFields {
   }
 
   /**
-   * Makes an object of {@code type} by a constructor of a superclass. The JDK has this for
-   * libraries that deserialize.
+   * Returns a constructor that instantiates {@code type} but runs only a superclass's constructor,
+   * as deserialization does.
    */
   private static Constructor<?> without(Class<?> type, Constructor<?> ofSuperclass)
       throws ReflectiveOperationException {
@@ -231,9 +231,7 @@ public final class ExceptionFields {
             .invoke(instance, type, ofSuperclass);
   }
 
-  /**
-   * Those that the application's or a library's own classes declare, and that would be serialized.
-   */
+  /** Returns the serializable fields that application and library classes declare. */
   private static Map<String, Field> fields(Class<?> type) {
     Map<String, Field> fields = new LinkedHashMap<>();
     for (Class<?> each = type; each != null && !isPlatform(each); each = each.getSuperclass()) {
@@ -253,7 +251,7 @@ public final class ExceptionFields {
     return fields;
   }
 
-  /** JSON is not even tried for what holds on to the machine, such as threads and connections. */
+  /** Excludes types that hold system resources, such as threads and connections. */
   private static boolean isValue(Class<?> type) {
     if (type.isArray()) {
       return isValue(type.getComponentType());
@@ -271,7 +269,7 @@ public final class ExceptionFields {
     return type.getName().startsWith("java.") || type.getName().startsWith("javax.");
   }
 
-  /** By name: an application may run without the JDK's module for databases. */
+  /** Compares by name, because the {@code java.sql} module may be absent. */
   private static boolean isSql(Class<?> type) {
     for (Class<?> each = type; each != null; each = each.getSuperclass()) {
       if (each.getName().equals("java.sql.SQLException")) {

@@ -13,7 +13,10 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** What the type variables of a superclass stand for in a class: {@code List<I>} is {@code List<String>} there. */
+/**
+ * Resolves a superclass's type variables in a subclass, for example {@code List<I>} to {@code
+ * List<String>}.
+ */
 public final class Generics {
   private Generics() {}
 

@@ -23,27 +23,28 @@ import tools.jackson.databind.introspect.VisibilityChecker;
 import tools.jackson.databind.jsontype.NamedType;
 
 /**
- * What annotations would say of classes that have none; those that have some keep their meaning.
+ * Supplies default Jackson annotations. Explicit annotations take precedence.
  *
- * <p>Sealed types pass through JSON: a value that is declared by one is written with a property {@value #PROPERTY} that holds
- * the simple name of its class, and only what the type permits can be read back. Runs of release 0.1.0 see no more than that.
- * In the present format a class that a sealed type permits is named wherever it is written, also where its own class is
- * declared: readers may know the sealed type alone. And a class that shows nothing of itself is written by its fields.
+ * <p>A value that is declared as a sealed type is written with its simple class name in the
+ * property {@value #PROPERTY}, and only permitted subclasses can be read. That is all that applies
+ * to runs of release 0.1.0. Newer formats name a permitted subclass wherever it is written, because
+ * the reader may declare only the sealed type. They also serialize a class without visible
+ * properties by its fields.
  */
 final class ImpliedAnnotations extends JacksonAnnotationIntrospector {
   private static final long serialVersionUID = 1L;
 
-  /** Names the class; cannot be the name of a record's component. */
+  /** The type discriminator, which cannot collide with a record component. */
   static final String PROPERTY = "@type";
 
-  /** What an annotation would say: the methods that make one without differ between the releases that a service may bring. */
+  /** Read from a real annotation, because the factory methods differ between Jackson versions. */
   private static final JsonTypeInfo.Value BY_NAME =
       Objects.requireNonNull(JsonTypeInfo.Value.from(Named.class.getAnnotation(JsonTypeInfo.class)));
 
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = PROPERTY)
   private interface Named {}
 
-  /** The name of a class below its sealed types, empty if there are none. */
+  /** The type name of a sealed type's subclass; empty for other classes. */
   private static final ClassValue<String> NAMES =
       new ClassValue<>() {
         @Override
@@ -52,7 +53,7 @@ final class ImpliedAnnotations extends JacksonAnnotationIntrospector {
         }
       };
 
-  /** Whether this is the spelling of release 0.1.0. */
+  /** Whether to use the encoding of release 0.1.0. */
   private final boolean first;
 
   /** Whether enums are written for readers of every release; see {@link EnumTexts}. */
@@ -81,7 +82,7 @@ final class ImpliedAnnotations extends JacksonAnnotationIntrospector {
   @Override
   public @Nullable List<NamedType> findSubtypes(MapperConfig<?> config, Annotated annotated) {
     if (!first && Enum.class.isAssignableFrom(annotated.getRawType())) {
-      // Constants with bodies are classes of their own, and no types.
+      // Enum constants with bodies are subclasses, but need no type name.
       return null;
     }
     if (!(annotated instanceof AnnotatedClass type) || !isNamed(type.getRawType())) {
@@ -122,8 +123,8 @@ final class ImpliedAnnotations extends JacksonAnnotationIntrospector {
   }
 
   /**
-   * An enum whose constants have bodies is sealed as well, but is written as its name. So is an address, which JSON has as a
-   * text.
+   * Whether a sealed type needs a discriminator. Enums and network addresses do not: they are
+   * written as strings.
    */
   static boolean isNamed(Class<?> type) {
     return type.isSealed() && !type.isEnum() && type != InetAddress.class;
@@ -139,12 +140,12 @@ final class ImpliedAnnotations extends JacksonAnnotationIntrospector {
     }
   }
 
-  /** Whether a value has to say of which class it is, since a sealed type above it permits several. */
+  /** Whether a class needs a discriminator because it has a sealed supertype. */
   static boolean isNamedLeaf(Class<?> type) {
     return !Enum.class.isAssignableFrom(type) && !Modifier.isAbstract(type.getModifiers()) && !NAMES.get(type).isEmpty();
   }
 
-  /** Its simple name; with those of the classes around it where the sealed types permit another one of that name. */
+  /** Returns the simple name, qualified with the enclosing classes if it would be ambiguous. */
   private static String name(Class<?> type) {
     if (type.isAnonymousClass() && type.getSuperclass().isEnum()) {
       return name(type.getSuperclass());
@@ -172,7 +173,7 @@ final class ImpliedAnnotations extends JacksonAnnotationIntrospector {
   }
 
   private static void collectSiblings(Class<?> type, Set<Class<?>> into) {
-    // The JDK's own sealed types, which permit strings and numbers, are no payloads.
+    // Skip the JDK's sealed interfaces, which strings and numbers implement.
     for (Class<?> each = type; each != null && !each.getName().startsWith("java."); each = each.getSuperclass()) {
       if (isNamed(each)) {
         into.addAll(leaves(each));
@@ -235,7 +236,7 @@ final class ImpliedAnnotations extends JacksonAnnotationIntrospector {
   // ----------------------------------------------------------------------------------------------- enums
 
   @Override
-  @SuppressWarnings("NullAway") // Jackson does not say that constants without a name of their own have null
+  @SuppressWarnings("NullAway") // Jackson uses null for constants without an explicit name
   public String[] findEnumValues(MapperConfig<?> config, AnnotatedClass type, Enum<?>[] constants, String[] names) {
     String[] declared = super.findEnumValues(config, type, constants, names);
     if (clearTexts && EnumTexts.areClear(constants)) {

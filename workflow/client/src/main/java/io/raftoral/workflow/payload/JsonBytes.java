@@ -1,14 +1,15 @@
 package io.raftoral.workflow.payload;
 
 /**
- * Keeps Jackson's parser of bytes from a fault of the JVM's optimizing compiler (seen with Temurin 25.0.3). Compiled while it has only met
- * JSON of two or three bytes, the parser takes a shorter one for four bytes long, once, and throws {@link ArrayIndexOutOfBoundsException}.
- * That would fail a workflow whose value is a single digit, on one replica alone.
+ * Works around a JIT compiler bug (seen with Temurin 25.0.3). If Jackson's byte parser is compiled
+ * after seeing only inputs of two or three bytes, it once treats a shorter input as four bytes long
+ * and throws {@link ArrayIndexOutOfBoundsException}. A single-digit value would then fail a
+ * workflow on one replica.
  */
 final class JsonBytes {
   private JsonBytes() {}
 
-  /** The same JSON in two bytes at least. */
+  /** Pads JSON to at least two bytes. */
   static byte[] padded(byte[] json) {
     return json.length >= 2 ? json : new byte[] {json.length == 1 ? json[0] : (byte) ' ', ' '};
   }

@@ -15,7 +15,7 @@ import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Compares JSON by what it means, however it is written: {@code 1} and {@code 1.0} are the same,
+ * Compares JSON semantically: {@code 1} and {@code 1.0} are the same,
  * and so are objects with properties in another order.
  */
 public final class JsonMatch {
@@ -34,7 +34,7 @@ public final class JsonMatch {
               ? one.decimalValue().compareTo(other.decimalValue())
               : one.equals(other) ? 0 : 1;
 
-  /** Texts that have another order than that of their letters. */
+  /** Parsers for strings, such as timestamps, that are not ordered lexicographically. */
   private static final List<Function<String, Comparable<?>>> ORDERS =
       List.of(text -> OffsetDateTime.parse(text).toInstant(), Duration::parse);
 
@@ -47,9 +47,9 @@ public final class JsonMatch {
   }
 
   /**
-   * Looks for values that stand so to this one.
-   *
-   * @throws IllegalArgumentException if the text is no JSON, or has no order where one is needed
+   * Creates a matcher that compares values with {@code json}.
+   * @throws IllegalArgumentException if it is invalid JSON, or the comparison needs an order that
+   * it lacks
    */
   public static JsonMatch of(Comparison comparison, String json) {
     JsonNode wanted;
@@ -73,7 +73,7 @@ public final class JsonMatch {
     return new JsonMatch(comparison, wanted);
   }
 
-  /** Whether this is such a value. */
+  /** Whether a value satisfies the comparison. */
   public boolean matches(byte[] json) {
     JsonNode value = READER.readTree(JsonBytes.padded(json));
     return switch (comparison) {
@@ -99,7 +99,7 @@ public final class JsonMatch {
         && wantedOrder.test(compare(value.asString(), wanted.asString()));
   }
 
-  /** By what both are, if that is more than texts. */
+  /** Compares two strings by their parsed values if possible, and otherwise lexicographically. */
   private static int compare(String one, String other) {
     for (Function<String, Comparable<?>> order : ORDERS) {
       try {
@@ -107,7 +107,7 @@ public final class JsonMatch {
         Comparable<Object> first = (Comparable<Object>) order.apply(one);
         return first.compareTo(order.apply(other));
       } catch (DateTimeParseException another) {
-        // At least one of them is something else.
+        // Try the next parser.
       }
     }
     return one.compareTo(other);

@@ -6,9 +6,8 @@ import tools.jackson.databind.JacksonModule;
 import tools.jackson.databind.exc.InvalidDefinitionException;
 
 /**
- * Values of classes that are written in Kotlin. Only Jackson's own module for it can make objects
- * of them, which a service brings that needs it; the classes of other languages are not touched by
- * it.
+ * Loads Jackson's Kotlin module if the application provides it. Kotlin classes need it for
+ * deserialization, and other classes are not affected.
  */
 final class KotlinTypes {
   private static final String MODULE = "tools.jackson.module.kotlin.KotlinModule";
@@ -31,10 +30,7 @@ final class KotlinTypes {
     }
   }
 
-  /**
-   * What to do about a type that Jackson cannot use, as the end of a sentence; empty if it is none
-   * of Kotlin's.
-   */
+  /** Returns advice to append to the error for a Kotlin class; empty for other classes. */
   static String advice(InvalidDefinitionException unusable) {
     Class<?> type = unusable.getType() == null ? Object.class : unusable.getType().getRawClass();
     boolean isKotlin =

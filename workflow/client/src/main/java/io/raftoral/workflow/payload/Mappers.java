@@ -19,7 +19,7 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.databind.ser.std.StdScalarSerializer;
 
-/** How values are spelled as JSON. What one mapper has written, all of them read. */
+/** The JSON mappers for each format. Each can read the output of all others. */
 final class Mappers {
   /** Release 0.1.0, and runs that began in it. Its bytes must never change. */
   static final JsonMapper FIRST =
@@ -27,10 +27,10 @@ final class Mappers {
           .enable(EnumFeature.WRITE_ENUMS_USING_TO_STRING, EnumFeature.READ_ENUMS_USING_TO_STRING)
           .build();
 
-  /** Runs of newer formats: what goes in comes out equal. */
+  /** For runs of newer formats, in which values survive a round trip unchanged. */
   static final JsonMapper PRESENT = present(new ImpliedAnnotations(false, false)).build();
 
-  /** Clients, who do not know which release will read it. */
+  /** For clients, whose values any release may read. */
   static final JsonMapper REQUESTS = present(new ImpliedAnnotations(false, true)).build();
 
   private Mappers() {}
@@ -41,7 +41,7 @@ final class Mappers {
     texts.addSerializer(ExactNumbers.Decimal.class, new ExactNumbers.Writer());
     texts.addSerializer(Path.class, new PathText());
     texts.addSerializer(File.class, new OwnText<>(File.class, File::getPath));
-    // Not by its name, which another machine may know by another address.
+    // Write the IP address, because a host name may resolve differently on another machine.
     texts.addSerializer(
         InetAddress.class, new OwnText<>(InetAddress.class, InetAddress::getHostAddress));
     return builder(implied, false)
@@ -56,11 +56,11 @@ final class Mappers {
   }
 
   /**
-   * The same value gives the same bytes on every replica: properties, keys of maps and elements of
-   * sets are sorted, whose order differs from one JVM to the next.
+   * Configures deterministic output. Properties, map keys and set elements are sorted, because
+   * their order varies between JVMs.
    */
   private static JsonMapper.Builder builder(ImpliedAnnotations implied, boolean first) {
-    // Values are limited as a whole, and what was written must be readable.
+    // Only a value's total size is limited, so anything that was written must be readable.
     StreamReadConstraints constraints =
         StreamReadConstraints.builder()
             .maxNumberLength(Integer.MAX_VALUE)
@@ -82,15 +82,12 @@ final class Mappers {
             StreamReadFeature.USE_FAST_BIG_NUMBER_PARSER);
   }
 
-  /** Something by which elements of a set can be ordered that have no order of their own. */
+  /** Returns a sort key for a set element that is not comparable. */
   static String text(Object element) {
     return PRESENT.writeValueAsString(element);
   }
 
-  /**
-   * A path as it is: Jackson would make it absolute, in the directory that this node was started
-   * in.
-   */
+  /** Writes a path unchanged. Jackson would resolve it against this node's working directory. */
   private static final class PathText extends StdScalarSerializer<Path> {
     PathText() {
       super(Path.class);
@@ -98,7 +95,7 @@ final class Mappers {
 
     @Override
     public void serialize(Path path, JsonGenerator generator, SerializationContext context) {
-      // A colon is taken for that of a URI.
+      // Jackson reads a string with a colon as a URI.
       boolean isPlain =
           path.getFileSystem().equals(FileSystems.getDefault()) && path.toString().indexOf(':') < 0;
       if (!isPlain && !path.isAbsolute()) {
@@ -109,7 +106,7 @@ final class Mappers {
     }
   }
 
-  /** What is written as a text that it has. */
+  /** Serializes a value as a string. */
   private static final class OwnText<T> extends StdScalarSerializer<T> {
     private final Function<T, String> text;
 
@@ -124,10 +121,7 @@ final class Mappers {
     }
   }
 
-  /**
-   * Texts that are no proper Unicode, such as one that was cut within an emoji, are kept as they
-   * are.
-   */
+  /** Preserves strings with unpaired surrogates. */
   private static final class AnyText extends StdScalarSerializer<String> {
     AnyText() {
       super(String.class);

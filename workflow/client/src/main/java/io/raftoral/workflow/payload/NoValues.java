@@ -14,8 +14,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Types whose objects do something, or stand for what will come: JSON has nothing of what matters
- * about them.
+ * Recognizes types that are not data, such as streams, functions and futures, which JSON cannot
+ * represent.
  */
 public final class NoValues {
   private static final Pattern DOES_SOMETHING =
@@ -27,7 +27,7 @@ public final class NoValues {
               + "|java/util/(BitSet|Enumeration)|java/nio/channels/.*|java/sql/(Blob|Clob)|javax/sql/.*"
               + "|java/time/(Clock|InstantSource)");
 
-  /** What stands for something that will come, of the JDK and of libraries. */
+  /** Matches the futures and publishers of the JDK and of libraries. */
   private static final Pattern PROMISE =
       Pattern.compile(
           "java/util/concurrent/(.*Future.*|CompletionStage|Flow.*)|(reactor/core/publisher|io/reactivex|io/smallrye/mutiny"
@@ -37,23 +37,19 @@ public final class NoValues {
   private NoValues() {}
 
   /**
-   * Whether objects of a class only do something.
-   *
-   * @param name with slashes
+   * Whether a class represents behavior or a resource instead of data.
+   * @param name its internal name
    */
   public static boolean doSomething(String name) {
     return DOES_SOMETHING.matcher(name).matches();
   }
 
-  /** Whether objects of a class only promise something. */
+  /** Whether a class is a future or a publisher. */
   public static boolean promise(String name) {
     return PROMISE.matcher(name).matches();
   }
 
-  /**
-   * What is wrong with a type as far as its declaration tells, that of what it holds included; null
-   * if nothing is.
-   */
+  /** Returns why a type or one of its components is not data, or null. */
   static @Nullable String problem(Type type) {
     return problem(type, new HashSet<>());
   }
@@ -77,7 +73,7 @@ public final class NoValues {
           parts.add(plain.getComponentType());
         }
         RecordComponent[] components = plain.getRecordComponents();
-        // What is annotated may say itself what becomes of it.
+        // An annotated class may define its own serialization.
         if (components != null && plain.getAnnotations().length == 0) {
           Arrays.stream(components)
               .filter(each -> each.getAnnotations().length == 0)
@@ -92,7 +88,7 @@ public final class NoValues {
       case GenericArrayType array -> parts.add(array.getGenericComponentType());
       case WildcardType wildcard -> parts.addAll(List.of(wildcard.getUpperBounds()));
       default -> {
-        // A variable, of which nothing is known.
+        // A type variable cannot be checked.
       }
     }
     for (Type part : parts) {
@@ -104,7 +100,7 @@ public final class NoValues {
     return null;
   }
 
-  /** Classes of libraries and applications too that are a future or a publisher. */
+  /** Whether a class is, or inherits from, a future or a publisher. */
   private static boolean promises(@Nullable Class<?> type) {
     return type != null
         && (promise(type.getName().replace('.', '/'))

@@ -37,13 +37,13 @@ import tools.jackson.databind.json.JsonMapper;
  * collections.
  *
  * <p>The same value gives the same bytes on every replica, because replicas compare them. So a run
- * keeps the spelling of the format in which it began.
+ * keeps the encoding of the format in which it began.
  */
 public final class Payloads {
   /** The format of release 0.1.0. */
   private static final int FIRST_FORMAT = 1;
 
-  /** How many steps to a field an error names: values that contain themselves have no last one. */
+  /** The maximum length of a property path in an error. A cyclic value has an endless path. */
   private static final int MAX_PATH = 12;
 
   /**
@@ -70,7 +70,7 @@ public final class Payloads {
   private final ObjectWriter writer;
   private final ObjectWriter stableWriter;
 
-  // By type: making one costs more than using it. There are as many as workflows declare types.
+  // Cached, because they are expensive to create. Bounded by the number of declared types.
   private final Map<Type, ObjectWriter> writers = new ConcurrentHashMap<>();
   private final Map<Type, ObjectWriter> stableWriters = new ConcurrentHashMap<>();
   private final Map<Type, ObjectReader> readers = new ConcurrentHashMap<>();
@@ -86,12 +86,12 @@ public final class Payloads {
             .withAttribute(Elements.STABLE, true);
   }
 
-  /** Values as runs of a format write them. */
+  /** Returns the codec for runs of a format. */
   public static Payloads of(int format) {
     return format == FIRST_FORMAT ? FIRST : PRESENT;
   }
 
-  /** Values as clients write them, for runs of any format, and read those of all. */
+  /** Returns the codec for clients, which is compatible with runs of every format. */
   public static Payloads ofRequests() {
     return REQUESTS;
   }
@@ -99,7 +99,7 @@ public final class Payloads {
   /**
    * The JSON of a value.
    *
-   * @param what says in errors whose value it is
+   * @param what names the value in errors
    * @throws PayloadException naming the type and, if it is known, the field
    */
   public byte[] encode(String what, Type type, @Nullable Object value) {
@@ -158,8 +158,8 @@ public final class Payloads {
   }
 
   /**
-   * Whether the type says so little that the value's own class has to say how it is written, as
-   * {@code Number} does.
+   * Whether the declared type is so general, like {@code Number}, that the runtime class determines
+   * the encoding.
    */
   private static boolean isAnything(Type type) {
     return type instanceof Class<?> plain
@@ -183,7 +183,7 @@ public final class Payloads {
   }
 
   /**
-   * The value of a JSON.
+   * Decodes a value.
    *
    * @throws PayloadException naming the type and, if it is known, the field
    */
@@ -300,10 +300,7 @@ public final class Payloads {
     return values;
   }
 
-  /**
-   * Why no value of a type could be read back, not even null, as far as the type tells; null if
-   * nothing speaks against it.
-   */
+  /** Returns why no value of a type can be decoded, or null if no reason is known. */
   public @Nullable String unreadable(Type type) {
     return type == Void.class || type == String.class
         ? null
@@ -326,16 +323,14 @@ public final class Payloads {
     } catch (InvalidDefinitionException unusable) {
       return Optional.of(explain(type, unusable));
     } catch (JacksonException primitive) {
-      // There is no null of it, but there are values.
+      // The type rejects null, but may accept other values.
     }
     return Optional.empty();
   }
 
   /**
-   * Looks for fields that {@code type} does not have.
-   *
-   * @throws PayloadException naming the first one, and those that there are; nothing else that may
-   *     be wrong
+   * Checks only for properties that {@code type} does not declare.
+   * @throws PayloadException naming the first unknown property and the valid ones
    */
   public void checkFields(String what, Type type, byte[] json) {
     if (type == Void.class || type == String.class) {
@@ -361,7 +356,7 @@ public final class Payloads {
               + unknown.getKnownPropertyIds(),
           unknown);
     } catch (JacksonException other) {
-      // Reading it fails with that reason.
+      // Decoding reports other errors.
     }
   }
 
@@ -391,16 +386,15 @@ public final class Payloads {
   }
 
   /**
-   * Sends a value through JSON and back.
-   *
-   * @return what goes wrong, or nothing; nothing as well if no value of the type can be made up
+   * Tests a JSON round trip with a sample value.
+   * @return the problem; empty if there is none, or if no sample can be created
    */
   public String roundTrip(Type type) {
     JavaType known = mapper.constructType(type);
     Object sample = SampleValues.of(type);
     try {
       if (sample == null) {
-        // Whether it could be read at all shows with any object.
+        // Any JSON object reveals whether the type can be decoded at all.
         if (type instanceof Class<?> plain && !plain.getName().startsWith("java.")) {
           mapper.readerFor(known).readValue("{}");
         }
@@ -420,7 +414,7 @@ public final class Payloads {
     } catch (InvalidDefinitionException unusable) {
       return unusable.getOriginalMessage() + KotlinTypes.advice(unusable);
     } catch (JacksonException unclear) {
-      // Values that its own code would not accept say nothing about the type.
+      // The class rejected the sample, which says nothing about real values.
       return "";
     }
   }
@@ -434,7 +428,7 @@ public final class Payloads {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 
-  /** What Jackson says where something of another kind was written than is expected. */
+  /** Matches Jackson's messages for a type mismatch. */
   private static final Pattern OTHER_KIND =
       Pattern.compile(
           "Cannot (?:construct instance|deserialize value) of (?:type )?`(?:[\\w.]+[.])?([^`]+)`.* from (\\w+) value.*",
@@ -459,7 +453,7 @@ public final class Payloads {
         path.stream().limit(MAX_PATH).map(Payloads::step).collect(Collectors.joining("."));
     String rest =
         path.size() > MAX_PATH ? " and " + (path.size() - MAX_PATH) + " more below it" : "";
-    // Jackson's own switches are none of the reader's.
+    // Remove advice about Jackson settings that the user cannot change.
     String reason =
         String.valueOf(failed.getOriginalMessage())
             .replaceFirst(
@@ -467,7 +461,7 @@ public final class Payloads {
             .replaceFirst(" \\((?:to avoid exception, disable|use a converting) .*", "");
     Matcher other = OTHER_KIND.matcher(reason);
     if (other.matches()) {
-      // Programs that write JSON twice make a text of it.
+      // Detect double-encoded JSON.
       String twice =
           reason.matches("(?s).*value \\('\\s*[{\\[].*")
               ? ": it is JSON inside a string, so remove the outer quotes"
@@ -495,13 +489,11 @@ public final class Payloads {
   // ------------------------------------------------------------------------------------------
   // plain texts
 
-  // Strings of printable ASCII, which most are, as JSON: their own bytes between quotes. Every
-  // replica writes every value it
-  // assigns and reads every outcome, and Jackson takes ten times as long for a string, as it looks
-  // at each character and
-  // copies it three times.
+  // A fast path for printable ASCII strings, whose JSON is their bytes in quotes. Every replica
+  // encodes each assigned value and decodes each outcome, and Jackson is ten times slower for such
+  // strings.
 
-  /** A one in each of eight bytes, and the highest bit of each. */
+  /** The lowest bit of each of eight bytes. */
   private static final long ONES = 0x0101_0101_0101_0101L;
 
   private static final long HIGHEST = ONES << 7;
@@ -509,10 +501,7 @@ public final class Payloads {
   private static final VarHandle EIGHT_BYTES =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.nativeOrder());
 
-  /**
-   * What Jackson writes for the text; null if something in it may have to be escaped or is no
-   * ASCII.
-   */
+  /** Encodes a string as Jackson would; null if it is not ASCII or may need escaping. */
   static byte @Nullable [] plainJson(String text) {
     byte[] latin = text.getBytes(StandardCharsets.ISO_8859_1);
     if (!isPlain(latin, 0, latin.length)) {
@@ -525,10 +514,7 @@ public final class Payloads {
     return json;
   }
 
-  /**
-   * The text that Jackson reads; null if the JSON is anything but a string that {@link #plainJson}
-   * writes.
-   */
+  /** Decodes a string that {@link #plainJson} could have written; null for any other JSON. */
   static @Nullable String plainText(byte[] json) {
     int last = json.length - 1;
     return last > 0 && json[0] == '"' && json[last] == '"' && isPlain(json, 1, last)
@@ -550,7 +536,7 @@ public final class Payloads {
 
   /**
    * Not zero if one of eight bytes is not ASCII, or a control character, a quote, a backslash or a
-   * question mark. The last is also what became of characters that Latin-1 lacks.
+   * question mark. Encoding replaces characters outside Latin-1 with question marks.
    */
   private static long odd(long eight) {
     return (eight

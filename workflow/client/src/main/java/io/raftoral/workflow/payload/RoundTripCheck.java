@@ -25,18 +25,21 @@ import tools.jackson.databind.ser.PropertyWriter;
 import tools.jackson.databind.ser.bean.BeanSerializerBase;
 
 /**
- * Refuses to write what would come back as something else without a word: an object of the JDK that keeps its state to itself, a
- * key that has no text of its own, a subclass where only the superclass is known.
+ * Rejects values that a JSON round trip would silently change: JDK objects with hidden state, map
+ * keys without a string form, and subclass instances that are declared as their superclass.
  */
 final class RoundTripCheck {
-  /** The type under which a value is written as a whole; an attribute of the writer. */
+  /** The writer attribute that holds the root value's declared type. */
   static final Object ROOT = "raftoral.root";
 
   private RoundTripCheck() {}
 
   // ------------------------------------------------------------------------------------ the JDK's objects
 
-  /** What keeps objects of this class from coming back, or null: the JDK's own have getters that nothing reads. */
+  /**
+   * Returns why a class cannot be read back, or null. JDK classes often have getters without
+   * matching setters.
+   */
   static @Nullable String problem(Class<?> type, ValueSerializer<?> serializer) {
     if (!isPlatform(type) || Throwable.class.isAssignableFrom(type) || !(serializer instanceof BeanSerializerBase bean)) {
       return null;
@@ -61,7 +64,7 @@ final class RoundTripCheck {
     return type == Pattern.class || type == Optional.class || Calendar.class.isAssignableFrom(type);
   }
 
-  /** Returns the object if that part is all there is, and refuses it otherwise. */
+  /** Returns the object if JSON represents it completely, and rejects it otherwise. */
   static Object whole(Object value, SerializationContext context) {
     String lost =
         switch (value) {
@@ -110,7 +113,10 @@ final class RoundTripCheck {
         || saysWhatItIs(type);
   }
 
-  /** Whether it has a {@code toString} of its own: the one that every record has is final. */
+  /**
+   * Whether the class declares {@code toString}. A record's generated one is recognized by being
+   * final.
+   */
   private static boolean saysWhatItIs(Class<?> type) {
     try {
       Method text = type.getMethod("toString");
@@ -128,7 +134,9 @@ final class RoundTripCheck {
 
   // ------------------------------------------------------------------------------------------ subclasses
 
-  /** What is lost where {@code declared} is all that is known of a value of this class, or null. */
+  /**
+   * Returns what is lost if an instance of {@code type} is decoded as {@code declared}, or null.
+   */
   static @Nullable String sliced(Class<?> declared, Class<?> type) {
     if (declared == type
         || isPlatform(declared)
@@ -141,7 +149,7 @@ final class RoundTripCheck {
     }
     for (Class<?> each = type; each != declared && each != null; each = each.getSuperclass()) {
       for (var field : each.getDeclaredFields()) {
-        // Proxies and mocks have fields of their own, which are no data.
+        // Ignore the generated fields of proxies and mocks.
         boolean isData = !field.isSynthetic() && field.getName().indexOf('$') < 0;
         if (isData && !Modifier.isStatic(field.getModifiers()) && !Modifier.isTransient(field.getModifiers())) {
           return type.getName() + " would come back as " + declared.getName() + ", without its " + field.getName()
@@ -152,7 +160,7 @@ final class RoundTripCheck {
     return null;
   }
 
-  /** The same, of a value as a whole. */
+  /** Checks a root value for lost subclass fields. */
   static @Nullable String sliced(Type declared, Class<?> type) {
     return switch (declared) {
       case Class<?> plain -> sliced(plain, type);
@@ -161,13 +169,13 @@ final class RoundTripCheck {
     };
   }
 
-  /** Whether objects of this class may stand where a superclass is declared, and have more than that. */
+  /** Whether a class has state that is lost if it is declared as its superclass. */
   static boolean mayBeSliced(Class<?> type) {
     Class<?> above = type.getSuperclass();
     return above != null && above != Object.class && !isPlatform(type) && !above.isEnum() && !type.isRecord();
   }
 
-  /** Of a value in a place of this type, or in a collection there. */
+  /** Checks a property value, or a collection element, for lost subclass fields. */
   private static @Nullable String sliced(@Nullable JavaType place, Class<?> type) {
     if (place == null || place.getRawClass() == type) {
       return null;
@@ -185,7 +193,7 @@ final class RoundTripCheck {
     return found;
   }
 
-  /** Looks at where the value stands before it is written. */
+  /** Checks a value against its declared type before writing it. */
   static final class InPlace extends Elements.Prepared {
     private final Class<?> type;
     private final @Nullable String problem;

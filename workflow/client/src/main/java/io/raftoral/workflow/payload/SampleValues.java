@@ -29,7 +29,7 @@ import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Makes a value of a type, with something in every field, to see whether it survives JSON. */
+/** Creates fully populated sample values, to test whether a type survives a JSON round trip. */
 final class SampleValues {
   /** Types may contain themselves. */
   private static final int MAX_DEPTH = 6;
@@ -55,7 +55,9 @@ final class SampleValues {
 
   private SampleValues() {}
 
-  /** A value, or null if none can be made: its constructor may refuse values for reasons of its own. */
+  /**
+   * Returns a sample, or null if none can be created, for example because a constructor rejects it.
+   */
   static @Nullable Object of(Type type) {
     return of(type, Map.of(), 0);
   }
@@ -176,7 +178,7 @@ final class SampleValues {
     return bean;
   }
 
-  /** The fields in which a bean has something that its copy has not. */
+  /** Returns the fields whose values are missing from the copy. */
   static List<String> lost(Object bean, @Nullable Object copy) {
     Class<?> type = bean.getClass();
     List<String> lost = new ArrayList<>();

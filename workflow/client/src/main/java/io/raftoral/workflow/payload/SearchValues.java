@@ -11,7 +11,7 @@ import tools.jackson.core.JsonToken;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Texts, numbers and truth values of JSON, by which runs are found: with a bound, and written in one way. */
+/** Normalizes JSON strings, numbers and booleans for the search index, and limits their length. */
 public final class SearchValues {
   private static final int MAX_CHARS = 200;
   private static final JsonMapper MAPPER = JsonMapper.builder().build();
@@ -19,7 +19,7 @@ public final class SearchValues {
 
   private SearchValues() {}
 
-  /** A value, null if it is none of these. */
+  /** Returns a normalized scalar, or null for other JSON. */
   public static @Nullable String of(byte[] json) {
     try (JsonParser parser = READER.createParser(JsonBytes.padded(json))) {
       JsonToken first = parser.nextToken();
@@ -29,7 +29,7 @@ public final class SearchValues {
     }
   }
 
-  /** A text as such a value. */
+  /** Returns the normalized form of a string. */
   public static String ofText(String text) {
     return MAPPER.writeValueAsString(Texts.start(text, MAX_CHARS));
   }
@@ -39,7 +39,7 @@ public final class SearchValues {
     return MAPPER.readValue(json, String.class);
   }
 
-  /** The fields of an object that have these names, and such values. */
+  /** Returns the named scalar properties of an object. */
   public static Map<String, String> fields(byte[] json, Collection<String> names) {
     Map<String, String> found = new HashMap<>();
     try (JsonParser parser = READER.createParser(JsonBytes.padded(json))) {
@@ -58,7 +58,7 @@ public final class SearchValues {
         parser.skipChildren();
       }
     } catch (JacksonException malformed) {
-      // Of what no workflow could have read, what was found counts.
+      // For malformed JSON, keep the properties found so far.
     }
     return found;
   }

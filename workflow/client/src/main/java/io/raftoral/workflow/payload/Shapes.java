@@ -24,10 +24,7 @@ import tools.jackson.databind.jsonFormatVisitors.JsonValueFormatVisitor;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/**
- * Says as JSON Schema how values of a type are written, by asking the serializers that write them: for forms that people fill
- * in.
- */
+/** Derives a type's JSON Schema from its serializers, for the console's input forms. */
 public final class Shapes {
   private static final JsonMapper MAPPER = Mappers.PRESENT;
 
@@ -94,7 +91,7 @@ public final class Shapes {
     return visitor.schema;
   }
 
-  /** Each class that a sealed type permits, told by its name. */
+  /** Returns the schema of a sealed type, with one named variant per permitted class. */
   private ObjectNode variants(JavaType type) {
     String known = names.get(type);
     if (known != null) {
@@ -132,7 +129,7 @@ public final class Shapes {
     return MAPPER.createObjectNode().put("$ref", "#/$defs/" + name);
   }
 
-  /** Hears from a serializer what it writes. */
+  /** Builds a schema from a serializer's description of its output. */
   private final class Visitor extends JsonFormatVisitorWrapper.Base {
     ObjectNode schema = MAPPER.createObjectNode();
 
@@ -153,7 +150,7 @@ public final class Shapes {
         @Override
         public void property(BeanProperty property) {
           properties.set(property.getName(), Shapes.this.schema(property.getType()));
-          // Others may be null, and are if they are left out.
+          // Other properties are optional, and default to null.
           if (property.getType().isPrimitive()) {
             required.add(property.getName());
           }
@@ -166,7 +163,7 @@ public final class Shapes {
       };
     }
 
-    /** Of a serializer that writes an array for something else. */
+    /** Handles types that are not collections but are written as arrays. */
     @Override
     public JsonArrayFormatVisitor expectArrayFormat(JavaType type) {
       schema = typed("array");
@@ -209,7 +206,7 @@ public final class Shapes {
     }
   }
 
-  /** What is known of texts. */
+  /** Records the format or enum values of a string. */
   private static final class Strings extends JsonValueFormatVisitor.Base implements JsonStringFormatVisitor {
     private final ObjectNode schema;
 

@@ -10,8 +10,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fields of a class whose objects are nothing but data, as JSON keeps them: of a record, a Kotlin data class, or a bean with a getter
- * and a setter for each.
+ * The fields of a pure data class: a record, a Kotlin data class, or a bean with a getter and a
+ * setter for each field.
  */
 record ValueFields(List<Field> all) {
   private static final ClassValue<Optional<ValueFields>> KNOWN =
@@ -22,7 +22,6 @@ record ValueFields(List<Field> all) {
         }
       };
 
-  /** One of them. */
   record Field(java.lang.reflect.Field field, int nameHash) {
     @Nullable Object of(Object value) {
       try {
@@ -33,7 +32,7 @@ record ValueFields(List<Field> all) {
     }
   }
 
-  /** Those of a class; null if its objects may be more than data, or cannot be looked into. */
+  /** Returns a class's fields, or null if it is not a pure data class or is inaccessible. */
   static @Nullable ValueFields of(Class<?> type) {
     return KNOWN.get(type).orElse(null);
   }
@@ -58,7 +57,7 @@ record ValueFields(List<Field> all) {
     return new ValueFields(fields.stream().map(field -> new Field(field, field.getName().hashCode())).toList());
   }
 
-  /** Whether annotations may say that JSON has something else than the fields. */
+  /** Whether the annotations may customize serialization. */
   private static boolean isSpecial(Annotation[] annotations) {
     return Arrays.stream(annotations)
         .map(annotation -> annotation.annotationType().getName())

@@ -18,24 +18,24 @@ import java.util.WeakHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A short hash of a value, by what JSON would keep of it. Equal values have the same one in every JVM and, as far as that can be, in
- * every release of their code: names of classes have no part in it, nor has what is null, zero or empty, since a field that is added
- * later is read as that.
+ * Computes a short hash of the data that JSON would preserve. It is stable across JVMs and, as far
+ * as possible, across builds: it ignores class names, and the null, zero and empty values that a
+ * new field defaults to.
  *
- * <p>Only values are hashed of which that is certain: texts, numbers, times, enums, collections of the JDK, and {@linkplain
- * ValueFields objects that are nothing but data}. All others have no hash: an object that holds a connection differs on every node,
- * and rightly so. Sets and maps have no order.
+ * <p>Only strings, numbers, times, enums, JDK collections and {@linkplain ValueFields pure data
+ * objects} are hashed. Other objects, such as connections, legitimately differ between nodes. The
+ * order of sets and maps is ignored.
  *
- * <p>What it costs is bounded: of long texts and lists only a part is looked at.
+ * <p>To bound the cost, long strings and lists are hashed only in part.
  */
 final class ValuePrint {
   /** Stands for a value that cannot be compared. */
   static final int NONE = 0;
 
-  /** How many values are looked at, those inside of others included. */
+  /** The maximum number of values hashed, including nested ones. */
   static final int MAX_VALUES = 1_000;
 
-  /** How long a text or an array may be that is hashed as a whole. */
+  /** The maximum length of a string or array that is hashed completely. */
   static final int MAX_LENGTH = 16 << 10;
 
   private static final int MAX_DEPTH = 30;
@@ -48,7 +48,7 @@ final class ValuePrint {
   private int left = MAX_VALUES;
   private int depth;
 
-  /** How many collections without an order are around the present value. */
+  /** The number of unordered collections that enclose the current value. */
   private int unordered;
 
   private ValuePrint() {}
@@ -69,7 +69,7 @@ final class ValuePrint {
       int print = (int) (hash >>> Long.SIZE - BITS);
       return print == NONE ? 1 : print;
     } catch (RuntimeException | StackOverflowError incomparable) {
-      // Also what a collection throws that somebody else changes.
+      // This includes a concurrent modification of a collection.
       return NONE;
     }
   }
@@ -167,7 +167,10 @@ final class ValuePrint {
     return hash;
   }
 
-  /** What was looked at when there was enough depends on the order, if there is none. */
+  /**
+   * Stops at the limit. Inside an unordered collection, a partial hash would depend on the
+   * iteration order.
+   */
   private void stop() {
     if (unordered > 0) {
       throw new Incomparable();

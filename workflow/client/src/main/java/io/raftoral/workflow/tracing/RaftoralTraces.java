@@ -47,7 +47,7 @@ public final class RaftoralTraces
 
   private final ObservationRegistry registry;
 
-  /** Whether spans go without the messages of exceptions. */
+  /** Whether spans omit exception messages. */
   private volatile boolean discreet;
 
   /**
@@ -136,7 +136,7 @@ public final class RaftoralTraces
             .highCardinalityKeyValue("workflow.id", call.workflowId());
   }
 
-  /** A run that has no room for the trace begins without. */
+  /** Adds a trace header, unless that would exceed the header limits. */
   private static void header(ClientCall call, String name, String value) {
     try {
       call.header(name, value);

@@ -4,7 +4,7 @@ import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles.Lookup;
 import java.lang.invoke.MethodType;
 
-/** What a woven class does with a member of another class that it may not reach itself. */
+/** The kinds of access that a woven class needs to inaccessible members of other classes. */
 enum Access {
   GET,
   SET,
@@ -14,7 +14,7 @@ enum Access {
   CALL_STATIC,
   CONSTRUCT;
 
-  /** The handle that does it. */
+  /** Returns the method handle for this access. */
   MethodHandle find(Lookup inside, Class<?> owner, String member, String descriptor, ClassLoader loader)
       throws ReflectiveOperationException {
     return switch (this) {

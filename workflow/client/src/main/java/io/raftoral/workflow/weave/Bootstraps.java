@@ -9,7 +9,10 @@ import java.lang.invoke.MethodType;
 import java.lang.reflect.Method;
 import org.jspecify.annotations.Nullable;
 
-/** What the {@code invokedynamic} instructions of woven classes are linked to. Not for use by applications. */
+/**
+ * The bootstrap methods for the {@code invokedynamic} instructions of woven classes. Not for use by
+ * applications.
+ */
 public final class Bootstraps {
   private static final MethodHandle ASSIGN = find(AssignSite.class, "assign", void.class, Object.class, Object.class);
   private static final MethodHandle READ = find(ReadSite.class, "read", Object.class, Object.class);
@@ -19,7 +22,7 @@ public final class Bootstraps {
   private Bootstraps() {}
 
   /**
-   * An assignment of a replicated field.
+   * Links an assignment of a replicated field.
    *
    * @param type (object, value)void
    */
@@ -39,8 +42,7 @@ public final class Bootstraps {
   }
 
   /**
-   * A read of a replicated field: the field itself, but for branches and effects that see what it was when they began.
-   *
+   * Links a read of a replicated field. Branches and side effects may read a snapshot instead.
    * @param type (object)value
    */
   public static CallSite read(MethodHandles.Lookup caller, String field, MethodType type, String variable)
@@ -52,7 +54,7 @@ public final class Bootstraps {
             MethodHandles.dropArguments(IS_LIMITED, 0, type.parameterList()), READ.bindTo(site).asType(type), getter));
   }
 
-  /** A call of a side effect. */
+  /** Links a call of a side effect. */
   public static CallSite effect(MethodHandles.Lookup caller, String name, MethodType type)
       throws ReflectiveOperationException {
     for (Method method : caller.lookupClass().getDeclaredMethods()) {

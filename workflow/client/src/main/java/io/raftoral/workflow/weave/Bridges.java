@@ -37,10 +37,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a twin reach what its original could. A twin has another name, so it is no nest mate of the
- * classes that it shares its source file with: their private members are reached by {@code
- * invokedynamic} of {@link Bootstraps#access}. And a twin has no static state: its static fields
- * are those of the original, which other classes see as well.
+ * Gives a {@link Twin} the same access as its original. A twin is not in the original's nest, so it
+ * reaches private members through {@link Bootstraps#access}. Its static field accesses are
+ * redirected to the original, so that all classes share that state.
  */
 final class Bridges {
   private static final DirectMethodHandleDesc ACCESS =
@@ -71,7 +70,7 @@ final class Bridges {
     this.originals = originals;
   }
 
-  /** The twin, with bridges to everything that it may not reach. */
+  /** Returns the twin's class file, with bridges for all inaccessible members. */
   byte[] build(ClassModel twin, ClassWeaver weaver) {
     ClassFile classFile =
         ClassFile.of(ClassFile.ClassHierarchyResolverOption.of(weaver.hierarchy()));
@@ -116,7 +115,7 @@ final class Bridges {
         });
   }
 
-  /** A method that stands for a handle which cannot be a constant of the twin. */
+  /** A bridge method that replaces an inaccessible method handle constant. */
   private record Bridged(String name, MethodTypeDesc type, DynamicCallSiteDesc target) {}
 
   private static DynamicCallSiteDesc site(
@@ -144,14 +143,12 @@ final class Bridges {
     return name.substring(0, Math.max(0, name.lastIndexOf('/')));
   }
 
-  /**
-   * One method's worth: constructors of others are two instructions, far apart, so it looks ahead.
-   */
+  /** Rewrites one method. It looks ahead to pair each {@code new} with its constructor call. */
   private final class MethodBridges {
     private final ClassModel twin;
     private final List<Bridged> handles;
 
-    // Elements by their number: the objects themselves are made anew by each pass.
+    // Elements are identified by index, because each pass creates new objects.
     private final Set<Integer> dropped = new HashSet<>();
     private final Set<Integer> constructs = new HashSet<>();
     private int next;
@@ -311,7 +308,8 @@ final class Bridges {
     }
 
     /**
-     * The original's static field holds an original, and the twin's code would take it for a twin.
+     * Rejects a static field that holds an instance of an original, where the twin's code expects a
+     * twin.
      */
     private void checkStatic(FieldInstruction instruction) {
       String type = instruction.type().stringValue();

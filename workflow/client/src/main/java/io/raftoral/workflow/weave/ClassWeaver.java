@@ -87,7 +87,7 @@ final class ClassWeaver {
     this.index = index;
   }
 
-  /** Whether a class says anything that has to be woven. */
+  /** Whether a class has annotations that require weaving. */
   static boolean isPart(ClassModel model) {
     return Annotated.has(model, "DistributedWorkflow")
         || model.fields().stream().anyMatch(field -> Annotated.has(field, "Replicated"))
@@ -170,7 +170,9 @@ final class ClassWeaver {
     return false;
   }
 
-  /** The topmost workflow class of a lineage carries the link to the run for all below it. */
+  /**
+   * Whether this is the topmost woven class of its hierarchy, which holds the reference to the run.
+   */
   private boolean isTop(ClassModel model) {
     List<ClassModel> lineage = index.lineage(model);
     return carries(model) && lineage.stream().skip(1).noneMatch(ClassWeaver::carries);
@@ -252,8 +254,7 @@ final class ClassWeaver {
         SpanAnnotations.isPresent(method)
             && (ApplicationFrames.isTwin(ClassIndex.name(model))
                 || index.lineage(model).stream().anyMatch(ClassWeaver::carries));
-    // The method as everybody sees it. It has no line of its own, so that a breakpoint stops in its
-    // code alone.
+    // The wrapper method has no line numbers, so that breakpoints stop only in the body.
     builder.withMethod(
         method.methodName(),
         method.methodType(),

@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The classes that have to be woven together with a workflow class: annotations in all others do nothing. */
+/**
+ * Finds the classes that must be woven together with a workflow class. Annotations in other classes
+ * have no effect.
+ */
 public final class Company {
   private final ClassIndex index;
   private final Map<String, String> names = new LinkedHashMap<>();
@@ -21,7 +24,10 @@ public final class Company {
     this.index = index;
   }
 
-  /** The class, its superclasses with annotations, and whatever is handed an object of one of them. All names have slashes. */
+  /**
+   * Returns the internal names of the class, its annotated superclasses, and the classes that
+   * receive their instances.
+   */
   public static Set<String> of(ClassIndex index, String workflow) {
     Company company = new Company(index);
     company.collect(workflow);
@@ -85,7 +91,7 @@ public final class Company {
         || model.interfaces().stream().anyMatch(each -> names.containsKey(each.asInternalName()));
   }
 
-  /** A class whose file has to be there. */
+  /** Returns a class, or throws if its file is missing. */
   static ClassModel model(ClassIndex index, String name) {
     ClassModel model = index.find(name);
     if (model == null) {

@@ -17,10 +17,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Checks what the {@code @SideEffect} methods of a workflow class and its superclasses say of
- * themselves.
- */
+/** Validates the {@code @SideEffect} declarations of a workflow class and its superclasses. */
 final class EffectChecks {
   private static final List<String> DURATIONS =
       List.of("timeout", "totalTimeout", "heartbeatTimeout");
@@ -44,10 +41,9 @@ final class EffectChecks {
   }
 
   /**
-   * Checks all of them.
-   *
-   * @return the methods that verify effects or say their keys, by name and type: calling them is no
-   *     business of clients
+   * Validates all side effects.
+   * @return the names and descriptors of their verifiers and key methods, which are not entry
+   * methods
    */
   static Set<String> check(List<ClassModel> lineage, Problems problems) {
     EffectChecks checks = new EffectChecks(problems);
@@ -62,7 +58,7 @@ final class EffectChecks {
     return checks.named;
   }
 
-  /** Whether weaving has made it of the method that the application wrote. */
+  /** Whether this is a side effect body that the weaver has generated. */
   static boolean isBody(MethodModel method) {
     return EntryCandidates.isBody(method.methodType().stringValue());
   }
@@ -127,8 +123,8 @@ final class EffectChecks {
   }
 
   /**
-   * The methods that may be meant by a side effect's {@code limitKey}: one if all is well, none if
-   * it has no key or is no effect.
+   * Returns the candidates for a side effect's {@code limitKey} method. A valid key has exactly
+   * one, and a method without a key has none.
    */
   static List<MethodModel> limitKeys(ClassModel owner, MethodModel effect) {
     Annotation annotation = Annotated.find(effect, "SideEffect");
@@ -180,7 +176,7 @@ final class EffectChecks {
     return type.substring(0, type.indexOf(')') + 1);
   }
 
-  /** What a method returns, with the parameters of the type. */
+  /** Returns a method's generic return type. */
   private static String returned(MethodModel method) {
     String type =
         method

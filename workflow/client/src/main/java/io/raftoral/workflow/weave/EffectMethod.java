@@ -1,8 +1,8 @@
 package io.raftoral.workflow.weave;
 
 /**
- * Tells the body of a side effect, which keeps the method's name, from the method that runs it: the body has one more
- * parameter of this type. Has no instances; null is passed.
+ * A marker parameter type that distinguishes a side effect's body from its wrapper method of the
+ * same name. The argument is always null.
  */
 public final class EffectMethod {
   private EffectMethod() {}

@@ -35,9 +35,7 @@ import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A {@code @SideEffect} method: what its annotation says, and how to run it through the plain API.
- */
+/** Runs a {@code @SideEffect} method through the plain API, as its annotation specifies. */
 final class EffectSite {
   private final String name;
   private final String shown;
@@ -61,22 +59,22 @@ final class EffectSite {
   private final @Nullable Duration cancellationWait;
   private final boolean platformThread;
 
-  /** Without its key; null for none. */
+  /** The queue entry without its key; null if the side effect has no queue. */
   private final @Nullable QueueEntry limit;
 
   private final Rebuilder exceptions;
 
-  /** Null if it has none. */
+  /** Null if the method has no parameters. */
   private final ArgumentPrints.@Nullable Site parameters;
 
-  /** Null if the journal is not to have with what it is called. */
+  /** Null unless the arguments are recorded in the journal. */
   private final Parameter @Nullable [] recorded;
 
   /**
    * Reads the annotation.
    *
    * @param lookup of the class that declares the method
-   * @throws ConfigurationException if the annotation says what cannot be
+   * @throws ConfigurationException if the annotation is invalid
    */
   EffectSite(MethodHandles.Lookup lookup, Method method) {
     SideEffect annotation = method.getAnnotation(SideEffect.class);
@@ -124,9 +122,8 @@ final class EffectSite {
   }
 
   /**
-   * Where an effect waits, but for its key; null if it has no limit.
-   *
-   * @throws ConfigurationException if the annotation says what cannot be
+   * Returns a side effect's queue entry without the key, or null if it has no queue.
+   * @throws ConfigurationException if the annotation is invalid
    */
   static @Nullable QueueEntry entry(String shown, String queue, String keyMethod, int priority) {
     if (queue.isEmpty()) {
@@ -167,8 +164,8 @@ final class EffectSite {
   }
 
   /**
-   * A method that the annotation names, which takes the effect's object first if there is one, also
-   * if it is static.
+   * Returns a handle that takes the side effect's receiver first, if there is one, even for a
+   * static method.
    */
   private MethodHandle withReceiver(MethodHandles.Lookup lookup, Method named)
       throws IllegalAccessException {
@@ -179,8 +176,7 @@ final class EffectSite {
   }
 
   /**
-   * One with the effect's parameters or none, as a method that takes all that the effect is called
-   * with.
+   * Adapts a method that has the side effect's parameters, or none, to accept all of its arguments.
    */
   private MethodHandle likeEffect(MethodHandles.Lookup lookup, Method named, Method effect)
       throws IllegalAccessException {
@@ -343,10 +339,7 @@ final class EffectSite {
     }
   }
 
-  /**
-   * Asks for the key on every replica, whether it will run the effect or not: so one that is
-   * refused is refused on all.
-   */
+  /** Computes the key on every replica, so that an invalid key fails on all of them. */
   private QueueEntry withKey(QueueEntry entry, MethodHandle keyOf, Object[] arguments)
       throws Throwable {
     String said;
@@ -416,7 +409,7 @@ final class EffectSite {
     return effect.call();
   }
 
-  /** Arguments as people are shown them: one as it is, several by their names. */
+  /** Returns the arguments for display: a single value, or a map by parameter name. */
   private static @Nullable Object input(Parameter[] parameters, @Nullable Object[] arguments) {
     if (arguments.length == 1) {
       return arguments[0];
@@ -457,7 +450,7 @@ final class EffectSite {
     }
   }
 
-  @SuppressWarnings("unchecked") // of what it is, was checked when the class was registered
+  @SuppressWarnings("unchecked") // the type was checked at registration
   private <T extends @Nullable Object> Verified<T> verified(MethodHandle verify, Object[] arguments)
       throws Exception {
     try {

@@ -4,14 +4,16 @@ import io.raftoral.workflow.annotation.SideEffect;
 import java.lang.invoke.MethodHandles;
 import java.lang.reflect.Method;
 
-/** What the rest of the engine asks about the side effects of woven classes. */
+/**
+ * Validates the side effects of woven classes and cleans their stack traces, for other packages.
+ */
 public final class Effects {
   private Effects() {}
 
   /**
    * Reads the annotations of all side effects of a woven class and its superclasses.
    *
-   * @throws io.raftoral.workflow.ConfigurationException if one says what cannot be
+   * @throws io.raftoral.workflow.ConfigurationException if one is invalid
    */
   public static void check(Class<?> woven) {
     for (Class<?> each = woven; each != null && each != Object.class; each = each.getSuperclass()) {

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Tells the entry method of a workflow class from its others, for those who read its class file and those who have loaded it. */
+/** Selects the entry method of a workflow class, from either its class file or reflection. */
 public final class EntryCandidates {
   private static final int SYNTHETIC = 0x1000;
   private static final Set<String> OF_OBJECT =
@@ -20,14 +20,13 @@ public final class EntryCandidates {
   private final Map<String, Method> half = new LinkedHashMap<>();
   private final Set<String> tools = new HashSet<>();
 
-  /** For one class. */
+  /** Creates an empty set of candidates. */
   public EntryCandidates() {}
 
   /**
-   * Adds a method, those of the class before those of its superclasses.
-   *
-   * @param flags as class files have them
-   * @param hasRole whether an annotation says what it is, or another method's names it
+   * Adds a method. A class's methods must be added before those of its superclasses.
+   * @param flags the JVM access flags
+   * @param hasRole whether it is annotated, or named in another method's annotation
    */
   public void add(Method method, int flags, boolean hasRole) {
     String signature = method.name() + method.descriptor();
@@ -43,20 +42,19 @@ public final class EntryCandidates {
     (Modifier.isPublic(flags) ? open : half).put(signature, method);
   }
 
-  /** Says that a language model calls a method: another one is the entry, if there is one. */
+  /** Marks an LLM tool, which is the entry method only if there is no other candidate. */
   public void addTool(Method method) {
     tools.add(method.name() + method.descriptor());
   }
 
-  /** Whether weaving has made a method of the side effect that the application wrote. */
+  /** Whether this is the descriptor of a side effect body that the weaver has generated. */
   static boolean isBody(String descriptor) {
     return descriptor.contains("Lio/raftoral/workflow/weave/EffectMethod;");
   }
 
   /**
-   * What is left: one method, if the class is as it has to be.
-   *
-   * @param inKotlin whether properties have methods that nobody wrote
+   * Returns the remaining candidates. A valid class has exactly one.
+   * @param inKotlin whether to exclude generated property accessors
    */
   public List<Method> left(boolean inKotlin) {
     Map<String, Method> left = new LinkedHashMap<>(open.isEmpty() ? half : open);

@@ -3,21 +3,20 @@ package io.raftoral.workflow.weave;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A method of a workflow class that clients call while it runs.
- *
- * @param kind what its annotation says it is
- * @param name by which clients call it
- * @param validator of an update, or null
+ * A signal, update or query method.
+ * @param kind its annotation
+ * @param name the name that clients use
+ * @param validator an update's validator, or null
  */
 public record HandlerMethod(
     Kind kind, String name, WorkflowShape.Method method, WorkflowShape.@Nullable Method validator) {
-  /** The annotations that make a method one. */
+  /** The handler annotations. */
   public enum Kind {
-    /** Takes a value, and answers nothing. */
+    /** Takes a value and returns nothing. */
     SIGNAL("Signal"),
-    /** Takes a value, and answers. */
+    /** Takes a value and returns a result. */
     UPDATE("Update"),
-    /** Answers from committed state. */
+    /** Reads committed state. */
     QUERY("Query");
 
     private final String annotation;

@@ -83,7 +83,7 @@ final class HandlerReader {
     }
     String name = Annotated.string(annotation, "name", "");
     name = name.isEmpty() ? method.methodName().stringValue() : name;
-    // Signals and updates wait in one inbox.
+    // Signals and updates share an inbox, and therefore a namespace.
     String other = names.putIfAbsent((kind == Kind.QUERY ? "query " : "") + name, shown);
     if (other != null) {
       problems.add(

@@ -2,7 +2,7 @@ package io.raftoral.workflow.weave;
 
 import org.jspecify.annotations.Nullable;
 
-/** The run of a woven object: where its assignments go. */
+/** Records the assignments of a woven object in its run. */
 public interface Journaled {
   /**
    * Makes a checkpoint of an assignment, before the field has the value.
@@ -14,10 +14,10 @@ public interface Journaled {
    */
   void assign(String variable, Class<?> type, @Nullable Object present, @Nullable Object assigned);
 
-  /** The body of one of the object's side effects begins in this process. */
+  /** Called when one of the object's side effects starts executing in this process. */
   default void effectBegins() {}
 
-  /** Whether any has: threads that it has started may still be at work. */
+  /** Whether a side effect has executed here. Threads that it started may still be running. */
   default boolean hadEffects() {
     return true;
   }

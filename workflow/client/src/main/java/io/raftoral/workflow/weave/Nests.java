@@ -15,15 +15,14 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * Twins form nests of their own: a nest's members are listed in its host's class file, and that of
- * an original cannot be changed. The members are the twins whose originals share a source file;
- * their host is the one with the shortest name. For the same reason twins are members of no class:
- * reflection fails on one whose outer class does not know it.
+ * Puts twins into their own nests, because the member list of a loaded nest host cannot be changed.
+ * Twins from one source file form a nest, whose host has the shortest name. Twins are also not
+ * declared as member classes, because reflection fails if the outer class does not list them.
  */
 final class Nests {
   private Nests() {}
 
-  /** The class file of a twin with its place in the nest of twins. */
+  /** Rewrites a twin's nest attributes. */
   static byte[] separate(byte[] twin, Collection<String> twins) {
     ClassModel model = ClassFile.of().parse(twin);
     String name = model.thisClass().asInternalName();

@@ -2,11 +2,11 @@ package io.raftoral.workflow.weave;
 
 import java.lang.classfile.ClassModel;
 
-/** Told what is wrong with a workflow class. */
+/** Collects the validation errors of a workflow class. */
 @FunctionalInterface
 interface Problems {
   /**
-   * Something is wrong.
+   * Reports an error.
    *
    * @param member the name of the field or method, empty for the class itself
    */

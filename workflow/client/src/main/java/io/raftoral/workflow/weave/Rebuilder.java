@@ -17,15 +17,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the exception that a side effect threw anew, from what the journal keeps of it: the names
- * of its class and of those of its causes, their messages, fields and lines. Runs of the first
- * format keep no fields, and call a constructor that takes the message or nothing. All replicas do
- * this, the active one too, so that all see the same.
+ * Rebuilds a side effect's exception from the class names, messages, fields and stack frames in the
+ * journal. Runs of format 1 record no fields, and use a constructor that takes the message or
+ * nothing. The active replica also rebuilds the exception, so that all replicas see the same one.
  */
 final class Rebuilder {
   private static final Logger LOG = LoggerFactory.getLogger(Rebuilder.class);
 
-  /** Classes of exceptions that were complained about: once is enough. */
+  /** The exception classes for which a warning has been logged. */
   private static final Set<String> SAID = ConcurrentHashMap.newKeySet();
 
   private static final int MAX_SAID = 1_000;
@@ -38,10 +37,9 @@ final class Rebuilder {
   }
 
   /**
-   * The exception; the recorded failure itself if it cannot be made.
-   *
-   * @param causes whether its causes are those that it had, and its lines too; else its cause is
-   *     the recorded failure
+   * Returns the rebuilt exception, or {@code failed} if it cannot be rebuilt.
+   * @param causes whether to restore its causes and stack frames; otherwise its cause is {@code
+   * failed}
    */
   Throwable rebuild(SideEffectFailedException failed, boolean causes) {
     RecordedException recorded =
@@ -59,7 +57,7 @@ final class Rebuilder {
       return failed;
     }
     if (causes) {
-      // Where it was thrown, and where the workflow called that.
+      // Append the workflow's frames to those of the side effect.
       made.setStackTrace(
           Stream.of(made.getStackTrace(), failed.getStackTrace())
               .flatMap(Stream::of)
@@ -137,8 +135,8 @@ final class Rebuilder {
   }
 
   /**
-   * With lines, causes and suppressed ones; null if it cannot be made. Those below it that cannot
-   * are as they were recorded.
+   * Rebuilds an exception with its frames, causes and suppressed exceptions, or returns null.
+   * Nested exceptions that cannot be rebuilt keep their recorded form.
    */
   private @Nullable Throwable whole(RecordedException recorded) {
     Throwable cause =
@@ -216,7 +214,7 @@ final class Rebuilder {
     try {
       made.initCause(cause);
     } catch (IllegalStateException sealed) {
-      // Its constructor has decided that it has no cause.
+      // The constructor has already initialized the cause.
     }
   }
 

@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives classes other names, in everything that a class file says about them: class entries,
+ * Renames classes throughout a class file: class entries,
  * descriptors, generic signatures, debug information, annotations. All of these are strings in the
  * constant pool, so only the pool is rewritten (JVMS 4.4); strings of the program are left alone.
  */
@@ -170,7 +170,7 @@ final class Renamer {
     return pool;
   }
 
-  /** A constant: its kind, and its bytes without the length of a text. */
+  /** A constant pool entry: its tag, and its bytes without a length prefix. */
   private static final class Entry {
     private final int tag;
     private final byte[] bytes;

@@ -4,8 +4,8 @@ import io.raftoral.workflow.WorkflowContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The context of a run that knows in which format it began: what a run's code sees never changes
- * while it is open.
+ * A workflow context that exposes the format in which its run started. The run keeps that format's
+ * behavior.
  */
 public interface RunOfFormat extends WorkflowContext {
   /** One of {@link io.raftoral.workflow.wire.Format}. */

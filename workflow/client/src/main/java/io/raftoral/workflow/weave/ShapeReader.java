@@ -95,8 +95,8 @@ public final class ShapeReader {
   }
 
   /**
-   * The methods that say the keys of a class's side effects in their queues. They are workflow
-   * code, though none calls them.
+   * Returns the methods that compute queue keys for side effects. They are workflow code, although
+   * only the engine calls them.
    */
   public static List<MethodModel> limitKeys(ClassModel owner) {
     return owner.methods().stream()

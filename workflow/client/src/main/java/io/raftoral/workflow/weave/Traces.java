@@ -2,14 +2,11 @@ package io.raftoral.workflow.weave;
 
 import io.raftoral.workflow.base.ApplicationFrames;
 
-/**
- * Stack traces as if the application's own class had run: with its name in place of the woven
- * one's.
- */
+/** Replaces the names of woven classes in stack traces with the original names. */
 final class Traces {
   private Traces() {}
 
-  /** The same exception, with the names in its trace and in its causes' put right. */
+  /** Restores the names in an exception and its causes, and returns the exception. */
   static <X extends Throwable> X cleaned(X thrown) {
     int depth = 0;
     for (Throwable each = thrown; each != null && depth < 20; each = each.getCause(), depth++) {

@@ -13,14 +13,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Weaves a class that is loaded already, when it is registered. The JVM will not let it be changed
- * any more, so a <em>twin</em> is defined beside it: the same code, woven, under a name with
- * {@value #SUFFIX} at its end, in the same package and by the same loader, so that it sees what its
- * original sees. Whatever is handed an object of the class (superclasses with annotations, inner
- * classes, lambdas' interfaces, helpers) gets a twin as well.
+ * Weaves an already loaded class at registration. A loaded class cannot be changed, so a woven
+ * copy, its <em>twin</em>, is defined in the same package and class loader, with the name suffix
+ * {@value #SUFFIX}. Annotated superclasses and all classes that receive an instance (inner classes,
+ * functional interfaces and helpers) also get twins.
  *
- * <p>Twins share the static fields of their originals. A twin is no instance of its original; what
- * tells them apart matters only to code outside the workflow that is handed one.
+ * <p>Twins share the static fields of their originals. A twin is not a subclass of its original,
+ * which matters only if an instance is passed to code outside the workflow.
  */
 public final class Twin {
   /**
@@ -71,7 +70,7 @@ public final class Twin {
     }
   }
 
-  /** The class that a twin was made of; the class itself if it is no twin. */
+  /** Returns a twin's original, or any other class unchanged. */
   public static Class<?> original(Class<?> woven) {
     String name = woven.getName();
     if (!ApplicationFrames.isTwin(name)) {

@@ -1,6 +1,6 @@
 package io.raftoral.workflow.weave;
 
-/** A class that the weaver cannot do, with what to do instead. Becomes a configuration error on the way out. */
+/** Thrown for a class that cannot be woven. Users see it as a configuration error. */
 final class UnweavableException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

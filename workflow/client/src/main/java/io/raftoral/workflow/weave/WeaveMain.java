@@ -20,7 +20,7 @@ public final class WeaveMain {
   private WeaveMain() {}
 
   /**
-   * Weaves.
+   * Weaves the given directories.
    *
    * @param args directories of class files
    */

@@ -4,13 +4,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a class with {@code @DistributedWorkflow} says about itself, read from its class file and those of its
- * superclasses, and what is wrong with it. Used when a class is registered, and by clients.
- *
- * @param name of the workflow
- * @param entry its entry method, or null if there is a problem with it
- * @param handlers its methods that clients call while it runs
- * @param problems why the class cannot be a workflow, each with the fix
+ * The declarations and validation errors of a {@code @DistributedWorkflow} class and its
+ * superclasses, for registration and for clients.
+ * @param name the workflow type's name
+ * @param entry the entry method, or null if there is no valid one
+ * @param handlers the signal, update and query methods
+ * @param problems the validation errors, each with its fix
  */
 public record WorkflowShape(
     String name, int version, @Nullable Method entry, List<HandlerMethod> handlers, List<Problem> problems) {
@@ -29,10 +28,9 @@ public record WorkflowShape(
   public record Method(String owner, String name, String descriptor) {}
 
   /**
-   * Something that is wrong.
-   *
-   * @param owner the class in which, with slashes
-   * @param member the name of the field or method, empty for the class itself
+   * A validation error.
+   * @param owner the internal name of the class
+   * @param member the field or method; empty for the class itself
    */
   public record Problem(String owner, String member, String message) {
     @Override
@@ -41,7 +39,7 @@ public record WorkflowShape(
     }
   }
 
-  /** A class's own name. */
+  /** Returns a class's simple name. */
   static String simple(String name) {
     String withoutPackage = name.substring(name.lastIndexOf('/') + 1);
     return withoutPackage.substring(withoutPackage.lastIndexOf('$') + 1);

@@ -2,7 +2,7 @@ package io.raftoral.workflow.weave;
 
 import org.jspecify.annotations.Nullable;
 
-/** What the weaver makes every workflow class implement. Not for use by applications. */
+/** The weaver adds this interface to every workflow class. Not for use by applications. */
 public interface Woven {
   /** The run that this object belongs to; null before its constructor has returned, and outside runs. */
   @Nullable Journaled raftoral$run();

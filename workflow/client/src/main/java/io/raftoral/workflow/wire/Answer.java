@@ -37,10 +37,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** What a node answers. */
+/** A node's response to a {@link Request}. */
 public sealed interface Answer {
 
-  /** No workflow has this id. */
+  /** Returns the refusal for an unknown workflow ID. */
   static Answer unknown(String id) {
     return new Refused(
         Refusal.UNKNOWN_WORKFLOW,
@@ -49,7 +49,7 @@ public sealed interface Answer {
             + "\": raftoral workflow list shows them; or start the workflow first");
   }
 
-  /** The answer of an update. */
+  /** Converts an update's result to a response. */
   static Answer of(Result result) {
     return switch (result) {
       case Result.Value value -> new Answered(value.json());
@@ -63,7 +63,7 @@ public sealed interface Answer {
    * The request was not carried out, or its outcome is unknown: {@link Refusal#OUTCOME_UNKNOWN}.
    */
   record Refused(Refusal refusal, String message) implements Answer {
-    /** What a client is told of a failure. */
+    /** Converts an exception to a refusal. */
     public static Refused of(RaftoralException failure) {
       String message = failure.getMessage();
       return new Refused(
@@ -71,10 +71,7 @@ public sealed interface Answer {
     }
   }
 
-  /**
-   * Why a request got no proper answer: each is exactly one exception of the public API, in both
-   * directions.
-   */
+  /** The reason for a refusal. Each constant maps to one exception of the public API, and back. */
   enum Refusal {
     NO_LEADER,
     OVERLOADED,
@@ -87,8 +84,8 @@ public sealed interface Answer {
     /** A {@link LimitExceededException}. */
     LIMIT_EXCEEDED,
     /**
-     * A {@link RequestOutcomeUnknownException}: the only one that does not mean "surely not carried
-     * out".
+     * A {@link RequestOutcomeUnknownException}: the only case in which the request may have been
+     * executed.
      */
     OUTCOME_UNKNOWN;
 
@@ -101,7 +98,7 @@ public sealed interface Answer {
       };
     }
 
-    /** What the caller of the API gets to see. */
+    /** Returns the exception for the API's caller. */
     public RaftoralException toException(String message) {
       return switch (this) {
         case NO_LEADER -> new RefusedException(RefusedException.Code.NO_LEADER, message);
@@ -166,9 +163,8 @@ public sealed interface Answer {
   }
 
   /**
-   * The run has ended in another way; or, without a status, an update has.
-   *
-   * @param failure the same with its causes, null if these are not known
+   * A run has ended without a result or, if the status is null, an update has failed.
+   * @param failure the failure with its causes; null if they are unknown
    */
   record Failed(
       @Nullable RunStatus status,
@@ -181,13 +177,13 @@ public sealed interface Answer {
       this(status, failureType, failureMessage, null);
     }
 
-    /** A failure as the journal has it. */
+    /** Converts a recorded failure. */
     public static Failed of(@Nullable RunStatus status, Result.Failure failure) {
       boolean plain = failure.origin().equals(Result.Origin.UNKNOWN);
       return new Failed(status, failure.type(), failure.message(), plain ? null : failure);
     }
 
-    /** The exception for the client, with what was recorded of the failure as its cause. */
+    /** Attaches the recorded failure to a client's exception as its cause. */
     public <X extends Throwable> X explain(X told) {
       return failure == null ? told : failure.explain(told);
     }
@@ -203,7 +199,7 @@ public sealed interface Answer {
    */
   record Answered(byte[] json) implements Answer {}
 
-  /** The run had not ended when the caller's time was over. */
+  /** The run was still open at the caller's timeout. */
   record StillRunning() implements Answer {}
 
   /** Answers {@link Request.Describe}. */
@@ -217,10 +213,10 @@ public sealed interface Answer {
   /**
    * Answers {@link Request.ListRuns}.
    *
-   * @param knows which conditions the node knows, as a number; it has ignored others
+   * @param knows the node's {@link SearchConditions} level
    */
   record Listed(RunPage page, int knows) implements Answer {
-    /** By a node of this release. */
+    /** Creates a response at this release's level. */
     public Listed(RunPage page) {
       this(page, SearchConditions.NEWEST);
     }
@@ -229,10 +225,10 @@ public sealed interface Answer {
   /**
    * Answers {@link Request.Search}.
    *
-   * @param knows as of a list
+   * @param knows the node's {@link SearchConditions} level
    */
   record Matches(RunMatches page, int knows) implements Answer {
-    /** By a node of this release. */
+    /** Creates a response at this release's level. */
     public Matches(RunMatches page) {
       this(page, SearchConditions.NEWEST);
     }
@@ -275,11 +271,10 @@ public sealed interface Answer {
 
   /**
    * Answers {@link Request.TakeBackup}.
-   *
-   * @param view the backup that the part is of; empty if no node has it any more
-   * @param header what it is a backup of, with the first part alone
+   * @param view the ID of the backup's view; empty if it no longer exists
+   * @param header the backup header, in the first part only
    * @param data a part of the state
-   * @param next where the next one begins, empty if this was the last
+   * @param next the next part's cursor; empty after the last part
    */
   record BackupPart(String view, byte[] header, byte[] data, byte[] next) implements Answer {}
 
@@ -289,7 +284,7 @@ public sealed interface Answer {
   /**
    * Answers {@link Request.AskMembers}.
    *
-   * @param founders numbers of the nodes that have founded the cluster, by name
+   * @param founders the IDs of the initial members, by name
    * @param origin the backup that the cluster was restored from, empty if none
    */
   record Members(Roster roster, Map<String, Long> founders, String origin) implements Answer {
@@ -325,16 +320,14 @@ public sealed interface Answer {
   record OpenTasks(TaskStatus status, Map<String, Integer> abandoned) implements Answer {}
 
   /**
-   * Answers {@link Request.AskPermit}: the process may act for a while from when it asked.
-   *
-   * @param version of the table of owners, which the process has to have applied
-   * @param give how many slots it is to hand to {@code to}
-   * @param to null if it is to give none
-   * @param of which ones it may give: of a type that {@code to} can run. If that is empty, any of
-   *     workflow ids
-   * @param othersBusy whether another process that closes still needs a quorum
-   * @param grace the slots in which its running effects may outlast the lease by the grace period;
-   *     not to be changed
+   * Answers {@link Request.AskPermit} with an owner lease, measured from when the request was sent.
+   * @param version the version of the ownership table that the owner must have applied
+   * @param give how many slots to hand off to {@code to}
+   * @param to null for no handoff
+   * @param of the slots eligible for the handoff; empty for all workflow ID slots
+   * @param othersBusy whether another process that is shutting down still needs a quorum
+   * @param grace the slots in which running side effects may outlast the lease by the grace period;
+   * must not be modified
    * @param extendable whether a majority of the voters may extend this lease
    */
   record Permit(
@@ -363,10 +356,8 @@ public sealed interface Answer {
 
   /**
    * Answers {@link Request.Bundle}.
-   *
-   * @param indexes where the first commands stand in the log
-   * @param refusal why the others do not: a constant's name of {@code ProposalResult.Reason}; empty
-   *     if all do
+   * @param indexes the log indexes of the accepted commands, which are a prefix of the bundle
+   * @param refusal the {@code ProposalResult.Reason} for the rest; empty if all were accepted
    */
   record Taken(List<Long> indexes, String refusal) implements Answer {}
 

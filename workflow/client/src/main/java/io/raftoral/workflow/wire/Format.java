@@ -1,19 +1,17 @@
 package io.raftoral.workflow.wire;
 
 /**
- * What a group's log and state may hold, as one number that the whole group agrees on. A release
- * knows all formats up to its {@link #NEWEST}. A group begins with {@link #FIRST}; once every
- * member has announced a newer one, the leader raises the group's format by a command, and it never
- * falls again.
+ * The replicated version number that determines what a group's log and state may contain. A release
+ * supports all formats up to its {@link #NEWEST}. A group starts at {@link #FIRST}, and the leader
+ * raises the format once every member has announced a newer one. It never decreases.
  *
- * <p>Below its format a group holds nothing that an older release would misread, so that nodes are
- * upgraded one by one and can still go back. At the command that raises it an older release stops,
- * and it refuses the state behind it: it would otherwise drop fields that it does not know, and its
- * state would drift.
+ * <p>Until then, the group stores nothing that an older release would misread, which allows rolling
+ * upgrades and rollbacks. An older release stops at the command that raises the format, and rejects
+ * any later state, because dropping unknown fields would make it diverge.
  *
- * <p>A new field or kind of command needs a new format, and its proposer calls {@code
- * ClusterCapabilities.require} of the engine first. Runs keep the format in which they were begun:
- * replicas compare the bytes of what a run's code does with its journal.
+ * <p>A new field or kind of command needs a new format, and its proposer must first call the
+ * engine's {@code ClusterCapabilities.require}. A run keeps the format in which it started, because
+ * replicas compare its output with the journal byte by byte.
  */
 public final class Format {
   /** Release 0.1.0. */
@@ -42,7 +40,7 @@ public final class Format {
 
   private Format() {}
 
-  /** The newest format of a release that has the types, as a node announces it. */
+  /** Returns the pseudo-type with which a node announces a format. */
   public static TypeVersion announced(int format) {
     return new TypeVersion(TYPE, format);
   }

@@ -4,16 +4,19 @@ import io.raftoral.proto.v1.WorkflowProto;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A process of a node, which may act for workflows. After a restart the node is another one: it has forgotten what it did.
- *
- * @param node its number in Raft
- * @param life grows with each process of the node
+ * A node's process, which can own workflows. A restarted node is a different holder, because it has
+ * lost its in-memory state.
+ * @param node the Raft node ID
+ * @param life the process generation, which increases with each restart
  */
 public record Holder(long node, long life) {
-  /** In place of a process: nobody acts. */
+  /** The placeholder for no owner. */
   public static final Holder NOBODY = new Holder(0, 0);
 
-  /** Written out, as tables of thousands of holders are compared: what a record has otherwise is slow until the JVM has optimized it. */
+  /**
+   * Written by hand, because thousands of holders are compared and the generated method is slow
+   * before JIT compilation.
+   */
   @Override
   public boolean equals(@Nullable Object other) {
     return other instanceof Holder that && node == that.node && life == that.life;
@@ -24,12 +27,12 @@ public record Holder(long node, long life) {
     return 31 * Long.hashCode(node) + Long.hashCode(life);
   }
 
-  /** As it is sent and kept. */
+  /** Converts this holder to protobuf. */
   public WorkflowProto.Holder encode() {
     return WorkflowProto.Holder.newBuilder().setNode(node).setLife(life).build();
   }
 
-  /** The opposite of {@link #encode}. */
+  /** Converts a holder from protobuf. */
   public static Holder decode(WorkflowProto.Holder holder) {
     return new Holder(holder.getNode(), holder.getLife());
   }

@@ -8,13 +8,13 @@ import io.raftoral.workflow.wire.Request.PutQueue;
 import java.time.Duration;
 
 /**
- * Queues as the log, the store and the client protocol have them. What is decoded is checked: numbers that make no sense are a {@link
- * io.raftoral.workflow.ConfigurationException}, and what only later releases know an {@link UnknownCommandException}.
+ * Converts queue types to and from protobuf. Decoding throws {@link
+ * io.raftoral.workflow.ConfigurationException} for invalid numbers, and {@link
+ * UnknownCommandException} for values from a newer release.
  */
 public final class QueueCodec {
   private QueueCodec() {}
 
-  /** Where a run waits. */
   public static WorkflowProto.QueueEntry encode(QueueEntry entry) {
     return WorkflowProto.QueueEntry.newBuilder()
         .setQueue(entry.queue())
@@ -24,12 +24,10 @@ public final class QueueCodec {
         .build();
   }
 
-  /** The opposite. */
   public static QueueEntry decode(WorkflowProto.QueueEntry in) {
     return new QueueEntry(in.getQueue(), in.getKey(), in.getPriority(), in.getDeduplicationKey());
   }
 
-  /** How many runs there may be. */
   public static WorkflowProto.QueueLimits encode(QueueLimits limits) {
     return WorkflowProto.QueueLimits.newBuilder()
         .setRunning(limits.running())
@@ -43,7 +41,6 @@ public final class QueueCodec {
         .build();
   }
 
-  /** The opposite. */
   public static QueueLimits decode(WorkflowProto.QueueLimits in) {
     return new QueueLimits(
         in.getRunning(),
@@ -56,7 +53,6 @@ public final class QueueCodec {
         Duration.ofMillis(in.getLongSleepMs()));
   }
 
-  /** A queue that is wanted. */
   public static WorkflowProto.PutQueue encode(PutQueue put) {
     return WorkflowProto.PutQueue.newBuilder()
         .setName(put.name())
@@ -67,12 +63,10 @@ public final class QueueCodec {
         .build();
   }
 
-  /** The opposite. */
   public static PutQueue decode(WorkflowProto.PutQueue in) {
     return new PutQueue(in.getName(), decode(in.getLimits()), in.getDeclared(), in.getRequestId(), in.getSeen());
   }
 
-  /** What is to happen to a queue. */
   public static WorkflowProto.ChangeQueue encode(ChangeQueue change) {
     WorkflowProto.ChangeQueue.Action action =
         switch (change.kind()) {
@@ -90,7 +84,6 @@ public final class QueueCodec {
         .build();
   }
 
-  /** The opposite. */
   public static ChangeQueue decode(WorkflowProto.ChangeQueue in) {
     ChangeQueue.Kind kind =
         switch (in.getAction()) {

@@ -13,13 +13,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What can be asked of a node. All of it may be asked again: a start is idempotent by its workflow
- * id.
- */
+/** A request to a node. All requests can be retried: a start is idempotent by its workflow ID. */
 public sealed interface Request {
 
-  /** Whether it holds JSON that may be written by hand, with fields that its type does not have. */
+  /** Whether it contains JSON that may be handwritten, and so may have unknown properties. */
   default boolean holdsJson() {
     return this instanceof Start
         || this instanceof StartAgain
@@ -46,20 +43,20 @@ public sealed interface Request {
       Map<String, String> headers,
       long delayMs)
       implements Command {
-    /** Of a run that may take as long as it does. */
+    /** The timeout value that means no limit. */
     public static final long NO_TIMEOUT = Long.MAX_VALUE;
 
-    /** A run that may take as long as it does. */
+    /** Creates a start without a timeout. */
     public Start(String type, int version, String workflowId, byte[] inputJson) {
       this(type, version, workflowId, inputJson, NO_TIMEOUT);
     }
 
-    /** A run without headers. */
+    /** Creates a start without headers. */
     public Start(String type, int version, String workflowId, byte[] inputJson, long timeoutMs) {
       this(type, version, workflowId, inputJson, timeoutMs, Map.of());
     }
 
-    /** A run that begins at once. */
+    /** Creates a start without a delay. */
     public Start(
         String type,
         int version,
@@ -82,12 +79,11 @@ public sealed interface Request {
   }
 
   /**
-   * Starts a run, also where one of its id has ended, and hands it a signal; once a request id.
-   *
-   * @param signal its name; empty for none
-   * @param signalJson not to be changed
-   * @param strict as of a {@link Signal}
-   * @param queue where the run waits for its turn; null if it begins at once
+   * Like {@link Start}, with ID reuse and an optional signal. Deduplicated by request ID.
+   * @param signal the signal's name; empty for none
+   * @param signalJson must not be modified
+   * @param strict see {@link Signal}
+   * @param queue the run's queue; null to start immediately
    * @param update whether the signal is an update
    */
   record StartAgain(
@@ -112,7 +108,7 @@ public sealed interface Request {
       this(start, requestId, reuse, signal, signalJson, strict, queue, false);
     }
 
-    /** With a signal whose fields nobody checks, for a run that begins at once. */
+    /** Creates a start without strict decoding or a queue. */
     public StartAgain(
         Start start, String requestId, IdReuse reuse, String signal, byte[] signalJson) {
       this(start, requestId, reuse, signal, signalJson, false, null);
@@ -146,24 +142,20 @@ public sealed interface Request {
   }
 
   /**
-   * The same, but a field is refused that the type does not have which reads the JSON.
-   *
-   * @param asked holds JSON that may be written by hand
+   * Wraps a request so that unknown JSON properties are rejected.
+   * @param asked a request that contains JSON
    */
   record Strict(Request asked) implements Request {}
 
-  /** The request itself, whether it is {@link Strict} or not. */
+  /** Returns the request without any {@link Strict} wrapper. */
   default Request plain() {
     return this instanceof Strict strict ? strict.asked() : this;
   }
 
-  /**
-   * What every node answers from what it has applied, once that is as new as everything that was
-   * acknowledged before.
-   */
+  /** A linearizable read, which any node serves from its own state after catching up. */
   sealed interface Read extends Request {}
 
-  /** What is answered when something has happened to a run; any node can wait for it. */
+  /** A wait for an event of a run, which any node can serve. */
   sealed interface Wait extends Request {
     /** Returns the total length of its IDs. */
     default int idChars() {
@@ -197,35 +189,33 @@ public sealed interface Request {
   /** Waits until waits of a session have ended. */
   record PollWaits(long session) implements OfWaitSession {}
 
-  /** What only the leader can do. All of it may be repeated: it is applied once. */
+  /**
+   * A request that changes replicated state through the leader. It is applied once, even if it is
+   * retried.
+   */
   sealed interface Command extends Request {
-    /** In place of a run's number: whichever the id stands for. */
+    /** The run number that selects a workflow's current run. */
     long ANY_RUN = 0;
 
-    /** What it is about: the id of a workflow or a schedule, or a node's name. */
+    /** Returns the target: a workflow ID, a schedule ID or a node name. */
     String workflowId();
 
-    /**
-     * Whoever repeats a request gives it the same id again; empty for one that is known by what it
-     * is about.
-     */
+    /** Returns the deduplication ID; empty if the target alone identifies the request. */
     String requestId();
 
-    /** What to call it in messages. */
+    /** Describes the command for messages. */
     String shown();
 
     /**
-     * The same, if it is {@link Strict}: what it holds is held against its type once more where
-     * that reads it.
+     * Returns the {@link Strict} variant, whose value is checked again when the run decodes it.
      */
     default Command strictly() {
       return this;
     }
 
     /**
-     * Whether it is for the process that acts for the workflow, where workflows have owners: that
-     * one must have heard of a termination before it is acknowledged. All others are for the
-     * leader.
+     * Whether the command goes to the workflow's owner instead of the leader. The owner must know
+     * of a termination before it is acknowledged.
      */
     default boolean isForOwner() {
       return this instanceof Start
@@ -294,23 +284,23 @@ public sealed interface Request {
   /** Asks for a node's open tasks and connected workers. */
   record AskTasks(String node) implements OfWorker {}
 
-  /** What a process that acts for workflows wants of the leader. */
+  /** A request from a process that owns workflows, usually to the leader. */
   sealed interface OfOwner extends Request {
-    /** Who asks. */
+    /** Returns the sender. */
     Holder holder();
   }
 
   /**
-   * Asks to go on acting.
-   *
-   * @param leaving whether others are to have the process's workflows, if any can
-   * @param closing whether it is about to end, and gives up also what nobody else can run
-   * @param busy whether it closes, and still needs the others for the outcomes of its effects
-   * @param urgent whether it has to know at once: otherwise the answer waits for those of others,
-   *     to share a round of heartbeats
-   * @param appliedIndex how far it has applied the log
-   * @param longRunning its slots with long-running effects; not to be changed
-   * @param gone the nodes whose processes appear to it to have ended
+   * Renews an owner lease.
+   * @param leaving whether the owner wants to hand off the workflows that other nodes can run
+   * @param closing whether it is shutting down, and also gives up workflows that no other node can
+   * run
+   * @param busy whether it is shutting down, but still needs a quorum to record side effect results
+   * @param urgent whether to respond immediately; otherwise renewals are batched into one heartbeat
+   * round
+   * @param appliedIndex the owner's applied index
+   * @param longRunning its slots with long-running side effects; must not be modified
+   * @param gone the nodes whose processes it believes to have exited
    */
   record AskPermit(
       Holder holder,
@@ -348,11 +338,10 @@ public sealed interface Request {
   record AskExtensionAge(Holder holder, Holder owner) implements ToWitness {}
 
   /**
-   * Commands of its workflows.
-   *
-   * @param term of the leader that they are for; in any other they are refused
-   * @param number counts the bundles of a process in a term, from 1 on
-   * @param commands not to be changed
+   * A batch of commands from an owner.
+   * @param term the bundle is rejected unless the receiver is the leader of this term
+   * @param number the sequence number per process and term, from 1
+   * @param commands must not be modified
    */
   record Bundle(Holder holder, long term, long number, List<byte[]> commands) implements OfOwner {}
 
@@ -371,15 +360,13 @@ public sealed interface Request {
   record AcceptBuild(String node) implements Request {}
 
   /**
-   * Hands a value to a run, once a request id.
-   *
-   * @param json not to be changed
-   * @param update whether the run is to answer
-   * @param run the one that is meant: refused if a restart or a new start has taken its place;
-   *     {@link #ANY_RUN} for any
-   * @param strict whether the run ignores a value that has a field which its type does not have;
-   *     travels as {@link Strict}
-   * @param by who asks; empty if that is not to be kept
+   * Sends a signal or update to a run. Deduplicated by request ID.
+   * @param json must not be modified
+   * @param update whether this is an update, which returns a result
+   * @param run the target run, or {@link #ANY_RUN}; the request is rejected if a restart or a new
+   * start has replaced that run
+   * @param strict whether the run ignores a value with unknown properties; sent as {@link Strict}
+   * @param by the caller's identity; empty to record none
    */
   record Signal(
       String workflowId,
@@ -391,12 +378,12 @@ public sealed interface Request {
       boolean strict,
       String by)
       implements Command {
-    /** For whichever run the id stands for. */
+    /** Targets the workflow's current run. */
     public Signal(String workflowId, String requestId, String name, byte[] json, boolean update) {
       this(workflowId, requestId, name, json, update, ANY_RUN);
     }
 
-    /** For one run. */
+    /** Targets a specific run. */
     public Signal(
         String workflowId, String requestId, String name, byte[] json, boolean update, long run) {
       this(workflowId, requestId, name, json, update, run, false, "");
@@ -420,19 +407,18 @@ public sealed interface Request {
   }
 
   /**
-   * Asks a run to end, or ends it at once.
-   *
-   * @param run the one that is meant, as for a {@link Signal}
+   * Cancels or terminates a run.
+   * @param run the target run, as in {@link Signal}
    */
   record Cancel(
       String workflowId, String requestId, String reason, boolean terminate, long run, String by)
       implements Command {
-    /** Of whichever run the id stands for. */
+    /** Targets the workflow's current run. */
     public Cancel(String workflowId, String requestId, String reason, boolean terminate) {
       this(workflowId, requestId, reason, terminate, ANY_RUN);
     }
 
-    /** Of one run. */
+    /** Targets a specific run. */
     public Cancel(String workflowId, String requestId, String reason, boolean terminate, long run) {
       this(workflowId, requestId, reason, terminate, run, "");
     }
@@ -448,7 +434,7 @@ public sealed interface Request {
   }
 
   /**
-   * A node says what it can run.
+   * Announces a node's workflow types.
    *
    * @param node its id in the group
    */
@@ -466,12 +452,12 @@ public sealed interface Request {
   }
 
   /**
-   * Lets a workflow go on from a position of its journal.
-   *
-   * @param version of the type; 0 for the same
-   * @param run the one that is meant, as for a {@link Signal}; positions but 0 are of its journal
-   *     alone, and not of one that it has continued as
-   * @param dropsSignals whether what was received after the position is not delivered again
+   * Restarts a workflow from a journal position.
+   * @param version the type version; 0 to keep it
+   * @param run the target run, as in {@link Signal}; a position other than 0 refers only to that
+   * run's journal, not to a successor's
+   * @param dropsSignals whether to drop the signals received after the position, instead of
+   * redelivering them
    */
   record Restart(
       String workflowId,
@@ -482,12 +468,12 @@ public sealed interface Request {
       String by,
       boolean dropsSignals)
       implements Command {
-    /** Of whichever run the id stands for. */
+    /** Targets the workflow's current run. */
     public Restart(String workflowId, long position, int version, String requestId) {
       this(workflowId, position, version, requestId, ANY_RUN);
     }
 
-    /** Of one run. */
+    /** Targets a specific run. */
     public Restart(String workflowId, long position, int version, String requestId, long run) {
       this(workflowId, position, version, requestId, run, "", false);
     }
@@ -538,7 +524,7 @@ public sealed interface Request {
     }
   }
 
-  /** A node says that its replica of a run did something else than was recorded. */
+  /** Reports that a node's replica diverged from the journal. */
   record Diverged(String workflowId, long run, RunDivergence divergence, String requestId)
       implements Command {
     @Override
@@ -548,14 +534,13 @@ public sealed interface Request {
   }
 
   /**
-   * Creates a schedule, unless there is an equal one of its id.
-   *
-   * @param replace whether another one of its id is changed, and not a reason to refuse
-   * @param seen only if that one still has this {@linkplain Schedule#isAs revision}; empty for any
+   * Creates a schedule, unless an identical one exists.
+   * @param replace whether to replace a different schedule with this ID, instead of failing
+   * @param seen the expected {@linkplain Schedule#isAs revision}; empty for any
    */
   record CreateSchedule(Schedule schedule, String requestId, boolean replace, String seen)
       implements Command {
-    /** Changes no other schedule. */
+    /** Creates a request that does not replace an existing schedule. */
     public CreateSchedule(Schedule schedule, String requestId) {
       this(schedule, requestId, false, "");
     }
@@ -573,24 +558,21 @@ public sealed interface Request {
 
   /**
    * Changes a schedule.
-   *
-   * @param fromMs of a backfill: the first time that counts, in milliseconds since 1970; of a
-   *     trigger: the time after which the run is named, so that a trigger that is sent twice starts
-   *     one
-   * @param toMs of a backfill: the first time that does not count
-   * @param seen only if it still has this {@linkplain Schedule#isAs revision}; empty for any
+   * @param fromMs the inclusive start of a backfill, in milliseconds since 1970; for a trigger, the
+   * time in the run's ID, which deduplicates retries
+   * @param toMs the exclusive end of a backfill
+   * @param seen the expected {@linkplain Schedule#isAs revision}; empty for any
    */
   record ChangeSchedule(
       String id, ChangeSchedule.Kind kind, long fromMs, long toMs, String requestId, String seen)
       implements Command {
-    /** What is to happen. */
     public enum Kind {
       PAUSE,
       RESUME,
       DELETE,
-      /** Runs are started for the times in between. */
+      /** Starts runs for the scheduled times in the range. */
       BACKFILL,
-      /** A run is started now, beside the schedule's times. */
+      /** Starts an extra run now. */
       TRIGGER
     }
 
@@ -610,21 +592,17 @@ public sealed interface Request {
     }
   }
 
-  /**
-   * Asks for a schedule, or for all if the id is empty; at least as new as everything acknowledged
-   * before.
-   */
+  /** Reads a schedule, or all schedules if the ID is empty. */
   record AskSchedules(String id) implements Read {}
 
   /**
-   * Creates a queue, or gives the one of this name other limits.
-   *
-   * @param declared whether that is what a program says whenever it starts: then it changes nothing
-   *     unless it says something new
+   * Creates a queue or updates its limits.
+   * @param declared whether the application declares this at startup; an unchanged declaration has
+   * no effect
    */
   record PutQueue(String name, QueueLimits limits, boolean declared, String requestId, String seen)
       implements Command {
-    /** Whatever the queue is by now. */
+    /** Creates a request without an expected revision. */
     public PutQueue(String name, QueueLimits limits, boolean declared, String requestId) {
       this(name, limits, declared, requestId, "");
     }
@@ -643,18 +621,17 @@ public sealed interface Request {
   /** Changes a queue. */
   record ChangeQueue(String name, ChangeQueue.Kind kind, String requestId, String seen)
       implements Command {
-    /** Whatever the queue is by now. */
+    /** Creates a request without an expected revision. */
     public ChangeQueue(String name, ChangeQueue.Kind kind, String requestId) {
       this(name, kind, requestId, "");
     }
 
-    /** What is to happen. */
     public enum Kind {
       PAUSE,
       RESUME,
-      /** No more runs are taken. */
+      /** Rejects new runs. */
       DRAIN,
-      /** What waits is ended. */
+      /** Ends all waiting work. */
       PURGE,
       DELETE
     }
@@ -670,10 +647,7 @@ public sealed interface Request {
     }
   }
 
-  /**
-   * Asks for a queue, or for all if the name is empty; at least as new as everything acknowledged
-   * before.
-   */
+  /** Reads a queue, or all queues if the name is empty. */
   record AskQueues(String name) implements Read {}
 
   /**
@@ -691,13 +665,12 @@ public sealed interface Request {
       this(kind, node, address, vote, 0);
     }
 
-    /** What becomes of the node. */
     public enum Kind {
-      /** It is known from now on, and follows as soon as it is started. */
+      /** Adds the node, which replicates the log once it is started. */
       ADD,
-      /** It votes, if it has caught up. */
+      /** Makes a learner that has caught up a voter. */
       PROMOTE,
-      /** It is no member any more. */
+      /** Removes the node. */
       REMOVE,
       /** Its address changes. */
       MOVE
@@ -725,20 +698,17 @@ public sealed interface Request {
   }
 
   /**
-   * Who is a member, as the asked node knows it.
-   *
-   * @param newest whether a leader has to confirm first that the node is up to date; without that
-   *     none is needed
+   * Reads the receiving node's view of the membership.
+   * @param newest whether the read is linearizable, which requires a leader
    */
   record AskMembers(boolean newest) implements Request {}
 
-  /** Waits for the answer of an update that was accepted, as long as the caller does. */
+  /** Waits for the result of an accepted update, until the caller's timeout. */
   record AwaitUpdate(String workflowId, String requestId) implements Wait {}
 
   /**
-   * Asks a run something, of its state which is at least as new as everything acknowledged before.
-   *
-   * @param argumentJson not to be changed
+   * Queries a run's state.
+   * @param argumentJson must not be modified
    */
   record Query(String workflowId, String name, byte[] argumentJson) implements Read {
     /** Not a valid query name. */
@@ -759,39 +729,37 @@ public sealed interface Request {
   }
 
   /**
-   * Waits for the end of a run, as long as the caller does.
-   *
-   * @param run its number: the end of one before it, which had the same id, is none
+   * Waits for a run to finish, until the caller's timeout.
+   * @param run the run number; earlier runs with the same ID are ignored
    */
   record AwaitEnd(String workflowId, long run) implements Wait {
-    /** Of whichever run the id stands for where that is asked. */
+    /** Selects the workflow's current run on the receiving node. */
     public static final long ANY = 0;
 
-    /** Waits for the end of whichever run the id stands for where that is asked. */
+    /** Waits for the workflow's current run on the receiving node. */
     public AwaitEnd(String workflowId) {
       this(workflowId, ANY);
     }
   }
 
   /**
-   * Describes a run, at least as new as everything acknowledged before.
-   *
-   * @param run its number, {@link #NEWEST} for the one that the id stands for
+   * Describes a run.
+   * @param run its number, or {@link #NEWEST}
    */
   record Describe(String workflowId, long run) implements Read {
-    /** No run has this number. */
+    /** Selects the workflow's latest run. */
     public static final long NEWEST = 0;
 
-    /** Describes the run that the id stands for. */
+    /** Describes the workflow's latest run. */
     public Describe(String workflowId) {
       this(workflowId, NEWEST);
     }
   }
 
-  /** Lists runs, at least as new as everything acknowledged before. */
+  /** Lists runs. */
   record ListRuns(RunFilter filter) implements Read {}
 
-  /** Finds runs by the asked node's index, at least as new as everything acknowledged before. */
+  /** Searches the receiving node's run index. */
   record Search(RunSearch search) implements Read {}
 
   /** The workflow types of the asked node. */
@@ -801,47 +769,45 @@ public sealed interface Request {
   record AskStatistics(int seconds) implements Read {}
 
   /**
-   * A page of a run's journal, at least as new as everything acknowledged before.
-   *
-   * @param limit the most entries
+   * Reads a page of a run's journal.
+   * @param limit the maximum number of entries
    */
   record History(String workflowId, String pageToken, int limit) implements Read {
-    /** As many entries as a page holds. */
+    /** Requests a full page. */
     public History(String workflowId, String pageToken) {
       this(workflowId, pageToken, HistoryPage.MAX_PAGE_SIZE);
     }
   }
 
   /**
-   * What nodes do about a run: the asked one asks the others. First {@code decision} is carried
-   * out, wherever the run cannot go on; that may be done twice.
-   *
-   * @param threads whether to show those of the active one
-   * @param node that the decision is about; empty for all
+   * Collects the state of a run's replicas from all nodes. It first applies {@code decision} to
+   * blocked replicas, which is safe to repeat.
+   * @param threads whether to include the active replica's threads
+   * @param node the node that the decision applies to; empty for all
    */
   record Replicas(String workflowId, Decision decision, boolean threads, String node)
       implements Request {
-    /** What is to be done about replicas that cannot go on. */
+    /** The action to apply to blocked replicas. */
     public enum Decision {
-      /** Nothing: they are looked at. */
+      /** Only reports their state. */
       NONE,
-      /** They are built again from the journal. */
+      /** Rebuilds them from the journal. */
       RETRY,
-      /** Their nodes stop following the run, until they are active. */
+      /** Stops shadowing the run on those nodes, until they become its owner. */
       SKIP
     }
 
-    /** About all nodes. */
+    /** Targets all nodes. */
     public Replicas(String workflowId, Decision decision, boolean threads) {
       this(workflowId, decision, threads, "");
     }
 
-    /** About all nodes, without the threads. */
+    /** Targets all nodes, and omits the threads. */
     public Replicas(String workflowId, Decision decision) {
       this(workflowId, decision, false);
     }
 
-    /** What a node of this name is to do first. */
+    /** Returns the decision that applies to the named node. */
     public Decision decision(String name) {
       return node.isEmpty() || node.equals(name) ? decision : Decision.NONE;
     }
@@ -852,14 +818,14 @@ public sealed interface Request {
    *
    * @param view the backup, empty for a new one
    * @param cursor where the part begins, empty for the first
-   * @param stale whether a new one may lack what was acknowledged lately
+   * @param stale whether a new backup may lack recently acknowledged writes
    */
   record TakeBackup(String view, byte[] cursor, boolean stale) implements Request {}
 
   /**
    * Every node's view of itself.
    *
-   * @param brief whether it does without digests of the state, which take time
+   * @param brief whether to omit the state digests, which are slow to compute
    */
   record AskCluster(boolean brief) implements Request {
     /** Every node's view with a digest of its state. */
@@ -871,7 +837,7 @@ public sealed interface Request {
   /**
    * The asked node's view of itself.
    *
-   * @param brief whether it does without a digest of its state
+   * @param brief whether to omit the state digest
    */
   record AskNode(boolean brief) implements Request {
     /** The node's view with a digest of its state. */

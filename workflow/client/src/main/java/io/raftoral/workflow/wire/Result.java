@@ -10,14 +10,14 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** What came of an operation that can fail. */
+/** The result of an operation: a value, a failure or an unknown outcome. */
 public sealed interface Result {
 
   /** The outcome of an effect that may have happened or not. */
   Unknown UNKNOWN = new Unknown();
 
   /**
-   * It returned.
+   * A returned value.
    *
    * @param json owned by the record
    */
@@ -34,7 +34,7 @@ public sealed interface Result {
   }
 
   /**
-   * It threw. Types are kept by name, so that every replica sees the same.
+   * A thrown exception. Types are kept by name, so that every replica sees the same.
    *
    * @param message empty if there was none
    * @param supertypes names of superclasses, nearest first
@@ -49,7 +49,7 @@ public sealed interface Result {
       supertypes = List.copyOf(supertypes);
     }
 
-    /** Its origin is unknown, or it is the engine itself. */
+    /** Creates a failure without stack frames, such as one from the engine itself. */
     public Failure(String type, String message, List<String> supertypes) {
       this(type, message, supertypes, Origin.UNKNOWN);
     }
@@ -59,7 +59,7 @@ public sealed interface Result {
       return Thrown.describe(thrown);
     }
 
-    /** What a run of this format keeps of it. */
+    /** Returns the parts of this failure that a run of the given format records. */
     public Failure keptIn(int format) {
       return format == Format.FIRST ? new Failure(type, message, supertypes) : this;
     }
@@ -87,7 +87,7 @@ public sealed interface Result {
       return trace(Set.of());
     }
 
-    /** The same, but without lines and causes of exceptions of these classes. */
+    /** Like {@link #trace()}, but omits the frames and causes of the given exception classes. */
     public String trace(Set<String> brief) {
       return print(brief, "");
     }
@@ -107,7 +107,7 @@ public sealed interface Result {
       return out.toString();
     }
 
-    /** The same exception, which tells of this failure, with what was recorded as its cause, if there is more than a message. */
+    /** Attaches this failure to an exception as its cause, if more than a message was recorded. */
     public <X extends Throwable> X explain(X told) {
       if (!origin.equals(Origin.UNKNOWN)) {
         told.initCause(Thrown.recorded(this));
@@ -120,7 +120,7 @@ public sealed interface Result {
       return type.equals(className) || supertypes.contains(className);
     }
 
-    /** The message for it, in results and in answers to clients. */
+    /** Converts this failure to protobuf. */
     public WorkflowProto.Failure encodeFailure() {
       WorkflowProto.Failure.Builder builder =
           WorkflowProto.Failure.newBuilder()
@@ -137,7 +137,7 @@ public sealed interface Result {
       return builder.build();
     }
 
-    /** The opposite of {@link #encodeFailure}. */
+    /** Converts a failure from protobuf. */
     public static Failure decode(WorkflowProto.Failure failure) {
       TreeMap<String, String> fields = new TreeMap<>();
       failure.getFieldsList().forEach(each -> fields.put(each.getName(), each.getValue()));
@@ -154,11 +154,10 @@ public sealed interface Result {
   }
 
   /**
-   * Where a failure came from. Bounded, causes and suppressed ones included.
-   *
-   * @param lines of the application, innermost first, as a stack trace has them
-   * @param suppressed what went wrong besides, such as compensations
-   * @param fields the exception's own, as JSON by their names
+   * A failure's details, whose total size is bounded.
+   * @param lines the application's stack frames, innermost first
+   * @param suppressed suppressed exceptions, such as failed compensations
+   * @param fields the exception's fields as JSON, by name
    */
   record Origin(
       List<String> lines, @Nullable Failure cause, List<Failure> suppressed, SortedMap<String, String> fields) {
@@ -172,16 +171,16 @@ public sealed interface Result {
       fields = Collections.unmodifiableSortedMap(new TreeMap<>(fields));
     }
 
-    /** Of an exception without fields of its own. */
+    /** Creates the details of an exception without fields. */
     public Origin(List<String> lines, @Nullable Failure cause, List<Failure> suppressed) {
       this(lines, cause, suppressed, Collections.emptySortedMap());
     }
   }
 
-  /** It was begun, and its outcome is unknown. */
+  /** The operation was started, but its outcome is unknown. */
   record Unknown() implements Result {}
 
-  /** The message for it, in the journal and in the store. */
+  /** Converts a result to protobuf. */
   static WorkflowProto.Result encode(Result result) {
     WorkflowProto.Result.Builder builder = WorkflowProto.Result.newBuilder();
     return switch (result) {
@@ -191,7 +190,7 @@ public sealed interface Result {
     };
   }
 
-  /** The opposite of {@link #encode}. */
+  /** Converts a result from protobuf. */
   static Result decode(WorkflowProto.Result result) {
     return switch (result.getKindCase()) {
       case VALUE -> new Result.Value(result.getValue().toByteArray());

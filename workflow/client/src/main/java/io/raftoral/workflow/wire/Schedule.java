@@ -19,14 +19,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A schedule as it is stored.
- *
- * @param input JSON of each run; must not be changed
- * @param catchUpMs a time that was missed by more is left out
- * @param headers of each run; empty in groups of the first format
- * @param progress how far it has come
- * @param revision in answers, stands for what the asker has seen; empty in the store
- * @param queue where its runs wait; null if they begin at once, and in groups of older formats than the third
+ * A stored schedule.
+ * @param input each run's input as JSON; must not be modified
+ * @param catchUpMs the catch-up window: a time that was missed by more is skipped
+ * @param headers each run's headers; empty in format 1
+ * @param progress the schedule's mutable state
+ * @param revision identifies this state for conditional changes; set only in responses
+ * @param queue the queue for its runs; null if they start immediately, and before format 3
  */
 public record Schedule(
     String id,
@@ -40,12 +39,12 @@ public record Schedule(
     Progress progress,
     String revision,
     @Nullable QueueEntry queue) {
-  /** It is never due, or has never been. */
+  /** The placeholder for an absent time. */
   public static final long NEVER = -1;
 
   private static final String PARTS = "-";
 
-  /** One that nobody asked for. */
+  /** Creates a schedule without a revision. */
   public Schedule(
       String id,
       String type,
@@ -59,23 +58,22 @@ public record Schedule(
     this(id, type, input, timing, overlap, catchUpMs, headers, createdMs, progress, "", null);
   }
 
-  /** The same with runs that wait in a queue, or in none. */
+  /** Returns a copy with another queue, or with none. */
   public Schedule withQueue(@Nullable QueueEntry changed) {
     return new Schedule(id, type, input, timing, overlap, catchUpMs, headers, createdMs, progress, revision, changed);
   }
 
   /**
-   * What changes about a schedule.
-   *
-   * @param nextMs when it is due; {@link #NEVER} if it is paused, or has no more times
-   * @param version which version of the type is started
-   * @param lastMs for which time a run was started last, {@link #NEVER} if none was
-   * @param lastWorkflowId that run's id, empty if there is none
-   * @param started how many runs it has started
-   * @param skipped for how many times it has started none
-   * @param waiting times whose runs wait for the one before to end, in order
-   * @param passedMs all times up to this one are done with; {@link #NEVER} in groups of the first format
-   * @param ends how its last runs have ended, the newest first; empty in groups of older formats than the third
+   * A schedule's mutable state.
+   * @param nextMs the next due time; {@link #NEVER} if there is none or the schedule is paused
+   * @param version the type version to start
+   * @param lastMs the due time of the last run started, or {@link #NEVER}
+   * @param lastWorkflowId that run's ID, or empty
+   * @param started the number of runs started
+   * @param skipped the number of due times skipped
+   * @param waiting due times that are buffered until the previous run finishes, in order
+   * @param passedMs all times up to this one have been processed; {@link #NEVER} in format 1
+   * @param ends the outcomes of the latest runs, newest first; empty before format 3
    */
   public record Progress(
       boolean paused,
@@ -88,7 +86,7 @@ public record Schedule(
       List<Long> waiting,
       long passedMs,
       List<End> ends) {
-    /** Of a schedule that has done nothing yet. */
+    /** The initial state. */
     public static final Progress NONE = new Progress(false, NEVER, 0, NEVER, "", 0, 0, List.of(), NEVER, List.of());
 
     /** How many ends are kept. */
@@ -100,28 +98,28 @@ public record Schedule(
       ends = List.copyOf(ends);
     }
 
-    /** The same after the end of a run. */
+    /** Returns a copy that records a finished run. */
     public Progress ended(End end) {
       List<End> newest = Stream.concat(Stream.of(end), ends.stream()).limit(MAX_ENDS).toList();
       return new Progress(paused, nextMs, version, lastMs, lastWorkflowId, started, skipped, waiting, passedMs, newest);
     }
 
-    /** Whether one run after the other fails: the last two have. */
+    /** Whether the last two runs have failed. */
     public boolean isFailing() {
       return ends.size() > 1 && ends.stream().limit(2).allMatch(End::failed);
     }
 
-    /** The same, due at another time. */
+    /** Returns a copy with another due time. */
     public Progress due(long changed) {
       return new Progress(paused, changed, version, lastMs, lastWorkflowId, started, skipped, waiting, passedMs, ends);
     }
 
-    /** The same, with all times up to {@code changed} done. */
+    /** Returns a copy in which all times up to {@code changed} are processed. */
     public Progress passed(long changed) {
       return new Progress(paused, nextMs, version, lastMs, lastWorkflowId, started, skipped, waiting, changed, ends);
     }
 
-    /** The same, starting another version; 0 changes nothing. */
+    /** Returns a copy with another type version; 0 keeps the current one. */
     public Progress versioned(int changed) {
       return new Progress(
           paused, nextMs, changed == 0 ? version : changed, lastMs, lastWorkflowId, started, skipped, waiting, passedMs, ends);
@@ -175,32 +173,31 @@ public record Schedule(
     }
   }
 
-  /** The same, having come further. */
+  /** Returns a copy with other progress. */
   public Schedule with(Progress changed) {
     return new Schedule(id, type, input, timing, overlap, catchUpMs, headers, createdMs, changed, "", queue);
   }
 
-  /** The same without its input, for lists: there may be many. */
+  /** Returns a copy without the input, which keeps listings small. */
   public Schedule withoutInput() {
     return new Schedule(id, type, new byte[0], timing, overlap, catchUpMs, headers, createdMs, progress, revision, queue);
   }
 
-  /** The same with its revision, for answers. */
+  /** Returns a copy with its revision, for responses. */
   public Schedule seen() {
     return new Schedule(id, type, input, timing, overlap, catchUpMs, headers, createdMs, progress, definition() + PARTS + begun(), queue);
   }
 
   /**
-   * Whether it is still what somebody has seen.
-   *
-   * @param seen the revision then; empty if it does not matter
-   * @param runs whether a run that was started since counts as a change
+   * Whether the schedule is unchanged since a revision.
+   * @param seen the expected revision; empty for any
+   * @param runs whether starting a run counts as a change
    */
   public boolean isAs(String seen, boolean runs) {
     return seen.isEmpty() || seen.equals(definition() + PARTS + begun()) || !runs && seen.startsWith(definition() + PARTS);
   }
 
-  /** Tells what it is told to do from anything else. */
+  /** Returns a fingerprint of the schedule's settings. */
   private String definition() {
     Progress told = Progress.NONE.pause(progress.paused);
     byte[] bytes = new Schedule(id, type, input, timing, overlap, catchUpMs, headers, createdMs, told, "", queue).encode().toByteArray();
@@ -211,12 +208,12 @@ public record Schedule(
     }
   }
 
-  /** For how many times it has started runs, or will when the run before has ended. */
+  /** Returns the number of runs that were started or are buffered. */
   private long begun() {
     return progress.started + progress.waiting.size();
   }
 
-  /** Whether it was asked for the same thing. */
+  /** Whether both schedules have the same definition. */
   public boolean sameAs(Schedule other) {
     return id.equals(other.id)
         && type.equals(other.type)
@@ -241,7 +238,7 @@ public record Schedule(
     return id.hashCode();
   }
 
-  /** The message for it, in the store and between clients and nodes. */
+  /** Converts this schedule to protobuf. */
   public WorkflowProto.Schedule encode() {
     WorkflowProto.Schedule.Builder builder =
         WorkflowProto.Schedule.newBuilder()
@@ -280,9 +277,8 @@ public record Schedule(
   }
 
   /**
-   * The opposite of {@link #encode}.
-   *
-   * @throws io.raftoral.workflow.ConfigurationException if it makes no sense
+   * Converts a schedule from protobuf.
+   * @throws io.raftoral.workflow.ConfigurationException if it is invalid
    */
   public static Schedule decode(WorkflowProto.Schedule in) {
     return new Schedule(

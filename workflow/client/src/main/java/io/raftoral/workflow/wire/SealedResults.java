@@ -10,16 +10,16 @@ import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 
 /**
- * Results whose values are in {@link Envelopes}. Of failures, classes and lines stay readable: retry policies go by the ones, and people
- * look for the others. What exceptions say, and hold, is sealed.
+ * Seals results in {@link Envelopes}. A failure's messages and fields are sealed. Its class names
+ * stay readable for retry policies, and its stack frames for operators.
  */
 public final class SealedResults {
-  /** Stands among the supertypes of a failure whose texts are sealed. Nobody's exception can have this class. */
+  /** A pseudo-supertype that marks a sealed failure. No real exception has this class. */
   static final String SEALED = "io.raftoral.workflow.Sealed";
 
   private SealedResults() {}
 
-  /** The result as it is stored. */
+  /** Seals a result for storage. */
   public static Result seal(Envelopes envelopes, Result result) {
     return switch (result) {
       case Result.Value value -> Envelopes.isSealed(value.json()) ? value : new Result.Value(envelopes.seal(value.json()));
@@ -34,9 +34,8 @@ public final class SealedResults {
   }
 
   /**
-   * The opposite of {@link #seal}; the very same result if it is not sealed.
-   *
-   * @param what says in errors whose result it is
+   * Opens a result, or returns it unchanged if it is not sealed.
+   * @param what names the result in errors
    * @throws PayloadException if it cannot be opened here
    */
   public static Result open(Envelopes envelopes, String what, Result result) {
@@ -53,7 +52,7 @@ public final class SealedResults {
         : failure;
   }
 
-  /** The failure for people: where it cannot be opened, it says so in its texts. */
+  /** Prepares a failure for display. Strings that cannot be opened are marked as encrypted. */
   public static Failure show(Envelopes envelopes, Failure failure) {
     try {
       return open(envelopes, "a failure", failure);
@@ -62,7 +61,7 @@ public final class SealedResults {
     }
   }
 
-  /** What logs may have of a failure where values are secret: classes and lines. */
+  /** Redacts a failure for logs, keeping only class names and stack frames. */
   public static Failure discreet(Failure failure) {
     return texts(failure, failure.supertypes(), text -> text.isEmpty() ? text : "(its message is secret: see the workflow's description)");
   }

@@ -5,9 +5,8 @@ import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunSearch;
 
 /**
- * Which conditions on runs a node knows, as a number that rises with each release that has new
- * ones. A node ignores those that it does not know, and would answer with runs that nobody has
- * asked for.
+ * The levels of search conditions that releases support. A node ignores unknown conditions and
+ * would return extra runs, so the client checks the level in each response.
  */
 public final class SearchConditions {
   /** Those of release 0.1.0. */
@@ -16,10 +15,7 @@ public final class SearchConditions {
   /** Release 0.2.0: runs that are stuck or have diverged, and those of one id. */
   public static final int SECOND = 2;
 
-  /**
-   * The newest runs of their ids, parts of ids and of searchable values, errors, and the way that
-   * runs take at changed places.
-   */
+  /** Latest runs only, substrings of IDs and searchable values, errors, and version markers. */
   public static final int THIRD = 3;
 
   /** Release 0.5.0: numbers in errors, which earlier releases ignore. */
@@ -36,7 +32,7 @@ public final class SearchConditions {
     check(filter.newest() || asksForChange(filter) ? THIRD : second ? SECOND : FIRST, known);
   }
 
-  /** Whether a filter is about a changed place in the code of runs. */
+  /** Whether a filter tests a version marker. */
   public static boolean asksForChange(RunFilter filter) {
     return filter.changed() != null || filter.unchanged() != null;
   }

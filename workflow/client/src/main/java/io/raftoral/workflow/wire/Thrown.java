@@ -16,12 +16,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes exceptions for the journal: bounded, and by names and texts alone, so that every
- * replica can make the same of them. An exception's own code says what its message and its cause
- * are, and may fail as well.
+ * Converts exceptions to bounded records of names and strings, which every replica interprets
+ * identically. An exception's {@code getMessage} and {@code getCause} are application code, and may
+ * throw.
  */
 final class Thrown {
-  /** How many exceptions are kept of a chain of causes: the outermost and the root. */
+  /**
+   * The maximum recorded length of a cause chain. The outermost exceptions and the root cause are
+   * kept.
+   */
   static final int MAX_CAUSES = 8;
 
   /** How many suppressed exceptions are kept. */
@@ -30,21 +33,18 @@ final class Thrown {
   /** Longest message that is kept of a cause or a suppressed exception, in characters. */
   static final int MAX_CAUSE_MESSAGE = 1_000;
 
-  /** How many lines are kept of one exception, and how long each may be. */
+  /** The maximum number of stack frames per exception. */
   static final int MAX_LINES = 12;
 
   static final int MAX_LINE = 200;
 
-  /** How much is kept beside the outermost exception's message and fields, in characters. */
+  /** The character budget for everything except the outermost exception's message and fields. */
   private static final int MAX_CHARS = 32_000;
 
-  /**
-   * A cause is worth so much when there is no more room: its class, and the beginning of its
-   * message.
-   */
+  /** The message length that a cause keeps even when the budget is exhausted. */
   private static final int LEAST_MESSAGE = 200;
 
-  /** How far a chain of causes is followed: some have no end. */
+  /** Bounds the traversal of a cause chain, which can be endless. */
   private static final int MAX_DEPTH = 1_000;
 
   /** The packages of the engine that call application code or are called by it. */
@@ -53,7 +53,7 @@ final class Thrown {
           .map(name -> "io.raftoral.workflow.engine." + name + ".")
           .toList();
 
-  /** Frames between the application's own that explain nothing. */
+  /** The packages whose frames are omitted. */
   private static final List<String> MACHINERY =
       List.of(
           "java.",
@@ -81,7 +81,7 @@ final class Thrown {
   private Result.Failure describe(Throwable outermost, boolean first) {
     List<Throwable> chain = chain(outermost);
     Result.Failure made = null;
-    // The root first: it is what people look for.
+    // The root cause is the most useful, so it gets the budget first.
     for (int i = chain.size() - 1; i > 0; i--) {
       made = one(chain.get(i), made, first, false);
     }
@@ -89,7 +89,7 @@ final class Thrown {
   }
 
   /**
-   * It and its causes; of a long chain the first ones and the last, which is what people look for.
+   * Returns an exception and its causes. A long chain is reduced to its start and its root cause.
    */
   private static List<Throwable> chain(Throwable outermost) {
     Set<Throwable> seen = Collections.newSetFromMap(new IdentityHashMap<>());
@@ -106,8 +106,8 @@ final class Thrown {
   }
 
   /**
-   * The next of the chain. What an effect threw is told with the exception that the workflow got
-   * for it, not twice.
+   * Returns the next cause. A side effect's exception is merged with its wrapper, so that it does
+   * not appear twice.
    */
   private static @Nullable Throwable cause(Throwable thrown) {
     try {
@@ -118,10 +118,7 @@ final class Thrown {
     }
   }
 
-  /**
-   * What was recorded of the exception for which the engine has thrown this one; null if there is
-   * none.
-   */
+  /** Returns the recorded exception that an engine exception wraps, or null. */
   private static @Nullable RecordedException told(Throwable thrown) {
     return thrown instanceof RaftoralException
             && thrown.getCause() instanceof RecordedException recorded
@@ -178,7 +175,7 @@ final class Thrown {
                 : withSuppressed ? affordable(fields(thrown)) : Collections.emptySortedMap()));
   }
 
-  /** The fields of a cause, if there is room for them. */
+  /** Returns a cause's fields, if they fit the budget. */
   private SortedMap<String, String> affordable(SortedMap<String, String> fields) {
     int chars =
         fields.entrySet().stream()
@@ -204,8 +201,8 @@ final class Thrown {
   }
 
   /**
-   * Where the engine begins that has called the application: what has called the engine is a thread
-   * of whichever kind.
+   * Returns the index of the engine frame that called the application. Later frames depend on the
+   * kind of thread.
    */
   private static int end(StackTraceElement[] trace) {
     for (int i = trace.length - 1; i > 0; i--) {
@@ -231,7 +228,7 @@ final class Thrown {
     }
     for (StackTraceElement frame : Arrays.asList(trace).subList(0, end(trace))) {
       String line = line(frame);
-      // Lambdas have classes of their own, with numbers that differ from one process to the next.
+      // The names of lambda classes differ between processes.
       boolean machinery =
           line.contains("$$Lambda")
               || isBridge(frame, lines)
@@ -249,7 +246,7 @@ final class Thrown {
     }
   }
 
-  /** Whether a method of a woven class stands there twice, once without a line of its own. */
+  /** Whether this frame is a woven wrapper, which repeats its method without a line number. */
   private static boolean isBridge(StackTraceElement frame, List<String> lines) {
     return frame.getLineNumber() < 0
         && !lines.isEmpty()
@@ -296,7 +293,7 @@ final class Thrown {
     return made;
   }
 
-  /** What {@link #line} was made of. */
+  /** Parses the output of {@link #line}. */
   private static StackTraceElement frame(String line) {
     int open = line.indexOf('(');
     int dot = open < 0 ? -1 : line.lastIndexOf('.', open);

@@ -12,11 +12,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Small values of the public API as the log, the store and the client protocol have them. */
+/** Converts small public API types to and from protobuf. */
 public final class WireCodec {
   private WireCodec() {}
 
-  /** What a branch of a run does. */
   public static WorkflowProto.Activity encode(RunActivity activity) {
     WorkflowProto.Activity.Builder out =
         WorkflowProto.Activity.newBuilder()
@@ -42,7 +41,6 @@ public final class WireCodec {
     return out.build();
   }
 
-  /** The opposite. */
   public static RunActivity decode(WorkflowProto.Activity in) {
     return new RunActivity(
         in.getBranch(),
@@ -58,7 +56,6 @@ public final class WireCodec {
         in.hasReported() ? in.getReported().toStringUtf8() : null);
   }
 
-  /** What a replica did otherwise than was recorded. */
   public static WorkflowProto.Divergence encode(RunDivergence divergence) {
     RunProblem problem = divergence.problem();
     return WorkflowProto.Divergence.newBuilder()
@@ -72,7 +69,6 @@ public final class WireCodec {
         .build();
   }
 
-  /** The opposite. */
   public static RunDivergence decode(WorkflowProto.Divergence in) {
     return new RunDivergence(
         in.getNode(),
@@ -87,7 +83,7 @@ public final class WireCodec {
             List.of()));
   }
 
-  /** Headers of a run: a list, whose bytes depend on nothing but their order. */
+  /** Encodes headers as a list, whose bytes are deterministic, unlike those of a protobuf map. */
   public static List<WorkflowProto.Header> encode(Map<String, String> headers) {
     return headers.entrySet().stream()
         .map(
@@ -99,7 +95,6 @@ public final class WireCodec {
         .toList();
   }
 
-  /** The opposite. */
   public static Map<String, String> decode(List<WorkflowProto.Header> headers) {
     if (headers.isEmpty()) {
       return Map.of();
@@ -109,7 +104,6 @@ public final class WireCodec {
     return Collections.unmodifiableMap(decoded);
   }
 
-  /** When an id may be used again. */
   public static WorkflowProto.IdReuse encode(IdReuse reuse) {
     return switch (reuse) {
       case NEVER -> WorkflowProto.IdReuse.ID_REUSE_NEVER;
@@ -119,7 +113,7 @@ public final class WireCodec {
   }
 
   /**
-   * The value that the schema's stands for.
+   * Decodes an ID reuse policy.
    *
    * @throws UnknownCommandException if it comes from a later release
    */

@@ -16,9 +16,9 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
-/** A request to a route: its parameters, checked as they are read, and who asks. */
+/** A request to a route, with its caller. Parameters are validated as they are read. */
 public final class Call {
-  /** As many bytes as request ids may have. */
+  /** The size limit of request IDs. */
   private static final int MAX_KEY_BYTES = 256;
 
   private final HttpRequest request;
@@ -38,12 +38,12 @@ public final class Call {
     this.query = query;
   }
 
-  /** Who asks. */
+  /** Returns the authenticated caller. */
   public Caller caller() {
     return caller;
   }
 
-  /** A part of the path. */
+  /** Returns a path parameter. */
   public String path(String name) {
     String value = path.get(name);
     if (value == null) {
@@ -92,7 +92,7 @@ public final class Call {
         return value;
       }
     } catch (NumberFormatException none) {
-      // Answered below, as a number out of range.
+      // Reported below.
     }
     throw ProblemException.badRequest(
         name
@@ -105,7 +105,7 @@ public final class Call {
             + "\"");
   }
 
-  /** A moment, null if it was left out. */
+  /** Returns a timestamp parameter, or null if it is absent. */
   public @Nullable Instant time(String name) {
     String text = text(name);
     try {
@@ -116,7 +116,7 @@ public final class Call {
     }
   }
 
-  /** Constants by their names. */
+  /** Returns the enum constants that a parameter names. */
   public <E extends Enum<E>> List<E> constants(String name, Class<E> type) {
     return texts(name, type.getEnumConstants().length).stream()
         .map(
@@ -136,7 +136,7 @@ public final class Call {
         .toList();
   }
 
-  /** One of some words. */
+  /** Returns a parameter that must be one of {@code words}. */
   public String word(String name, List<String> words, String otherwise) {
     String text = text(name);
     if (text != null && !words.contains(text)) {
@@ -146,22 +146,22 @@ public final class Call {
     return text == null ? otherwise : text;
   }
 
-  /** True or false, which is also what a parameter means that was left out. */
+  /** Returns a boolean parameter, which defaults to false. */
   public boolean flag(String name) {
     return word(name, List.of("true", "false"), "false").equals("true");
   }
 
-  /** Whether nothing is to be changed. */
+  /** Whether this is a dry run. */
   public boolean dryRun() {
     return flag("dryRun");
   }
 
-  /** Whether the client says what makes its request the same one if it is sent again. */
+  /** Whether the client has sent an idempotency key. */
   public boolean hasIdempotencyKey() {
     return request.header("Idempotency-Key") != null;
   }
 
-  /** What makes a request that is sent again the same one: the header, or something new. */
+  /** Returns the client's idempotency key, or generates one. */
   public String idempotencyKey() {
     if (key == null) {
       String given = request.header("Idempotency-Key");
@@ -180,7 +180,7 @@ public final class Call {
     return key;
   }
 
-  /** Whether the client prefers one JSON value a line to pages. */
+  /** Whether the client prefers newline-delimited JSON to pages. */
   public boolean wantsLines() {
     return accepts("application/x-ndjson");
   }

@@ -11,7 +11,7 @@ import java.util.Set;
  * rebinding, and the origin check cross-site request forgery.
  */
 public final class Guard {
-  /** By which a browser on this machine calls the console. */
+  /** The host names that a local browser uses. */
   public static final Set<String> LOOPBACK = Set.of("localhost", "127.0.0.1", "[::1]");
 
   private final Set<String> hosts;
@@ -21,7 +21,7 @@ public final class Guard {
     this.hosts = Set.copyOf(hosts);
   }
 
-  /** Refuses requests that call the console by another name. */
+  /** Rejects requests with an unknown {@code Host} header. */
   void checkHost(HttpRequest request) {
     List<String> given = request.headers().getOrDefault("Host", List.of());
     String host = given.size() == 1 ? given.getFirst().toLowerCase(Locale.ROOT) : "";
@@ -39,7 +39,10 @@ public final class Guard {
     }
   }
 
-  /** Refuses requests of other pages. Programs send neither header, and need none. */
+  /**
+   * Rejects cross-origin browser requests. Other clients do not send these headers, and are
+   * allowed.
+   */
   void checkOrigin(HttpRequest request) {
     String origin = request.header("Origin");
     String host = String.valueOf(request.header("Host"));

@@ -27,12 +27,11 @@ import tools.jackson.databind.exc.UnrecognizedPropertyException;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * JSON as the interface has it: unknown fields are refused, and values of workflows keep their
- * spelling. What is wrong with a body is said in the client's terms: theirs are fields, not
- * classes.
+ * The API's JSON handling. Unknown fields are rejected, and workflow values are preserved exactly.
+ * Error messages name JSON fields instead of Java classes.
  */
 public final class Json {
-  /** Reads and writes the records of the interface. */
+  /** Reads and writes the API's records. */
   public static final JsonMapper MAPPER =
       JsonMapper.builder()
           .addModule(AbsentPrimitives.module())
@@ -64,7 +63,7 @@ public final class Json {
         status, Map.of("Content-Type", type), new HttpAnswer.Whole(MAPPER.writeValueAsBytes(view)));
   }
 
-  /** A view as it is sent. */
+  /** Serializes a view. */
   public static byte[] bytes(Object view) {
     return MAPPER.writeValueAsBytes(view);
   }
@@ -118,7 +117,7 @@ public final class Json {
         .replaceAll(half -> "\\\\u" + Integer.toHexString(half.group().charAt(0)));
   }
 
-  /** What a client has sent. */
+  /** Parses a request body. */
   static JsonNode tree(String text) {
     try {
       return Json.MAPPER.readTree(text);
@@ -133,7 +132,7 @@ public final class Json {
     }
   }
 
-  /** What a client has sent, with the fields of a record. */
+  /** Parses a request body into a record. */
   static <T> T record(String text, Class<T> type) {
     JsonNode tree = tree(text);
     if (!tree.isObject()) {
@@ -156,7 +155,7 @@ public final class Json {
     }
   }
 
-  /** Such as {@code filter.status[0]}. */
+  /** Returns the location of an error, such as {@code filter.status[0]}. */
   private static String path(JacksonException e) {
     StringBuilder path = new StringBuilder();
     for (JacksonException.Reference each : e.getPath()) {

@@ -16,12 +16,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The page's files, which lie beside the console's classes. They hold no data of the cluster, so
- * every client that reaches the port may have them. The page loads nothing from elsewhere, and
- * cannot be shown inside another one.
+ * Serves the console's static files from the class path. They contain no cluster data, so they need
+ * no authentication. The page loads no external resources, and cannot be framed.
  */
 public final class Page implements HttpServer.Handler {
-  /** Without directories above and hidden files. */
+  /** Excludes parent directories and hidden files. */
   private static final Pattern NAME =
       Pattern.compile("(?:[A-Za-z0-9_-][A-Za-z0-9._-]*/)*[A-Za-z0-9_-][A-Za-z0-9._-]*");
 
@@ -79,7 +78,7 @@ public final class Page implements HttpServer.Handler {
         .withHeaders(HEADERS);
   }
 
-  /** Only what is there is remembered: names that others make up are as many as they like. */
+  /** Caches only files that exist, because clients can request any number of other names. */
   private @Nullable File find(String name) {
     Optional<File> known = files.get(name);
     if (known == null) {

@@ -13,12 +13,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What went wrong, as RFC 9457 has it.
- *
- * @param title what the status means
- * @param code what happened, for programs
- * @param retryable whether it was certainly not carried out, and may succeed later
- * @param idempotencyKey to be sent again where the outcome is unknown, null for none
+ * An RFC 9457 error response.
+ * @param title the status's reason phrase
+ * @param code the machine-readable error code
+ * @param retryable whether the request was definitely not executed, and may succeed later
+ * @param idempotencyKey the key to retry with if the outcome is unknown, or null
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record Problem(
@@ -53,7 +52,7 @@ public record Problem(
         "about:blank", TITLES.getOrDefault(status, "Error"), status, detail, code, retryable, null);
   }
 
-  /** What the console refuses by itself. */
+  /** Converts a rejection by the console itself. */
   static Problem of(ProblemException refused) {
     int status = refused.status();
     return of(
@@ -63,7 +62,7 @@ public record Problem(
         status == 429 || status == 503);
   }
 
-  /** What the client says. */
+  /** Converts an exception from the client. */
   public static Problem of(RaftoralException said) {
     String detail = String.valueOf(said.getMessage());
     return switch (said) {
@@ -78,7 +77,7 @@ public record Problem(
     };
   }
 
-  /** A defect, whose origin is in the log. */
+  /** Returns an internal error, whose details are only logged. */
   static Problem defect() {
     return of(500, "FAILED", "unexpected internal error: see the console's log", false);
   }
@@ -93,7 +92,7 @@ public record Problem(
     };
   }
 
-  /** The same with a key for sending the request again. */
+  /** Returns a copy with the idempotency key for a retry. */
   Problem withIdempotencyKey(@Nullable String key) {
     return new Problem(type, title, status, detail, code, retryable, key);
   }
@@ -123,17 +122,17 @@ public record Problem(
       return new ProblemException(400, "BAD_REQUEST", detail);
     }
 
-    /** Nothing is there. */
+    /** Returns a "not found" error. */
     public static ProblemException notFound(String detail) {
       return new ProblemException(404, "NOT_FOUND", detail);
     }
 
-    /** The answer's status. */
+    /** Returns the HTTP status. */
     public int status() {
       return status;
     }
 
-    /** What it is, for programs. */
+    /** Returns the machine-readable error code. */
     public String code() {
       return code;
     }

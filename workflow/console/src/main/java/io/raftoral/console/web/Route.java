@@ -10,12 +10,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What answers a method and a path.
- *
- * @param template such as {@code /runs/{id}/journal}, as {@code openapi.yaml} has it
+ * The handler for an HTTP method and path.
+ * @param template the path as in {@code openapi.yaml}, such as {@code /runs/{id}/journal}
  * @param permission what a caller needs, except for a reader's dry run
- * @param parameters of the query that it knows; others are refused, since a misspelt filter would
- *     show everything
+ * @param parameters the allowed query parameters; others are rejected, because a misspelt filter
+ * would match everything
  * @param traffic how the route is used
  */
 public record Route(
@@ -56,12 +55,12 @@ public record Route(
     HttpAnswer answer(Call call);
   }
 
-  /** Something that readers may ask. */
+  /** Creates a read-only route. */
   public static Route get(String template, Action action, String... parameters) {
     return new Route("GET", template, Permission.READ, action, Set.of(parameters));
   }
 
-  /** Something that changes something, unless it is a dry run. */
+  /** Creates a mutating route, which supports dry runs. */
   public static Route post(String template, Action action) {
     return new Route("POST", template, Permission.OPERATE, action, Set.of("dryRun"));
   }
@@ -76,14 +75,14 @@ public record Route(
     return new Route(method, template, permission, action, parameters, Traffic.LONG_POLL);
   }
 
-  /** The same with one more parameter. */
+  /** Returns a copy that allows another query parameter. */
   public Route with(String parameter) {
     Set<String> more = new HashSet<>(parameters);
     more.add(parameter);
     return new Route(method, template, permission, action, Set.copyOf(more), traffic);
   }
 
-  /** The same with another method. */
+  /** Returns a copy with another HTTP method. */
   public Route withMethod(String changed) {
     return new Route(changed, template, permission, action, parameters, traffic);
   }
@@ -102,10 +101,7 @@ public record Route(
     return parameters.contains("dryRun") && call.dryRun();
   }
 
-  /**
-   * The parts of a path that the template names, null if it is another path. Segments are decoded
-   * already.
-   */
+  /** Matches decoded path segments, and returns the path parameters or null. */
   @Nullable Map<String, String> match(List<String> segments) {
     String[] wanted = template.substring(1).split("/", -1);
     if (wanted.length != segments.size()) {

@@ -17,14 +17,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Hands requests to their routes, once it is clear who asks and that they may. Whatever goes wrong
- * becomes a {@link Problem}.
- */
+/** Authenticates, authorizes and routes requests. Every failure becomes a {@link Problem}. */
 public final class Router implements HttpServer.Handler {
   private static final Logger LOG = QueuedLog.of(Router.class);
 
-  /** Who did what. */
   private static final Logger AUDIT = LoggerFactory.getLogger("io.raftoral.console.audit");
 
   private static final int RETRY_AFTER_SECONDS = 1;
@@ -36,10 +32,7 @@ public final class Router implements HttpServer.Handler {
           "Cross-Origin-Resource-Policy", "same-origin",
           "Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'");
 
-  /**
-   * nginx collects what it passes on until it has some kilobytes, unless it is told not to: events
-   * would come minutes late.
-   */
+  /** Disables nginx's response buffering, which would delay events by minutes. */
   private static final Map<String, String> UNBUFFERED = Map.of("X-Accel-Buffering", "no");
 
   private final String base;

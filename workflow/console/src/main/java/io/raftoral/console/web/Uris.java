@@ -11,8 +11,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Paths and queries, taken apart before they are decoded: ids may have any characters. {@link
- * java.net.URLDecoder} takes damaged UTF-8 for text, and a plus in a path for a space.
+ * Splits paths and queries before decoding them, because IDs may contain any character. {@link
+ * java.net.URLDecoder} is unsuitable: it accepts malformed UTF-8, and decodes a plus in a path as a
+ * space.
  */
 public final class Uris {
   private Uris() {}
@@ -68,7 +69,7 @@ public final class Uris {
     }
   }
 
-  /** A text as a segment of a path. */
+  /** Encodes a path segment. */
   public static String segment(String text) {
     StringBuilder out = new StringBuilder();
     for (byte each : text.getBytes(StandardCharsets.UTF_8)) {

@@ -1,6 +1,6 @@
 /**
- * Requests and answers of the console's interface: routes, parameters, problems, and who may ask.
- * Knows no workflows.
+ * The HTTP layer of the console: routes, parameters, errors and authorization. Independent of
+ * workflows.
  */
 @ApiStatus.Internal
 @NullMarked

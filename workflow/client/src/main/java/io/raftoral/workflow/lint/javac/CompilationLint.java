@@ -34,10 +34,10 @@ import javax.lang.model.element.TypeElement;
 import javax.tools.Diagnostic;
 
 /**
- * Scans the workflows of a compilation once all class files are written, those included that were
- * compiled earlier: what they call may have changed. Says nothing if the compilation has failed. A
- * workflow with an error loses its class file, as it would have with one of javac's own, so that
- * the next build does not take it for compiled.
+ * Scans workflows after javac has written all class files. Previously compiled workflows are
+ * included, because code that they call may have changed. Nothing is reported if the compilation
+ * failed. The class file of a workflow with an error is deleted, so that an incremental build
+ * compiles it again.
  */
 final class CompilationLint implements TaskListener {
   private final ProcessingEnvironment environment;
@@ -78,10 +78,7 @@ final class CompilationLint implements TaskListener {
     return environment.getElementUtils().getBinaryName(type).toString().replace('.', '/');
   }
 
-  /**
-   * A lint that fails must not fail the build with it: the classes are looked at again when they
-   * are registered.
-   */
+  /** A crash of the lint must not fail the build. Registration checks the classes again. */
   private void checkSafely() {
     try {
       check();
@@ -130,7 +127,7 @@ final class CompilationLint implements TaskListener {
     refused.forEach(classes::delete);
   }
 
-  /** The code of workflows of the plain API that a class has. */
+  /** Checks the plain API workflows in a class. */
   private boolean checkPlain(
       ClassIndex index, ClassModel model, KnownCalls rules, SourcePlaces places, Set<String> said) {
     boolean isRefused = false;
@@ -145,7 +142,7 @@ final class CompilationLint implements TaskListener {
     return isRefused;
   }
 
-  /** Says what was found, unless somebody else has met it; returns whether it is an error. */
+  /** Reports a finding unless it is a duplicate, and returns whether it is an error. */
   private boolean say(Finding finding, String message, SourcePlaces places, Set<String> said) {
     Severity severity = policy.severity(finding.rule());
     if (severity != Severity.OFF && said.add(finding.owner() + finding.line() + finding.what())) {
@@ -154,7 +151,7 @@ final class CompilationLint implements TaskListener {
     return severity == Severity.ERROR;
   }
 
-  /** Says what asks for something that cannot be had; returns whether there is an error. */
+  /** Reports API misuse, and returns whether there is an error. */
   private boolean say(List<Misuse> found, SourcePlaces places, Set<String> said) {
     Severity severity = severityOfErrors();
     if (severity == Severity.OFF) {

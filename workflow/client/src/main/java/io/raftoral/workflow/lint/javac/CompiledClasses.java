@@ -27,7 +27,7 @@ import javax.tools.JavaFileObject;
 import javax.tools.StandardLocation;
 import org.jspecify.annotations.Nullable;
 
-/** The class files of a compilation: those that were just written, their neighbours, the class path and the JDK. */
+/** Finds class files in javac's output, on the class path and in the JDK. */
 final class CompiledClasses implements ClassSource {
   private static final String ANNOTATION = "Lio/raftoral/workflow/annotation/DistributedWorkflow;";
   private static final String PLAIN = "io/raftoral/workflow/WorkflowCode";
@@ -37,7 +37,7 @@ final class CompiledClasses implements ClassSource {
   private final Filer filer;
   private final Map<String, JavaFileObject> sources = new HashMap<>();
 
-  /** Where javac writes to; empty if that is no directory of its own. */
+  /** The output directory; empty if javac has no dedicated one. */
   private Optional<Path> directory = Optional.empty();
 
   private boolean isDirectoryKnown;
@@ -105,15 +105,12 @@ final class CompiledClasses implements ClassSource {
     try (InputStream in = filer.getResource(location, "", name).openInputStream()) {
       return in.readAllBytes();
     } catch (IOException | IllegalArgumentException e) {
-      // Not there. What is missing is not looked into.
+      // Missing classes are not analyzed.
       return null;
     }
   }
 
-  /**
-   * What the application and its libraries say of their own calls: in the directory of classes, on the class path, and
-   * wherever javac finds processors.
-   */
+  /** Loads the rule files from the output directory, the class path and the processor path. */
   KnownCalls rules() {
     Map<String, String> files = new LinkedHashMap<>();
     ClassLoader own = Objects.requireNonNull(CompiledClasses.class.getClassLoader());
@@ -156,7 +153,7 @@ final class CompiledClasses implements ClassSource {
     return mentioning(ANNOTATION);
   }
 
-  /** The same with workflows of the plain API. */
+  /** Like {@link #workflows}, for the plain API. */
   SortedSet<String> plainWorkflows() {
     return mentioning(PLAIN);
   }
@@ -185,7 +182,7 @@ final class CompiledClasses implements ClassSource {
     return found;
   }
 
-  /** Whether the class file has the name at all: quicker than to parse every one. */
+  /** Whether the raw bytes contain a name. This avoids parsing every class file. */
   private static boolean mentions(byte[] file, String name) {
     return new String(file, StandardCharsets.ISO_8859_1).contains(name);
   }
@@ -202,7 +199,7 @@ final class CompiledClasses implements ClassSource {
     try {
       URI file = filer.getResource(StandardLocation.CLASS_OUTPUT, "", "raftoral").toUri();
       Path found = "file".equals(file.getScheme()) ? Path.of(file).getParent() : null;
-      // Without -d it is wherever javac was started, and what lies below may belong to other programs.
+      // Without -d this is the working directory, which may contain unrelated classes.
       return found != null && sources.keySet().stream().anyMatch(each -> Files.exists(found.resolve(each + ".class")))
           ? found
           : null;

@@ -28,8 +28,8 @@ import javax.tools.ToolProvider;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says things at the lines of sources. When all classes are written, javac has taken its syntax trees apart, so the few
- * sources that there is something to say about are parsed again.
+ * Reports diagnostics at source lines. javac has discarded its syntax trees by this time, so the
+ * affected files are parsed again.
  */
 final class SourcePlaces {
   private final Trees trees;
@@ -47,7 +47,7 @@ final class SourcePlaces {
   }
 
   /**
-   * Reports at a line of the source of a class; without a place if the class was not compiled just now.
+   * Reports at a line of the source of a class; without a position if the class is not part of this compilation.
    *
    * @param line 0 for the declaration of the member, or of the class if there is none
    * @param member what is called, or declared; may be empty
@@ -81,7 +81,7 @@ final class SourcePlaces {
     return line > 0 ? new Call(file, line, member).find() : new Declaration(owner, member).find(file.unit);
   }
 
-  /** What a message about a line is about: the call of that name, or else the smallest thing there. */
+  /** Finds the node to highlight on a line: the named call, or else the smallest node. */
   private static final class Call extends TreeScanner<@Nullable Void, @Nullable Void> {
     private static final long OTHER = 1L << 40;
 

@@ -5,9 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/**
- * Why a finding is a problem and what to write in its place, where that is more than its rule says.
- */
+/** Explanations and fixes that are more specific than those of a finding's rule. */
 final class Advice {
   /** Marks a call of something that the workflow's constructor was given. */
   static final String GIVEN = " on a constructor argument";
@@ -15,19 +13,18 @@ final class Advice {
   /** Marks a side effect in a class that is not woven. */
   static final String UNWOVEN = " of a class that is not a workflow";
 
-  /** Marks an annotation that only a framework's beans have a use for. */
+  /** Marks an annotation that works only on framework beans. */
   static final String OF_BEANS = ", which applies only to beans,";
 
   /** Marks what depends on a log level. */
   static final String AT_LEVEL = " only if ";
 
-  /** Marks a field that only the leader has. */
+  /** Marks a field that is assigned only on the node that executes a side effect. */
   static final String OF_EFFECT = ", which @SideEffect ";
 
   /**
-   * A better advice.
-   *
-   * @param what is found
+   * Specific advice for some findings of a rule.
+   * @param what matches their descriptions
    */
   private record Better(Rule rule, Pattern what, String instead) {}
 
@@ -92,7 +89,7 @@ final class Advice {
               "(MDC|ThreadContext|ScopedValue)\\..*",
               "pass it in the workflow's input"));
 
-  /** How the plain API calls what annotations say. */
+  /** Translates wording about annotations to the plain API. */
   private static final Map<String, String> PLAIN =
       Map.of(
           Pattern.quote(GIVEN),

@@ -6,17 +6,14 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Which classes the lint looks into: the application's own. */
+/** Decides which classes belong to the application. The lint analyzes only those. */
 public final class Application {
   /** Second parts of packages that many organizations share: io.github.acme, uk.co.acme. */
   private static final Pattern SHARED =
       Pattern.compile(
           "[^/]+/(github|gitlab|bitbucket|sourceforge|co|com|org|net|ac|gov|edu|raftoral)/");
 
-  /**
-   * Raftoral itself, and libraries that were given a package of the organization when they were
-   * packed.
-   */
+  /** Matches Raftoral itself, and libraries that are shaded into the application's packages. */
   private static final Pattern LIBRARY =
       Pattern.compile(
           "io/raftoral/(workflow|raft|proto|storage|transport|agents|langchain4j)/.*"
@@ -27,8 +24,7 @@ public final class Application {
   private Application() {}
 
   /**
-   * The classes of the workflow's own directory or jar, and those that are called after the same
-   * organization: whose package begins with the same two parts, such as com.acme (three where many
+   * The classes of the workflow's own directory or jar, and those whose package has the same first two segments, such as com.acme (three where many
    * share the first two, as in io.github.acme).
    *
    * @param workflow its name, with slashes
@@ -41,8 +37,8 @@ public final class Application {
   }
 
   /**
-   * The same where one jar holds the application and its libraries, so that names alone tell them
-   * apart.
+   * Like {@link #of}, for a fat jar, in which only package names distinguish the application from
+   * its libraries.
    */
   public static Predicate<String> inOneJar(String workflow) {
     String organization = organization(workflow);

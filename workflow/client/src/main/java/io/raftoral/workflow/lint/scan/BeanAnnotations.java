@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Annotations by which frameworks wrap the methods of their beans, such as {@code @Transactional}. On a workflow's methods they look as
- * if they did something, and nothing reads them: its objects are made by Raftoral.
+ * Reports proxy-based annotations such as {@code @Transactional} on workflow methods. They have no
+ * effect there, because Raftoral creates the workflow objects.
  */
 final class BeanAnnotations {
   /** By simple names, since several frameworks have each of them. */
@@ -28,7 +28,7 @@ final class BeanAnnotations {
 
   private BeanAnnotations() {}
 
-  /** Reports those of a workflow class and of what it extends. */
+  /** Checks a workflow class and its superclasses. */
   static void check(Scan scan, ClassModel workflow) {
     for (ClassModel owner : scan.index().lineage(workflow)) {
       if (!scan.isApplication(ClassIndex.name(owner))) {

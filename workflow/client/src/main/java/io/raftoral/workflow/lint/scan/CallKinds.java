@@ -11,7 +11,7 @@ final class CallKinds {
               + "|org/apache/log4j/.*|org/apache/commons/logging/.*|org/jboss/logging/.*|com/google/common/flogger/.*"
               + "|io/micrometer/core/instrument/(Counter|Timer|Gauge|MeterRegistry|DistributionSummary|Metrics)");
 
-  /** What Raftoral's own calls do at every replica alike, without an effect outside. */
+  /** Matches the API calls that are deterministic and have no external effect. */
   private static final Pattern INNER =
       Pattern.compile(
           "now|find|logger|id|isRunning|version|changed|context|token|workflow.*|get|size|isEmpty|contains.*");
@@ -28,8 +28,8 @@ final class CallKinds {
   private CallKinds() {}
 
   /**
-   * Whether the lambdas among a call's arguments may do anything, because what comes of them is
-   * replicated, or because they only name another workflow.
+   * Whether the call's lambdas are exempt from the lint, because their results are recorded or they
+   * only name another workflow.
    */
   static boolean isBody(MethodCall call) {
     return switch (call.owner()) {
@@ -43,19 +43,19 @@ final class CallKinds {
     };
   }
 
-  /** Whether it runs what it is given in branches beside each other. */
+  /** Whether the call runs its arguments as parallel branches. */
   static boolean isParallel(MethodCall call) {
     return CONTEXTS.contains(call.owner()) && PARALLEL.contains(call.name());
   }
 
-  /** Whether it only tells people what is going on. */
+  /** Whether the call only logs. */
   static boolean isLog(MethodCall call) {
     return LOG.matcher(call.owner()).matches()
         || call.owner().equals("java/io/PrintStream") && PRINTS.contains(call.name())
         || call.isOf("java/lang/IO", "println");
   }
 
-  /** Whether it leaves something in the journal, in which the order of things shows. */
+  /** Whether the call writes to the journal, so that its order matters. */
   static boolean isDurable(MethodCall call) {
     return call.owner().startsWith("io/raftoral/workflow/")
         && DURABLE.matcher(call.owner()).matches()

@@ -7,7 +7,10 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Calls that break a rule with some arguments only: on what static fields hold, with formats. */
+/**
+ * Checks calls that violate a rule only with certain arguments, such as static state or format
+ * strings.
+ */
 final class CallRules {
   private static final Pattern CHANGE =
       Pattern.compile(
@@ -27,7 +30,10 @@ final class CallRules {
   private static final Pattern LOCAL_FORMAT =
       Pattern.compile("%(?:\\d+\\$)?(?:[-#+ 0(]*,[-#+ 0,(]*\\d*(?:\\.\\d+)?d|[-#+ 0,(]*\\d*(?:\\.\\d+)?[eEfgGtT])");
 
-  /** Quoted parts, numbers of any width, and what stands between them. Weeks and names of days depend on the country. */
+  /**
+   * Matches locale-independent date patterns: literals, numeric fields and separators, but not
+   * weeks or day names.
+   */
   private static final Pattern NUMBERS =
       Pattern.compile("(?:'[^']*'|[yuDdQqHhkKmsSAnNVXxZ]|M{1,2}(?!M)|[^A-Za-z'])*");
 
@@ -77,12 +83,12 @@ final class CallRules {
         || isBulk && call.argument(0).known() != Known.Constant.MOST;
   }
 
-  /** Encryption for which nobody says with which initial vector. */
+  /** Whether a cipher is initialized without an explicit initialization vector. */
   private static boolean isRandomEncryption(MethodCall call) {
     return call.argument(0).known() == Known.Constant.ONE && call.descriptor().startsWith("(ILjava/security/Key;)");
   }
 
-  /** Whether an object of the JDK remembers something between two calls that look as if it did not. */
+  /** Whether a JDK class keeps hidden state between calls. */
   static boolean isStateful(String type) {
     return STATEFUL.matcher(type).matches();
   }
@@ -105,7 +111,7 @@ final class CallRules {
     }
   }
 
-  /** Objects that a call makes a text of. */
+  /** Returns the objects that a call converts to strings. */
   static List<Value> shown(MethodCall call) {
     Value receiver = call.receiver();
     if (receiver != null && call.name().equals("toString") && call.descriptor().startsWith("()")) {
@@ -117,35 +123,35 @@ final class CallRules {
     return isText && !call.descriptor().startsWith("([C") ? call.arguments() : List.of();
   }
 
-  /** Whether it changes the object that it is called on. */
+  /** Whether the call mutates its receiver. */
   static boolean isChange(MethodCall call) {
     return CHANGE.matcher(call.name()).matches()
         && (call.owner().startsWith("java/util/") || call.owner().startsWith("java/lang/StringBu"));
   }
 
-  /** Whether it gives out a number, and another one the next time. */
+  /** Whether the call returns the next value of a counter. */
   static boolean isCount(MethodCall call) {
     return call.owner().startsWith("java/util/concurrent/atomic/Atomic") && COUNT.matcher(call.name()).matches();
   }
 
-  /** Whether it puts something into the object that it is called on. */
+  /** Whether the call adds an element to its receiver. */
   static boolean isGrowth(MethodCall call) {
     return GROWTH.matcher(call.name()).matches()
         && (call.owner().startsWith("java/util/") || call.owner().startsWith("java/lang/StringBu"));
   }
 
-  /** Whether it adds to a text. */
+  /** Whether the call appends to a string builder. */
   static boolean isText(MethodCall call) {
     return call.name().equals("append") || call.name().equals("insert") || call.owner().equals("java/util/StringJoiner");
   }
 
-  /** Whether the order in which a collection is filled shows in it. */
+  /** Whether the collection preserves insertion order. */
   static boolean isInSequence(Value collection, MethodCall call) {
     String type = collection.type().isEmpty() ? call.owner() : collection.type();
     return IN_SEQUENCE.matcher(type).matches();
   }
 
-  /** Whether threads may change it together and find the same in the end. */
+  /** Whether concurrent calls are safe and give the same final state in any order. */
   static boolean isForThreads(Value receiver, MethodCall call) {
     String type = receiver.type().isEmpty() ? call.owner() : receiver.type();
     return FOR_THREADS.matcher(type).matches();

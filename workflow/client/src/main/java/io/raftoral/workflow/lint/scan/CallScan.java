@@ -21,14 +21,17 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** What the calls of one method do: to the rules, to what they are given, and in the methods that they lead to. */
+/**
+ * Analyzes the calls in one method: checks the rules, tracks changes to arguments, and follows
+ * callees. {@link Scan} defines the terms.
+ */
 final class CallScan {
-  /** Methods that keep what they are given, and do not call it. */
+  /** Matches methods that store a function argument without calling it. */
   private static final Pattern KEEPS = Pattern.compile("<init>|of|ofEntries|entry|asList|add.*|put.*|offer.*|push|set");
 
   private static final Set<String> OF_ALL_OBJECTS = Set.of("hashCode", "toString", "equals", "getClass");
 
-  /** What branches are made of, in lists. */
+  /** The functional interfaces that represent branches. */
   private static final Set<String> BRANCHES = Set.of("java/util/concurrent/Callable", "io/raftoral/workflow/BranchTask");
 
   private final Visit visit;
@@ -47,16 +50,15 @@ final class CallScan {
 
   private @Nullable Finding condition;
 
-  /** The question for a log level that decides whether the present code runs, or null. */
+  /** The log level check that guards the current code, or null. */
   private @Nullable String level;
 
   /** Whether the present call is made by a method reference. */
   private boolean isReference;
 
   /**
-   * Begins a method.
-   *
-   * @param parameters their indexes by their variables
+   * Creates the scan for one method.
+   * @param parameters maps local variable slots to parameter indexes
    */
   CallScan(Visit visit, UnorderedLoops loops, Map<Integer, Integer> parameters) {
     this.visit = visit;
@@ -72,23 +74,26 @@ final class CallScan {
     return sinks;
   }
 
-  /** What the method was given and has filled in a random order, by the index of the parameter. */
+  /**
+   * Returns the arguments that the method has filled in a nondeterministic order, by parameter
+   * index.
+   */
   Map<Integer, Nondeterminism> spoiled() {
     return spoiled;
   }
 
-  /** The same for what functions hold on to that others have written. */
+  /** Like {@link #spoiled()}, for the captured values of lambdas that are declared elsewhere. */
   Map<String, Map<Integer, Nondeterminism>> left() {
     return left;
   }
 
-  /** Remembers in which variables a lambda found what it captured. */
+  /** Records the origins of a lambda's captured values. */
   void captured(Known.Lambda lambda, List<Integer> origins) {
     captured.put(lambda.site(), origins);
   }
 
   /**
-   * Makes a call; returns what is known of its result, or of the new object.
+   * Analyzes a call; returns what is known of its result, or of the new object.
    *
    * @param origins the variables that receiver and arguments were loaded from, or -1
    */
@@ -153,7 +158,7 @@ final class CallScan {
     }
   }
 
-  /** Puts values together to a text: the application's own {@code toString()} is called without being written there. */
+  /** Analyzes a string concatenation, including its implicit {@code toString()} calls. */
   Value concatenate(MethodTypeDesc type, List<Value> values) {
     for (int i = 0; i < values.size(); i++) {
       describe(ReturnedValues.typed(values.get(i), MethodScan.internal(type.parameterType(i))));
@@ -193,7 +198,7 @@ final class CallScan {
       return followPlatform(call, declaring, known, line, each);
     }
     boolean isConstructor = call.name().equals("<init>");
-    // Objects that are made for an element are that element's own.
+    // An object created for one element is not shared between iterations.
     Nondeterminism around = isConstructor ? null : each;
     if (isConstructor) {
       known.replaceAll(value -> value.nondeterminism() == null ? value : value.nondeterminism(value.nondeterminism().warnOnly()));
@@ -207,12 +212,12 @@ final class CallScan {
     return outcome == null ? Outcome.UNKNOWN : outcome;
   }
 
-  /** The code is the JDK's or a library's, or the application's by an interface of theirs. */
+  /** Analyzes a call of a JDK or library method, which the application may implement. */
   private @Nullable Outcome followPlatform(
       MethodCall call, String declaring, List<Value> known, int line, @Nullable Nondeterminism each) {
     boolean isText = OF_ALL_OBJECTS.contains(call.name());
     if (!declaring.equals(call.owner()) && !isText) {
-      // The application's class is called by the name of its own, and the code is the JDK's: new MyThread().start().
+      // An application class may inherit the method from the JDK: new MyThread().start().
       KnownCalls.Broken broken = scan.broken(declaring, call.name(), call.descriptor());
       if (broken != null) {
         visit.report(broken.rule(), call.shown(), line, broken.isWarnOnly());
@@ -237,7 +242,7 @@ final class CallScan {
     outcome.left().forEach((site, all) -> all.forEach((index, nondeterminism) -> spoil(site, index, nondeterminism, at)));
   }
 
-  /** A function has filled in a random order what it holds on to. */
+  /** Records that a lambda has filled a captured collection in a nondeterministic order. */
   private void spoil(String site, int index, Nondeterminism nondeterminism, Frame at) {
     List<Integer> from = captured.get(site);
     if (from == null) {
@@ -260,9 +265,8 @@ final class CallScan {
   // ------------------------------------------------------------------------------------------ lambdas
 
   /**
-   * The JDK calls the functions that it is given, for each element if there are such.
-   *
-   * @return what is random about their results, or null
+   * Analyzes the callbacks of a JDK method, which may run once per element.
+   * @return the nondeterminism of their results, or null
    */
   private @Nullable Nondeterminism apply(
       MethodCall call, List<Integer> origins, Frame at, int line, @Nullable Nondeterminism each) {
@@ -300,9 +304,8 @@ final class CallScan {
   }
 
   /**
-   * Workflow code calls a function by its interface.
-   *
-   * @return null if the call is something else, or if it is not known which function it is
+   * Analyzes a call through a functional interface.
+   * @return null for any other call, or if the target is unknown
    */
   private @Nullable Outcome callFunction(MethodCall call, @Nullable Declared found, @Nullable Nondeterminism each) {
     Value receiver = call.receiver();
@@ -330,7 +333,7 @@ final class CallScan {
     }
   }
 
-  /** Looks into the body of a lambda for which no call was found. */
+  /** Analyzes the body of a lambda for which no call was found. */
   void body(Known.Lambda lambda, int line) {
     if (!scan.isExempt(lambda) && !done.contains(lambda.site()) && scan.functions().mayBeCalled(lambda)) {
       run(lambda, line, visit.each(), null, null, new Frame());
@@ -338,11 +341,10 @@ final class CallScan {
   }
 
   /**
-   * Runs a lambda.
-   *
-   * @param each what it is called for each element of, in no order
-   * @param given what the elements are, if the workflow's constructor was given them
-   * @param inner what the elements have lost if they are collections
+   * Analyzes a call of a lambda.
+   * @param each the unordered iteration that calls it, or null
+   * @param given the element type, if the elements were injected into the workflow's constructor
+   * @param inner the nondeterminism of elements that are themselves collections
    */
   private Outcome run(
       Known.Lambda lambda, int line, @Nullable Nondeterminism each, @Nullable String given, @Nullable Nondeterminism inner, Frame at) {
@@ -363,9 +365,8 @@ final class CallScan {
   }
 
   /**
-   * Runs a lambda, or makes the call that a reference means.
-   *
-   * @param known what it holds on to, and what it is given
+   * Analyzes a lambda's body or a method reference's target.
+   * @param known the captured values, followed by the arguments
    */
   Outcome perform(Known.Lambda lambda, List<Value> known, int line, @Nullable Nondeterminism each, Frame at) {
     DirectMethodHandleDesc target = lambda.target();
@@ -395,7 +396,7 @@ final class CallScan {
     return Outcome.of(result);
   }
 
-  /** What prepares static fields puts something into an object, which depends on a call that breaks a rule. */
+  /** Taints an object that a static initializer mutates depending on a rule violation. */
   private void stain(MethodCall call, List<Integer> origins, Frame at) {
     Value receiver = call.receiver();
     if (!visit.quiet() || receiver == null || !CallRules.isChange(call) && !call.name().startsWith("load")) {
@@ -415,12 +416,12 @@ final class CallScan {
     }
   }
 
-  /** What the code that is looked at depends on, if it runs only under a condition. */
+  /** Sets the taint of the condition that guards the current code. */
   void under(@Nullable Finding taint) {
     condition = taint;
   }
 
-  /** The code that is looked at runs only if a log level is on, or again if none decides. */
+  /** Sets the log level check that guards the current code; null clears it. */
   void atLevel(@Nullable String question) {
     level = question == null ? visit.level() : question;
   }
@@ -429,7 +430,10 @@ final class CallScan {
     return level;
   }
 
-  /** Something is put into a collection or a text: in no order, or something that is random itself. */
+  /**
+   * Tracks an insertion into a collection or string builder, whose order or value may be
+   * nondeterministic.
+   */
   private void fill(MethodCall call, List<Integer> origins, Frame at, @Nullable Nondeterminism each) {
     Value receiver = call.receiver();
     boolean isSort = call.name().equals("sort");
@@ -491,7 +495,7 @@ final class CallScan {
     }
   }
 
-  /** Numbers that are given out one after the other tell which element came first. */
+  /** Tracks counter values, which reveal the iteration order. */
   private Value count(MethodCall call, List<Integer> origins, Value result, @Nullable Nondeterminism each) {
     Value receiver = call.receiver();
     int origin = origins.isEmpty() ? -1 : origins.getFirst();
@@ -505,14 +509,17 @@ final class CallScan {
             : call.name().equals("size") ? UnorderedLoops.size(result, origin) : result;
   }
 
-  /** Whether an object was there before the element that the code is run for: of a function's variables, those that it was given. */
+  /**
+   * Whether an object existed before the current iteration. In a lambda, this holds for the values
+   * passed in.
+   */
   boolean isOlder(int origin, Value object) {
     return origin != -1
         && loops.isOutside(origin, object)
         && (loops.isInside() || origin < 0 || parameters.containsKey(origin));
   }
 
-  /** A collection contains one now that has lost something. */
+  /** Records that a collection now contains a nondeterministic collection. */
   private void contain(int origin, @Nullable Nondeterminism inside, Frame at) {
     if (inside != null) {
       at.change(origin, known -> known.containing(inside.warnOnly()));

@@ -15,15 +15,15 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Finds what workflow code catches around side effects and cannot get as it was thrown. An
- * exception is made anew from the journal, which keeps its message and its fields as JSON; of one
- * that holds on to a connection or an answer not all of it can be had, and often not even its type.
+ * Finds catch blocks around side effects whose exception cannot be rebuilt. The journal records an
+ * exception's message and its fields as JSON. An exception that holds a connection or a response
+ * loses data, and often its type.
  */
 final class Catches {
   private final Scan scan;
   private final ClassIndex index;
 
-  /** Methods that call side effects, or others that do. */
+  /** The methods that call side effects, directly or indirectly. */
   private final Set<String> leading = new HashSet<>();
 
   private final Set<Misuse> found = new LinkedHashSet<>();
@@ -33,13 +33,12 @@ final class Catches {
     index = scan.index();
   }
 
-  /** What was found so far. */
   List<Misuse> found() {
     return List.copyOf(found);
   }
 
   /**
-   * The scan has passed a call, and what it leads to.
+   * Called after a call and its callees have been scanned.
    *
    * @param caught the exceptions that are caught there
    */
@@ -98,7 +97,7 @@ final class Catches {
     return name.replaceAll("^\\[*L?|;$", "").replaceAll(".*/", "").replace('$', '.');
   }
 
-  /** Whether JSON keeps what a field of this type holds, as far as its class file tells. */
+  /** Whether a field of this type survives a JSON round trip, judging by its class file. */
   private boolean isValue(String descriptor, int depth) {
     String element = descriptor.replaceAll("^\\[+", "");
     if (!element.startsWith("L")) {
@@ -109,7 +108,7 @@ final class Catches {
       return PlatformValues.contains(name);
     }
     ClassModel model = index.find(name);
-    // What cannot be looked into is not accused.
+    // Classes that cannot be analyzed are not reported.
     if (model == null
         || model.flags().has(AccessFlag.ENUM)
         || model.findAttribute(Attributes.record()).isPresent()) {

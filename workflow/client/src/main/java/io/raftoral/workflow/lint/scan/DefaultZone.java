@@ -7,15 +7,15 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Formats of {@code java.text}, which have the machine's time zone until they are given another. It does no harm before they write or
- * read a time.
+ * Tracks {@code java.text} formats, which use the default time zone until another is set. That
+ * matters only when they format or parse a time.
  */
 final class DefaultZone {
   private static final Set<String> USES = Set.of("format", "parse", "formatToCharacterIterator", "parseObject", "getTimeZone");
 
   private DefaultZone() {}
 
-  /** What a new format depends on, null if the call makes none. */
+  /** Returns the nondeterminism of a new format, or null if the call creates none. */
   static @Nullable Nondeterminism made(MethodCall call) {
     boolean isFormat =
         call.isOf("java/text/SimpleDateFormat", "<init>")
@@ -25,7 +25,7 @@ final class DefaultZone {
         : null;
   }
 
-  /** What the result of a call depends on that uses a format, null if that is nothing. */
+  /** Returns the nondeterminism of a result that is computed with a format, or null. */
   static @Nullable Nondeterminism used(MethodCall call, Nondeterminism format) {
     return USES.contains(call.name()) ? format.as(Degree.CHOICE) : null;
   }
@@ -35,7 +35,7 @@ final class DefaultZone {
     return call.name().equals("setTimeZone") || call.name().equals("setCalendar");
   }
 
-  /** Whether this is about a zone, and not about an order. */
+  /** Whether the nondeterminism comes from the time zone, as opposed to iteration order. */
   static boolean is(@Nullable Nondeterminism nondeterminism) {
     return nondeterminism != null && nondeterminism.rule() == Rule.ENVIRONMENT;
   }

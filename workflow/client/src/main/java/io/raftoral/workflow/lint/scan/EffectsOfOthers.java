@@ -20,8 +20,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What {@code @SideEffect} methods do that workflow code does not see: those of classes that are not woven run on every node, and what
- * the others put into plain fields stays on the leader.
+ * Detects two misuses of {@code @SideEffect}. In a class that is not woven, the method runs on
+ * every node. In a woven class, its assignments to plain fields are visible only on the node that
+ * executes it.
  */
 final class EffectsOfOthers {
   private final ClassIndex index;
@@ -32,14 +33,13 @@ final class EffectsOfOthers {
 
   /**
    * A field that side effects assign.
-   *
-   * @param effect the name of one of them
-   * @param in the methods that do it, which workflow code may call as well
+   * @param effect the name of one such side effect
+   * @param in the assigning methods, which workflow code may also call
    */
   private record Assigned(String effect, Set<String> in) {}
 
   /**
-   * Of one workflow.
+   * Creates the check for one workflow.
    *
    * @param workflow its class, empty for code of the plain API, where nothing is woven
    */
@@ -48,7 +48,7 @@ final class EffectsOfOthers {
     this.workflow = workflow;
   }
 
-  /** Whether the annotation of a side effect does anything. */
+  /** Whether the side effect's class is woven, without which the annotation has no effect. */
   boolean isWoven(Declared effect) {
     if (Company.isWoven(effect.owner())) {
       return true;
@@ -60,8 +60,8 @@ final class EffectsOfOthers {
   }
 
   /**
-   * The side effect that assigns a field of the workflow's own object, which is not replicated; null if none does, or if the code that
-   * reads it assigns it too, as one does that fills it when it is first needed.
+   * Returns the side effect that assigns a plain field of the workflow object. Returns null if
+   * there is none, or if the reader also assigns the field, as in lazy initialization.
    */
   @Nullable String assigns(FieldModel field, Declared reader) {
     ClassModel model = workflow.isEmpty() ? null : index.find(workflow);

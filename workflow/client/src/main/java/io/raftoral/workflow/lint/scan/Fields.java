@@ -20,7 +20,10 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** What is known of fields: whatever any code puts into them, in whichever order. */
+/**
+ * Tracks the abstract values of fields. The analysis is flow-insensitive: it merges all
+ * assignments.
+ */
 final class Fields {
   private final Scan scan;
   private final ClassIndex index;
@@ -38,14 +41,14 @@ final class Fields {
     this.index = index;
   }
 
-  /** Whether more is known than when this was last asked. */
+  /** Whether the analysis has learned anything since the last call. */
   boolean grew() {
     boolean did = grew;
     grew = false;
     return did;
   }
 
-  /** Where a value comes from that was loaded from a field: a number below those of variables. */
+  /** Returns the origin that identifies a field. It is negative, unlike local variable slots. */
   int origin(String owner, String name) {
     FieldModel field = scan.isApplication(owner) ? index.field(owner, name) : null;
     if (field == null) {
@@ -58,12 +61,12 @@ final class Fields {
     return -2 - origins.indexOf(key);
   }
 
-  /** What was loaded from there is given a time zone. */
+  /** Records that the format in this field is given a time zone. */
   void settle(int origin) {
     grew |= origin <= -2 && settled.add(origins.get(-2 - origin));
   }
 
-  /** Something has happened to the collection that was loaded from there. */
+  /** Updates the abstract value of the collection in this field. */
   void change(int origin, UnaryOperator<Value> change) {
     Value before = origin <= -2 ? contents.get(origins.get(-2 - origin)) : null;
     if (before != null) {
@@ -86,7 +89,7 @@ final class Fields {
     }
   }
 
-  /** A field is read; returns what is in it. */
+  /** Analyzes a field read, and returns the value. */
   Value read(
       Visit visit,
       String owner,
@@ -111,7 +114,7 @@ final class Fields {
     ClassModel declaring = ClassIndex.ownerOf(field);
     String key = ClassIndex.name(declaring) + "." + name;
     String shown = MethodCall.shown(ClassIndex.name(declaring)) + "." + name;
-    // The objects of an enum are made where its static fields are.
+    // Enum constants are created by the static initializer.
     scan.initialize(visit, declaring, receiver == null || declaring.flags().has(AccessFlag.ENUM));
     Value content = contents.getOrDefault(key, plain);
     Value value = content.wide() == isWide ? content.typed(isObject ? type : "") : plain;
@@ -199,7 +202,7 @@ final class Fields {
     return !field.flags().has(AccessFlag.PRIVATE) && !field.flags().has(AccessFlag.SYNTHETIC);
   }
 
-  /** A field is assigned, for each element of something if {@code each} says so. */
+  /** Analyzes a field assignment, which is in an unordered iteration if {@code each} is set. */
   void write(
       Visit visit,
       String owner,
@@ -266,7 +269,7 @@ final class Fields {
     return field != null && Annotated.has(field, "Replicated");
   }
 
-  /** What is in a field was changed, depending on a call that breaks a rule. */
+  /** Taints a field whose content was mutated depending on a rule violation. */
   void stain(String place, Finding taint) {
     int dot = place.lastIndexOf('.');
     FieldModel field = index.field(place.substring(0, dot), place.substring(dot + 1));
@@ -278,7 +281,7 @@ final class Fields {
   }
 
   /**
-   * A collection in a field was filled in no order.
+   * Records that a field's collection was filled in a nondeterministic order.
    *
    * @param place the class and the field's name
    */

@@ -32,22 +32,22 @@ public record Finding(
     this(rule, owner, method, file, line, what, "", false);
   }
 
-  /** The same place, however it is reached. */
+  /** Returns the finding without its call path, for deduplication. */
   Finding place() {
     return new Finding(rule, owner, method, file, line, what);
   }
 
-  /** The same, as at most a warning at registration. */
+  /** Returns a copy that is at most a warning at registration. */
   Finding warnOnly() {
     return isWarnOnly ? this : new Finding(rule, owner, method, file, line, what, path, true);
   }
 
-  /** Of two calls that a value depends on, the one that is reported. */
+  /** Chooses which of a value's two taints to report. */
   static @Nullable Finding join(@Nullable Finding one, @Nullable Finding other) {
     return one == null ? other : one;
   }
 
-  /** What, where, why, and what to do. */
+  /** Returns the message, with the location, the reason and the fix. */
   public String message() {
     return "["
         + rule.id()
@@ -62,7 +62,7 @@ public record Finding(
         + Advice.instead(this);
   }
 
-  /** The same in the words of the plain API, which has a context in place of annotations. */
+  /** Like {@link #message}, worded for the plain API. */
   public String plainMessage() {
     return Advice.plain(message());
   }
@@ -77,7 +77,7 @@ public record Finding(
   String where() {
     String name = ClassIndex.shown(owner);
     String simple = name.substring(name.lastIndexOf('.') + 1).replace('$', '.');
-    // A lambda in a field is written in no method.
+    // A lambda in a field initializer has no enclosing method to name.
     return (method.startsWith("<") ? simple : simple + "." + method)
         + (file.isEmpty() ? "" : " (" + file + (line > 0 ? ":" + line : "") + ")");
   }

@@ -4,9 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/** Stack and local variables at one place of a method. */
+/** The abstract operand stack and local variables at one instruction. */
 final class Frame {
-  /** Added to a variable's number: something that the collection in it contains. */
+  /** Added to an origin to denote an element of that collection. */
   private static final int INSIDE = 1 << 20;
 
   private final List<Value> stack = new ArrayList<>();
@@ -15,15 +15,15 @@ final class Frame {
   /** The local variables from which the values on the stack were loaded, or -1. */
   private final List<Integer> origins = new ArrayList<>();
 
-  /** For each local variable, the one that has the same object: the first of those between which it was assigned. */
+  /** For each local variable, the first variable that refers to the same object. */
   private final List<Integer> firsts = new ArrayList<>();
 
-  /** The origin of what was taken out of a collection that came from there, or -1. */
+  /** Returns the origin of a collection's elements, or -1. */
   static int inside(int origin) {
     return origin < 0 || origin >= INSIDE ? -1 : origin + INSIDE;
   }
 
-  /** The variable with the collection from which something was taken, or -1. */
+  /** Returns the origin of an element's collection, or -1. */
   static int around(int origin) {
     return origin < INSIDE ? -1 : origin - INSIDE;
   }
@@ -37,7 +37,9 @@ final class Frame {
     return copy;
   }
 
-  /** The same variables, and one value on the stack: what an exception handler begins with. */
+  /**
+   * Returns the frame at the start of an exception handler: the same locals, and one stack value.
+   */
   Frame handler() {
     Frame handler = new Frame();
     handler.firsts.addAll(firsts);
@@ -103,12 +105,12 @@ final class Frame {
     firsts.set(slot, first < 0 || first == slot ? slot : first);
   }
 
-  /** The variable that stands for all which have the object that is in this one. */
+  /** Returns the representative of all variables that alias this one. */
   int first(int slot) {
     return slot < 0 || slot >= firsts.size() ? slot : firsts.get(slot);
   }
 
-  /** Something has happened to the object in a variable, and in those that have the same one. */
+  /** Updates the abstract value of a variable and its aliases. */
   void change(int slot, UnaryOperator<Value> change) {
     if (slot < 0) {
       return;
@@ -123,7 +125,7 @@ final class Frame {
     }
   }
 
-  /** Another way that leads here: variables are what either has in them. Returns whether that is anything else. */
+  /** Merges the frame of another control flow path, and returns whether anything changed. */
   boolean join(Frame other) {
     boolean isNewLocal = join(locals, other.locals);
     boolean isNewStack = join(stack, other.stack);
@@ -155,7 +157,7 @@ final class Frame {
     moved.forEach(this::push);
   }
 
-  /** Of an array and an index, whose element is changed, it is remembered where the array came from. */
+  /** Duplicates two slots. For an array and an index, it preserves the array's origin. */
   void dup2() {
     if (peek().wide()) {
       dup(2, 0);

@@ -13,17 +13,17 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lambdas and references to methods, from where they are written to where workflow code calls them: a helper may hand its elements
- * to one, an enum or a map may hold them, and the body of a side effect may call what workflow code never does.
+ * Tracks lambdas and method references from their declarations to their calls. They may be passed
+ * to helpers, stored in enums or maps, or called only by side effects.
  *
- * <p>A function is looked into where it is called, with what it is given there. Where it is not known which one that is, those count
- * that may be meant.
+ * <p>A function is analyzed at each call site, with that site's arguments. If the target is
+ * unknown, all candidates are analyzed.
  */
 final class Functions {
   private final Scan scan;
   private final Map<String, Written> written = new LinkedHashMap<>();
 
-  /** Functions that left the sight of the scan: a library may call them. */
+  /** Functions that were passed to unanalyzed code, which may call them. */
   private final Set<String> escaped = new HashSet<>();
 
   /** Functions in collections, and in fields that hold several. */
@@ -34,38 +34,40 @@ final class Functions {
 
   private boolean grew;
 
-  /** Where a function is written; quiet if that is no workflow code. */
+  /** A function's declaration. {@code quiet} means that it is outside workflow code. */
   private record Written(Known.Lambda function, Declared in, Declared around, int line, boolean quiet) {}
 
   Functions(Scan scan) {
     this.scan = scan;
   }
 
-  /** Whether more is known than when this was last asked. */
+  /** Whether the analysis has learned anything since the last call. */
   boolean grew() {
     boolean did = grew;
     grew = false;
     return did;
   }
 
-  /** The code of a method makes one. */
+  /** Records a function's declaration. */
   void written(Known.Lambda function, Visit visit, int line) {
     Written before = written.get(function.site());
     boolean quiet = visit.quiet() && (before == null || before.quiet);
     written.put(function.site(), new Written(function, visit.in(), visit.around(), line, quiet));
   }
 
-  /** Something is called that may call it, and cannot be looked into. */
+  /** Records that a function is passed to code that cannot be analyzed. */
   void escapes(Known.@Nullable Lambda function) {
     grew |= function != null && escaped.add(function.site());
   }
 
-  /** It is put where others are, so that it will not be known which of them is taken out. */
+  /**
+   * Records that a function is stored with others, so that a later read may return any of them.
+   */
   void keep(Known.@Nullable Lambda function) {
     grew |= function != null && kept.add(function.site());
   }
 
-  /** Whether workflow code may call it for which no call was found. */
+  /** Whether workflow code may call a function, although no call was found. */
   boolean mayBeCalled(Known.Lambda function) {
     return escaped.contains(function.site()) || unknown.stream().anyMatch(each -> is(function, each));
   }
@@ -74,7 +76,10 @@ final class Functions {
     return scan.index().isSubtype(function.function(), type);
   }
 
-  /** Workflow code calls one of those that were kept where no workflow code runs: an enum's, or those in a static map. */
+  /**
+   * Analyzes a call with an unknown target. The candidates are the functions that initializers have
+   * stored, for example in an enum or a static map.
+   */
   void callUnknown(MethodCall call, Visit from, @Nullable Nondeterminism each) {
     if (unknown.add(call.owner())) {
       grew |= written.values().stream().anyMatch(one -> is(one.function, call.owner()));
@@ -86,7 +91,9 @@ final class Functions {
     }
   }
 
-  /** Workflow code calls it. What it has filled in a random order is told by the indexes of what it holds on to. */
+  /**
+   * Analyzes a call of a function. The outcome identifies mutated captured values by their indexes.
+   */
   Outcome call(Known.Lambda function, List<Value> arguments, Visit from, @Nullable Nondeterminism each) {
     Written place = written.get(function.site());
     if (place == null || from.depth() > Scan.MAX_DEPTH) {

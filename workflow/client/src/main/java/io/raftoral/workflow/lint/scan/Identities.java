@@ -16,7 +16,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Which classes have addresses for hash codes or texts, in themselves or in what they consist of. */
+/**
+ * Finds classes whose {@code hashCode} or {@code toString} depends on object identity, directly or
+ * through a component.
+ */
 final class Identities {
   private static final Pattern FUNCTION =
       Pattern.compile("java/util/function/.*|java/lang/Runnable|java/util/concurrent/Callable|java/util/Comparator");
@@ -32,17 +35,19 @@ final class Identities {
     this.index = index;
   }
 
-  /** Why an object of this class has an address for its hash code; empty if it has none, or if that is not known. */
+  /**
+   * Returns why a class's hash code depends on identity; empty if it does not or that is unknown.
+   */
   String hash(String type) {
     return reason(type, HASH);
   }
 
-  /** Why an object of this class has an address in its text. */
+  /** Like {@link #hash}, for {@code toString}. */
   String text(String type) {
     return reason(type, TEXT);
   }
 
-  /** What else a new record has an address in: its components whose types are variables of its own. */
+  /** Returns the identity dependence that a new record gets from its generic components. */
   Identity ofRecord(String type, List<Identity> components) {
     ClassModel model = index.find(type);
     List<RecordComponentInfo> declared =
@@ -61,7 +66,7 @@ final class Identities {
     return new Identity(in(model, HASH, hash), in(model, TEXT, text));
   }
 
-  /** The reason of a component as the record's, if the record's method asks its components. */
+  /** Propagates a component's reason to the record, if the record's method uses its components. */
   private String in(ClassModel type, String method, String reason) {
     Declared declared = reason.isEmpty() ? null : resolve(ClassIndex.name(type), method);
     return declared == null || !isGenerated(declared) ? "" : reason + " in " + MethodCall.shown(ClassIndex.name(type));
@@ -71,7 +76,7 @@ final class Identities {
     String key = type + "." + method;
     String found = known.get(key);
     if (found == null) {
-      // A record that contains itself has nothing new to say.
+      // Ends the recursion for a record that contains itself.
       known.put(key, "");
       found = find(type, method);
       known.put(key, found);
@@ -112,7 +117,7 @@ final class Identities {
     return index.resolve(type, method.substring(0, open), method.substring(open));
   }
 
-  /** Whether the compiler made it, of a record's components. */
+  /** Whether this is a compiler-generated record method. */
   private static boolean isGenerated(Declared declared) {
     return declared.owner().findAttribute(Attributes.record()).isPresent()
         && declared.method().code().isPresent()

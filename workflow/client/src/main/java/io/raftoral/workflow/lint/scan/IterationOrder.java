@@ -10,7 +10,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** How the JDK's collections, streams and texts treat an order: which have none, which keep it, which restore it. */
+/**
+ * Models which JDK collection, stream and string operations lose, preserve or restore a
+ * deterministic order.
+ */
 final class IterationOrder {
   private static final Set<String> HASHED =
       Set.of(
@@ -37,7 +40,7 @@ final class IterationOrder {
           "keySet|.*[pP]ropertyNames|values|entrySet|clone|reversed|navigableKeySet|newKeySet|descending.*|subList|headSet|tailSet|headMap"
               + "|tailMap|sequenced.*");
 
-  /** What is the same whatever the order is. */
+  /** Matches methods whose results do not depend on the order. */
   private static final Pattern INDIFFERENT =
       Pattern.compile(
           "size|length|isEmpty|isBlank|isPresent|count|contains|containsAll|containsKey|containsValue|getClass|close"
@@ -48,7 +51,7 @@ final class IterationOrder {
               + "|java/math/BigInteger\\.(add|max|min)|java/lang/Boolean\\.logical.*|java/time/Duration\\.plus"
               + "|.*\\.(plus|add|sum|max|min|merge|union)\\(.*");
 
-  /** Sums of these are rounded, each time otherwise. */
+  /** Matches floating-point sums, whose rounding depends on the order. */
   private static final Pattern ROUNDED = Pattern.compile("java/lang/(Double|Float)\\.sum.*");
 
   private static final Pattern COLLECTIONS =
@@ -60,7 +63,10 @@ final class IterationOrder {
 
   private IterationOrder() {}
 
-  /** What a value has lost, by what is known of it or by the class through which it is used. */
+  /**
+   * Returns a value's nondeterminism, as tracked or as implied by the class through which it is
+   * used.
+   */
   static @Nullable Nondeterminism nondeterminism(String owner, @Nullable Value value) {
     if (value == null || value.nondeterminism() != null) {
       return value == null ? null : value.nondeterminism();
@@ -70,7 +76,7 @@ final class IterationOrder {
         : null;
   }
 
-  /** Whether a collection puts what it is given where it belongs, whenever it comes. */
+  /** Whether a collection is sorted, so that insertion order does not matter. */
   static boolean isSorted(Value collection, String owner) {
     if (collection.known() == Known.Ties.TIES) {
       return false;
@@ -108,7 +114,7 @@ final class IterationOrder {
     return nondeterminism.degree().compareTo(degree) < 0 ? nondeterminism.as(degree) : nondeterminism;
   }
 
-  /** What a call's result has lost; null if it has an order, or needs none. */
+  /** Returns the nondeterminism of a call's result, or null. */
   static @Nullable Nondeterminism result(MethodCall call) {
     Nondeterminism nondeterminism = nondeterminism(call.owner(), call.receiver());
     if (call.owner().startsWith("java/util/stream/") && call.receiver() != null) {
@@ -162,7 +168,7 @@ final class IterationOrder {
       return nondeterminism;
     }
     return switch (call.name()) {
-      // Where equal ones may change places is known of some comparators alone.
+      // Ties keep their original order. Only some comparators are known to produce ties.
       case "sorted" -> call.last().known() == Known.Ties.TIES ? nondeterminism.warnOnly() : null;
       case "max", "min" -> call.last().known() == Known.Ties.TIES ? nondeterminism.as(Degree.CHOICE).warnOnly() : null;
       case "toList", "toArray", "iterator", "spliterator" -> nondeterminism;
@@ -186,7 +192,7 @@ final class IterationOrder {
       case "java/util/Map" ->
           call.name().equals("of") && parameters(call) >= 4 || call.name().matches("copyOf|ofEntries") ? bag : null;
       case "java/util/concurrent/ConcurrentHashMap" -> call.name().equals("newKeySet") ? bag : null;
-      // Libraries make some that say so, as Guava's Maps.newHashMap() and Kotlin's hashMapOf() do.
+      // Library factories reveal the type: Guava's Maps.newHashMap(), Kotlin's hashMapOf().
       default -> isMadeByLibrary(call) ? bag.warnOnly() : null;
     };
   }
@@ -202,7 +208,7 @@ final class IterationOrder {
     return call.descriptor().startsWith("([") ? 2 : call.arguments().size();
   }
 
-  /** What comes of what a method is given. */
+  /** Returns the nondeterminism that a result inherits from the arguments. */
   private static @Nullable Nondeterminism arguments(MethodCall call) {
     Nondeterminism nondeterminism = null;
     for (Value each : call.arguments()) {
@@ -233,7 +239,7 @@ final class IterationOrder {
     return isText ? isPlatform ? nondeterminism.as(Degree.CHOICE) : nondeterminism.as(Degree.CHOICE).warnOnly() : null;
   }
 
-  /** What Kotlin's functions make of a collection. */
+  /** Models Kotlin's extension functions on collections. */
   private static @Nullable Nondeterminism extension(MethodCall call, Nondeterminism nondeterminism) {
     if (call.returned().equals("Ljava/util/List;")) {
       return call.name().startsWith("sorted") ? null : atLeast(nondeterminism, Degree.SEQUENCE).warnOnly();
@@ -296,7 +302,7 @@ final class IterationOrder {
     };
   }
 
-  /** A collector whose result is made into something else by a known method: a set into a list, in whichever order. */
+  /** Models a collector with a known finisher, such as one that copies a set into a list. */
   private static Known finished(Known.Collects collector, Known.@Nullable Lambda last) {
     Nondeterminism nondeterminism = collector.result();
     if (last == null || last.target().methodName().startsWith("lambda$")

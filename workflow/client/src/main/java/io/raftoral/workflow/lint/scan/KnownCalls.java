@@ -12,7 +12,9 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** What is known of calls by their names alone: from files of the application and its libraries, and from Raftoral's own. */
+/**
+ * Classifies calls by name, using the rule files of the application, its libraries and Raftoral.
+ */
 public final class KnownCalls {
   /** Where applications and libraries keep their rules, in directories of classes and in jars. */
   public static final String FILE = "META-INF/raftoral/lint.rules";
@@ -42,10 +44,9 @@ public final class KnownCalls {
   }
 
   /**
-   * These rules, and those of a file, which go before them.
-   *
-   * @param place what messages call the file
-   * @throws ConfigurationException naming the line that cannot be read
+   * Returns these rules extended by a file, which takes precedence.
+   * @param place the file's name in messages
+   * @throws ConfigurationException naming the malformed line
    */
   public KnownCalls with(String text, String place) {
     List<RuleFile> more = new ArrayList<>(files);
@@ -60,7 +61,7 @@ public final class KnownCalls {
       return own.rule() == null ? null : new Broken(own.rule(), false);
     }
     if (ClassIndex.isThrowable(owner)) {
-      // A library's exception tells of what has happened, wherever the library itself belongs.
+      // Using a library's exception is harmless, even if the library itself violates a rule.
       return null;
     }
     RuleFile.Line line = Shipped.FILE.find(owner, name, descriptor);
@@ -71,7 +72,7 @@ public final class KnownCalls {
     return line == null || line.rule() == null ? null : new Broken(line.rule(), true);
   }
 
-  /** Whether a call is known to compute its result, and to do nothing else. */
+  /** Whether a call is known to be a pure function. */
   boolean isPure(String owner, String name, String descriptor) {
     RuleFile.Line own = inFiles(owner, name, descriptor);
     if (own != null) {
@@ -81,7 +82,7 @@ public final class KnownCalls {
     return line != null && line.rule() == null || ClassIndex.isThrowable(owner);
   }
 
-  /** What the application or a library says of a call, or null. */
+  /** Returns the application's or a library's rule for a call, or null. */
   private RuleFile.@Nullable Line inFiles(String owner, String name, String descriptor) {
     for (RuleFile file : files) {
       RuleFile.Line line = file.find(owner, name, descriptor);

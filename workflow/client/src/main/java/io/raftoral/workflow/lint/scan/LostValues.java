@@ -19,8 +19,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds values that a workflow puts into its journal and does not get back as they were, by the types that calls of the API name.
- * {@link PayloadTypes} does it for the declarations of workflow classes.
+ * Finds types in API calls that do not survive a JSON round trip. {@link PayloadTypes} checks the
+ * declarations of workflow classes.
  */
 public final class LostValues {
   private static final Set<String> API =
@@ -36,7 +36,7 @@ public final class LostValues {
     this.in = in;
   }
 
-  /** Looks through the code of one class, also for side effects that are lost. */
+  /** Checks one class, including its misused side effects. */
   public static List<Misuse> in(ClassIndex index, ClassModel model) {
     LostValues values = new LostValues(index, model);
     model.methods().forEach(values::calls);
@@ -44,7 +44,7 @@ public final class LostValues {
     return List.copyOf(values.found);
   }
 
-  /** Why a value of a type does not come back as it was, or null. The type is written as in class files, with its arguments. */
+  /** Returns why the type with this generic signature does not survive a round trip, or null. */
   public static @Nullable String problem(ClassIndex index, String signature) {
     return ValueTypes.problem(index, Signature.parseFrom(signature));
   }
@@ -58,7 +58,7 @@ public final class LostValues {
         case ConstantInstruction constant when constant.constantValue() instanceof ClassDesc type -> named.add(type);
         case InvokeInstruction call when API.contains(call.owner().asInternalName()) -> {
           int classes = call.type().stringValue().split("Ljava/lang/Class;", -1).length - 1;
-          // Those of primitive types are no constants.
+          // Class literals of primitive types are not in the constant pool.
           for (ClassDesc type : named.subList(Math.max(0, named.size() - classes), named.size())) {
             judge(method, line, call.name().stringValue(), Signature.of(type));
           }

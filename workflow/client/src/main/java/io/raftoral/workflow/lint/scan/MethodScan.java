@@ -51,11 +51,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes over a method's code, in the order in which javac wrote it, with what is known of every value. Code with loops is
- * passed over again, each time beginning a loop with what its last round has left behind, until that is nothing else.
+ * Interprets a method's bytecode in order, with an abstract value for each variable. A method with
+ * loops is scanned repeatedly, until the state at each loop head reaches a fixed point.
  */
 final class MethodScan {
-  /** Rounds that suffice for code as people write it. */
+  /** Enough passes for typical code. */
   private static final int MAX_PASSES = 5;
 
   private static final Set<String> ITERATORS = Set.of("iterator", "elements", "keys");
@@ -68,7 +68,7 @@ final class MethodScan {
   private final Map<Label, Frame> returning = new HashMap<>();
   private final Set<Label> passed = new HashSet<>();
 
-  /** Whether a loop has to begin with more than was known when it was passed. */
+  /** Whether the state at a loop head has changed, so that another pass is needed. */
   private boolean learned;
 
   private final Map<Label, List<Label>> handlers = new HashMap<>();
@@ -81,7 +81,7 @@ final class MethodScan {
   private int line;
   private @Nullable Value returned;
 
-  /** The index of the first element that runs at every log level again; negative outside of such code. */
+  /** The exclusive end of the code that a log level check guards; negative outside such code. */
   private int levelEnd = -1;
 
   MethodScan(Visit visit) {
@@ -92,11 +92,11 @@ final class MethodScan {
   }
 
   /**
-   * What came of a method.
-   *
-   * @param result what it returns
-   * @param spoiled what it was given and has filled in a random order, by the index of the parameter
-   * @param left the same for what functions hold on to that it has called and others have written, by the places of these
+   * The result of scanning a method.
+   * @param result the return value
+   * @param spoiled the arguments that it filled in a nondeterministic order, by parameter index
+   * @param left the same for the captured values of lambdas that are declared elsewhere, by
+   * declaration site
    */
   record Outcome(Value result, Map<Integer, Nondeterminism> spoiled, Map<String, Map<Integer, Nondeterminism>> left) {
     static final Outcome UNKNOWN = of(Value.ANY);
@@ -106,7 +106,7 @@ final class MethodScan {
     }
   }
 
-  /** Passes over the method, given what is known of its parameters, the object itself first. */
+  /** Scans the method with these arguments, the receiver first. */
   Outcome scan(List<Value> parameters) {
     MethodModel method = visit.in().method();
     int slot = 0;
@@ -302,7 +302,7 @@ final class MethodScan {
     return value.wide() == isWide ? value : Value.known(isWide);
   }
 
-  /** Puts something into an array, which is still on the stack if it is being made. */
+  /** Handles an array store. In an array initializer, the array stays on the stack. */
   private void fill(Frame at) {
     Value element = at.pop();
     at.pop();
@@ -409,8 +409,8 @@ final class MethodScan {
   // ------------------------------------------------------------------------------------------ where it depends on a log level
 
   /**
-   * What runs up to {@code target}, or otherwise, depends on whether somebody wants to read more. It may do the same either way, as code does
-   * that only measures how long things take.
+   * Handles a branch on a log level. Both paths may do the same work, for example if one only adds
+   * timing.
    */
   private void atLevel(String question, Label target) {
     int middle = loops.label(target);
@@ -424,7 +424,10 @@ final class MethodScan {
     }
   }
 
-  /** Where that ends which runs if the code before {@code middle} does not; {@code middle} if there is no such thing. */
+  /**
+   * Returns the end of the else block that starts at {@code middle}, or {@code middle} if there is
+   * none.
+   */
   private int otherwise(int middle) {
     int last = middle - 1;
     while (last > index && !(code.get(last) instanceof Instruction)) {
@@ -437,7 +440,7 @@ final class MethodScan {
     return code.get(last) instanceof ReturnInstruction ? code.size() : middle;
   }
 
-  /** Where the loop goes back that begins at a label. */
+  /** Returns the index of the backward jump of the loop that starts at a label. */
   private int endOfRound(int from, Label begin) {
     for (int i = code.size() - 1; i > from; i--) {
       if (code.get(i) instanceof BranchInstruction back && back.target().equals(begin)) {
@@ -460,14 +463,13 @@ final class MethodScan {
   // ------------------------------------------------------------------------------------------ where static fields are filled
 
   /**
-   * Code that runs only if a call has said so which breaks a rule.
-   *
-   * @param end the index of the first element behind it
-   * @param depth of the stack when it was decided
+   * A block that is guarded by a tainted condition.
+   * @param end the block's exclusive end
+   * @param depth the stack depth at the branch
    */
   private record Condition(int end, int depth, Finding taint) {}
 
-  /** What runs up to {@code target}, and the other way if there is one, depends on a call that breaks a rule. */
+  /** Taints the code up to {@code target}, and any else block. */
   private void condition(@Nullable Finding taint, Frame at, Label target) {
     int end = taint == null || !visit.quiet() ? -1 : loops.label(target);
     if (taint == null || end <= index) {
@@ -486,7 +488,7 @@ final class MethodScan {
     Frame here = frame;
     for (Condition each : conditions) {
       if (each.end == index && here != null && here.depth() > each.depth) {
-        // One of two values, as the condition says.
+        // The value of a conditional expression inherits the condition's taint.
         int origin = here.origin(0);
         here.push(here.pop().tainted(each.taint), origin);
       }
@@ -575,14 +577,14 @@ final class MethodScan {
       return;
     }
     if (!type.returnType().descriptorString().equals("V")) {
-      // Builders hand on themselves.
+      // Builder methods return their receiver.
       boolean isSame = receiver != null && CallRules.isText(call);
       boolean isInside = receiver != null && Nested.takes(call);
       at.push(result, isSame ? origins.getFirst() : isInside ? Frame.inside(origins.getFirst()) : -1);
     }
   }
 
-  /** The exceptions that are caught where the scan is. */
+  /** Returns the exceptions that are caught at the current instruction. */
   private List<String> caught() {
     return catches.stream()
         .filter(each -> passed.contains(each.tryStart()) && !passed.contains(each.tryEnd()))
@@ -636,7 +638,7 @@ final class MethodScan {
     }
   }
 
-  /** A class as class files name it; arrays and numbers by their descriptors. */
+  /** Returns a class's internal name, or the descriptor of an array or primitive. */
   static String internal(ClassDesc type) {
     String descriptor = type.descriptorString();
     return descriptor.startsWith("L") ? descriptor.substring(1, descriptor.length() - 1) : descriptor;

@@ -1,7 +1,7 @@
 package io.raftoral.workflow.lint.scan;
 
 /**
- * A call that asks for what cannot be had: a value that does not come back as it was, an exception that is never caught.
+ * A misuse of the API, such as a type that loses data in JSON, or a catch block that never matches.
  *
  * @param owner the class in whose code it is, with slashes
  * @param line of the call, 0 if it is not known

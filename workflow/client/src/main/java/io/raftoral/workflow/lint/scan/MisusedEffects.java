@@ -18,8 +18,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Side effects of the plain API that are described and never called, and what is caught around them
- * and never comes.
+ * Finds plain API side effects that are built but never run, and catch blocks around side effects
+ * that never match.
  */
 final class MisusedEffects {
   private static final String EFFECT = "io/raftoral/workflow/Effect";
@@ -31,7 +31,7 @@ final class MisusedEffects {
     this.in = in;
   }
 
-  /** Looks through the code of one class. */
+  /** Checks one class. */
   static List<Misuse> in(ClassIndex index, ClassModel model) {
     MisusedEffects effects = new MisusedEffects(model);
     for (MethodModel method : model.methods()) {
@@ -73,7 +73,10 @@ final class MisusedEffects {
     }
   }
 
-  /** Where nothing else is tried but side effects, an exception of the application cannot come. */
+  /**
+   * Reports catches of application exceptions around code that only runs side effects, which wrap
+   * them.
+   */
   private void uncaught(MethodModel method, List<CodeElement> code) {
     Map<Label, Integer> labels = UnorderedLoops.labelsOf(code);
     for (CodeElement each : code) {

@@ -8,7 +8,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collections in collections. A map that is sorted may hold sets that have no order: that shows when one of them is taken out.
+ * Tracks nested collections. A sorted map may hold unordered sets, which matters once one is
+ * retrieved.
  */
 final class Nested {
   private static final Pattern TAKES =
@@ -16,19 +17,19 @@ final class Nested {
           "get|getOrDefault|getValue|getFirst|getLast|remove|removeFirst|removeLast|next|nextElement|element|poll.*|pop|peek.*"
               + "|compute.*|merge|putIfAbsent|orElse.*|.*(first|last|floor|ceiling|higher|lower)Entry");
 
-  /** Calls whose results have nothing to do with what is inside. */
+  /** Matches calls whose results do not contain the nested collections. */
   private static final Pattern OTHERS = Pattern.compile("keySet|getKey|.*Key|map|mapTo.*|mapMulti.*|flatMap.*|reduce");
 
   private Nested() {}
 
-  /** Whether a call hands out one of the things that its receiver contains. */
+  /** Whether a call returns an element of its receiver. */
   static boolean takes(MethodCall call) {
     return call.owner().startsWith("java/util/")
         && !call.owner().startsWith("java/util/stream/")
         && TAKES.matcher(call.name()).matches();
   }
 
-  /** What a collection contains in which this was put, or null if that is nothing to remember. */
+  /** Returns the nested nondeterminism that a collection gains from this element, or null. */
   static @Nullable Nondeterminism put(Value element) {
     Nondeterminism nondeterminism = element.nondeterminism();
     return nondeterminism == null || nondeterminism.degree() == Degree.CHOICE || DefaultZone.is(nondeterminism)
@@ -58,7 +59,7 @@ final class Nested {
     return inner == null ? element : element.containing(inner).nondeterminism(Nondeterminism.join(element.nondeterminism(), inner));
   }
 
-  /** After a cast: what came out of a collection may be none itself. */
+  /** Refines a value after a cast, which may show that it is not a collection. */
   static Value cast(Value value) {
     boolean isCollection = value.type().matches("java/util/.*|java/lang/Iterable|\\[.*");
     Nondeterminism nondeterminism = value.nondeterminism();

@@ -26,9 +26,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds parameters, results and replicated fields that cannot be sent as JSON, by their types
- * alone: streams, threads, functions and whatever else does something instead of being something,
- * and objects that point at each other.
+ * Finds parameters, results and replicated fields whose types cannot be serialized as JSON, such as
+ * streams, threads, functions and cyclic object graphs.
  */
 public final class PayloadTypes {
   private static final Pattern CLASS_NAME = Pattern.compile("L([^;<]+)[;<]");
@@ -40,7 +39,7 @@ public final class PayloadTypes {
     this.index = index;
   }
 
-  /** Looks at everything that a workflow class sends to clients or keeps in its journal. */
+  /** Checks all payload types of a workflow class. */
   public static List<Problem> of(ClassIndex index, ClassModel workflow) {
     PayloadTypes types = new PayloadTypes(index);
     WorkflowShape shape = ShapeReader.read(index, workflow);
@@ -87,7 +86,7 @@ public final class PayloadTypes {
     if (method != null && found != null) {
       String signature = signature(found.method(), method.descriptor());
       int end = signature.indexOf(')');
-      // What stands before the parameters are bounds of type variables.
+      // Skip the type variable bounds that precede the parameters.
       String parameters = signature.substring(signature.indexOf('('), end);
       check(found.owner(), method.name(), "parameter", parameters);
       check(found.owner(), method.name(), "result", signature.substring(end));
@@ -130,7 +129,7 @@ public final class PayloadTypes {
     }
   }
 
-  /** What is wrong with a class if its objects only promise something; empty for any other. */
+  /** Returns the problem with a future-like class; empty for any other class. */
   static String promise(String name) {
     return NoValues.promise(name)
         ? "a "
@@ -140,8 +139,8 @@ public final class PayloadTypes {
   }
 
   /**
-   * The types of a field, of a method's parameters before the closing parenthesis, or of its result
-   * from there on.
+   * Parses the types in a field signature, or in the parameter or result part of a method
+   * signature.
    */
   private static List<Signature> types(String signature) {
     return switch (signature.charAt(0)) {
@@ -159,7 +158,8 @@ public final class PayloadTypes {
       if (NoValues.doSomething(name)) {
         return "a " + MethodCall.shown(name) + " is not serializable";
       }
-      // A list of the same class makes a tree; one that points back to its owner makes a circle.
+      // A list of the same class is a tree, but a direct reference to an enclosing class is a
+      // cycle.
       boolean isBack =
           signature.startsWith("L" + name)
               && around.contains(name)
@@ -185,7 +185,7 @@ public final class PayloadTypes {
         || model.flags().has(AccessFlag.INTERFACE)) {
       return "";
     }
-    // Records cannot point at each other: one of them has to be there first.
+    // Records are immutable, so they cannot form a cycle.
     boolean isRecord = model.findAttribute(Attributes.record()).isPresent();
     List<String> inner = new ArrayList<>(isRecord ? List.of() : around);
     if (!isRecord) {

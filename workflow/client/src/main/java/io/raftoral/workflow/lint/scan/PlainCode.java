@@ -18,18 +18,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The code of a workflow of the plain API, as class files have it: a lambda, a reference to a
- * method, or a class of its own.
- *
- * @param workflow its name, empty if that is not written where the type is made
- * @param method what runs
- * @param captured the types of what it was given when the type was made, its own object first if it
- *     has one: all runs share that
+ * The code of a plain API workflow: a lambda, a method reference or a class.
+ * @param workflow its name; empty unless it is a constant where the type is created
+ * @param method the method that runs
+ * @param captured the types of the captured values, which all runs share; the receiver comes first
  */
 public record PlainCode(String workflow, Declared method, List<String> captured) {
   private static final String INTERFACE = "io/raftoral/workflow/WorkflowCode";
 
-  /** What a class has of it. */
+  /** Finds the plain API workflows in a class. */
   public static List<PlainCode> in(ClassIndex index, ClassModel model) {
     List<PlainCode> found = new ArrayList<>();
     boolean isAbstract =
@@ -96,7 +93,7 @@ public record PlainCode(String workflow, Declared method, List<String> captured)
   }
 
   /**
-   * The text before a number, nearest to the code: WorkflowType.of("checkout", 1, Order.class,
+   * Returns the nearest preceding string constant that a number follows: WorkflowType.of("checkout", 1, Order.class,
    * Receipt.class, …).
    */
   private static String name(List<CodeElement> code, int before) {

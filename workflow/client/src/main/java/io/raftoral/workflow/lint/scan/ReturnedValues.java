@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** What is known of the values that calls return. */
+/** Computes the abstract values that calls return. */
 final class ReturnedValues {
   private static final Set<String> COLLECTIONS =
       Set.of(
@@ -22,7 +22,7 @@ final class ReturnedValues {
           "java/util/Arrays",
           "java/util/Optional");
 
-  /** Methods that hand on what they are given. */
+  /** Matches methods that return their argument or a view of it. */
   private static final Pattern SAME =
       Pattern.compile("unmodifiable.*|synchronized.*|checked.*|requireNonNull.*");
 
@@ -42,7 +42,7 @@ final class ReturnedValues {
         .typed(type.length() > 1 ? type : "");
   }
 
-  /** What a method of the application returns, given what came of its code; or the new object. */
+  /** Returns the result of an application method or constructor, given the scan of its code. */
   Value ofApplication(MethodCall call, Value result, Value known) {
     if (call.name().equals("<init>")) {
       Nondeterminism inside = null;
@@ -65,7 +65,7 @@ final class ReturnedValues {
     if (call.name().equals("toString")
         && call.receiver() != null
         && known.nondeterminism() == null) {
-      // The compiler made it of a record's components.
+      // A generated record method, which uses the components.
       Nondeterminism text = text(call.receiver());
       return result.nondeterminism(text == null ? null : text.warnOnly());
     }
@@ -73,7 +73,7 @@ final class ReturnedValues {
     return (isMoreExact ? known : known.typed(result.type())).at(place(call));
   }
 
-  /** What a method of the JDK or a library returns; or the new object. */
+  /** Returns the result of a JDK or library method or constructor. */
   Value ofPlatform(MethodCall call, Value result) {
     Value known =
         Nested.result(
@@ -86,7 +86,7 @@ final class ReturnedValues {
   }
 
   private static Value created(MethodCall call, Value result) {
-    // What an exception tells is for people.
+    // Exception messages are only diagnostic.
     Value known = ClassIndex.isThrowable(call.owner()) ? result : IterationOrder.created(call);
     return call.owner().equals("java/lang/Object")
         ? known.with(new Identity("Object", "Object"))
@@ -124,7 +124,7 @@ final class ReturnedValues {
         : known;
   }
 
-  /** What is random about the text of a value. */
+  /** Returns the nondeterminism of a value's string form. */
   @Nullable Nondeterminism text(Value value) {
     Nondeterminism nondeterminism = value.nondeterminism();
     if (nondeterminism != null) {
@@ -141,7 +141,7 @@ final class ReturnedValues {
             reason.contains(" in "));
   }
 
-  /** The text that values are put together to. */
+  /** Returns the result of a string concatenation. */
   Value concatenated(MethodTypeDesc type, List<Value> values) {
     Value text = Value.ANY.typed("java/lang/String");
     String place = "";
@@ -160,7 +160,7 @@ final class ReturnedValues {
     return value.type().isEmpty() && declared.length() > 1 ? value.typed(declared) : value;
   }
 
-  /** Which elements, or which old values of variables, went into a call's result. */
+  /** Returns the {@linkplain Value#place place} of a call's result, combined from its operands. */
   private String place(MethodCall call) {
     char sign =
         switch (call.name()) {

@@ -10,10 +10,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rules for calls, a line each: {@code clock com.acme.Ticks#now(String)}. In place of a rule,
- * {@code pure} says that a call computes its result and does nothing else. Without parentheses all
- * methods of the name are meant, without a name all of the class, and a star stands for any part of
- * a class's name. The most exact of several lines counts.
+ * A file with one rule per line, such as {@code clock com.acme.Ticks#now(String)}. The rule {@code
+ * pure} declares a pure function. Omitting the parentheses matches all overloads, omitting the
+ * method matches the whole class, and a star is a wildcard in the class name. The most specific
+ * line wins.
  */
 final class RuleFile {
   private final Map<String, List<Line>> classes = new HashMap<>();
@@ -23,7 +23,7 @@ final class RuleFile {
    * A line.
    *
    * @param rule null if the call is pure
-   * @param beginning what stands before the first star; most classes begin otherwise
+   * @param beginning the prefix before the first star, for a fast mismatch
    * @param method empty for all of them
    * @param parameters null for all methods of that name
    */
@@ -34,7 +34,7 @@ final class RuleFile {
       String beginning,
       String method,
       @Nullable String parameters) {
-    /** How exactly it says what it means. */
+    /** Returns the line's specificity. */
     int weight() {
       return type.length() + (method.isEmpty() ? 0 : 1_000) + (parameters == null ? 0 : 1_000);
     }
@@ -48,7 +48,7 @@ final class RuleFile {
   /**
    * Reads a file.
    *
-   * @param place what messages call it
+   * @param place its name in messages
    * @throws ConfigurationException naming the line that cannot be read
    */
   static RuleFile parse(String text, String place) {
@@ -101,7 +101,7 @@ final class RuleFile {
     }
   }
 
-  /** The most exact line for a call, or null. */
+  /** Returns the most specific line for a call, or null. */
   @Nullable Line find(String owner, String name, String descriptor) {
     Line best = null;
     for (Line each : classes.getOrDefault(owner, List.of())) {

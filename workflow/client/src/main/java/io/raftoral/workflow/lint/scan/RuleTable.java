@@ -9,9 +9,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which calls of the JDK, and of some libraries that everybody uses, break which rule. An owner is a class or, with a star
- * at the end, a package; methods are a regular expression over name and descriptor, so that {@code now\(\)} is the call
- * without a clock. What later releases learned is in {@code shipped.rules}: at registration it only warns.
+ * Maps calls of the JDK and of common libraries to the rules that they violate. An owner is a
+ * class, or a package if it ends with a star. Methods are matched by a regular expression over name
+ * and descriptor, so {@code now\(\)} is the overload without a clock. Rules added after release
+ * 0.1.0 are in {@code shipped.rules}, and only warn at registration.
  */
 final class RuleTable {
   private static final Map<String, List<Entry>> BY_OWNER = new LinkedHashMap<>();

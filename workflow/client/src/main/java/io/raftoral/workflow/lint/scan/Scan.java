@@ -34,24 +34,35 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks through all the code that a workflow can reach: its entry method and constructors, and from there whatever the
- * application's own classes call. Bodies of side effects are not looked into.
+ * Analyzes all application code that is reachable from a workflow's entry method and constructors,
+ * except the bodies of side effects.
  *
- * <p>It is an abstract interpretation: methods are passed over with a {@link Value} for each variable, anew for each
- * different set of arguments. What fields hold is known for all objects of a class together, so the whole is repeated until
- * no field has learned anything; the last round's findings count.
+ * <p>This is an abstract interpretation. Each method is scanned once per distinct set of arguments,
+ * with a {@link Value} for each variable. Fields are tracked per class, so the scan repeats until
+ * they reach a fixed point, and the last round's findings are reported.
+ *
+ * <p>In this package, a value's <em>origin</em> is the variable or field that it was loaded from.
+ * Its <em>taint</em> is a rule violation in a static initializer, which is reported only if
+ * workflow code reads the value. A parameter named {@code each} is the enclosing unordered
+ * iteration, if there is one.
  */
 public final class Scan {
-  /** Methods looked into in a round at most, and how often each with other arguments; an application has fewer. */
+  /** The maximum number of method visits per round. */
   private static final int MAX_VISITS = 20_000;
 
   private static final int MAX_VISITS_OF_A_METHOD = 8;
 
-  /** The same for methods that are given functions: whether these may do anything shows when they are called. */
+  /**
+   * The visit limit for a method with function arguments, which can only be checked where they are
+   * called.
+   */
   private static final int MAX_VISITS_WITH_FUNCTIONS = 200;
   static final int MAX_DEPTH = 80;
 
-  /** Functions with which types are made that differ in a step. Those without an argument, or a result, do something else. */
+  /**
+   * Matches the functional interfaces that parameterize workflow logic. Suppliers and consumers are
+   * excluded.
+   */
   private static final Pattern COMPUTES =
       Pattern.compile("io/raftoral/workflow/WorkflowCode|java/util/function/.*(Function|Predicate|Operator)|java/util/Comparator");
 
@@ -76,7 +87,7 @@ public final class Scan {
   private final Map<Finding, Finding> findings = new LinkedHashMap<>();
   private final Map<String, Finding> consequences = new HashMap<>();
 
-  // Of one round
+  // Reset in each round.
   private final Map<Visited, Outcome> outcomes = new HashMap<>();
   private final Map<String, Integer> visits = new HashMap<>();
   private final Map<String, List<Value>> joined = new HashMap<>();
@@ -84,7 +95,7 @@ public final class Scan {
   private final Set<String> checked = new HashSet<>();
   private boolean learned;
 
-  /** A method with what matters of its arguments and of the way to it. */
+  /** The cache key of a visit: the method, its arguments and its calling context. */
   private record Visited(
       String method,
       List<Value> arguments,
@@ -97,7 +108,7 @@ public final class Scan {
     this.index = index;
     this.workflow = workflow;
     this.calls = calls;
-    // Asked for every call; to answer it may mean to look into jars.
+    // Cached, because every call needs it and it may have to search jars.
     Map<String, Boolean> known = new HashMap<>();
     this.isApplication =
         name -> !ClassIndex.isPlatform(name) && known.computeIfAbsent(name, isApplication::test);
@@ -111,10 +122,9 @@ public final class Scan {
   }
 
   /**
-   * What is wrong with a workflow class.
-   *
-   * @param findings what is not deterministic
-   * @param catches exceptions that do not come as they were thrown
+   * The findings for a workflow class.
+   * @param findings nondeterministic code
+   * @param catches caught exceptions that cannot be rebuilt
    */
   public record Result(List<Finding> findings, List<Misuse> catches) {}
 
@@ -130,13 +140,13 @@ public final class Scan {
     List<Declared> entries = scan.constructors(workflow);
     scan.enter(entries, shape.entry());
     for (HandlerMethod each : shape.handlers()) {
-      // Queries run on one node, and nothing comes of them but their answer.
+      // Queries run on one node and record nothing, so they may be nondeterministic.
       if (each.kind() != HandlerMethod.Kind.QUERY) {
         scan.enter(entries, each.method());
         scan.enter(entries, each.validator());
       }
     }
-    // What a language model calls is workflow code as well, and so is what says the key of a side effect.
+    // LLM tools and the key methods of side effects are workflow code too.
     for (ClassModel each : index.lineage(workflow)) {
       each.methods().stream().filter(Annotated::isTool).forEach(method -> entries.add(new Declared(each, method)));
       for (MethodModel key : ShapeReader.limitKeys(each)) {
@@ -169,7 +179,7 @@ public final class Scan {
     List<Value> arguments = new ArrayList<>();
     for (String type : code.captured()) {
       Value given = type.length() == 1 ? Value.known(type.equals("J") || type.equals("D")) : scan.services.parameter(type, "");
-      // Its own object, and functions that it was made with, are code that was written for it.
+      // The receiver and captured functions are part of the workflow's code.
       arguments.add(type.equals(own) || COMPUTES.matcher(type).matches() ? given.given(null) : given);
     }
     begins.add(new Begin(method, arguments, false));
@@ -213,9 +223,8 @@ public final class Scan {
   }
 
   /**
-   * Where a scan begins.
-   *
-   * @param quiet whether this is no workflow code, but what prepares its objects
+   * An entry point of the scan.
+   * @param quiet whether it is initialization code, as opposed to workflow code
    */
   private record Begin(Declared in, List<Value> arguments, boolean quiet) {}
 
@@ -249,7 +258,10 @@ public final class Scan {
         .toList();
   }
 
-  /** What an entry is called with: input from JSON, and what the application gives the workflow's own constructor. */
+  /**
+   * Returns an entry point's arguments: decoded input, or the dependencies of the workflow's
+   * constructor.
+   */
   private List<Value> arguments(Declared entry) {
     List<Value> arguments = new ArrayList<>();
     if (!ClassIndex.isStatic(entry.method())) {
@@ -319,7 +331,7 @@ public final class Scan {
     return index.isSubtype(workflow, owner);
   }
 
-  /** In which respects a value has none but its address. */
+  /** Returns whether a value's hash code and string form depend on object identity. */
   Identity identity(Value value) {
     if (value.lambda() != null) {
       return new Identity("a function", "a function");
@@ -329,12 +341,12 @@ public final class Scan {
     return hash.isEmpty() && text.isEmpty() ? Identity.NONE : new Identity(hash, text);
   }
 
-  /** The same for what a new record was given. */
+  /** Like {@link #identity}, for the components of a new record. */
   Identity identityOfRecord(MethodCall constructor) {
     return identities.ofRecord(constructor.owner(), constructor.arguments().stream().map(this::identity).toList());
   }
 
-  /** A lambda becomes the body of an effect or computation, which may do anything. */
+  /** Exempts a lambda that is the body of a side effect or computation. */
   void exempt(Known.Lambda lambda) {
     learned |= exempt.add(lambda.site());
   }
@@ -368,7 +380,7 @@ public final class Scan {
         .orElse(null);
   }
 
-  /** What was made so far and answers a call of this method in its own way. */
+  /** Returns the overrides of a method in the classes instantiated so far. */
   List<Declared> overriding(MethodCall call, Declared found) {
     return overriding.computeIfAbsent(call.owner() + "." + key(found), key -> findOverriding(call, found));
   }
@@ -389,7 +401,7 @@ public final class Scan {
     return all;
   }
 
-  /** Passes over a method, unless that was done with such arguments. */
+  /** Scans a method, unless it has been scanned with the same arguments. */
   Outcome visit(Visit visit, List<Value> arguments) {
     if (!isOpen(visit.in()) || visit.depth() > MAX_DEPTH || outcomes.size() > MAX_VISITS) {
       return Outcome.UNKNOWN;
@@ -402,10 +414,10 @@ public final class Scan {
       int limit = hasFunctions ? MAX_VISITS_WITH_FUNCTIONS : MAX_VISITS_OF_A_METHOD;
       List<Value> all = joined.merge(visit.key(), known, Scan::join);
       if (visits.merge(visit.key(), 1, Integer::sum) > limit && !isCovered(all, known)) {
-        // One caller with a static field would accuse all others.
+        // Otherwise one caller that passes static state would cause findings for all callers.
         return visit(visit, all.stream().map(each -> each.held(null)).toList());
       }
-      // A recursive call finds nothing new.
+      // A placeholder that ends recursion.
       outcomes.put(key, Outcome.UNKNOWN);
       if (visit.in().method().flags().has(AccessFlag.SYNCHRONIZED)) {
         visit.report(Rule.LOCK, "synchronized method", 0, false);
@@ -431,13 +443,13 @@ public final class Scan {
     return all;
   }
 
-  /** An argument without what makes no difference to any method: fewer different ones are quicker. */
+  /** Drops the details of an argument that cannot affect a callee, which improves cache hits. */
   private Value simplified(Value argument) {
     String type = argument.type();
     return type.startsWith("java/util/") || type.startsWith("[") || isApplication.test(type) ? argument : argument.typed("");
   }
 
-  /** Learns what a class puts into its fields when it is created. */
+  /** Scans a class's initializers to learn its fields' values. */
   void initialize(Visit from, ClassModel type, boolean isStatic) {
     String name = ClassIndex.name(type);
     if (!isStatic && instantiated.contains(name) || !initialized.add(name + isStatic)) {
@@ -453,11 +465,11 @@ public final class Scan {
 
   /**
    * Adds a finding.
-   *
-   * @param origin of what is random there, if it is known: who mends the first of its consequences mends them all
+   * @param origin the source of the nondeterminism, if known; only its first consequence is
+   * reported
    */
   void report(Visit visit, Rule rule, String what, int line, boolean isWarnOnly, String origin) {
-    // What is wrong with a suppression is not suppressed by it.
+    // A suppression cannot suppress a finding about itself.
     Suppressions.Cover cover = rule == Rule.SUPPRESSION ? Suppressions.Cover.NONE : Suppressions.of(visit, rule);
     if (cover == Suppressions.Cover.FULL) {
       return;
@@ -473,14 +485,14 @@ public final class Scan {
     }
   }
 
-  /** A call that breaks a rule, where static fields are filled; null if that is meant to be there. */
+  /** Returns the taint for a violation in a static initializer, or null if it is suppressed. */
   @Nullable Finding taint(Visit visit, KnownCalls.Broken broken, String what, int line) {
     return Suppressions.of(visit, broken.rule()) == Suppressions.Cover.FULL
         ? null
         : finding(visit, broken.rule(), what, line, "", broken.isWarnOnly());
   }
 
-  /** Workflow code reads what depends on such a call: the call is what has to be mended. */
+  /** Reports a read of a tainted field, at the call that caused the taint. */
   void report(Visit reader, Finding taint, String field, boolean isWarnOnly) {
     Suppressions.Cover cover = Suppressions.of(reader, taint.rule());
     if (cover != Suppressions.Cover.FULL) {

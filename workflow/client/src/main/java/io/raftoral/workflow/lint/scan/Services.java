@@ -11,8 +11,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Which of the things that a workflow's constructor is given are values, and which are services:
- * code from elsewhere, that may depend on the outside world.
+ * Classifies a workflow's constructor arguments as plain values or as services, which may depend on
+ * external state.
  */
 final class Services {
   private static final Pattern CLASS_NAME = Pattern.compile("L([^;<]+)[;<]");
@@ -23,7 +23,7 @@ final class Services {
 
   private static final Pattern ATOMIC = Pattern.compile("java/util/concurrent/atomic/.*");
 
-  /** What holds it that runs were given from outside. */
+  /** Describes the holder of an injected object in messages. */
   static final String SHARED = "an object that all runs share";
 
   private final ClassIndex index;
@@ -35,10 +35,7 @@ final class Services {
     this.calls = calls;
   }
 
-  /**
-   * What is known of something that workflow code was given from outside, by its class and the
-   * signature of the method. All runs share it.
-   */
+  /** Returns the abstract value of an injected argument, which all runs share. */
   Value parameter(String type, String signature) {
     Value value = isMutable(type) ? Value.ANY.typed(type).held(SHARED) : Value.ANY.typed(type);
     if (ATOMIC.matcher(type).matches()) {
@@ -56,7 +53,7 @@ final class Services {
     return value;
   }
 
-  /** After a cast: what came out of a collection with services may be none itself. */
+  /** Refines a value after a cast, which may show that it is not a service. */
   Value cast(Value value) {
     return value.given() != null
             && !CONTAINER.matcher(value.type()).matches()
@@ -65,7 +62,7 @@ final class Services {
         : value;
   }
 
-  /** Whether it holds others, and does nothing itself. */
+  /** Whether the class is a plain container. */
   static boolean isContainer(String type) {
     return CONTAINER.matcher(type).matches();
   }
@@ -110,7 +107,7 @@ final class Services {
             .allMatch(each -> isValue(each.asInternalName()));
   }
 
-  /** Whether an object of a class may change while it is the same object. */
+  /** Whether instances of a class are mutable. */
   boolean isMutable(String type) {
     ClassModel model =
         ClassIndex.isPlatform(type) || type.startsWith("[") ? null : index.find(type);
@@ -125,10 +122,7 @@ final class Services {
                             && !each.flags().has(AccessFlag.FINAL));
   }
 
-  /**
-   * Whether it is a class with code to look at, rather than an interface that any class may
-   * implement.
-   */
+  /** Whether this is a concrete class, whose code can be analyzed. */
   boolean isConcrete(String type) {
     ClassModel model = index.find(type);
     return model != null

@@ -24,7 +24,9 @@ final class SinkChecks {
     scan = visit.scan();
   }
 
-  /** A call's receiver and arguments; release 0.1.0 did not look at those of method references. */
+  /**
+   * Checks a call's receiver and arguments. Release 0.1.0 did not check those of method references.
+   */
   void call(MethodCall call, Opcode opcode, int line, boolean isReference) {
     CallRules.check(visit, call, line);
     hash(call, opcode, line, isReference);
@@ -65,7 +67,7 @@ final class SinkChecks {
     }
   }
 
-  /** Code that the constructor was given is called. */
+  /** Checks a call on an injected object. */
   private void given(MethodCall call, int line) {
     Value clock = call.argument(0);
     if (clock.given() != null
@@ -105,9 +107,8 @@ final class SinkChecks {
   }
 
   /**
-   * A side effect, or something else that others can see.
-   *
-   * @param each what it happens for each element of, or null
+   * Checks a side effect or another observable operation.
+   * @param each the enclosing unordered iteration, or null
    */
   void effect(MethodCall call, int line, @Nullable Nondeterminism each) {
     if (each != null) {
@@ -126,7 +127,7 @@ final class SinkChecks {
     }
   }
 
-  /** A decision depends on a value. */
+  /** Checks a branch condition. */
   void decide(Value value, int line) {
     Nondeterminism nondeterminism = value.nondeterminism();
     if (nondeterminism != null && nondeterminism.degree() == Degree.CHOICE) {
@@ -134,7 +135,9 @@ final class SinkChecks {
     }
   }
 
-  /** A value is returned; what leaves a loop early was chosen by the order. */
+  /**
+   * Checks a return value. One that is returned from inside an unordered loop depends on the order.
+   */
   Value returned(Value value, int line) {
     Nondeterminism each = loops.each();
     boolean isElement =

@@ -20,13 +20,11 @@ final class Suppressions {
 
   private Suppressions() {}
 
-  /** How far a finding is meant to be there. */
+  /** Whether a finding is suppressed. */
   enum Cover {
-    /** It is not. */
     NONE,
-    /** It was for release 0.1.0, which took an annotation on one overload for all of them. */
+    /** Suppressed only in release 0.1.0, which applied an annotation to all overloads. */
     FORMER,
-    /** It is. */
     FULL
   }
 
@@ -45,7 +43,7 @@ final class Suppressions {
         : Cover.NONE;
   }
 
-  /** Whether a class or method says that what it does is meant. */
+  /** Whether a class or method suppresses the rule. */
   static boolean allows(AttributedElement element, Rule rule) {
     Annotation found = Annotated.find(element, "AllowNondeterminism");
     if (found == null) {
@@ -55,14 +53,14 @@ final class Suppressions {
     return rules.isEmpty() || rules.contains(rule.id());
   }
 
-  /** Whether a method, one of the same name, or a class around it says that what it does is meant. */
+  /** Whether the method, an overload or an enclosing class suppresses the rule. */
   static boolean allows(ClassIndex index, Declared in, Rule rule) {
     String name = around(in.method());
     return in.owner().methods().stream().anyMatch(each -> each.methodName().equalsString(name) && allows(each, rule))
         || around(in.owner(), index).stream().anyMatch(each -> allows(each, rule));
   }
 
-  /** A class and those that it is written in. */
+  /** Returns a class and its enclosing classes. */
   private static List<ClassModel> around(ClassModel type, ClassIndex index) {
     List<ClassModel> all = new ArrayList<>(List.of(type));
     String name = ClassIndex.name(type);
@@ -76,7 +74,7 @@ final class Suppressions {
     return all;
   }
 
-  /** What a method answers for in the methods that it calls, besides what its own callers answer for. */
+  /** Returns the rules that are suppressed in a method's callees, by it or by its callers. */
   static Set<String> forCallees(Declared method, Set<String> allowed) {
     Annotation found = Annotated.find(method.method(), "AllowNondeterminism");
     if (found == null || !Annotated.isTrue(found, "callees")) {
@@ -88,7 +86,7 @@ final class Suppressions {
     return all;
   }
 
-  /** Says what is wrong with the annotations of a method and the classes around it. */
+  /** Reports invalid suppressions on a method and its enclosing classes. */
   static void check(Visit visit) {
     check(visit, Annotated.find(visit.in().method(), "AllowNondeterminism"));
     for (ClassModel each : around(visit.in().owner(), visit.scan().index())) {
@@ -110,7 +108,7 @@ final class Suppressions {
     }
   }
 
-  /** The name of the method that a lambda is written in; the method's own if it is none. */
+  /** Returns the name of a lambda's enclosing method, or the name of any other method. */
   static String around(MethodModel method) {
     String name = method.methodName().stringValue();
     if (!name.startsWith("lambda$")) {

@@ -26,49 +26,53 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The loops over things without an order that a method is in. Such a loop does no harm by itself: a sum is the same in any
- * order, and so is a map that is filled. What it leaves behind may be random: the last element in a variable, a text, a list.
+ * Tracks the loops over unordered collections in a method. Such a loop is harmless if it computes a
+ * sum or fills a map. It is nondeterministic if it keeps the last element, or builds a string or
+ * list.
  *
- * <p>Values in a loop remember their {@linkplain Value#place place}: {@link #ELEMENT} if they were computed from an element,
- * {@code v3} or {@code f…} if they are what a variable or field held before, with a sign behind it for what was done to it.
- * A variable that gets its own old value back, changed by operations of one kind that commute, is the same in any order.
+ * <p>Each value in a loop has a {@linkplain Value#place place}, which says what it derives from:
+ * {@link #ELEMENT} for the current element, or {@code v3} or {@code f…} for the previous value of a
+ * variable or field, followed by the operator that was applied. An accumulator that is updated by
+ * one commutative operator has the same final value in any order.
  *
- * <p>What such a variable holds in between is not: how many elements came before this one, or their sum. That does harm only if it is
- * stored with the element, as its number.
+ * <p>Its intermediate values, such as a running count, do depend on the order. They are reported
+ * only if they are stored together with the element.
  */
 final class UnorderedLoops {
   /** The place of a value that was computed from an element. */
   static final String ELEMENT = "element";
 
-  /** Ends the place of what depends on how many elements came before; a collection's size has the collection's origin behind it. */
+  /**
+   * The place suffix of a running count. For a collection's size, the collection's origin follows
+   * it.
+   */
   static final String COUNT = "#";
 
   private final List<CodeElement> code;
   private final Deque<Loop> loops = new ArrayDeque<>();
   private final Set<String> compared = new HashSet<>();
 
-  /** Places that hold a sum of what came before. */
+  /** The places of accumulators. */
   private final Set<String> running = new HashSet<>();
 
   private final @Nullable Nondeterminism around;
   private Map<Label, Integer> labels = Map.of();
 
   /**
-   * A loop.
-   *
-   * @param end the index of the first element behind it
-   * @param carried variables that it assigns and that are read in the next round, or behind it
-   * @param own variables that live within one round
-   * @param counters variables that it increments, and does nothing else to
-   * @param emptied the origin of the collection from which it takes one element after the other; -1 if it only looks at them
+   * A loop over an unordered collection.
+   * @param end its exclusive end in the code
+   * @param carried variables that it assigns and that are read in the next iteration or after the
+   * loop
+   * @param own variables that are local to one iteration
+   * @param counters variables that it only increments
+   * @param emptied the origin of the collection that it drains; -1 if it only iterates
    */
   private record Loop(
       int end, Nondeterminism nondeterminism, Set<Integer> carried, Set<Integer> own, Set<Integer> counters, int emptied) {}
 
   /**
-   * Begins a method.
-   *
-   * @param around what it is called for each element of, or null
+   * Creates the tracker for one method.
+   * @param around the caller's unordered iteration, or null
    */
   UnorderedLoops(List<CodeElement> code, @Nullable Nondeterminism around) {
     this.code = code;
@@ -82,7 +86,7 @@ final class UnorderedLoops {
     }
   }
 
-  /** What the code that is looked at runs for each element of, or null. */
+  /** Returns the innermost unordered iteration around the current code, or null. */
   @Nullable Nondeterminism each() {
     return loops.isEmpty() ? around : loops.getLast().nondeterminism;
   }
@@ -103,7 +107,7 @@ final class UnorderedLoops {
   }
 
   /**
-   * Enters the loop that goes on until nothing is left of a collection, if this call asks for that: {@code while (!queue.isEmpty())}, or
+   * Enters a loop that drains a collection, if this call is its condition: {@code while (!queue.isEmpty())}, or
    * {@code while ((next = queue.poll()) != null)}.
    *
    * @param origin of the collection
@@ -126,7 +130,7 @@ final class UnorderedLoops {
     }
   }
 
-  /** Whether the code up to {@code end} goes back to before {@code index}. */
+  /** Whether the code up to {@code end} jumps back to before {@code index}. */
   private boolean isRepeated(int index, int end) {
     for (int i = end - 1; i > index; i--) {
       if (code.get(i) instanceof Instruction last) {
@@ -136,7 +140,7 @@ final class UnorderedLoops {
     return false;
   }
 
-  /** Whether a loop takes its elements out of the collection that came from there. */
+  /** Whether an enclosing loop drains the collection with this origin. */
   boolean isEmptied(int origin) {
     return loops.stream().anyMatch(each -> each.emptied != -1 && each.emptied == origin);
   }
@@ -216,7 +220,7 @@ final class UnorderedLoops {
     return found;
   }
 
-  /** A variable's value, with its place if a loop carries it from round to round. */
+  /** A variable's value, with its place if a loop carries it between iterations. */
   Value loaded(int slot, Value value) {
     return loops.stream().anyMatch(each -> each.carried.contains(slot))
         ? value.at("v" + slot)
@@ -241,22 +245,21 @@ final class UnorderedLoops {
     if (each == null || isSettled(value.place()) || value.known() instanceof Known.Constant) {
       return value.at("");
     }
-    // The greatest one is the same in any order; a sum that stops at a limit is not.
+    // A maximum is independent of the order, but a sum that stops at a limit is not.
     boolean isCompared = compared.contains(place);
     return isSame != isCompared
         ? value.at("")
         : value.at("").nondeterminism(each.as(Degree.CHOICE));
   }
 
-  /** Whether a collection in this variable lives longer than a round. */
+  /** Whether the collection in this variable outlives an iteration. */
   boolean isOutside(int slot, Value value) {
     return !isElement(value.place()) && loops.stream().noneMatch(each -> each.own.contains(slot));
   }
 
   /**
-   * Whether something that is stored together for an element depends on how many others came before.
-   *
-   * @param origin of the collection that it is put into: its size is a number too
+   * Whether an element is stored together with a running count or sum.
+   * @param origin the target collection, whose size is also a running count
    */
   boolean isNumbered(List<Value> stored, int origin) {
     return stored.stream().anyMatch(each -> isElement(each.place()))
@@ -267,12 +270,12 @@ final class UnorderedLoops {
     return place.endsWith(COUNT) || place.endsWith(COUNT + origin) || isHeld(place) && running.contains(root(place));
   }
 
-  /** The place of what values are put together to, of which each keeps its own part. */
+  /** Returns the place of a composite of these values. */
   String together(List<Value> values, String place) {
     return isNumbered(values, -1) ? ELEMENT + COUNT : place;
   }
 
-  /** A number that a call has given out, and gives to no other element. */
+  /** Marks a number that was taken from a counter. */
   static Value counted(Value number) {
     return number.at(combine(number.place(), COUNT, ' '));
   }
@@ -282,7 +285,7 @@ final class UnorderedLoops {
     return size.at(combine(size.place(), COUNT + origin, ' '));
   }
 
-  /** Two values are compared. */
+  /** Records a comparison. */
   void compare(Value one, Value other) {
     for (Value each : List.of(one, other)) {
       if (isHeld(each.place())) {
@@ -291,7 +294,7 @@ final class UnorderedLoops {
     }
   }
 
-  /** What is random about a floating-point sum: it is rounded after each element. */
+  /** Returns the nondeterminism of a floating-point sum, whose rounding depends on the order. */
   @Nullable Nondeterminism rounded(Value one, Value other) {
     Nondeterminism each = each();
     Value element = isHeld(one.place()) ? other : one;
@@ -305,12 +308,12 @@ final class UnorderedLoops {
     return place.startsWith(ELEMENT);
   }
 
-  /** Whether a place says nothing of an element, nor of what was held before. */
+  /** Whether a place derives from neither an element nor a loop-carried value. */
   static boolean isSettled(String place) {
     return place.isEmpty() || place.startsWith(COUNT);
   }
 
-  /** What a place means to another method, which has variables of its own. */
+  /** Translates a place for another method, in which this method's variables mean nothing. */
   static String outside(String place) {
     return isHeld(place) ? "" : (isElement(place) ? ELEMENT : "") + (place.endsWith(COUNT) ? COUNT : "");
   }

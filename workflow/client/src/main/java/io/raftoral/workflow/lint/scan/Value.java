@@ -7,20 +7,20 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the scan knows of a value: an element of a product of small lattices, each of which answers one question. Nothing is
- * known of {@link #ANY}.
- *
- * @param wide whether it is a long or a double, which instructions of the stack count twice
- * @param type its class with slashes, or an array's descriptor; empty if it is not known
- * @param ordered whether it is a collection with an order of its own, whatever the type of its variable
- * @param nondeterminism what is random about it because something had no order
- * @param inner the same of the collections that it contains
+ * An abstract value: a product of small lattices, one per property. {@link #ANY} is the unknown
+ * value.
+ * @param wide whether it is a long or double, which takes two stack slots
+ * @param type its internal class name or array descriptor; empty if unknown
+ * @param ordered whether it is an ordered collection, regardless of its declared type
+ * @param nondeterminism how it depends on an undefined order
+ * @param inner the same for the collections that it contains
  * @param holder the static field that holds it
- * @param given the type as which the workflow's constructor was given it, if it is no value
- * @param taint the call that made it, which breaks a rule; known while static fields are filled
- * @param known what it is, if that matters
- * @param identity in which its contents have none but their addresses
- * @param place the variable or field whose old content is in it; known in loops without an order
+ * @param given its declared type, if it is a service that was injected into the workflow's
+ * constructor
+ * @param taint the rule violation in a static initializer that produced it
+ * @param known the constant, lambda or collector that it is known to be
+ * @param identity whether its contents depend on object identity
+ * @param place what it derives from in an unordered loop; see {@link UnorderedLoops}
  * @param common whether parallel branches share it
  */
 record Value(
@@ -43,17 +43,18 @@ record Value(
     BAG,
     /** The order of its elements, which sorting restores. */
     SEQUENCE,
-    /** All of it: a text, a first element. */
+    /** The whole value, such as a joined string or a first element. */
     CHOICE
   }
 
   /**
-   * What is random about a value. It does no harm until something comes of it: a result, an effect, a decision.
-   *
-   * @param rule the one that is broken then: most often the order that was lost
-   * @param source of the randomness: "HashSet", "Set.of()"
-   * @param origin the method and line where that is, of whose consequences one is reported; empty if it is not known
-   * @param isWarnOnly whether it is at most a warning at registration, since release 0.1.0 did not follow it so far
+   * How a value is nondeterministic. It is reported only when it reaches a result, a side effect or
+   * a branch condition.
+   * @param rule the rule to report
+   * @param source the cause, such as "HashSet" or "Set.of()"
+   * @param origin the cause's method and line, which deduplicates findings; empty if unknown
+   * @param isWarnOnly whether it is at most a warning at registration, because release 0.1.0 did
+   * not detect it
    */
   record Nondeterminism(Rule rule, Degree degree, String source, String origin, boolean isWarnOnly) {
     Nondeterminism(Degree degree, String source, boolean isWarnOnly) {
@@ -84,7 +85,7 @@ record Value(
     }
   }
 
-  /** Reasons why hash code or text are those of an address; empty if they are not. */
+  /** Why {@code hashCode} and {@code toString} depend on object identity; empty if they do not. */
   record Identity(String hash, String text) {
     static final Identity NONE = new Identity("", "");
 
@@ -93,12 +94,12 @@ record Value(
     }
   }
 
-  /** What a value is. */
+  /** Specific knowledge about a value. */
   sealed interface Known {
-    /** A text. */
+    /** A string constant. */
     record Text(String text) implements Known {}
 
-    /** A number, a truth value or null that is written there. */
+    /** A number, boolean or null literal. */
     enum Constant implements Known {
       ONE,
       /** {@code Long.MAX_VALUE}. */
@@ -106,7 +107,7 @@ record Value(
       OTHER
     }
 
-    /** A floating-point number that was a whole one, so that adding it rounds nothing. */
+    /** A floating-point number converted from an integer, whose addition is exact. */
     enum Whole implements Known {
       WHOLE
     }
@@ -114,7 +115,7 @@ record Value(
     /**
      * A lambda or method reference.
      *
-     * @param site where it is written: two of the same method are two
+     * @param site its declaration, which distinguishes two references to one method
      * @param function the interface that it implements
      * @param parameters the types that it is called with
      */
@@ -123,14 +124,13 @@ record Value(
         implements Known {}
 
     /**
-     * A collector.
-     *
-     * @param result what its result loses
-     * @param always whether it does so with elements that have an order too
-     * @param inner the collector of what its result contains, or null
+     * A stream collector.
+     * @param result the nondeterminism of its result
+     * @param always whether that also applies to ordered input
+     * @param inner the downstream collector, or null
      */
     record Collects(@Nullable Nondeterminism result, boolean always, @Nullable Collects inner) implements Known {
-      /** What the result has lost of elements that have lost this. */
+      /** Returns the result's nondeterminism, given that of the input. */
       @Nullable Nondeterminism of(@Nullable Nondeterminism elements) {
         if (elements != null && elements.degree() == Degree.CHOICE) {
           return elements;
@@ -138,14 +138,14 @@ record Value(
         return always || result == null ? result : elements == null ? null : elements.as(result.degree());
       }
 
-      /** The same for the collections in it. */
+      /** Like {@link #of}, for the collections nested in the result. */
       @Nullable Nondeterminism inside(@Nullable Nondeterminism elements) {
         Nondeterminism nondeterminism = inner == null ? null : inner.of(elements);
         return nondeterminism == null ? null : nondeterminism.warnOnly();
       }
     }
 
-    /** Whether a log level is on. */
+    /** The result of a log level check. */
     record Level(String question) implements Known {}
 
     /** A comparator that may call different elements equal. */
@@ -186,7 +186,7 @@ record Value(
         : new Value(wide, type, ordered && now == null, now, inner, holder, given, taint, known, identity, place, common);
   }
 
-  /** The same, containing such collections too. */
+  /** Returns a copy with additional nested nondeterminism. */
   Value containing(@Nullable Nondeterminism more) {
     Nondeterminism all = Nondeterminism.join(inner, more);
     return Objects.equals(all, inner)
@@ -228,12 +228,12 @@ record Value(
     return common ? this : new Value(wide, type, ordered, nondeterminism, inner, holder, given, taint, known, identity, place, true);
   }
 
-  /** The same, with the place where something random came into it, unless that is known. */
+  /** Returns a copy whose nondeterminism has this origin, unless it already has one. */
   Value from(String place) {
     return nondeterminism == null ? this : nondeterminism(nondeterminism.from(place));
   }
 
-  /** Whether all of it depends on an order that was lost. */
+  /** Whether the whole value depends on an undefined order. */
   boolean isChosen() {
     return nondeterminism != null && nondeterminism.degree == Degree.CHOICE;
   }
@@ -243,12 +243,12 @@ record Value(
     return known instanceof Known.Lambda lambda ? lambda : null;
   }
 
-  /** What is known where two ways meet: what either has to be suspected of. */
+  /** Merges the values of two control flow paths conservatively. */
   Value join(Value other) {
     if (equals(other)) {
       return this;
     }
-    // Null has every type and order.
+    // Null is compatible with every type and order.
     boolean isNull = known instanceof Known.Constant;
     boolean isOtherNull = other.known instanceof Known.Constant;
     return new Value(
@@ -266,7 +266,7 @@ record Value(
         common || other.common);
   }
 
-  /** What matters of it to another method, or in a field. */
+  /** Returns the properties that remain valid in another method or in a field. */
   Value outside() {
     boolean isPlainKnown = known != null && !(known instanceof Known.Lambda);
     String there = UnorderedLoops.outside(place);

@@ -16,8 +16,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What class files tell about values that JSON does not bring back. Accuses only where that is
- * sure: what has annotations of Jackson's, or cannot be looked into, is trusted.
+ * Finds types that do not survive a JSON round trip, from their class files. To avoid false
+ * positives, it trusts classes that have Jackson annotations or cannot be analyzed.
  */
 final class ValueTypes {
   private final ClassIndex index;
@@ -27,7 +27,7 @@ final class ValueTypes {
     this.index = index;
   }
 
-  /** Why a value of this type does not come back as it was; null if nothing speaks against it. */
+  /** Returns why a type does not survive a round trip, or null. */
   static @Nullable String problem(ClassIndex index, Signature type) {
     return new ValueTypes(index).of(type);
   }
@@ -101,7 +101,10 @@ final class ValueTypes {
     return descriptor.substring(1, descriptor.length() - 1);
   }
 
-  /** Whether it has a {@code toString} of its own: the one that every record has is final. */
+  /**
+   * Whether the class declares {@code toString}. A record's generated one is recognized by being
+   * final.
+   */
   private boolean hasText(ClassModel model) {
     return model.flags().has(AccessFlag.INTERFACE)
         || index.lineage(model).stream()
@@ -152,7 +155,7 @@ final class ValueTypes {
     return ofBean(model);
   }
 
-  /** Of an object with getters, what they show. */
+  /** Checks a bean's properties. */
   private @Nullable String ofBean(ClassModel model) {
     for (ClassModel each : index.lineage(model)) {
       for (FieldModel field : each.fields()) {
@@ -193,7 +196,7 @@ final class ValueTypes {
         .orElseGet(() -> Signature.parseFrom(descriptor));
   }
 
-  /** Whether Jackson is told how to treat it. */
+  /** Whether the element has a Jackson annotation. */
   private static boolean isTrusted(AttributedElement element) {
     boolean annotated =
         element

@@ -9,16 +9,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A method, and how the workflow got there.
- *
- * @param in whose code it is
- * @param around the method that a lambda is written in; the method itself if it is none
- * @param caller null for the workflow's own entries
- * @param quiet whether this is no workflow code, but what prepares its static fields
- * @param allowed ids of rules that a caller answers for; a star for all of them
- * @param each what it is called for each element of, in no order; null if it is not
- * @param level the question for a log level that decides whether it is called; null if none does
- * @param isWarnOnly whether findings are at most warnings at registration, since release 0.1.0 would not have come here
+ * A method and the context in which the scan reached it.
+ * @param in the method being scanned
+ * @param around a lambda's enclosing method; otherwise the method itself
+ * @param caller null for the workflow's entry points
+ * @param quiet whether this is initialization code, as opposed to workflow code
+ * @param allowed the IDs of the rules that callers suppress; a star for all
+ * @param each the enclosing unordered iteration, or null
+ * @param level the log level check that guards the call, or null
+ * @param isWarnOnly whether findings are at most warnings at registration, because release 0.1.0
+ * did not reach this code
  */
 record Visit(
     Scan scan,
@@ -31,7 +31,7 @@ record Visit(
     @Nullable String level,
     boolean isWarnOnly) {
 
-  /** Callers that a message names at most. */
+  /** The maximum number of callers in a message. */
   private static final int SHOWN_CALLERS = 4;
 
   static Visit entry(Scan scan, Declared in, boolean quiet) {
@@ -50,7 +50,7 @@ record Visit(
     return depth;
   }
 
-  /** The way from the workflow: {@code Prices.total, called by Checkout.run}; empty if this is the workflow's own entry. */
+  /** Returns the call path: {@code Prices.total, called by Checkout.run}; empty if this is the workflow's own entry. */
   String path() {
     List<String> callers = new ArrayList<>();
     String last = name();
@@ -67,7 +67,7 @@ record Visit(
     return String.join(", by ", callers);
   }
 
-  /** The same with this method in front. */
+  /** Like {@link #path}, starting with this method. */
   String wholePath() {
     return path().isEmpty() ? name() : name() + ", by " + path();
   }
@@ -78,14 +78,14 @@ record Visit(
     return method.startsWith("<") ? type : type + "." + method;
   }
 
-  /** A rule is broken. */
+  /** Reports a rule violation. */
   void report(Rule rule, String what, int line, boolean isWarnOnly) {
     if (!quiet) {
       scan.report(this, rule, what, line, isWarnOnly || this.isWarnOnly, "");
     }
   }
 
-  /** Something random has consequences. */
+  /** Reports the use of a nondeterministic value. */
   void report(Nondeterminism nondeterminism, String what, int line) {
     if (!quiet) {
       scan.report(this, nondeterminism.rule(), what, line, nondeterminism.isWarnOnly() || isWarnOnly, nondeterminism.origin());
