@@ -52,7 +52,7 @@
   </modules>
 
   <profiles>
-    <!-- What other people's services need, and the launcher of our own command does not. -->
+    <!-- The modules that applications need, but the launcher does not. -->
     <profile>
       <id>packages</id>
       <activation><property><name>!launcher</name></property></activation>
@@ -68,8 +68,8 @@
         <module>examples/services</module>
       </modules>
     </profile>
-    <!-- ./mvnw verify -Dall: also nodes of older releases, storms, projects outside of this one, the linter on tests,
-         Javadoc, and many seeds of what usually has few. -->
+    <!-- ./mvnw verify -Dall adds mixed-version clusters, storms, the standalone example projects, the linter on
+         tests, Javadoc and more seeds. -->
     <profile>
       <id>all</id>
       <activation><property><name>all</name></property></activation>
@@ -240,14 +240,14 @@
       </modules>
     </profile>
     <profile>
-      <!-- benchmarks/target/benchmarks.jar, which runs by itself. Nobody who wants it waits for tests. -->
+      <!-- Builds the standalone benchmarks/target/benchmarks.jar, without running tests. -->
       <id>jmh</id>
       <properties>
         <skipTests>true</skipTests>
       </properties>
     </profile>
     <profile>
-      <!-- ./mvnw -Pproperties -Draftoral.tries=5000: jqwik's clusters under faults and nothing else, as long as it takes. -->
+      <!-- ./mvnw -Pproperties -Draftoral.tries=5000: runs only the jqwik cluster properties. -->
       <id>properties</id>
       <properties>
         <test>ElectionProperties,PartitionProperties,FailoverProperties,WorkflowProperties</test>
@@ -264,7 +264,7 @@
 
   <properties>
     <java.release>25</java.release>
-    <!-- Of what a service needs that is only a client; the compiler holds it, and tests run on the newer release everywhere. -->
+    <!-- The Java release for client code. The compiler enforces it, and all tests run on the newer release. -->
     <java.release.clients>21</java.release.clients>
     <compiler.checks>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -Xep:ArrayRecordComponent:OFF -Xep:DoNotCallSuggester:OFF -Xep:OperatorPrecedence:OFF -XepOpt:NullAway:AnnotatedPackages=io.raftoral -XepOpt:NullAway:JSpecifyMode=true -XepOpt:NullAway:TreatGeneratedAsUnannotated=true</compiler.checks>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
@@ -303,7 +303,7 @@
     <version.rocksdb>11.8.1</version.rocksdb>
     <version.slf4j>2.0.17</version.slf4j>
 
-    <!-- The linter takes three quarters of the compiler's time, so tests pass it with -Dall alone. -->
+    <!-- The linter takes three quarters of the compiler's time, so it checks tests only with -Dall. -->
     <compiler.checks.tests>-XDchecks=none</compiler.checks.tests>
 
     <!-- Javadoc is built with -Dall and for releases. -->
@@ -318,9 +318,9 @@
     <surefire.patience>1200</surefire.patience>
     <!-- How many test classes run at a time, in one process: most wait for clusters, and there are two cores. -->
     <tests.at-once>2</tests.at-once>
-    <!-- Coverage costs time, so it is there for those who ask: -Djacoco.skip=false makes target/site/jacoco. -->
+    <!-- Coverage is slow, so it is opt-in: -Djacoco.skip=false writes target/site/jacoco. -->
     <jacoco.skip>true</jacoco.skip>
-    <!-- What tests log is read when one fails: target/surefire-reports/*-output.txt. -->
+    <!-- Test output goes to target/surefire-reports/*-output.txt. -->
     <surefire.to-files>true</surefire.to-files>
     <jqwik.only-failures>true</jqwik.only-failures>
     <argLine/>
@@ -483,8 +483,8 @@
               <configuration><compilerArgs combine.children="append"><arg>${compiler.checks.tests}</arg></compilerArgs></configuration>
             </execution>
             <execution>
-              <!-- Compiles some classes of a module once more, for clients on an older Java. Modules that have such classes give it a
-                   phase, and say which. -->
+              <!-- Recompiles selected classes for clients on an older Java. A module enables this by setting a
+                   phase and listing the classes. -->
               <id>clients</id>
               <phase>none</phase>
               <goals><goal>compile</goal></goals>
@@ -506,12 +506,12 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.5.6</version>
           <configuration>
-            <!-- A class that surefire does not know by name would be skipped in silence. -->
+            <!-- Surefire silently skips classes that match no pattern. -->
             <includes>
               <include>**/*Test.java</include>
               <include>**/*Properties.java</include>
             </includes>
-            <!-- What needs other programs, or much real time: ./mvnw verify -Dall has it too. -->
+            <!-- Tests that are slow or need other programs. ./mvnw verify -Dall includes them. -->
             <excludes>
               <exclude>**/compatibility/MixedClusterTest.java</exclude>
               <exclude>**/compatibility/KeptFilesTest.java</exclude>
@@ -525,9 +525,10 @@
             <argLine>@{argLine} ${surefire.jvm} ${surefire.extra} --enable-native-access=ALL-UNNAMED -Djqwik.database=target/jqwik-database -Djqwik.reporting.onlyfailures=${jqwik.only-failures}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>${surefire.to-files}</redirectTestOutputToFile>
-            <!-- A test that hangs fails the build instead of holding it up for ever. -->
+            <!-- A hung test fails the build instead of blocking it forever. -->
             <forkedProcessTimeoutInSeconds>${surefire.patience}</forkedProcessTimeoutInSeconds>
-            <!-- JUnit's threads and not surefire's processes: for those, Maven itself would have to run on Java 25. -->
+            <!-- Uses JUnit's parallel execution, because parallel Surefire forks would need Maven itself to run on
+                 Java 25. -->
             <properties>
               <configurationParameters>
                 junit.jupiter.extensions.autodetection.enabled = true
@@ -610,7 +611,7 @@
             <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
             <additionalJOption>-J-XX:+UseSerialGC</additionalJOption>
           </additionalJOptions>
-          <!-- Summaries say what parameters are where their names do not; nothing is fetched from elsewhere. -->
+          <!-- Obvious parameters need no tag, and no external links are fetched. -->
           <doclint>all,-missing</doclint>
           <detectJavaApiLink>false</detectJavaApiLink>
           <detectOfflineLinks>false</detectOfflineLinks>

@@ -40,7 +40,7 @@
   </build>
   <profiles>
     <profile>
-      <!-- `./mvnw -Pjmh -pl benchmarks -am package` makes target/benchmarks.jar. It has 100 MB, so other builds do without. -->
+      <!-- `./mvnw -Pjmh -pl benchmarks -am package` makes target/benchmarks.jar. Other builds skip this 100 MB jar. -->
       <id>jmh</id>
       <build>
         <plugins>

@@ -3,7 +3,7 @@
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
-  <!-- Without a parent: whoever imports this is told versions of Raftoral's own artifacts, and of nothing else. -->
+  <!-- No parent, so that importing this BOM manages only Raftoral's own artifacts. -->
   <groupId>io.raftoral</groupId>
   <artifactId>raftoral-bom</artifactId>
   <version>0.5.0-SNAPSHOT</version>
@@ -66,7 +66,7 @@
 
   <profiles>
     <profile>
-      <!-- As in the parent of all others. -->
+      <!-- Mirrors the root POM's profile. -->
       <id>release</id>
       <build>
         <plugins>

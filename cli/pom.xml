@@ -44,7 +44,7 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <executions>
           <execution>
-            <!-- Says which Java it needs. -->
+            <!-- The entry point must load on an older Java to report the required version. -->
             <id>clients</id>
             <phase>compile</phase>
             <configuration><includes><include>io/raftoral/cli/Main.java</include></includes></configuration>
@@ -52,8 +52,8 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- The launcher starts the commands from target/classes and this list of jars, without packaging anything. The name says
-             when the build began: whatever is newer has to be compiled before. -->
+        <!-- The launcher runs from target/classes and this list of jars, without packaging. The file name holds the
+             build's start time, so that the launcher can detect newer sources. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
@@ -99,17 +99,17 @@
       </build>
     </profile>
     <profile>
-      <!-- The launcher builds no tests, so that there is nothing yet that this could be resolved to. -->
+      <!-- The launcher builds no tests, so it could not resolve these test jars. -->
       <id>tests</id>
       <activation><property><name>!launcher</name></property></activation>
       <dependencies>
-        <!-- Disks whose power is cut. -->
+        <!-- Simulated power failures. -->
         <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-storage</artifactId><type>test-jar</type><scope>test</scope></dependency>
         <!-- The default deadline of tests. -->
         <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-transport</artifactId><type>test-jar</type><scope>test</scope></dependency>
         <!-- The database of the programs that were compiled against releases. -->
         <dependency><groupId>com.h2database</groupId><artifactId>h2</artifactId><scope>test</scope></dependency>
-        <!-- Whose direction is checked as well. -->
+        <!-- Included so that the module dependency test covers it. -->
         <dependency>
           <groupId>io.raftoral</groupId>
           <artifactId>raftoral-transactions</artifactId>

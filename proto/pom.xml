@@ -30,7 +30,8 @@
         <artifactId>protobuf-maven-plugin</artifactId>
         <configuration>
           <protocVersion>${version.protoc}</protocVersion>
-          <!-- After a message was removed, its class stays where it was generated: another name here, and below, hides it. -->
+          <!-- Classes of removed messages remain in existing checkouts. To drop them, rename this directory and the
+               ID below. -->
           <outputDirectory>${project.build.directory}/generated-sources/schema-2</outputDirectory>
         </configuration>
         <executions>
@@ -39,7 +40,7 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- Random records serve the tests of the transport too. -->
+        <!-- The transport's tests reuse the random record generators. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>

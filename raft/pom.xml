@@ -53,7 +53,7 @@
                 <param>io.raftoral.raft.driver.*</param>
               </excludedTestClasses>
               <parseSurefireArgLine>false</parseSurefireArgLine>
-              <!-- One seed of random hostile messages, lest every mutant wait for forty. -->
+              <!-- Use one seed instead of forty, to keep each mutant fast. -->
               <jvmArgs><value>-Draftoral.hostile.seeds=1</value></jvmArgs>
               <timeoutConstant>2000</timeoutConstant>
               <threads>2</threads>

@@ -13,15 +13,15 @@
   <description>Deterministic simulator: the production code on a simulated network, disk, clock and scheduler.</description>
   <properties>
     <module.name>io.raftoral.simulation</module.name>
-    <!-- Workflow threads on the simulator's own scheduler; without these flags a slower way is taken. -->
+    <!-- Lets the simulator schedule workflow threads directly. Without these flags it uses a slower fallback. -->
     <surefire.extra>--add-opens java.base/java.lang=ALL-UNNAMED -Djdk.trackAllThreads=false</surefire.extra>
   </properties>
   <dependencies>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-workflow</artifactId></dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
-    <!-- For SimulatedCluster alone; whoever uses it has JUnit. -->
+    <!-- Only for SimulatedCluster, whose users already have JUnit. -->
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-api</artifactId><scope>compile</scope><optional>true</optional></dependency>
-    <!-- The proxy that makes a bad network of real sockets. -->
+    <!-- The proxy that injects network faults on real sockets. -->
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-transport</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-observation</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
@@ -35,7 +35,7 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <executions>
           <execution>
-            <!-- What tests name first, and what says which Java it needs. -->
+            <!-- The test entry points must load on an older Java to report the required version. -->
             <id>clients</id>
             <phase>compile</phase>
             <configuration>

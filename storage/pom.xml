@@ -14,7 +14,7 @@
   <properties>
     <java.release>${java.release.clients}</java.release>
     <module.name>io.raftoral.storage</module.name>
-    <!-- Most wait for disks or for other nodes. -->
+    <!-- Most tests wait for disks or other nodes. -->
     <tests.at-once>3</tests.at-once>
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <empty-javadoc.phase>package</empty-javadoc.phase>
@@ -30,7 +30,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- io.raftoral.storage.testing, disks whose power is cut, serves the tests of whole clusters too. -->
+        <!-- Cluster tests reuse the simulated power failures in io.raftoral.storage.testing. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>

@@ -30,7 +30,7 @@
       <groupId>io.raftoral</groupId>
       <artifactId>raftoral-benchmarks</artifactId>
       <exclusions>
-        <!-- The load alone: none of our libraries is on the class path of a peer. -->
+        <!-- Only the load generator: none of our libraries may be on a peer's class path. -->
         <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
       </exclusions>
     </dependency>
@@ -47,7 +47,7 @@
         <configuration><skipMain>false</skipMain></configuration>
       </plugin>
       <plugin>
-        <!-- Each system brings versions that do not agree with each other; that is its own concern. -->
+        <!-- The dependencies of these systems do not converge. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
         <executions>

@@ -43,7 +43,7 @@
           <projectsDirectory>${project.basedir}</projectsDirectory>
           <cloneProjectsTo>${project.build.directory}/projects</cloneProjectsTo>
           <pomIncludes><pomInclude>*/pom.xml</pomInclude></pomIncludes>
-          <!-- Nothing that was installed on this machine before can take the place of what was just built. -->
+          <!-- A separate repository, so that previously installed artifacts cannot replace this build's. -->
           <localRepositoryPath>${project.build.directory}/repository</localRepositoryPath>
           <properties>
             <!-- The first goal of each project selects it, as an older JDK may be the default. -->

@@ -15,7 +15,7 @@
   <properties>
     <java.release>${java.release.clients}</java.release>
     <module.name>io.raftoral.agents</module.name>
-    <!-- Workflow threads on the simulator's own scheduler; without these flags a slower way is taken. -->
+    <!-- Lets the simulator schedule workflow threads directly. Without these flags it uses a slower fallback. -->
     <surefire.extra>--add-opens java.base/java.lang=ALL-UNNAMED -Djdk.trackAllThreads=false</surefire.extra>
   </properties>
   <dependencies>

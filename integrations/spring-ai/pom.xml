@@ -17,9 +17,9 @@
     <module.name>io.raftoral.spring.ai</module.name>
     <!-- Spring has one set of loggers for all applications in a process. -->
     <tests.at-once>1</tests.at-once>
-    <!-- Workflow threads on the simulator's own scheduler; without these flags a slower way is taken. -->
+    <!-- Lets the simulator schedule workflow threads directly. Without these flags it uses a slower fallback. -->
     <surefire.extra>--add-opens java.base/java.lang=ALL-UNNAMED -Djdk.trackAllThreads=false</surefire.extra>
-    <!-- The oldest line that is supported, with all that it manages. -->
+    <!-- The oldest supported release line, with its managed versions. -->
     <version.spring-boot>4.0.10</version.spring-boot>
     <version.spring-ai>2.0.2</version.spring-ai>
     <version.jackson>3.1.8</version.jackson>
@@ -39,7 +39,7 @@
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-spring-boot-starter-test</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-starter-model-openai</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-transport</artifactId><type>test-jar</type><scope>test</scope></dependency>
-    <!-- Whose answers hold what has to be in the next request. -->
+    <!-- A provider whose responses contain data that the next request must repeat. -->
     <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-anthropic</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-ollama</artifactId><scope>test</scope></dependency>
     <dependency><groupId>software.amazon.awssdk</groupId><artifactId>bedrockruntime</artifactId><version>2.41.34</version><scope>test</scope></dependency>

@@ -35,7 +35,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
-          <!-- Public repositories want one of every jar, though this has no classes. -->
+          <!-- Maven Central requires a Javadoc jar, even for a module without classes. -->
           <execution>
             <id>javadoc</id>
             <goals><goal>jar</goal></goals>

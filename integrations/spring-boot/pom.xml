@@ -17,7 +17,7 @@
     <module.name>io.raftoral.spring.boot</module.name>
     <!-- Spring has one set of loggers for all applications in a process. -->
     <tests.at-once>1</tests.at-once>
-    <!-- The oldest line that is supported, with all that it manages; examples/services has the newest as well. -->
+    <!-- The oldest supported release line, with its managed versions. examples/services also tests the newest. -->
     <version.spring-boot>4.0.10</version.spring-boot>
     <version.jackson>3.1.8</version.jackson>
     <version.micrometer>1.16.9</version.micrometer>
@@ -30,7 +30,7 @@
   </dependencyManagement>
   <dependencies>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-client</artifactId></dependency>
-    <!-- For its metrics alone: an application that is only a client does without. -->
+    <!-- Only for metrics. Client-only applications do not need it. -->
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-workflow</artifactId><optional>true</optional></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><optional>true</optional></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-s3</artifactId><optional>true</optional></dependency>

@@ -31,8 +31,8 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <executions>
           <execution>
-            <!-- All but what reads and writes class files or binds scoped values. Nodes and compilers load those; others ask
-                 JavaRelease before they touch them. -->
+            <!-- Excludes classes that use the class file API or scoped values. Only nodes and compilers load those;
+                 other code checks JavaRelease first. -->
             <id>clients</id>
             <phase>compile</phase>
             <configuration>

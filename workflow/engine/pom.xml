@@ -14,7 +14,7 @@
   <description>Durable workflows on the nodes of a cluster: state machine, execution, and the node as a whole.</description>
   <properties>
     <module.name>io.raftoral.workflow</module.name>
-    <!-- Most wait for disks or for other nodes. -->
+    <!-- Most tests wait for disks or other nodes. -->
     <tests.at-once>3</tests.at-once>
   </properties>
   <dependencies>

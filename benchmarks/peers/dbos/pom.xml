@@ -12,7 +12,7 @@
   <name>Raftoral :: peers :: dbos</name>
   <properties>
     <module.name>io.raftoral.benchmarks.peers.dbos</module.name>
-    <!-- Measured with what it was released with, not with what this project uses. -->
+    <!-- Use the versions that this system was released with. -->
     <version.jackson>3.2.0</version.jackson>
   </properties>
   <dependencies>

@@ -12,7 +12,7 @@
   <name>Raftoral :: peers :: restate</name>
   <properties>
     <module.name>io.raftoral.benchmarks.peers.restate</module.name>
-    <!-- Measured with what it was released with, not with what this project uses. -->
+    <!-- Use the versions that this system was released with. -->
     <version.netty>4.1.124.Final</version.netty>
     <version.protobuf>4.29.3</version.protobuf>
   </properties>

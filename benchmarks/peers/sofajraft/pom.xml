@@ -12,7 +12,7 @@
   <name>Raftoral :: peers :: sofajraft</name>
   <properties>
     <module.name>io.raftoral.benchmarks.peers.sofajraft</module.name>
-    <!-- Measured with what it was released with, not with what this project uses. -->
+    <!-- Use the versions that this system was released with. -->
     <version.netty>4.1.42.Final</version.netty>
     <version.protobuf>3.25.5</version.protobuf>
     <version.rocksdb>8.8.1</version.rocksdb>

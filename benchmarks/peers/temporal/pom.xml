@@ -12,7 +12,7 @@
   <name>Raftoral :: peers :: temporal</name>
   <properties>
     <module.name>io.raftoral.benchmarks.peers.temporal</module.name>
-    <!-- Measured with what it was released with, not with what this project uses. -->
+    <!-- Use the versions that this system was released with. -->
     <version.micrometer>1.9.9</version.micrometer>
     <version.protobuf>3.25.8</version.protobuf>
   </properties>

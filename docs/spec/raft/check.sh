@@ -25,7 +25,7 @@ rm -rf "$runs"
 "$root/mvnw" -q -f "$root/pom.xml" -pl raft -am -Djacoco.skip -Dsurefire.failIfNoSpecifiedTests=false \
   -Dtest='GoldenTest,RandomFaultsTest' -Dsurefire.extra="-Draftoral.traces=$runs" test || exit 1
 
-# The election as it was, but nobody else votes for the leader, or holds what it sends.
+# Forges a trace by removing the followers' votes or acknowledgements from a recorded election.
 forge() {
   mkdir "$runs/$1"
   sed "$2" "$runs/election/Recorded.tla" > "$runs/$1/Recorded.tla"

@@ -28,7 +28,7 @@
 
   <dependencies>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-webmvc</artifactId></dependency>
-    <!-- OpenAI, and all who speak its protocol, such as Ollama. -->
+    <!-- OpenAI and compatible providers, such as Ollama. -->
     <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-starter-model-openai</artifactId></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-spring-boot-starter</artifactId><version>${version.raftoral}</version></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-spring-ai</artifactId><version>${version.raftoral}</version></dependency>

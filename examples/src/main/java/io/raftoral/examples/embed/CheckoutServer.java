@@ -29,9 +29,7 @@ public final class CheckoutServer implements AutoCloseable {
   private final ExecutorService threads =
       Executors.newVirtualThreadPerTaskExecutor(); // requests wait for workflows
 
-  /**
-   * Serves {@code service} on a port of this machine, 0 for any free one, and closes it in the end.
-   */
+  /** Serves {@code service} on a local port (0 for any free one), and takes ownership of it. */
   CheckoutServer(CheckoutService service, int port) throws IOException {
     this.service = service;
     this.http = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 0);
@@ -82,7 +80,7 @@ public final class CheckoutServer implements AutoCloseable {
     exchange.getResponseBody().write(bytes);
   }
 
-  /** Takes no more requests, gives those under way a moment, and stops the node. */
+  /** Stops accepting requests, waits briefly for those in flight, and stops the node. */
   @Override
   public void close() {
     http.stop(GRACE_SECONDS);

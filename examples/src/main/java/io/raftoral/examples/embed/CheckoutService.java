@@ -7,7 +7,7 @@ import io.raftoral.workflow.RaftoralNode;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/** The life of a service that embeds a node, for the README. {@link CheckoutServer} puts it behind HTTP. */
+/** The lifecycle of a service that embeds a node, for the README. {@link CheckoutServer} puts it behind HTTP. */
 // README begin
 public final class CheckoutService implements AutoCloseable {
   private final RaftoralNode node;            // one per process

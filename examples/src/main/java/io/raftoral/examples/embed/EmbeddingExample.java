@@ -22,7 +22,7 @@ public final class EmbeddingExample {
   });
   // README end
 
-  /** Stands for a payment service that knows idempotency keys. */
+  /** A fake payment service with idempotency keys. */
   static final class Bank {
     private Bank() {}
 

@@ -5,15 +5,14 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What has to become of an order, computed from the order alone: the demo compares what really happened with it.
- *
- * @param status how the order has to end
- * @param calls how many calls of each effect have to count, by the effect's name; an effect that must not be called is
- *     absent
- * @param checkpoints how many checkpoints the workflow makes, its start and its end included
+ * The expected outcome of an order, which the demo compares with the actual one.
+ * @param status the final status
+ * @param calls the number of effective calls per side effect; absent for those that must not be
+ * called
+ * @param checkpoints the number of checkpoints, including the start and the end
  */
 public record Expectation(OrderStatus status, Map<String, Integer> calls, int checkpoints) {
-  /** A sleep is two: it begins, and it is over. */
+  /** A sleep records its start and its end. */
   private static final int SLEEP_CHECKPOINTS = 2;
 
   /** Copies the map, sorted. */
@@ -21,7 +20,7 @@ public record Expectation(OrderStatus status, Map<String, Integer> calls, int ch
     calls = Collections.unmodifiableMap(new TreeMap<>(calls));
   }
 
-  /** What has to become of {@code order}. */
+  /** Computes the expected outcome of {@code order}. */
   public static Expectation of(Order order) {
     int charges = Math.min(order.declines() + 1, OrderFulfilment.MAX_CHARGES);
     boolean paid = !order.refused() && order.declines() < OrderFulfilment.MAX_CHARGES;
@@ -43,7 +42,7 @@ public record Expectation(OrderStatus status, Map<String, Integer> calls, int ch
     return startAndEnd + reserved + waited + charged + settled;
   }
 
-  /** How many calls of {@code effect} have to count. */
+  /** Returns the expected number of effective calls of {@code effect}. */
   public int calls(String effect) {
     return calls.getOrDefault(effect, 0);
   }

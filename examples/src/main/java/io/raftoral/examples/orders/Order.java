@@ -52,7 +52,7 @@ public record Order(
     range("waitMs", waitMs, 0, MAX_WAIT_MS);
   }
 
-  /** Fields that may be left out of the JSON have a meaning when they are. */
+  /** Applies the defaults of optional JSON fields. */
   @JsonCreator
   static Order ofJson(
       @JsonProperty("id") String id,

@@ -13,8 +13,7 @@ import java.util.List;
 
 /**
  * Fulfils an order: reserves the goods, waits if the order says so, charges the customer, and ships. A declined payment
- * is tried again; if it fails for good, the reservation is released and the order cancelled. Wherever a node dies, the
- * next one goes on from the last checkpoint.
+ * is tried again; if it fails for good, the reservation is released and the order cancelled. If a node fails, another resumes from the last checkpoint.
  */
 @DistributedWorkflow(name = OrderFulfilment.TYPE, searchable = {"customer", "amountCents"})
 public class OrderFulfilment {
@@ -94,7 +93,7 @@ public class OrderFulfilment {
     return shop.shipParcel(Workflow.effect(), order);
   }
 
-  /** Where the order stands, as a query. */
+  /** Returns the order's current status. */
   @Query
   public OrderStatus status() {
     return status;

@@ -2,7 +2,7 @@ package io.raftoral.examples.orders;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 
-/** Where an order stands. */
+/** The status of an order. */
 public enum OrderStatus {
   @JsonProperty("new")
   NEW,
@@ -15,7 +15,7 @@ public enum OrderStatus {
   @JsonProperty("cancelled")
   CANCELLED;
 
-  /** As it is written in files and tables. */
+  /** Returns the name that files and tables use. */
   public String label() {
     return switch (this) {
       case NEW -> "new";

@@ -1,7 +1,4 @@
-/**
- * The order-fulfilment workflow of a small shop: what an order is, how a file of orders is read, what the workflow does,
- * and what has to come out of it.
- */
+/** A small shop's order-fulfilment workflow, with its input, services and expected outcomes. */
 @NullMarked
 package io.raftoral.examples.orders;
 

@@ -24,10 +24,7 @@ import java.util.function.Consumer;
  * #apply} and the client's answer.
  */
 public final class MemoryNode {
-  /**
-   * Waits for the entry at some index; should one of another term be applied there, this client's
-   * is lost.
-   */
+  /** A pending proposal. It is lost if an entry of another term is applied at its index. */
   private record Client(long term, CompletableFuture<Long> answer) {}
 
   final long id;
@@ -58,7 +55,7 @@ public final class MemoryNode {
     this.out = out;
   }
 
-  /** A group of one elects itself, and carries out a command. */
+  /** Runs a single-node group, which elects itself and commits a command. */
   public static void alone(Consumer<String> out) {
     MemoryNode node = new MemoryNode(1, List.of(1L), message -> {}, out);
     out.accept("campaign()");
@@ -83,10 +80,7 @@ public final class MemoryNode {
     return client.answer;
   }
 
-  /**
-   * Does what the core wants done, in this order, until it wants nothing. To be called after every
-   * input.
-   */
+  /** Runs the ready/advance loop until no work is left. Call it after every input. */
   void work() {
     while (raft.hasReady()) {
       Ready ready = raft.ready();

@@ -15,7 +15,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** What a {@link Ready} asks for, a line for each thing to do, in the order in which it has to be done. */
+/** Describes a {@link Ready}, with one line per action in the required order. */
 final class ReadyText {
   private ReadyText() {}
 
@@ -69,7 +69,7 @@ final class ReadyText {
         };
   }
 
-  /** One line for messages that say the same to several nodes. */
+  /** Combines identical messages to several nodes into one line. */
   private static void send(List<Message> messages, List<String> lines) {
     Map<String, String> receivers = new LinkedHashMap<>();
     messages.forEach(message -> receivers.merge(text(message), "n" + message.to(), (a, b) -> a + ", " + b));

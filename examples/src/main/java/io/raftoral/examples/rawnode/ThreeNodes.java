@@ -32,7 +32,7 @@ public final class ThreeNodes {
     out.accept("the client receives: applied at index " + answer.resultNow());
   }
 
-  /** Lets time pass until there is a leader. */
+  /** Ticks the nodes until there is a leader. */
   MemoryNode elect() {
     Optional<MemoryNode> leader;
     do {

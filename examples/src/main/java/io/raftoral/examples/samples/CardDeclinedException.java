@@ -1,6 +1,6 @@
 package io.raftoral.examples.samples;
 
-/** The bank does not want to pay with this card, now. */
+/** The bank has declined the card. A later attempt may succeed. */
 public final class CardDeclinedException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

@@ -64,13 +64,13 @@ public class Checkout {
     return outside.ask(item);
   }
 
-  /** The customer takes another card. */
+  /** Switches to another card. */
   @Signal
   public void useCard(String other) {
     card = other;
   }
 
-  /** Where the order stands, as a query. */
+  /** Returns the order's current status. */
   @Query
   public String status() {
     return status;

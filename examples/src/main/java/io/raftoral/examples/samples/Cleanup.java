@@ -12,7 +12,7 @@ import io.raftoral.workflow.annotation.SideEffect;
 import java.time.Duration;
 import java.time.ZoneOffset;
 
-/** Tidies up every night. Some nights are not long enough for it. */
+/** A nightly cleanup, which may still be running when the next one is due. */
 @DistributedWorkflow(name = "cleanup")
 public class Cleanup {
   private final Outside outside;
@@ -22,7 +22,7 @@ public class Cleanup {
   }
 
   /**
-   * Has it run at two o'clock every night.
+   * Schedules it for 02:00 every night.
    *
    * @param overlap what happens if the last one still runs by then
    * @param hours how long each takes

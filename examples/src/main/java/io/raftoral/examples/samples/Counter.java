@@ -7,7 +7,7 @@ import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import java.time.Duration;
 
-/** Counts up, with a side effect for each step: something to kill nodes under. */
+/** Counts up with one side effect per step. Useful for trying node failures. */
 public final class Counter {
   /** The name under which the workflow is registered. */
   public static final String TYPE = "counter";
@@ -22,10 +22,10 @@ public final class Counter {
    */
   public record Request(int steps, long pauseMs) {}
 
-  /** How far it came. */
+  /** The final count. */
   public record Answer(int count) {}
 
-  /** What a node registers to run it; its effects call {@code ledger}. */
+  /** Returns the workflow type, whose side effects call {@code ledger}. */
   public static WorkflowType<Request, Answer> type(Ledger ledger) {
     return WorkflowType.of(TYPE, 1, Request.class, Answer.class, (workflow, request) -> run(workflow, request, ledger));
   }

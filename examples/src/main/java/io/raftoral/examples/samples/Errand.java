@@ -12,8 +12,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A little of everything that can go wrong when nodes die: effects that may run again, one that must not, checkpoints,
- * timers and signals. The storm runs thousands of them, and holds what they say against the ledger.
+ * Exercises the operations that a node failure can affect: repeatable and at-most-once side
+ * effects, checkpoints, timers and signals. The storm runs thousands of these, and compares their
+ * results with the ledger.
  */
 public final class Errand {
   /** The name under which the workflow is registered. */
@@ -49,7 +50,7 @@ public final class Errand {
     return "step-" + number;
   }
 
-  /** What a node registers to run it; its effects call {@code ledger}. */
+  /** Returns the workflow type, whose side effects call {@code ledger}. */
   public static WorkflowType<Request, Answer> type(Ledger ledger) {
     return WorkflowType.of(TYPE, 1, Request.class, Answer.class, (workflow, request) -> run(workflow, request, ledger));
   }

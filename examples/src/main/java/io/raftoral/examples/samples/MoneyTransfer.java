@@ -12,7 +12,7 @@ public class MoneyTransfer {
   /**
    * What is moved.
    *
-   * @param to an account that begins with "closed" takes nothing
+   * @param to an account that begins with "closed" rejects deposits
    */
   public record Transfer(String from, String to, int cents) {}
 
@@ -28,7 +28,8 @@ public class MoneyTransfer {
   public Receipt run(Transfer transfer) {
     return Workflow.saga(
         saga -> {
-          // Registered first: a withdrawal that was interrupted may have happened. The bank knows, and gives back only what it took.
+          // Registered first, because an interrupted withdrawal may have happened. The bank refunds
+          // only what it withdrew.
           saga.compensateWith(() -> giveBack(transfer));
           return new Receipt(withdraw(transfer), deposit(transfer));
         });

@@ -16,7 +16,7 @@ public class Newsletter {
   public int run(Issue issue) {
     List<ChildWorkflow<Boolean>> letters = new ArrayList<>();
     for (int i = 0; i < issue.subscribers(); i++) {
-      // All of them run at once, on threads of their own; this one goes on at once.
+      // The children run concurrently, and the parent does not wait here.
       letters.add(Workflow.startChild(Letter::run, Workflow.id() + "-" + i, issue.title() + " for subscriber-" + i));
     }
     int arrived = 0;

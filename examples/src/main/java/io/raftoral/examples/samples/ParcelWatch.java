@@ -11,10 +11,9 @@ import java.time.Duration;
 @DistributedWorkflow(name = "parcel-watch")
 public class ParcelWatch {
   /**
-   * What is watched.
-   *
-   * @param trips after how many questions the parcel is there
-   * @param asked how often was asked so far; 0 for a new one
+   * The parcel to track.
+   * @param trips the number of polls until it is delivered
+   * @param asked the number of polls so far; 0 at the start
    */
   public record Watch(String parcel, int trips, int asked) {}
 
@@ -27,7 +26,7 @@ public class ParcelWatch {
     this.outside = outside;
   }
 
-  /** The workflow; returns how often was asked. */
+  /** The workflow; returns the number of polls. */
   public int run(Watch watch) {
     for (int asked = watch.asked() + 1; ; asked++) {
       if (isThere(watch, asked)) {
@@ -35,7 +34,7 @@ public class ParcelWatch {
       }
       Workflow.sleep(PAUSE);
       if (asked % ASKED_IN_A_RUN == 0) {
-        // Goes on with an empty journal, so that it may last for ever.
+        // Continue with an empty journal, so that polling can go on forever.
         return Workflow.continueAsNew(new Watch(watch.parcel(), watch.trips(), asked));
       }
     }

@@ -8,8 +8,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something to buy that a person has to approve: a signal decides, an update changes what is asked for until then, and no
- * decision in time is a refusal. It waits for days without a thread on any node.
+ * A purchase that needs approval. A signal decides it, an update changes the request until then,
+ * and a timeout rejects it. It can wait for days without a thread on any node.
  */
 public final class Purchase {
   /** The name under which the workflow is registered. */
@@ -34,7 +34,7 @@ public final class Purchase {
    */
   public record Answer(boolean approved, int amountCents, @Nullable String by) {}
 
-  /** What a node registers to run it. */
+  /** Returns the workflow type. */
   public static WorkflowType<Request, Answer> type() {
     return WorkflowType.of(TYPE, 1, Request.class, Answer.class, Purchase::run).withSearchable("item", "amountCents");
   }

@@ -12,8 +12,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The program that Raftoral was invented for: a loop around a call that may fail, with its counter and its result as
  * replicated variables. It reads like a single-threaded program on one machine. It runs on all machines of the cluster: the
- * leader makes the calls, the others follow it checkpoint by checkpoint, and the next leader goes on in the very iteration
- * in which the last one died, with {@code retry_count} as it was.
+ * leader makes the calls, the others follow it checkpoint by checkpoint, and the next leader resumes in the same iteration, with {@code retry_count} as it was.
  *
  * <p>(A retry policy of the side effect does the same in one line. This is what it does.)
  */
@@ -35,7 +34,7 @@ public final class RetryLoop {
   }
 
   /**
-   * What to call, and how patient to be.
+   * The API to call, and the retry settings.
    *
    * @param url of the API
    * @param failures how often the fake API fails before it answers
@@ -51,7 +50,7 @@ public final class RetryLoop {
    */
   public record Answer(@Nullable String result, int retryCount) {}
 
-  /** What a node registers to run it; its effect calls {@code api}. */
+  /** Returns the workflow type, whose side effect calls {@code api}. */
   public static WorkflowType<Request, Answer> type(Api api) {
     return WorkflowType.of(TYPE, 1, Request.class, Answer.class, (workflow, request) -> run(workflow, request, api));
   }

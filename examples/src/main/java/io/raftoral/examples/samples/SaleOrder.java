@@ -5,15 +5,16 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
 
 /**
- * An order of a flash sale. The payment service takes only so many at a time, from all of the shop's nodes together; the queue {@value
- * #PAYMENTS} sees to it. Started into a queue that lets one run for each key, a customer's orders are paid in the order in which they came.
+ * An order in a flash sale. The queue {@value #PAYMENTS} limits concurrent payments across the
+ * cluster. If orders are started in a queue that allows one run per key, each customer's orders are
+ * paid in sequence.
  */
 @DistributedWorkflow(name = SaleOrder.TYPE)
 public class SaleOrder {
   /** The name under which the workflow is registered. */
   public static final String TYPE = "sale-order";
 
-  /** The queue in which payments wait for their turn. */
+  /** The queue that limits payments. */
   public static final String PAYMENTS = "payments";
 
   private final Outside outside;

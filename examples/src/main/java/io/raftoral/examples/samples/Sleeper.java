@@ -5,7 +5,7 @@ import io.raftoral.workflow.WorkflowType;
 import java.time.Duration;
 import java.time.Instant;
 
-/** Sleeps, and tells how long it slept: longer than it wanted to, if no node was there to wake it. */
+/** Sleeps and returns the actual duration, which is longer if the cluster was down. */
 public final class Sleeper {
   /** The name under which the workflow is registered. */
   public static final String TYPE = "sleeper";
@@ -18,7 +18,7 @@ public final class Sleeper {
   /** How long it slept, by the clocks of the nodes that were active before and after. */
   public record Answer(long sleptMillis) {}
 
-  /** What a node registers to run it. */
+  /** Returns the workflow type. */
   public static WorkflowType<Request, Answer> type() {
     return WorkflowType.of(TYPE, 1, Request.class, Answer.class, Sleeper::run);
   }

@@ -35,7 +35,7 @@ public class Subscription {
     this.outside = outside;
   }
 
-  /** The workflow; returns how often was charged. */
+  /** The workflow; returns the number of charges. */
   public int run(Plan plan) {
     customer = plan.customer();
     cents = plan.cents();

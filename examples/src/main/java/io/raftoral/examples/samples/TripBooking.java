@@ -8,13 +8,12 @@ import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.util.List;
 
-/** Books hotel, flight and car, or none of them: what was booked is cancelled, last first, if one cannot be had. */
+/** Books hotel, flight and car, or none of them: what was booked is cancelled, last first, if one is unavailable. */
 @DistributedWorkflow(name = "trip-booking")
 public class TripBooking {
   /**
-   * Where to.
-   *
-   * @param soldOut what cannot be had: "hotel", "flight", "car", or anything else for nothing
+   * The trip to book.
+   * @param soldOut the unavailable part: "hotel", "flight" or "car"; anything else for none
    */
   public record Trip(String city, String soldOut) {}
 

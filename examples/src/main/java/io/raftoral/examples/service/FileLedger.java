@@ -10,16 +10,16 @@ import org.slf4j.LoggerFactory;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Appends every call to a file, as one line of JSON. A line is written in one piece and is there when {@link #record}
- * returns, whatever becomes of the process; it is not synced, so a power cut may lose the newest. The file is created
- * with the first call.
+ * Appends each call to a file as one line of JSON. A line is written atomically, and survives a
+ * process crash once {@link #record} returns. It is not synced, so a power failure may lose it. The
+ * first call creates the file.
  */
 public final class FileLedger implements Ledger {
   private static final Logger LOG = LoggerFactory.getLogger(FileLedger.class);
 
   private final Path path;
 
-  /** No channel: that is closed for everybody when one effect is interrupted while it writes. */
+  /** Not a channel, which an interrupt of one writer would close for all. */
   private @Nullable FileOutputStream file;
 
   private boolean closed;

@@ -12,16 +12,15 @@ import org.slf4j.LoggerFactory;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Posts every call, as JSON, to an external server. Any answer of the 2xx kind means that the call
- * was written down. A server that is unreachable, overloaded or broken is asked again for a while,
- * with the same idempotency key; one that answers otherwise has refused. The key is in the body
- * alone: it may hold characters that a header cannot. The header {@value #CALL_HEADER} is another
- * for every call, and tells a call that is posted again from one that was made twice.
+ * Posts each call as JSON to an external server, where any 2xx status means that it was recorded.
+ * If the server is unreachable, overloaded or failing, the request is retried for a while; other
+ * responses are rejections. The idempotency key is in the body, because it may contain characters
+ * that headers cannot. The header {@value #CALL_HEADER} is unique per execution.
  */
 public final class HttpLedger implements Ledger {
   private static final Logger LOG = LoggerFactory.getLogger(HttpLedger.class);
 
-  /** Tells an execution from one that was posted again. */
+  /** Distinguishes a repeated execution from a retried HTTP request. */
   static final String CALL_HEADER = "Raftoral-Call";
 
   private static final int MAX_TRIES = 40;
@@ -36,9 +35,8 @@ public final class HttpLedger implements Ledger {
           .build();
 
   /**
-   * A ledger behind an address.
-   *
-   * @throws IllegalArgumentException if it is no {@code http} or {@code https} address
+   * Creates a ledger that posts to a URL.
+   * @throws IllegalArgumentException if it is not an {@code http} or {@code https} URL
    */
   public HttpLedger(String url) {
     URI parsed = URI.create(url);
@@ -89,7 +87,7 @@ public final class HttpLedger implements Ledger {
     client.shutdownNow();
   }
 
-  /** The server understood the call and does not want it. */
+  /** The server has rejected the call. */
   static final class LedgerRefusedException extends IOException {
     private static final long serialVersionUID = 1L;
 

@@ -2,13 +2,12 @@ package io.raftoral.examples.service;
 
 import java.io.IOException;
 
-/** Where executions of side effects are written down. Safe for use by several threads. */
+/** Records the executions of side effects. Thread-safe. */
 public interface Ledger extends AutoCloseable {
   /**
-   * Writes a call down, before what it asks for is done.
-   *
-   * @throws IOException if that was not possible; the effect then fails
-   * @throws InterruptedException if the effect is not wanted any more
+   * Records a call before it is executed.
+   * @throws IOException if recording fails, which fails the side effect
+   * @throws InterruptedException if the side effect is interrupted
    */
   void record(ServiceCall call) throws IOException, InterruptedException;
 

@@ -14,8 +14,8 @@ import java.util.concurrent.Executors;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The other end of {@link HttpLedger}: a ledger that outlives all nodes, because it is no part of them. A call that is
- * posted again, because its answer was lost, is written down once.
+ * The server for {@link HttpLedger}, which runs outside the nodes and survives their failures. It
+ * deduplicates retried requests.
  */
 public final class LedgerServer implements AutoCloseable {
   private static final int BACKLOG = 1_000;

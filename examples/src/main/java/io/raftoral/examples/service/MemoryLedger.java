@@ -11,11 +11,10 @@ public final class MemoryLedger implements Ledger {
   private final Set<String> keys = new HashSet<>();
 
   /**
-   * A call.
-   *
-   * @param nanoTime when it came, by {@link System#nanoTime}
-   * @param effective whether it was the first with its idempotency key. Another is answered as the first one was, and
-   *     nothing more is done: that is how a payment service treats a request that it has seen.
+   * A recorded call.
+   * @param nanoTime its arrival, by {@link System#nanoTime}
+   * @param effective whether it was the first with its idempotency key; like a payment service, the
+   * ledger treats later ones as duplicates
    */
   public record Entry(ServiceCall call, long nanoTime, boolean effective) {}
 

@@ -8,21 +8,18 @@ import java.util.Locale;
 import java.util.concurrent.CancellationException;
 
 /**
- * The world outside of the annotated samples: whatever is asked for is written to the ledger, and
- * answered with a number. To be called in side effects only.
+ * A fake external service for the annotated samples. It records each request in the ledger and
+ * returns a reference number. Call it only from side effects.
  */
 public final class Outside {
   private final Ledger ledger;
 
-  /** A world that writes down what it is asked. */
+  /** Creates a service that records its calls in {@code ledger}. */
   public Outside(Ledger ledger) {
     this.ledger = ledger;
   }
 
-  /**
-   * Does something, and returns its reference. The same operation gets the same one, however often
-   * it is tried.
-   */
+  /** Performs an operation and returns its reference, which is the same for all attempts. */
   public String ask(String what) {
     EffectContext call = Workflow.effect();
     try {

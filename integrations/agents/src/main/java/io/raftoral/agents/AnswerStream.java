@@ -29,23 +29,20 @@ import tools.jackson.databind.json.JsonMapper;
 public final class AnswerStream {
   private static final JsonMapper JSON = JsonMapper.shared();
 
-  /**
-   * How long to wait before a run is looked at again; a node sends what a model says about as
-   * often.
-   */
+  /** The polling interval, which is about how often a node replicates streamed text. */
   private static final Duration PAUSE = Duration.ofMillis(100);
 
   private final RaftoralClient client;
   private final String id;
   private final Deque<AnswerPart> parts = new ArrayDeque<>();
 
-  /** The number of the run that is followed: another one of the same id may take its place. */
+  /** The run being followed, which a later run with the same ID may replace. */
   private long run;
 
-  /** The position of its last answer that was told. */
+  /** The journal position of the last response emitted. */
   private long told;
 
-  /** Which call is heard, empty if none is. */
+  /** The ID of the call being streamed; empty if there is none. */
   private String call = "";
 
   private final StringBuilder heard = new StringBuilder();
@@ -138,7 +135,7 @@ public final class AnswerStream {
       if (each.position() > told
           && each.kind().equals("effect")
           && each.name().equals(ModelCalls.EFFECT)) {
-        // A failure is no JSON: another attempt follows, or the run's code hears of it.
+        // Skip failures, which are not JSON. They are retried or thrown to the workflow.
         if (each.value().startsWith("{")) {
           JsonNode answer = read(each.value());
           answered(answer == null ? whole(of.summary().run(), each.position()) : answer);
@@ -151,8 +148,8 @@ public final class AnswerStream {
   }
 
   /**
-   * More of an answer that is under way. Of one whose beginning was missed, the rest is told when
-   * it is recorded.
+   * Emits more of a streaming response. After a gap, the rest is emitted when the response is
+   * recorded.
    */
   private void hear(String now, int from, String text) {
     begin(now);
@@ -200,7 +197,7 @@ public final class AnswerStream {
     call = "";
   }
 
-  /** An answer that is too long for a description. */
+  /** Fetches a response that is too long for a run description. */
   private @Nullable JsonNode whole(long of, long position) {
     try (Stream<HistoryEntry> journal = client.history(id, of)) {
       return journal

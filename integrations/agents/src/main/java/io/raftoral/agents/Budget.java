@@ -29,7 +29,7 @@ public record Budget(long calls, long tokens, @Nullable BigDecimal cost) {
     }
   }
 
-  /** What there is no more of, in words; null if all is left. */
+  /** Describes the exhausted limit, or returns null if there is none. */
   @Nullable String usedUp(Spent spent) {
     if (calls > 0 && spent.calls() >= calls) {
       return spent.calls() + " of " + calls + " calls";

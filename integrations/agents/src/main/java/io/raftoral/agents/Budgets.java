@@ -21,10 +21,9 @@ public record Budgets(Prices prices, Budget run, @Nullable TenantBudget tenant) 
   private static final String WITHOUT_USAGE = "model calls without token usage";
 
   /**
-   * Called on the node that is to ask a model.
-   *
-   * @param effect that asks it
-   * @throws BudgetExceededException if it may not
+   * Checks the budgets on the node that is about to call a model.
+   * @param effect the calling side effect
+   * @throws BudgetExceededException if a budget is exhausted
    */
   void check(EffectContext effect) {
     Map<String, Long> counts = effect.counts().sums();
@@ -94,7 +93,7 @@ public record Budgets(Prices prices, Budget run, @Nullable TenantBudget tenant) 
     }
   }
 
-  /** The answer with its price, which the run and its tenant are told of. */
+  /** Prices a response, and charges it to the run and its tenant. */
   ModelAnswer paid(EffectContext effect, ModelAnswer answer) {
     ModelAnswer priced = answer.at(prices.of(answer));
     Spent.of(priced).countIn(effect.counts());

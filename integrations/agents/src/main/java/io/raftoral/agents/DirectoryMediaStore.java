@@ -11,7 +11,10 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.regex.Pattern;
 
-/** One file for each name. It is written under another name first, so nobody reads a part of it. */
+/**
+ * Stores one file per object. Files are written under a temporary name, so readers never see a
+ * partial one.
+ */
 record DirectoryMediaStore(Path directory) implements MediaStore {
   private static final Pattern NAME = Pattern.compile("[0-9a-f]{64}");
 
@@ -58,8 +61,8 @@ record DirectoryMediaStore(Path directory) implements MediaStore {
   }
 
   /**
-   * A missing directory is most likely a missing mount: one that this node made in its place could
-   * be read by no other.
+   * Fails if the directory is missing. That usually means a missing mount, and other nodes could
+   * not read a local replacement.
    */
   private void checkDirectory() throws IOException {
     if (!Files.isDirectory(directory)) {

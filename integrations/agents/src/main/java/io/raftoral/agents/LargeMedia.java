@@ -52,19 +52,15 @@ public final class LargeMedia {
   /** The maximum size of one media object, 64 MiB. An object is held in memory in full. */
   public static final int MAX_BYTES = 64 << 20;
 
-  /** Texts of more characters are large, and bytes whose Base64 has more. */
+  /** Strings, and the Base64 of binary data, count as large above this length. */
   static final int LARGE_CHARS = 64 << 10;
 
   /**
-   * Texts of no more characters stay in the journal even if their outcome does not fit: a reference
-   * would save little.
+   * Strings up to this length always stay in the journal, because a reference would save little.
    */
   private static final int SMALL_CHARS = 512;
 
-  /**
-   * An answer that was paid for is lost if the store does not take it, so that is asked more than
-   * once.
-   */
+  /** The number of write attempts. A failed write would lose a response that has been paid for. */
   private static final int PUTS = 3;
 
   private static final Duration PUT_PAUSE = Duration.ofMillis(200);
@@ -80,8 +76,8 @@ public final class LargeMedia {
   private final @Nullable MediaStore store;
 
   /**
-   * Only side effects look at it, and their outcomes are recorded: so replicas decide alike even
-   * while their limits differ.
+   * Read only by side effects, whose outcomes are recorded, so nodes with different limits cannot
+   * diverge.
    */
   private final int fittingBytes;
 
@@ -94,7 +90,9 @@ public final class LargeMedia {
     T change(T value, UnaryOperator<String> change);
   }
 
-  /** Marks what a store has thrown, whose HTTP status is not the provider's. */
+  /**
+   * Wraps a store's exception, so that its HTTP status is not attributed to the model provider.
+   */
   static final class StoreFailedException extends UncheckedIOException {
     private static final long serialVersionUID = 1L;
 
@@ -235,10 +233,10 @@ public final class LargeMedia {
   // keeping
 
   /**
-   * The outcome of a side effect as its journal is to have it. Large media go by reference; texts
-   * only if they would not fit, the longest first, since workflow code may want to read them.
-   *
-   * @param what says in errors whose outcome it is
+   * Shrinks a side effect's outcome to fit the journal. Large media is always replaced by
+   * references. Strings are replaced only if necessary, longest first, because workflow code may
+   * read them.
+   * @param what names the outcome in errors
    */
   <T> T fitted(String what, T said, Places<T> places) throws InterruptedException {
     T outcome = places.change(said, LargeMedia::escaped);
@@ -281,8 +279,8 @@ public final class LargeMedia {
   }
 
   /**
-   * A value of workflow code with references in place of all that is large. Whether there is a side
-   * effect depends on the value alone, so nodes may get a store while runs are open.
+   * Replaces the large content of a workflow value with references. Only the value determines
+   * whether a side effect is recorded, so a store can be added while runs are open.
    */
   <T> T kept(T value, Places<T> places, RetryPolicy retry, Duration timeout) {
     List<String> large = new ArrayList<>();
@@ -311,8 +309,8 @@ public final class LargeMedia {
           .withTimeout(timeout)
           .call();
     } catch (SideEffectFailedException failed) {
-      // No attempt has said whether they fit, and workflow code must not look at its node's limit.
-      // The next run's input is checked anyway.
+      // The size is unknown, and workflow code must not read its node's limit. The next run's input
+      // is checked anyway.
       if (failed.is(TimeoutException.class)) {
         return false;
       }
@@ -383,7 +381,7 @@ public final class LargeMedia {
     return store;
   }
 
-  /** What a store is given: Base64 is decoded, so that an image there is one. */
+  /** The bytes to store. Base64 is decoded, so that a stored image is a valid image file. */
   private static final class Content {
     private final String kind;
     private final byte[] bytes;
@@ -405,7 +403,7 @@ public final class LargeMedia {
     }
   }
 
-  /** The bytes of which this very text is the Base64; null if there are none. */
+  /** Decodes a string that is canonical Base64, or returns null. */
   private static byte @Nullable [] decoded(String text) {
     try {
       byte[] bytes = Base64.getDecoder().decode(text);

@@ -39,14 +39,14 @@ import org.slf4j.LoggerFactory;
  * that contains a model with retries is rejected. Design decision 0035 discusses the alternatives.
  */
 public final class LibraryRetries {
-  /** What LangChain4j's providers call their setting. */
+  /** The field names of the retry count in LangChain4j's providers. */
   private static final Set<String> COUNTS = Set.of("maxRetries", "maximumRetries");
 
   /** The clients that OpenAI and Anthropic publish. */
   private static final List<String> CLIENTS =
       List.of("com.openai.client.", "com.anthropic.client.");
 
-  /** How deep models are looked for within others. */
+  /** The maximum depth of the search for nested models. */
   private static final int MAX_DEPTH = 8;
 
   private static final Logger LOG = LoggerFactory.getLogger(LibraryRetries.class);
@@ -175,7 +175,7 @@ public final class LibraryRetries {
     }
   }
 
-  /** Looks for retries in what may be a model, or hold some. */
+  /** Checks a model, or an object that contains models, for built-in retries. */
   private void check(Object outer, @Nullable Object value, Duration timeout, int depth)
       throws ReflectiveOperationException {
     if (value == null || depth > MAX_DEPTH) {
@@ -253,7 +253,7 @@ public final class LibraryRetries {
     return type;
   }
 
-  /** The fields that make a model repeat requests, with values that do not. */
+  /** Returns a model's retry fields, with values that disable retries. */
   private Map<Field, Object> changes(Object model) throws ReflectiveOperationException {
     Map<Field, Object> changes = new LinkedHashMap<>();
     for (Field field : fields(model.getClass())) {
@@ -298,7 +298,7 @@ public final class LibraryRetries {
     return changes;
   }
 
-  /** These clients can make views of themselves with other options. */
+  /** Creates a view of a vendor's client with other options. */
   private static Object client(Class<?> type, Object client) throws ReflectiveOperationException {
     List<Object> builders = new ArrayList<>();
     Method withOptions = type.getMethod("withOptions", Consumer.class);

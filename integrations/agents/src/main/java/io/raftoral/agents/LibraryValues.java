@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 public final class LibraryValues {
   private static final String MARK = "$";
 
-  /** Deeper than any provider nests; an object that holds itself has no end. */
+  /** Stops at cyclic objects. No provider nests this deeply. */
   private static final int MAX_DEPTH = 16;
 
   private static final int MAX_REFERENCE_BYTES = 128;
@@ -54,7 +54,7 @@ public final class LibraryValues {
     this.loader = loader;
   }
 
-  /** An object of no plain kind, which can only be described. */
+  /** Thrown for an unsupported object, which is then recorded as its string form. */
   private static final class NoValueException extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -185,7 +185,10 @@ public final class LibraryValues {
     return marked("map", entries);
   }
 
-  /** With all its components, or not at all: it could not be made of their texts. */
+  /**
+   * Converts a record only if all components are supported, because it cannot be rebuilt from their
+   * string forms.
+   */
   private Map<String, @Nullable Object> record(Record value, int depth) throws NoValueException {
     Map<String, @Nullable Object> components = components(value);
     for (Map.Entry<String, @Nullable Object> each : components.entrySet()) {

@@ -5,9 +5,9 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * What a model has said of an answer that is under way, for those who {@linkplain AnswerStream follow} it on any node. Reported as the
- * progress of the side effect: replicated some times a second, and gone when the whole answer is recorded. Reports have the end of a long
- * answer alone, so that they stay short.
+ * Publishes a streaming response for {@link AnswerStream}, as the side effect's progress. Progress
+ * is replicated several times per second, and discarded when the response is recorded. Each report
+ * holds only the tail of a long response.
  */
 final class LiveAnswer implements Consumer<String> {
   /** In JSON a character has up to three bytes, and descriptions show 4 KiB of a report. */
@@ -15,7 +15,7 @@ final class LiveAnswer implements Consumer<String> {
 
   private final EffectProgress progress;
 
-  /** A call that is made again, by whichever node, is another one. */
+  /** Unique per execution, so that readers detect a repeated call. */
   private final String call = UUID.randomUUID().toString();
 
   // Guarded by this.
@@ -23,10 +23,9 @@ final class LiveAnswer implements Consumer<String> {
   private long from;
 
   /**
-   * A report.
-   *
-   * @param call which call of the model it is
-   * @param from how many characters came before
+   * A progress report.
+   * @param call the ID of the model call
+   * @param from the offset of {@code text} in the response
    */
   record Part(String call, long from, String text) {}
 
@@ -46,7 +45,7 @@ final class LiveAnswer implements Consumer<String> {
       end.delete(0, gone);
       from += gone;
     }
-    // The other half of an emoji may still be to come.
+    // Hold back an incomplete surrogate pair.
     int whole = end.length() - (Character.isHighSurrogate(end.charAt(end.length() - 1)) ? 1 : 0);
     progress.report(new Part(call, from, end.substring(0, whole)));
   }

@@ -13,7 +13,8 @@ public final class MediaException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   /**
-   * How the engine tells an outcome that is too large from the same exception in an effect's body.
+   * The message fragment that distinguishes an oversized outcome from the same exception thrown by
+   * the body.
    */
   private static final String NOT_KEPT = "the effect was carried out";
 

@@ -41,14 +41,14 @@ public record ModelAnswer(
     return model.isEmpty() ? "(unnamed)" : model;
   }
 
-  /** The same answer at a price. */
+  /** Returns a copy with the given cost. */
   ModelAnswer at(@Nullable Cost changed) {
     return new ModelAnswer(model, id, tokens, messages, metadata, changed);
   }
 
   /**
-   * See {@link LargeMedia.Places}. Its own metadata goes into no request, but may have a medium
-   * once more.
+   * See {@link LargeMedia.Places}. The response metadata is never sent again, but may contain a
+   * copy of the media.
    */
   ModelAnswer change(UnaryOperator<String> change) {
     return new ModelAnswer(

@@ -50,7 +50,7 @@ public record ModelCalls(
 
   private static final Logger LOG = LoggerFactory.getLogger(ModelCalls.class);
 
-  /** Set while a model is asked whose answer the caller counts. */
+  /** Set during a model call whose usage the caller counts. */
   private static final ThreadLocal<Boolean> COUNTED = new ThreadLocal<>();
 
   /**

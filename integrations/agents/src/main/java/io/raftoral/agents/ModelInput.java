@@ -18,12 +18,10 @@ import tools.jackson.databind.json.JsonMapper;
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record ModelInput(String role, String text, @Nullable String tool, @Nullable String id) {
-  /**
-   * A journal keeps 4 KiB of an effect's input, and the beginning of a longer one would be no JSON.
-   */
+  /** The journal truncates a side effect's input at 4 KiB, which would leave invalid JSON. */
   static final int MAX_BYTES = 4_000;
 
-  /** The most messages that are kept; of more these are the newest. */
+  /** Only this many of the newest messages are recorded. */
   static final int MAX_MESSAGES = 20;
 
   private static final JsonMapper JSON = JsonMapper.shared();
@@ -38,7 +36,7 @@ public record ModelInput(String role, String text, @Nullable String tool, @Nulla
     return new ModelInput("tool", result, tool, id);
   }
 
-  /** The same messages, of which the longest are cut until a journal keeps them all. */
+  /** Truncates the longest messages until all fit into the journal. */
   static List<ModelInput> brief(List<ModelInput> news) {
     List<ModelInput> newest = news.subList(Math.max(0, news.size() - MAX_MESSAGES), news.size());
     ToIntFunction<List<ModelInput>> bytes = messages -> JSON.writeValueAsBytes(messages).length;

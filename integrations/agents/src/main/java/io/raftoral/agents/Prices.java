@@ -97,7 +97,7 @@ public record Prices(String currency, Map<String, Price> models) {
         .orElse(null);
   }
 
-  /** With as many digits as it needs, and none of them in an exponent. */
+  /** Removes trailing zeros, without switching to exponent notation. */
   static BigDecimal amount(BigDecimal exact) {
     BigDecimal amount = exact.stripTrailingZeros();
     return amount.scale() < 0 ? amount.setScale(0) : amount;

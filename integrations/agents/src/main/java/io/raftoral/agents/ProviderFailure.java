@@ -13,26 +13,25 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a provider's exception says: HTTP's status, and when to ask again. Each provider's library has exceptions of its own, with no common
- * class, but nearly all have a method for the status, and most one for the headers; so these are looked for by their names.
- *
- * @param status 0 if there was no answer, or it does not say
- * @param delay null if it does not say
+ * The HTTP status and retry delay of a provider's exception. Provider libraries share no exception
+ * class, so the accessors for the status and headers are found by name.
+ * @param status 0 if there was no response or the status is unknown
+ * @param delay null if the provider requested none
  */
 record ProviderFailure(int status, @Nullable Duration delay) {
-  /** Longer than any provider keeps somebody waiting: what is more is a mistake. */
+  /** A longer requested delay is assumed to be a mistake. */
   static final Duration MAX_DELAY = Duration.ofDays(1);
 
-  /** Refusals that pass: request timeout, conflict, too early, too many requests. */
+  /** Retryable client errors: request timeout, conflict, too early, too many requests. */
   private static final Set<Integer> PASSING = Set.of(408, 409, 425, 429);
 
   private static final int MAX_CAUSES = 16;
 
-  /** What some say in their texts alone: "Please try again in 1m2.5s", {@code "retryDelay": "34s"}. */
+  /** Matches a delay that appears only in the message: "Please try again in 1m2.5s", {@code "retryDelay": "34s"}. */
   private static final Pattern IN_TEXT =
       Pattern.compile("(?i)(?:try again in|retryDelay\"?\\s*[:=])\\s*\"?(?:(\\d+)h)?(?:(\\d+)m(?!s))?(?:(\\d+(?:\\.\\d+)?)(ms|s))?");
 
-  /** Spring AI's own clients, such as that for Ollama, have the status in their texts alone: "HTTP 404 - no such model". */
+  /** Spring AI's own clients, such as that for Ollama, have the status only in the message: "HTTP 404 - no such model". */
   private static final Pattern STATUS_IN_TEXT = Pattern.compile("(?:HTTP )?([45]\\d\\d) - ");
 
   /** Looks through an exception and its causes, but not into those of a media store. */
@@ -49,7 +48,7 @@ record ProviderFailure(int status, @Nullable Duration delay) {
     return new ProviderFailure(status, inHeaders == null ? inText : inHeaders);
   }
 
-  /** The exception that says to the engine whether and when there is another attempt. */
+  /** Returns the exception that tells the engine whether and when to retry. */
   Exception told(Exception thrown) {
     if (status >= 400 && status < 500 && !PASSING.contains(status)) {
       return new ModelRefusedException(status, thrown);
@@ -92,7 +91,7 @@ record ProviderFailure(int status, @Nullable Duration delay) {
     return null;
   }
 
-  /** Seconds or a date, as RFC 9110 (section 10.2.3) has it. */
+  /** Parses seconds or a date (RFC 9110, section 10.2.3). */
   static @Nullable Duration parsed(@Nullable String text, boolean isMs) {
     if (text == null) {
       return null;
@@ -122,7 +121,7 @@ record ProviderFailure(int status, @Nullable Duration delay) {
     return delay.isZero() ? null : delay;
   }
 
-  /** What a public method returns; null if there is none. */
+  /** Calls a public method by name, or returns null if there is none. */
   private static @Nullable Object call(Object on, String name, Object... arguments) {
     for (Method method : on.getClass().getMethods()) {
       if (method.getName().equals(name)

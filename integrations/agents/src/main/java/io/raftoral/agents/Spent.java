@@ -19,13 +19,13 @@ public record Spent(long calls, long tokens, BigDecimal cost, String unpriced) {
   /** Zero usage and cost. */
   public static final Spent NOTHING = new Spent(0, 0, BigDecimal.ZERO, "");
 
-  // What runs count.
+  // The names of the run's counters.
   private static final String CALLS = "model calls";
   private static final String TOKENS = "model tokens";
   private static final String COST = "model cost in billionths";
   private static final String UNPRICED = "model without price: ";
 
-  /** A run's counts have short names. */
+  /** Keeps counter names within their length limit. */
   private static final int MAX_NAME_CHARS = 100;
 
   static Spent of(ModelAnswer answer) {
@@ -36,7 +36,7 @@ public record Spent(long calls, long tokens, BigDecimal cost, String unpriced) {
         answer.cost() == null ? answer.displayName() : "");
   }
 
-  /** What a run has counted. */
+  /** Reads the usage from a run's counters. */
   static Spent of(Map<String, Long> counts) {
     return new Spent(
         counts.getOrDefault(CALLS, 0L),
@@ -49,14 +49,14 @@ public record Spent(long calls, long tokens, BigDecimal cost, String unpriced) {
             .orElse(""));
   }
 
-  /** Adds it to what a run has counted. */
+  /** Adds this usage to a run's counters. */
   void countIn(EffectCounts counts) {
     counts.add(CALLS, calls);
     counts.add(TOKENS, tokens);
     if (cost.signum() > 0) {
       counts.add(COST, cost.movePointRight(Prices.DIGITS).longValue());
     }
-    // One name says it, and there may be many.
+    // Record only the first unpriced model, to bound the number of counters.
     if (!unpriced.isEmpty() && of(counts.sums()).unpriced().isEmpty()) {
       counts.add(UNPRICED + Texts.start(unpriced, MAX_NAME_CHARS), 1);
     }

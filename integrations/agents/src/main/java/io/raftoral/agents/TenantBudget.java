@@ -58,10 +58,10 @@ public record TenantBudget(
   private static final String SPENT = "spent";
   private static final String ADD = "add";
 
-  /** How many calls a run adds up: each makes its journal longer. */
+  /** The number of calls per run before continue-as-new, which bounds the journal. */
   private static final long MAX_CALLS = 5_000;
 
-  /** Nodes whose clocks are behind may still tell what belongs to the period. */
+  /** Allows late reports from nodes whose clocks are behind. */
   private static final Duration GRACE = Duration.ofHours(1);
 
   private static final Logger LOG = LoggerFactory.getLogger(TenantBudget.class);
@@ -90,7 +90,7 @@ public record TenantBudget(
     }
   }
 
-  /** Whose the run is; null if nobody's. */
+  /** Returns the run's tenant, or null. */
   @Nullable String name(EffectContext effect) {
     return effect.headers().get(header);
   }
@@ -114,7 +114,10 @@ public record TenantBudget(
     }
   }
 
-  /** The answer that was paid is worth more than the sum, so it is kept whatever happens here. */
+  /**
+   * Adds usage on a best-effort basis: a failure here must not lose a response that has been paid
+   * for.
+   */
   void add(String tenant, Spent more) {
     LocalDate today = today();
     String id = account(tenant, today);

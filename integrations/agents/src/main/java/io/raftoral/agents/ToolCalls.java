@@ -60,7 +60,10 @@ public record ToolCalls(Set<String> repeatable) {
     }
   }
 
-  /** Libraries wrap what a tool throws; what is for a person is recorded under its own name. */
+  /**
+   * Unwraps exceptions that need an operator from the library's wrapper, so that their own types
+   * are recorded.
+   */
   private static Object unwrapped(Callable<Object> call) throws Exception {
     try {
       return call.call();

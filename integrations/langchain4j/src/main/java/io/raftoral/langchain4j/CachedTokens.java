@@ -7,13 +7,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How many tokens of a request a provider has taken from its cache, or put into it. Each provider's module has its own class for that, with
- * no common one, so the methods are looked for by their names.
- *
- * @param isApart whether the tokens of the request are counted without these
+ * The tokens that were read from or written to a provider's prompt cache. Provider modules share no
+ * class for this, so the accessors are found by name.
+ * @param isApart whether the input token count excludes them
  */
 record CachedTokens(long read, long written, boolean isApart) {
-  /** As Anthropic and Bedrock have it. */
+  /** The accessor of Anthropic and Bedrock. */
   private static final List<String> READ = List.of("cacheReadInputTokens");
 
   private static final List<String> WRITTEN = List.of("cacheCreationInputTokens", "cacheWriteInputTokens");
@@ -37,7 +36,7 @@ record CachedTokens(long read, long written, boolean isApart) {
     return names.stream().map(name -> call(on, name)).filter(Number.class::isInstance).findFirst().map(found -> ((Number) found).longValue()).orElse(0L);
   }
 
-  /** What a public method returns; null if there is none. */
+  /** Calls a public method by name, or returns null if there is none. */
   private static @Nullable Object call(Object on, String name) {
     try {
       Method method = on.getClass().getMethod(name);

@@ -21,9 +21,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A model of other beans: within a side effect its calls count for the run, and everywhere else it
- * is the plain one. A proxy, since the library's interfaces have a dozen ways to ask, and get more
- * with each release.
+ * Wraps a model so that its calls inside a side effect count towards the run's budgets. Other calls
+ * are passed through. It is a dynamic proxy, because the library's interfaces keep gaining methods.
  */
 final class CountedModel implements InvocationHandler {
   private static final Set<String> ASKING = Set.of("chat", "doChat", "chatAsync", "doChatAsync");
@@ -40,7 +39,7 @@ final class CountedModel implements InvocationHandler {
     return proxy(kind, new CountedModel(plain(kind, model), calls));
   }
 
-  /** The model that is counted, or the same one. */
+  /** Unwraps a counted model, and returns any other unchanged. */
   static <M> M plain(Class<M> kind, M model) {
     return Proxy.isProxyClass(model.getClass())
             && Proxy.getInvocationHandler(model) instanceof CountedModel counted
@@ -72,7 +71,7 @@ final class CountedModel implements InvocationHandler {
       return call(plain, method, arguments);
     }
     if (!(arguments[0] instanceof ChatRequest)) {
-      // The short forms make a request and come back here; their own results have no tokens.
+      // Convenience methods return no usage, but call back into this proxy with a full request.
       return InvocationHandler.invokeDefault(proxy, method, arguments);
     }
     return counted(method, arguments.clone(), calls.askIn(Workflow.effect()));
@@ -113,13 +112,13 @@ final class CountedModel implements InvocationHandler {
         .modelName();
   }
 
-  @SuppressWarnings("unchecked") // it takes what the other one takes
+  @SuppressWarnings("unchecked") // the wrapper has the same element type
   private static Flow.Subscriber<Object> overheard(
       Flow.Subscriber<Object> subscriber, Consumer<@Nullable Object> answered) {
     return overheard(Flow.Subscriber.class, subscriber, answered);
   }
 
-  /** A listener that passes on all that it is told. */
+  /** Wraps a listener to observe its events. */
   private static <T> T overheard(Class<T> kind, T listener, Consumer<@Nullable Object> answered) {
     return proxy(
         kind,

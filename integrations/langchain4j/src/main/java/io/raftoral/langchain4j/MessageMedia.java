@@ -20,13 +20,13 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Where messages have media and other things that may be large. */
+/** Locates media and other potentially large content in messages. */
 final class MessageMedia {
   private static final JsonMapper JSON = JsonMapper.shared();
 
   private MessageMedia() {}
 
-  /** See {@link LargeMedia.Places}. What people have written is left alone: it is no reference, whatever it says. */
+  /** See {@link LargeMedia.Places}. User-written text is never treated as a reference. */
   static List<ChatMessage> change(List<ChatMessage> messages, UnaryOperator<String> change) {
     return messages.stream().map(each -> changeOne(each, change)).toList();
   }
@@ -57,7 +57,7 @@ final class MessageMedia {
     return after.equals(before) ? message : message(after);
   }
 
-  /** In lists and maps, as the library writes it. */
+  /** Converts a message to lists and maps, in the library's JSON format. */
   static Object plain(ChatMessage message) {
     return JSON.readValue(ChatMessageSerializer.messageToJson(message), Object.class);
   }
@@ -67,7 +67,7 @@ final class MessageMedia {
     return ChatMessageDeserializer.messageFromJson(JSON.writeValueAsString(plain));
   }
 
-  /** The attributes of an answer with maps in place of its images, which are no records. */
+  /** Replaces the images in a response's attributes with maps, because they are not records. */
   static Map<String, Object> withPlainImages(Map<String, Object> attributes) {
     return changeImages(attributes, each -> each instanceof Image image ? parts(image) : each);
   }

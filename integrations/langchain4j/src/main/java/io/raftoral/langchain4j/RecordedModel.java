@@ -35,7 +35,10 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** A model whose answers are recorded. Listeners of the plain one are told once, on the node that asks. */
+/**
+ * A model whose responses are recorded. The original model's listeners are called once, on the node
+ * that makes the call.
+ */
 final class RecordedModel implements ChatModel {
   private static final LibraryValues VALUES = new LibraryValues(RecordedModel.class.getClassLoader());
   private static final String THINKING = "thinking";
@@ -50,7 +53,7 @@ final class RecordedModel implements ChatModel {
 
   private final ChatModel model;
 
-  /** The same without retries of its own. */
+  /** A copy of the model without built-in retries. */
   private final ChatModel once;
 
   private final ModelCalls calls;
@@ -61,7 +64,7 @@ final class RecordedModel implements ChatModel {
     this.calls = calls;
   }
 
-  /** As the application has it. */
+  /** Returns the application's original model. */
   ChatModel plain() {
     return model;
   }
@@ -78,7 +81,7 @@ final class RecordedModel implements ChatModel {
     throw new ServiceTool.ElsewhereException("the model");
   }
 
-  /** A request as its provider is to get it: with what its references stand for. */
+  /** Resolves a request's media references before it is sent. */
   private ChatRequest restored(ChatRequest request) {
     return ChatRequest.builder().messages(MessageMedia.change(request.messages(), calls.media()::restored)).parameters(request.parameters()).build();
   }
@@ -88,7 +91,7 @@ final class RecordedModel implements ChatModel {
     return UnusableAnswerException.requireComplete(write(response, request.modelName()), once instanceof SpokenModel);
   }
 
-  /** What came since the model spoke last, for people who look at the run. */
+  /** Returns the messages since the model's last response, for display. */
   private static List<ModelInput> news(ChatRequest request) {
     List<ModelInput> news = new ArrayList<>();
     for (ChatMessage each : request.messages()) {

@@ -15,9 +15,8 @@ import io.raftoral.workflow.Workflow;
 import java.util.List;
 
 /**
- * Tools of a provider that may have to ask another process for them, such as an MCP server. Their
- * list is recorded, so that only the node that acts for a run needs the server, and a run that is
- * built anew has the tools that it had.
+ * Records the tool list of a remote provider, such as an MCP server. Only the run's owner then
+ * needs the server, and a replay sees the same tools.
  */
 final class RecordedTools implements ToolProvider {
   private static final String EFFECT = "tools";
@@ -25,7 +24,7 @@ final class RecordedTools implements ToolProvider {
   private final ToolProvider provider;
   private final DurableServices durable;
 
-  /** What the journal keeps. */
+  /** The recorded tool list. */
   record Offer(List<Offered> tools) {}
 
   /** A tool, with its specification as the library writes it. */

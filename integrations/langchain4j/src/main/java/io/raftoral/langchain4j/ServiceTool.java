@@ -37,12 +37,12 @@ final class ServiceTool implements ToolExecutor {
     isWorkflowCode = type.isAnnotationPresent(WovenClass.class) || Twin.original(type) != type;
   }
 
-  /** A tool that runs as a workflow needs it; libraries do not send the mark to models. */
+  /** Marks a tool as adapted for workflows. The marker is not sent to the model. */
   static ToolSpecification marked(ToolSpecification plain) {
     return plain.toBuilder().addMetadata(MARK, true).build();
   }
 
-  /** Refuses tools that a service was given otherwise: they would run on every node. */
+  /** Rejects unmarked tools, which would run on every node. */
   static void check(List<ToolSpecification> offered) {
     for (ToolSpecification each : offered) {
       if (!Boolean.TRUE.equals(each.metadata().get(MARK))) {
@@ -55,7 +55,7 @@ final class ServiceTool implements ToolExecutor {
     }
   }
 
-  /** Somebody has left the workflow's thread. */
+  /** Thrown if a tool is called outside the workflow's thread. */
   static final class ElsewhereException extends IllegalStateException {
     private static final long serialVersionUID = 1L;
 
@@ -89,7 +89,7 @@ final class ServiceTool implements ToolExecutor {
       try {
         return forModel(tool.executeWithContext(request, context));
       } catch (ToolExecutionException failed) {
-        // What ends the run is not for the model.
+        // Errors that end the run must not be passed to the model.
         if (failed.getCause() instanceof Error error) {
           throw error;
         }
@@ -115,8 +115,8 @@ final class ServiceTool implements ToolExecutor {
   }
 
   /**
-   * The model is to get a stored text itself, and not the JSON of its record. No other text of a
-   * tool is a reference.
+   * Passes a stored text to the model as its content instead of as JSON. Other tool output is never
+   * treated as a reference.
    */
   private ToolExecutionResult forModel(ToolExecutionResult result) {
     if (isWorkflowCode && result.result() instanceof StoredText stored) {
@@ -138,7 +138,7 @@ final class ServiceTool implements ToolExecutor {
         : content;
   }
 
-  /** A text, as most results are; one with images or several parts as a message. */
+  /** Converts a result to a string or, if it has images or several parts, to a message. */
   private static Object write(ToolExecutionResult result) {
     List<Content> contents = result.resultContents();
     return contents.size() == 1 && contents.getFirst() instanceof TextContent only

@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 
-/** A model that answers bit by bit, for who waits for the whole answer. */
+/** Adapts a streaming model to the blocking interface. */
 final class SpokenModel implements ChatModel {
   private final StreamingChatModel model;
 
@@ -23,7 +23,7 @@ final class SpokenModel implements ChatModel {
     this.model = model;
   }
 
-  /** Asks it, and passes on what it says while it says it. */
+  /** Calls the model, and passes each chunk of text to the consumer. */
   ChatResponse chat(ChatRequest request, Consumer<String> said) throws Exception {
     CompletableFuture<ChatResponse> whole = new CompletableFuture<>();
     StreamingChatResponseHandler handler =
@@ -55,7 +55,7 @@ final class SpokenModel implements ChatModel {
     }
   }
 
-  /** In a side effect of the workflow's own, where nobody listens. */
+  /** Calls the model without a chunk consumer, as in an application's own side effect. */
   @Override
   public ChatResponse doChat(ChatRequest request) {
     try {

@@ -1,6 +1,6 @@
 package io.raftoral.transactions;
 
-/** Wakes dispatchers when there may be something to do. */
+/** Wakes dispatchers when there may be new starts. */
 final class Bell {
   private long rings;
 
@@ -13,7 +13,9 @@ final class Bell {
     return rings;
   }
 
-  /** Waits until it has rung since {@code seen}, or for so long; returns how often it has. */
+  /**
+   * Waits until the ring count exceeds {@code seen} or the timeout expires, and returns the count.
+   */
   synchronized long await(long seen, long millis) throws InterruptedException {
     long endNanos = System.nanoTime() + millis * 1_000_000;
     for (long leftMs = millis; rings == seen && leftMs > 0; leftMs = (endNanos - System.nanoTime() + 999_999) / 1_000_000) {

@@ -13,8 +13,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connection as the body of a transaction sees it. A body that ended the transaction itself would have its first part committed
- * without the rest, so that is refused, as a method and as a statement. Closing does nothing, since libraries close what they are given.
+ * The connection proxy that a transaction body receives. It rejects methods and SQL statements that
+ * end the transaction, which would commit only part of the body. It ignores {@code close}, because
+ * libraries close the connections that they are given.
  */
 final class BodyConnection implements InvocationHandler {
   /** Statements that begin or end a transaction; a savepoint may be rolled back to. */
@@ -62,7 +63,7 @@ final class BodyConnection implements InvocationHandler {
   }
 
   @Override
-  @SuppressWarnings("ReferenceEquality") // of the proxy, which has no other
+  @SuppressWarnings("ReferenceEquality") // proxies are compared by identity
   public @Nullable Object invoke(Object proxy, Method method, @Nullable Object @Nullable [] arguments) throws Throwable {
     int count = arguments == null ? 0 : arguments.length;
     switch (method.getName()) {

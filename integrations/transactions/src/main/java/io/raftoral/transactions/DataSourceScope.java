@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Transactions of plain JDBC, each on a connection of its own. */
 final class DataSourceScope implements TransactionScope {
-  /** Stands for the isolation level that connections come with. */
+  /** Keeps the connection's own isolation level. */
   static final int AS_CONFIGURED = -1;
 
   private final DataSource dataSource;
@@ -22,7 +22,7 @@ final class DataSourceScope implements TransactionScope {
   /** A transaction that a thread is in. */
   private record Open(Connection connection, List<Runnable> afterCommit) {}
 
-  /** Begins transactions of a level of {@link Connection}, or {@link #AS_CONFIGURED}. */
+  /** Creates a scope with a {@link Connection} isolation level, or {@link #AS_CONFIGURED}. */
   DataSourceScope(DataSource dataSource, int isolation) {
     this.dataSource = dataSource;
     this.isolation = isolation;
@@ -76,10 +76,7 @@ final class DataSourceScope implements TransactionScope {
     }
   }
 
-  /**
-   * Changes nothing about how the transaction has ended: a connection that is broken by now is its
-   * pool's concern.
-   */
+  /** Resets and closes a connection. A failure here does not affect the transaction's outcome. */
   private static void giveBack(Connection connection, @Nullable Settings before) {
     try (connection) {
       if (before != null) {
@@ -117,7 +114,7 @@ final class DataSourceScope implements TransactionScope {
     return current;
   }
 
-  /** How a connection was set when it came, which is how its pool expects it back. */
+  /** A connection's original settings, which are restored before it returns to the pool. */
   private record Settings(boolean autoCommit, int isolation) {
     static Settings replace(Connection connection, int wanted) throws SQLException {
       Settings before =

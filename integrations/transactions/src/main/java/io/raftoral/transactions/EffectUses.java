@@ -8,8 +8,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which executions of side effects have made their step in a database. Another one would have the same key, and be given the first
- * one's outcome. Executions are told apart as objects: one that is repeated equals the first.
+ * Detects a second transactional step in one side effect execution, which would reuse the key and
+ * get the first step's result. Executions are compared by identity, because a repeated execution
+ * equals the original.
  */
 final class EffectUses {
   private static final Map<Use, Boolean> USES = new ConcurrentHashMap<>();
@@ -17,7 +18,7 @@ final class EffectUses {
 
   private EffectUses() {}
 
-  /** Notes a step; false if this execution has made one in the same database. */
+  /** Records a step. Returns false if this execution already has one in the same database. */
   static boolean isFirst(EffectContext effect, Object database) {
     for (Object gone = GONE.poll(); gone != null; gone = GONE.poll()) {
       USES.remove(gone);
@@ -36,7 +37,7 @@ final class EffectUses {
     }
 
     @Override
-    @SuppressWarnings("ReferenceEquality") // of both: see above
+    @SuppressWarnings("ReferenceEquality") // see the class comment
     public boolean equals(@Nullable Object other) {
       if (this == other) {
         return true;

@@ -3,7 +3,7 @@ package io.raftoral.transactions;
 import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** How long a transaction that has failed for a passing reason is run again, with pauses that grow. */
+/** The deadline and growing backoff for retrying a transaction after transient failures. */
 final class Patience {
   private static final long FIRST_PAUSE_MS = 4;
   private static final long LONGEST_PAUSE_MS = 1_000;
@@ -16,8 +16,8 @@ final class Patience {
   }
 
   /**
-   * Waits before the next try; false if there is to be none, since the time is over or the thread is interrupted. Pauses differ, or
-   * two transactions that have met in a deadlock would meet again.
+   * Waits before the next attempt, and returns false after the deadline or an interrupt. Jitter
+   * keeps two deadlocked transactions from colliding again.
    */
   boolean pause() {
     long leftMs = (endNanos - System.nanoTime()) / 1_000_000;

@@ -8,28 +8,37 @@ import java.sql.SQLTransientException;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** What databases mean by their exceptions. Drivers agree on few classes, so the states of the SQL standard count too. */
+/**
+ * Classifies database exceptions. Drivers use exception classes inconsistently, so SQL states are
+ * checked too.
+ */
 final class SqlFailures {
-  /** Causes can be a ring. */
+  /** Cause chains can be cyclic. */
   private static final int MAX_DEPTH = 32;
 
-  /** A connection failed; a transaction was rolled back, for a deadlock or since it could not be put in an order with others. */
+  /**
+   * The SQL state classes for connection failures, and for rollbacks after deadlocks or
+   * serialization failures.
+   */
   private static final Set<String> PASSING_CLASSES = Set.of("08", "40");
 
   /**
-   * PostgreSQL: a lock that was not to be had in time; a statement that took too long; too many connections; a server that stops, has
-   * crashed, or is starting. JDBC: a timeout. MySQL and MariaDB: a killed connection. H2: a broken connection, or a database that is closed.
+   * Transient SQL states. PostgreSQL: lock timeout, statement timeout, too many connections, and a
+   * server that is stopping, crashed or starting. JDBC: timeout. MySQL and MariaDB: killed
+   * connection. H2: broken connection or closed database.
    */
   private static final Set<String> PASSING_STATES =
       Set.of("55P03", "57014", "53300", "57P01", "57P02", "57P03", "HYT00", "HYT01", "70100", "90067", "90098", "90121");
 
-  /** MySQL and MariaDB have no state for a lock that was not to be had in time, and for a row that has changed since it was read. */
+  /**
+   * The MySQL and MariaDB codes for a lock timeout and a write conflict, which have no SQL state.
+   */
   private static final Set<Integer> PASSING_WITHOUT_STATE = Set.of(1205, 1020);
 
-  /** PostgreSQL: no lock in time, and a statement that was cancelled, which is what it says of its limit. H2: both, and JDBC's. */
+  /** The SQL states of lock and statement timeouts in PostgreSQL, H2 and JDBC. */
   private static final Set<String> TIMEOUT_STATES = Set.of("55P03", "57014", "HYT00");
 
-  /** MySQL and MariaDB: no lock in time, and a statement that took too long. */
+  /** The MySQL and MariaDB codes for lock and statement timeouts. */
   private static final Set<Integer> TIMEOUT_CODES = Set.of(1205, 1969);
 
   private SqlFailures() {}
@@ -69,8 +78,8 @@ final class SqlFailures {
   }
 
   /**
-   * Whether a statement was given up since it took too long, by the limit for locks or for statements: an insertion that waits for
-   * another transaction with its key. Databases and drivers have many words for that.
+   * Whether a statement hit a lock or statement timeout, as an insert does that waits for another
+   * transaction with its key.
    */
   static boolean isTimeout(SQLException sql) {
     return sql instanceof SQLTimeoutException
@@ -78,7 +87,7 @@ final class SqlFailures {
         || TIMEOUT_CODES.contains(sql.getErrorCode());
   }
 
-  /** Whether a row was refused because its key is there already. */
+  /** Whether this is a duplicate key error. */
   static boolean isDuplicate(SQLException sql) {
     return "23505".equals(sql.getSQLState()) || "23000".equals(sql.getSQLState());
   }

@@ -24,13 +24,10 @@ import org.jspecify.annotations.Nullable;
  * The cluster deduplicates starts by workflow ID for as long as it retains the run.
  */
 public final class StartDispatcher implements AutoCloseable {
-  /**
-   * How many starts are on their way at once, in one transaction of this node. If its connection is
-   * cut, they are all sent again.
-   */
+  /** The number of starts per transaction. All are sent again if its connection is lost. */
   private static final int BATCH = 20;
 
-  /** How soon it looks again after something new, and how seldom if nothing comes. */
+  /** The polling interval after activity. It grows while the outbox is idle. */
   private static final long SHORTEST_PAUSE_MS = 5;
 
   private static final long LONGEST_PAUSE_MS = 1_000;
@@ -66,12 +63,11 @@ public final class StartDispatcher implements AutoCloseable {
   private boolean warnedOfMigration;
   private List<ClusterIdentity> neglected = List.of();
 
-  /** What has become of a start that was sent; {@code problem} is null if the cluster has it. */
+  /** The outcome of sending a start. {@code problem} is null if the cluster accepted it. */
   private record Answer(StartTable.Row row, @Nullable String problem, boolean forGood) {}
 
   StartDispatcher(DataSource database, RaftoralClient client, StartOutbox outbox) {
-    // At a higher level MySQL and MariaDB would lock the places of new rows too, and with them the
-    // transactions that insert those.
+    // At a higher level, the gap locks of MySQL and MariaDB would block inserts.
     scope = new DataSourceScope(database, Connection.TRANSACTION_READ_COMMITTED);
     this.client = client;
     this.outbox = outbox;
@@ -187,7 +183,7 @@ public final class StartDispatcher implements AutoCloseable {
       client.start(row.type(), row.workflowId(), row.input(), row.options());
       return new Answer(row, null, false);
     } catch (RefusedException refused) {
-      // To a start, UNKNOWN_WORKFLOW says that its queue is not there.
+      // For a start, UNKNOWN_WORKFLOW means that its queue does not exist.
       boolean isMissing =
           refused.code() == RefusedException.Code.UNKNOWN_TYPE
               || refused.code() == RefusedException.Code.UNKNOWN_WORKFLOW;
@@ -215,7 +211,7 @@ public final class StartDispatcher implements AutoCloseable {
     return Duration.ofMillis(Math.max(0, System.currentTimeMillis() - row.createdMs()));
   }
 
-  /** Half as long as it has waited: soon at first, and seldom in the end. */
+  /** Returns the retry delay, which is based on half of the row's age. */
   private static Duration pause(StartTable.Row row) {
     Duration half = age(row).dividedBy(2).plusMillis(SHORTEST_PAUSE_MS);
     return half.compareTo(LONGEST_POSTPONEMENT) < 0 ? half : LONGEST_POSTPONEMENT;

@@ -20,28 +20,28 @@ import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** The table of workflows that committed transactions have asked for. Times are milliseconds by the nodes' clocks. */
+/** The outbox table of workflow starts. Times are in milliseconds, on the nodes' clocks. */
 final class StartTable {
   private static final int MOST_FAILED = 1_000;
   private static final int MOST_PROBLEM = 4_000;
   private static final int MAX_NEGLECTED = 10;
 
-  /** When failed starts are due. */
+  /** The due time of permanently failed starts. */
   private static final long NEVER = Long.MAX_VALUE;
 
   /**
    * A start that is due.
    *
-   * @param kept its options as the table has them, null for the default
+   * @param kept its serialized options, null for the default
    */
   record Row(String id, String workflowId, String type, String input, @Nullable String kept, long createdMs) {
-    /** Read apart from the others: those of one that a later release has written must not hold up the rest. */
+    /** Parses the options lazily, so that a row from a newer release cannot block the others. */
     StartOptions options() {
       return StartTable.options(kept, id);
     }
   }
 
-  /** Options as they are kept: later releases may have more, and find those of this one. */
+  /** The stored form of the options, which later releases must still be able to read. */
   private record KeptOptions(
       @Nullable Long timeoutMs,
       IdReuse idReuse,
@@ -84,7 +84,7 @@ final class StartTable {
 
   private StartTable() {}
 
-  /** Keeps a start. Its values stay in their envelopes until the cluster has them. */
+  /** Inserts a start. Encrypted values stay sealed until they reach the cluster. */
   static void insert(
       Connection connection, StartOutbox outbox, String type, String workflowId, String input, StartOptions options, Envelopes envelopes)
       throws SQLException {
@@ -142,7 +142,7 @@ final class StartTable {
     return ((KeptOptions) Objects.requireNonNull(kept)).options(id);
   }
 
-  /** Removes starts that the cluster has. */
+  /** Deletes the starts that the cluster has accepted. */
   static void delete(Connection connection, List<Row> started) throws SQLException {
     try (PreparedStatement delete = connection.prepareStatement("DELETE FROM raftoral_starts WHERE id = ?")) {
       for (Row each : started) {
@@ -153,12 +153,12 @@ final class StartTable {
     }
   }
 
-  /** Notes why a start has failed, and when it is tried again. */
+  /** Records a transient failure and the next attempt's time. */
   static void postpone(Connection connection, Row row, String problem, Duration pause) throws SQLException {
     fail(connection, row, problem, System.currentTimeMillis() + pause.toMillis(), null);
   }
 
-  /** Notes why a start has failed for good. */
+  /** Records a permanent failure. */
   static void fail(Connection connection, Row row, String problem) throws SQLException {
     fail(connection, row, problem, NEVER, System.currentTimeMillis());
   }

@@ -8,14 +8,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The key of a step's row: the operation key {@code CLUSTER-ID/WORKFLOW/RUN/POSITION} in ASCII,
- * with all other characters as {@code %XX}. Databases compare and order texts in many ways; these
- * they all tell apart.
+ * The key of a step's row: the operation key {@code CLUSTER-ID/WORKFLOW/RUN/POSITION},
+ * percent-encoded as ASCII so that keys stay distinct in every database.
  */
 final class StepKey {
   /**
-   * How long the column is. Ids of workflows have 256 bytes at most, which are three characters
-   * each at worst.
+   * The column's length. A workflow ID has at most 256 bytes, each encoded in up to three
+   * characters.
    */
   private static final int MAX_LENGTH = 1024;
 
@@ -59,7 +58,7 @@ final class StepKey {
     return key.toString();
   }
 
-  /** The run of a row's key; null if the key is none of a workflow. */
+  /** Parses the run from a key; null if it is not an operation key. */
   static @Nullable Run run(String key) {
     Matcher parts = PARTS.matcher(key);
     return parts.matches()

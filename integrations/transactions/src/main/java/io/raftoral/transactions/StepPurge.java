@@ -17,13 +17,14 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes steps that nobody can ask for again: their run has ended, and so had it in the oldest backup that may be restored. Where the
- * cluster does not keep the run any more, nobody knows when it ended: then it counts from the first purge that has missed it.
+ * Deletes the steps of runs that finished before the oldest restorable backup, which can never be
+ * repeated. If the cluster has deleted a run, its end time is taken to be the first purge that did
+ * not find it.
  */
 final class StepPurge {
   private static final int PAGE = 1_000;
 
-  /** How long a node that was cut off may still be about to make a step of a run that has ended. */
+  /** How long a partitioned node may still attempt a step of a finished run. */
   private static final Duration LATECOMERS = Duration.ofHours(1);
 
   private final TransactionScope scope;
@@ -31,7 +32,10 @@ final class StepPurge {
   private final ClusterIdentity cluster;
   private final long beforeMs;
 
-  /** When runs ended, null for open ones. Steps of a run follow each other, but not all databases sort numbers as we do. */
+  /**
+   * Caches the end time of each run; null for open runs. Not every database sorts a run's steps
+   * together.
+   */
   private final Map<StepKey.Run, @Nullable Long> ends = new HashMap<>();
 
   private record Old(String key, @Nullable Long runEndedMs) {}

@@ -7,20 +7,20 @@ import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The table of steps that have committed. A step inserts its key first: whoever has the same key waits there until the first one is
- * over, and then finds its row. The outcome follows with the end of the body, in the same transaction.
+ * The table of committed steps. A step first inserts its key, so a concurrent attempt blocks until
+ * that transaction ends and then finds its row. The outcome is written in the same transaction,
+ * after the body.
  */
 final class StepTable {
   /**
-   * A row that was found.
-   *
-   * @param outcome JSON; null if the body has ended its transaction itself, and then not come to its end
+   * A committed step.
+   * @param outcome JSON; null if the body committed the transaction itself and then did not finish
    */
   record Step(@Nullable String outcome) {}
 
   private StepTable() {}
 
-  /** Takes a key for the transaction of a connection; false if a transaction has committed with it. */
+  /** Inserts a key in the current transaction. Returns false if it is already committed. */
   static boolean claim(Connection connection, String key) throws SQLException {
     try (PreparedStatement insert =
         connection.prepareStatement("INSERT INTO raftoral_steps (operation_key, recorded_ms) VALUES (?, ?)")) {
@@ -37,9 +37,8 @@ final class StepTable {
   }
 
   /**
-   * Records a step whose key nobody has taken, and commits, both in one message to PostgreSQL.
-   *
-   * @return false if a transaction has committed with the key; then this one can only be rolled back
+   * Inserts a step and commits, in one round trip to PostgreSQL.
+   * @return false if the key is already committed; the transaction must then be rolled back
    */
   static boolean commit(Connection connection, String key, String outcome) throws SQLException {
     try (PreparedStatement insert =
@@ -57,7 +56,10 @@ final class StepTable {
     }
   }
 
-  /** Records the outcome of the key that this transaction has taken; false if it has not, so that it is another one by now. */
+  /**
+   * Records the outcome for the claimed key. Returns false if the claim is gone, because its
+   * transaction has ended.
+   */
   static boolean complete(Connection connection, String key, String outcome) throws SQLException {
     try (PreparedStatement update =
         connection.prepareStatement("UPDATE raftoral_steps SET outcome = ? WHERE operation_key = ?")) {

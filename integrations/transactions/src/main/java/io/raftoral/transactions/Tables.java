@@ -16,7 +16,7 @@ import java.util.Locale;
 final class Tables {
   private Tables() {}
 
-  /** How long another node may take to create them. */
+  /** How long to wait for another node that is creating the tables. */
   private static final Duration OTHERS_TIME = Duration.ofSeconds(10);
 
   /**

@@ -227,7 +227,7 @@ public final class Transactions extends WorkflowStarts {
     }
   }
 
-  /** Makes the step of an execution of a side effect. */
+  /** Runs the transactional step of a side effect execution. */
   <T extends @Nullable Object, E extends Exception> T step(
       EffectContext effect, Type type, TransactionBody<T, E> body) throws E {
     String name = "effect " + effect.effect() + " of workflow \"" + effect.workflowId() + "\"";
@@ -241,7 +241,7 @@ public final class Transactions extends WorkflowStarts {
     CodecWait codec = new CodecWait(envelopes, name);
     codec.awaitEncryption();
     Patience again = new Patience(patience);
-    // A framework may have more to write when its transaction ends, so that does not end here.
+    // A framework may flush writes at commit, so its transaction cannot be committed here.
     boolean claims = effect.mayHaveBegun() || !(scope instanceof DataSourceScope);
     while (true) {
       boolean claiming = claims;
@@ -263,8 +263,7 @@ public final class Transactions extends WorkflowStarts {
           return recorded(step, name, type);
         }
       } catch (KeyInUse waited) {
-        // To wait for another node is no failure, and takes as long as its transaction does, or
-        // this effect may.
+        // Waiting for another node's transaction is not a failure, so restart the retry deadline.
         again = new Patience(patience);
         if (!again.pause()) {
           throw explained("the transaction of " + name, waited.timeout);
@@ -330,8 +329,8 @@ public final class Transactions extends WorkflowStarts {
   }
 
   /**
-   * Whether a step has committed that nobody can have made: in a cluster that was restored from an
-   * older backup.
+   * Whether a seemingly new step is already committed, which happens after restoring an older
+   * backup.
    */
   private boolean isRecorded(String key) {
     try {
@@ -342,8 +341,7 @@ public final class Transactions extends WorkflowStarts {
   }
 
   /**
-   * Makes a step that has not begun before: its key is taken at its end, which saves two messages
-   * and a version of the row.
+   * Runs a step's first execution. Inserting the key last saves two round trips and a row version.
    */
   private <T extends @Nullable Object, E extends Exception> T unclaimed(
       Connection connection,
@@ -362,7 +360,7 @@ public final class Transactions extends WorkflowStarts {
     return outcome;
   }
 
-  /** Takes the step's key first, and waits if somebody else has it. */
+  /** Inserts the step's key first, which blocks while another transaction holds it. */
   private <T extends @Nullable Object, E extends Exception> T claimed(
       Connection connection,
       StepCommit commit,
@@ -432,7 +430,7 @@ public final class Transactions extends WorkflowStarts {
     "unchecked",
     "NullAway",
     "TypeParameterUnusedInFormals"
-  }) // what was recorded has the type that it was recorded with
+  }) // the result was recorded with this type
   private <T extends @Nullable Object> T recorded(StepTable.Step step, String name, Type type) {
     String outcome = step.outcome();
     if (outcome == null) {
@@ -615,7 +613,7 @@ public final class Transactions extends WorkflowStarts {
     }
   }
 
-  /** Rolls back a transaction whose key is known: in some databases it is of no further use. */
+  /** Rolls back after a duplicate key, which aborts the transaction in some databases. */
   private static final class KnownKey extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -624,10 +622,7 @@ public final class Transactions extends WorkflowStarts {
     }
   }
 
-  /**
-   * Rolls back a transaction that has waited for another one with its key for as long as the
-   * database lets it.
-   */
+  /** Rolls back after a timeout while waiting for another transaction with the same key. */
   private static final class KeyInUse extends RuntimeException {
     private static final long serialVersionUID = 1L;
     private final SQLException timeout;

@@ -140,7 +140,7 @@ public abstract class WorkflowStarts {
         Payloads.ofRequests().encode("the input of workflow \"" + id + "\"", type, input));
   }
 
-  /** What references to entry methods mean; looked up when the first one is used. */
+  /** Lazily loads the service that resolves references to entry methods. */
   private static final class Classes {
     static final AnnotatedClasses FOUND =
         ServiceLoader.load(AnnotatedClasses.class, AnnotatedClasses.class.getClassLoader())

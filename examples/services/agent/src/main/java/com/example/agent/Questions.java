@@ -20,10 +20,10 @@ import org.springframework.web.bind.annotation.RestController;
 import reactor.core.publisher.Flux;
 import reactor.core.scheduler.Schedulers;
 
-/** Questions by their ids: one that is sent again finds the run of the first time. */
+/** Starts one run per question ID. A repeated request finds the existing run. */
 @RestController
 class Questions {
-  /** Who asks is not kept waiting for a person. */
+  /** A request does not wait for a human decision. */
   private static final Duration PATIENCE = Duration.ofSeconds(2);
 
   private final RaftoralClient client;
@@ -37,7 +37,7 @@ class Questions {
     return client.start(SupportAgent::run, id, customer, question).result(PATIENCE);
   }
 
-  /** What the agent says, while it says it: events for the page that shows it. */
+  /** Streams the agent's response as server-sent events. */
   @GetMapping(path = "/questions/{id}/answer", produces = MediaType.TEXT_EVENT_STREAM_VALUE)
   Flux<AnswerPart> answer(@PathVariable String id) {
     return Flux.fromStream(() -> AnswerStream.of(client, id)).subscribeOn(Schedulers.boundedElastic());
@@ -59,7 +59,7 @@ class Questions {
     return "the agent is still at it: ask again";
   }
 
-  /** Such as for a budget that is used up, or a model that the provider does not know. */
+  /** Handles failures such as an exhausted budget or an unknown model. */
   @ExceptionHandler
   @ResponseStatus(HttpStatus.BAD_GATEWAY)
   String failed(WorkflowFailedException failed) {

@@ -7,7 +7,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** A model that costs nothing and always says the same, as long as no other one is named. */
+/** A free, scripted model that is used unless a real one is configured. */
 @Configuration
 @ConditionalOnProperty(name = "spring.ai.openai.base-url", havingValue = ScriptedModel.URL)
 class ScriptedModel {
@@ -15,7 +15,7 @@ class ScriptedModel {
 
   private static final int PORT = 8099;
 
-  /** How long it takes to say something. */
+  /** The duration of a response. */
   private static final Duration SPEAKS = Duration.ofSeconds(1);
 
   @Bean

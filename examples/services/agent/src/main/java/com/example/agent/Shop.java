@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.springframework.stereotype.Service;
 
-/** Stands for the systems that a shop has. */
+/** A fake shop backend. */
 @Service
 public class Shop {
   public record Order(String id, String item, int cents) {}
@@ -16,7 +16,7 @@ public class Shop {
     return List.of(new Order(customer + "-1", "a teapot", 1_999), new Order(customer + "-2", "two cups", 500));
   }
 
-  /** Pays once for a key, however often it is asked. */
+  /** Refunds once per idempotency key. */
   public String refund(String order, int cents, String key) {
     return refunds.putIfAbsent(key, cents) == null ? "refunded" : "was refunded before";
   }

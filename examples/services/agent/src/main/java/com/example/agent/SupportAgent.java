@@ -12,7 +12,7 @@ import java.util.List;
 import org.springframework.ai.chat.client.ChatClient;
 import org.springframework.ai.tool.annotation.Tool;
 
-/** Answers a customer. Money is paid back only if a person agrees, who has three days for it. */
+/** Answers a customer. A refund needs a person's approval within three days. */
 @DistributedWorkflow
 public class SupportAgent {
   private static final String TASK =
@@ -33,7 +33,7 @@ public class SupportAgent {
     return chat.prompt("Customer " + customer + " writes: " + question).tools(this).call().content();
   }
 
-  /** The order for whose refund a person is asked. */
+  /** Returns the order whose refund is awaiting approval. */
   @Query
   public String waitsFor() {
     return waitsFor;
@@ -58,7 +58,7 @@ public class SupportAgent {
     return agreed ? pay(order, cents) : "nobody agreed";
   }
 
-  /** The key is the order's: a model that asks again makes a new call, and it must not be paid twice. */
+  /** Uses the order as the idempotency key, because the model may request a refund twice. */
   @SideEffect
   String pay(String order, int cents) {
     return shop.refund(order, cents, "refund-" + order);

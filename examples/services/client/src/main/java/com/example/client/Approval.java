@@ -8,10 +8,10 @@ import io.raftoral.workflow.annotation.Signal;
 import io.raftoral.workflow.annotation.Update;
 import java.time.Duration;
 
-/** Something to buy, which somebody has to approve. Nodes run it; clients have the class to call it by its methods. */
+/** A purchase that needs approval. Nodes run it, and clients use the class for typed calls. */
 @DistributedWorkflow
 public class Approval {
-  /** What is wanted. */
+  /** The requested purchase. */
   public record Wish(String what, int cents) {}
 
   @Replicated private String status = "WAITS";

@@ -2,7 +2,7 @@ package com.example.shop;
 
 import org.springframework.stereotype.Component;
 
-/** Stands for a payment service, which takes a moment and knows by the key what it has done already. */
+/** A fake payment service that deduplicates by idempotency key. */
 @Component
 public class Bank {
   String charge(String order, int cents, String key) throws InterruptedException {

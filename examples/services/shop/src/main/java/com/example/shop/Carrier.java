@@ -3,7 +3,7 @@ package com.example.shop;
 import io.raftoral.spring.boot.TaskHandler;
 import org.springframework.stereotype.Component;
 
-/** Stands for a carrier that knows no keys: asked twice, it prints two labels. */
+/** A fake carrier without idempotency keys: two calls print two labels. */
 @Component
 public class Carrier {
   /** Runs on any instance that has a worker: the nodes, and the clients that an autoscaler adds. */

@@ -15,10 +15,7 @@ import org.springframework.web.bind.annotation.PutMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 
-/**
- * Orders by their ids: a request that is repeated, at whichever instance, finds the run of the
- * first one.
- */
+/** Starts one run per order ID. A repeated request on any instance finds the existing run. */
 @RestController
 class Orders {
   private final RaftoralClient client;
@@ -37,7 +34,7 @@ class Orders {
     return client.find(Checkout.class, id).query(Checkout::status);
   }
 
-  /** Sending the same order again is safe, whatever has become of the first try. */
+  /** Resending an order is safe, whatever the outcome of the first attempt. */
   @ExceptionHandler({
     NodeStoppedException.class,
     RefusedException.class,

@@ -11,16 +11,16 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Answers as Anthropic's API for messages has them. As there, who sends the result of a tool has to send the thoughts and signature that came
- * with its call, too.
+ * Formats responses for Anthropic's Messages API. Like the real API, it requires a tool result to
+ * be sent with the thinking block and signature of its call.
  */
 final class AnthropicProtocol {
-  /** How the path of requests ends. */
+  /** The suffix of the request path. */
   static final String PATH = "/messages";
 
   private static final JsonMapper JSON = JsonMapper.shared();
 
-  /** Signatures by the tool's call that they came with. */
+  /** Thinking signatures by tool call ID. */
   private final Map<String, String> signatures = new ConcurrentHashMap<>();
 
   /** What is wrong with a request; null if nothing is. */
@@ -68,7 +68,7 @@ final class AnthropicProtocol {
     return answer;
   }
 
-  /** The same word by word, as server-sent events. */
+  /** Formats a response word by word, as server-sent events. */
   List<String> streamed(ScriptedRequest request, ScriptedReply reply) {
     ObjectNode whole = answer(request, reply);
     List<String> events = new ArrayList<>();

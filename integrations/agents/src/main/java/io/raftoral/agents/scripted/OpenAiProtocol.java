@@ -6,7 +6,7 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Answers as OpenAI's API for chat completions has them. */
+/** Formats responses for OpenAI's Chat Completions API. */
 final class OpenAiProtocol {
   private static final JsonMapper JSON = JsonMapper.shared();
 
@@ -51,7 +51,7 @@ final class OpenAiProtocol {
     answer.putObject("usage").put("prompt_tokens", in).put("completion_tokens", out).put("total_tokens", in + out);
   }
 
-  /** Word by word, as server-sent events. */
+  /** Formats a response word by word, as server-sent events. */
   static List<String> streamed(ScriptedRequest request, ScriptedReply reply) {
     List<String> events = new ArrayList<>();
     for (String word : reply.text().split("(?<= )", -1)) {

@@ -42,7 +42,7 @@ public final class ScriptedProvider implements AutoCloseable {
   private final Function<ScriptedRequest, ScriptedReply> script;
   private final List<ScriptedRequest> requests = new CopyOnWriteArrayList<>();
 
-  /** How often the same was asked, by the conversation. */
+  /** The number of identical requests, by conversation. */
   private final Map<String, Integer> asked = new ConcurrentHashMap<>();
 
   private final AnthropicProtocol anthropic = new AnthropicProtocol();
@@ -155,7 +155,7 @@ public final class ScriptedProvider implements AutoCloseable {
     }
   }
 
-  /** Event by event, within {@code time}. */
+  /** Sends the events, spread over {@code time}. */
   private static void speak(HttpExchange exchange, List<String> events, Duration time)
       throws IOException, InterruptedException {
     exchange.getResponseHeaders().add("Content-Type", "text/event-stream");

@@ -26,7 +26,7 @@ public record ScriptedReply(
     String thinking) {
   private static final int OK = 200;
 
-  /** About as many characters make a token. */
+  /** The approximate number of characters per token. */
   static final int TOKEN_CHARS = 4;
 
   /**

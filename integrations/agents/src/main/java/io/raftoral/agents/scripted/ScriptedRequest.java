@@ -24,7 +24,7 @@ public record ScriptedRequest(int turn, String lastMessage, JsonNode body) {
     return body.path("messages").toString().length() / ScriptedReply.TOKEN_CHARS;
   }
 
-  /** A text, or several parts of which some are texts, or results of tools with texts. */
+  /** Extracts the text from a string, or from a list of text parts and tool results. */
   private static String text(JsonNode content) {
     if (!content.isArray()) {
       return content.asString("");

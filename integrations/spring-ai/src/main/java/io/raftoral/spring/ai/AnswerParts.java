@@ -30,7 +30,7 @@ final class AnswerParts {
   private final AtomicReference<@Nullable ChatResponse> joined = new AtomicReference<>();
   private final List<Media> media = new ArrayList<>();
 
-  /** The last one that has counted both the request and the answer. */
+  /** The latest usage that has both input and output tokens. */
   private @Nullable Usage usage;
 
   private final List<AssistantMessage> subclassChunks = new ArrayList<>();
@@ -92,7 +92,7 @@ final class AnswerParts {
     return reason != null && reason.getClass().getName().equals("com.google.genai.types.FinishReason") && reason.toString() == "STOP";
   }
 
-  /** The answer, after its last part. */
+  /** Returns the complete response, after the last chunk. */
   ChatResponse whole() {
     parts.tryEmitComplete().orThrow();
     ChatResponse answer = Objects.requireNonNull(joined.get());

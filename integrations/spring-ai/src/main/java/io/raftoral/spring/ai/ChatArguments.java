@@ -8,8 +8,8 @@ import org.springframework.ai.chat.model.ChatModel;
 import org.springframework.ai.tool.ToolCallbackProvider;
 
 /**
- * What workflow classes take in their constructors, made fit for them. The application's other
- * beans have it as before.
+ * Wraps the Spring AI beans that are injected into workflow constructors. Other beans still get the
+ * originals.
  */
 final class ChatArguments implements WorkflowArgumentCustomizer {
   private final DurableChat durable;

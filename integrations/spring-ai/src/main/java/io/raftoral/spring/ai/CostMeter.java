@@ -7,8 +7,8 @@ import java.util.function.Consumer;
 import org.springframework.beans.factory.ObjectProvider;
 
 /**
- * Counts what models cost, for which OpenTelemetry has no name. The registry is asked for late,
- * since others' meters need nodes.
+ * Meters the cost of model calls, for which OpenTelemetry defines no metric. The registry is
+ * resolved lazily, because other meters depend on the node.
  */
 final class CostMeter implements Consumer<ModelAnswer> {
   static final String NAME = "raftoral.ai.cost";

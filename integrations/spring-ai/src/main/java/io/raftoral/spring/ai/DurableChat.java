@@ -57,15 +57,12 @@ public record DurableChat(ModelCalls models, ToolCalls tools, boolean aloud) {
    * parameter. Each workflow instance gets its own builder, so it can add tools and advisors.
    */
   public PerRun<ChatClient.Builder> clients(ChatClient.Builder plain) {
-    // Refuses now what the first run would.
+    // Fail now instead of in the first run.
     builder(plain);
     return new PerRun<>(ChatClient.Builder.class, () -> builder(plain));
   }
 
-  /**
-   * A copy of a builder, whose clients belong into workflows: they refuse to ask from threads that
-   * left one.
-   */
+  /** Copies a builder for use in workflows. Its clients reject calls from other threads. */
   ChatClient.Builder builder(ChatClient.Builder plain) {
     return ProviderModel.in(plain, models.timeout())
         .defaultAdvisors(new WorkflowBoundary(this), new ModelStep(models))

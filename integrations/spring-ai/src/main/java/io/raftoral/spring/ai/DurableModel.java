@@ -8,7 +8,7 @@ import org.springframework.ai.chat.prompt.ChatOptions;
 import org.springframework.ai.chat.prompt.Prompt;
 import reactor.core.publisher.Flux;
 
-/** A model whose answers are recorded where workflow code asks it, and which is the plain one everywhere else. */
+/** A model whose responses are recorded when workflow code calls it. Other calls are delegated. */
 final class DurableModel implements ChatModel {
   private final ProviderModel model;
   private final ModelCalls calls;

@@ -23,20 +23,21 @@ import org.springframework.ai.chat.observation.ChatModelObservationContext;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 
 /**
- * Counts what other beans ask of models within a side effect, such as a tool with a model of its own. Their models are the application's,
- * which no workflow has taken; but each of Spring AI's tells the application's {@link ObservationRegistry} of its calls.
+ * Counts the model calls that other beans make inside a side effect, such as a tool with its own
+ * model. Those models are not wrapped, so their calls are seen through the application's {@link
+ * ObservationRegistry}.
  */
 final class ForeignCalls implements ObservationHandler<Observation.Context> {
   /** How many observations may lie between a client's and its model's: one for each advisor. */
   private static final int MAX_PARENTS = 256;
 
-  /** Asked late: a post-processor is made before other beans. */
+  /** Resolved lazily, because post-processors are created before other beans. */
   private final Supplier<ModelCalls> calls;
 
-  /** The calls that are under way. */
+  /** The calls in flight. */
   private final Set<Counting> open = ConcurrentHashMap.newKeySet();
 
-  /** A call that is counted once, by whoever sees its answer first. */
+  /** A call that is counted once, by the first callback that sees its response. */
   private static final class Counting {
     private final EffectContext effect;
     private final ChatModelObservationContext call;
@@ -68,7 +69,10 @@ final class ForeignCalls implements ObservationHandler<Observation.Context> {
     this.calls = calls;
   }
 
-  /** Adds it to each registry. As a bean it would be added by the actuator alone, and to its own registry alone. */
+  /**
+   * Registers the handler with every registry. Only the actuator would register a handler bean, and
+   * only with its own registry.
+   */
   record InRegistries(ForeignCalls handler) implements BeanPostProcessor {
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
@@ -99,7 +103,10 @@ final class ForeignCalls implements ObservationHandler<Observation.Context> {
     }
   }
 
-  /** Advisors take a stream to other threads, where the client's observation alone tells whose it is. */
+  /**
+   * Finds the calling side effect. Advisors move streams to other threads, where only the client's
+   * observation identifies it.
+   */
   private static @Nullable EffectContext effect(Observation.Context context) {
     if (Workflow.isEffect()) {
       return Workflow.effect();
@@ -123,7 +130,10 @@ final class ForeignCalls implements ObservationHandler<Observation.Context> {
     }
   }
 
-  /** A stream's observation stops after its subscriber has the answer: by then the side effect may be over, and its counts recorded. */
+  /**
+   * Counts open calls when a side effect ends. A stream's observation may stop only after the side
+   * effect's counters have been recorded.
+   */
   WorkflowInterceptor endOfEffects() {
     return new WorkflowInterceptor() {
       @Override

@@ -5,8 +5,8 @@ import org.springframework.ai.tool.ToolCallback;
 import org.springframework.ai.tool.ToolCallbackProvider;
 
 /**
- * Tools of a provider that may have to ask another process for them, such as an MCP server. Every node needs them to run a workflow's code,
- * and goes on with those that it had last while the server does not answer.
+ * Caches the tools of a remote provider, such as an MCP server. Every node needs them to run
+ * workflow code, and uses the last known list while the server is unavailable.
  */
 final class KnownTools implements ToolCallbackProvider {
   private final ToolCallbackProvider provider;

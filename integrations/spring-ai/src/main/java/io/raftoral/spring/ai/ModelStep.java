@@ -28,16 +28,16 @@ import org.springframework.ai.chat.prompt.Prompt;
 import reactor.core.publisher.Flux;
 
 /**
- * The last advisor before the model. What all others do is workflow code, which every node runs;
- * from here on it is a side effect, whose answer is recorded.
+ * The advisor that runs the rest of the chain as a recorded side effect. Earlier advisors are
+ * workflow code, which every node executes.
  */
 final class ModelStep implements CallAdvisor, StreamAdvisor {
   /** Leaves room for advisors that are to be a part of the side effect. */
   static final int ORDER = DurableChat.RECORDED - 1;
 
   /**
-   * Of requests whose answers are to be heard while the model speaks: the whole chain, since copies
-   * for calls cannot stream.
+   * The context key for a streamed request's original chain, because copies made for blocking calls
+   * cannot stream.
    */
   static final String ALOUD = "raftoral.aloud";
 
@@ -93,7 +93,7 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
     return parts.mapNotNull(ChatClientResponse::chatResponse);
   }
 
-  /** Waits for an answer that comes bit by bit. */
+  /** Blocks until a streamed response is complete. */
   static ChatResponse whole(Flux<ChatResponse> parts, Consumer<String> said) {
     AnswerParts all = new AnswerParts();
     parts
@@ -123,7 +123,7 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
         counts);
   }
 
-  /** Asks within a side effect of the workflow's own. */
+  /** Calls the model inside an application's side effect, and counts the usage. */
   static ChatResponse counted(ModelCalls calls, Prompt prompt, Supplier<ChatResponse> call) {
     Consumer<ModelAnswer> counts = calls.askIn(Workflow.effect());
     ChatResponse response = call.get();
@@ -131,7 +131,7 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
     return response;
   }
 
-  /** The same for an answer that comes bit by bit. */
+  /** Like {@link #counted}, for a streamed response. */
   static Flux<ChatResponse> countedStream(
       ModelCalls calls, Prompt prompt, Flux<ChatResponse> parts) {
     return counting(parts, part -> part, prompt, calls.askIn(Workflow.effect()));
@@ -170,7 +170,7 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
     return answer;
   }
 
-  /** What came since the model spoke last, for people who look at the run. */
+  /** Returns the messages since the model's last response, for display. */
   static List<ModelInput> news(Prompt prompt) {
     List<ModelInput> news = new ArrayList<>();
     for (Message each : prompt.getInstructions()) {

@@ -24,8 +24,8 @@ import org.springframework.util.backoff.BackOffExecution;
 import reactor.core.publisher.Flux;
 
 /**
- * The application's model as workflows ask it: without retries of its own where Raftoral has
- * durable ones, and counted by who asks.
+ * Wraps the application's model for workflows. Built-in retries are disabled where durable ones
+ * replace them, and the caller counts the usage.
  */
 final class ProviderModel implements ChatModel {
   private static final LibraryRetries RETRIES =
@@ -59,8 +59,7 @@ final class ProviderModel implements ChatModel {
   }
 
   /**
-   * A copy of a builder whose clients ask their model in this way. Spring AI has no method to
-   * change a builder's model.
+   * Copies a builder with its model wrapped. Spring AI has no method to replace a builder's model.
    */
   static ChatClient.Builder in(ChatClient.Builder plain, Duration timeout) {
     ChatClient.Builder copy = plain.clone();
@@ -85,7 +84,7 @@ final class ProviderModel implements ChatModel {
     return template.getRetryPolicy().getBackOff().start().nextBackOff() != BackOffExecution.STOP;
   }
 
-  /** As the application has it. */
+  /** Returns the application's original model. */
   ChatModel plain() {
     return plain;
   }

@@ -52,7 +52,7 @@ import org.springframework.util.unit.DataSize;
 @ConditionalOnBooleanProperty(name = "raftoral.enabled", matchIfMissing = true)
 @EnableConfigurationProperties(RaftoralAiProperties.class)
 public final class RaftoralAiAutoConfiguration {
-  /** By how much waits are spread, so that runs that failed together do not ask together. */
+  /** Keeps runs that failed together from retrying together. */
   private static final double JITTER = 0.2;
 
   @Bean
@@ -98,7 +98,7 @@ public final class RaftoralAiAutoConfiguration {
         properties.stream());
   }
 
-  /** For what the application gives to runs, and gets from them. */
+  /** Lets the application store and read the large content that it exchanges with runs. */
   @Bean
   @ConditionalOnMissingBean
   LargeMedia raftoralLargeMedia(DurableChat durable) {
@@ -112,7 +112,7 @@ public final class RaftoralAiAutoConfiguration {
     return TenantBudget.SPENDING;
   }
 
-  /** Whether there is any setting for them. */
+  /** Matches if any tenant budget is configured. */
   static final class TenantsHaveBudgets implements Condition {
     @Override
     public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
@@ -132,7 +132,10 @@ public final class RaftoralAiAutoConfiguration {
     }
   }
 
-  /** Without one, models tell nobody of their calls. It comes too late to switch on traces. */
+  /**
+   * A fallback registry, without which models do not report their calls. It is created too late to
+   * enable tracing.
+   */
   @Bean
   @ConditionalOnMissingBean
   ObservationRegistry raftoralObservationRegistry() {

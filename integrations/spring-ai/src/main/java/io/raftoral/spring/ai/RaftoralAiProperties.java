@@ -97,7 +97,7 @@ record RaftoralAiProperties(
     }
   }
 
-  /** Names of models may have dots: what is priced stands behind the last one. */
+  /** Parses the prices. Model names may contain dots, so the price kind follows the last dot. */
   Prices knownPrices() {
     Map<String, Map<String, BigDecimal>> models = new TreeMap<>();
     prices.forEach(

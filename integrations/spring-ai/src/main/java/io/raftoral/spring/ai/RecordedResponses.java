@@ -34,12 +34,12 @@ import org.springframework.util.MimeType;
 import org.springframework.util.StringUtils;
 
 /**
- * Answers of Spring AI as the journal keeps them, and back: whoever reads one puts it into the next request, so what the provider wants to
- * see again has to be there. Rate limits and the provider's own object for the usage are left out.
+ * Converts Spring AI responses to and from their journal form. It preserves everything that the
+ * provider needs in the next request, and omits rate limits and the provider's native usage object.
  */
 @AllowNondeterminism(reason = "the class loader finds the same classes on every node")
 final class RecordedResponses {
-  /** Messages add it to their metadata by themselves. */
+  /** A metadata key that messages add automatically. */
   private static final String OWN_TYPE = AbstractMessage.MESSAGE_TYPE;
 
   private static final String MEDIA = "media";
@@ -162,14 +162,14 @@ final class RecordedResponses {
     return parts;
   }
 
-  /** A reference to bytes is written as bytes, so that these take its place again. */
+  /** Writes a reference to binary content as bytes, so that the content is restored as bytes. */
   private static Object data(String text) {
     return LargeMedia.isReferenceToBytes(text) ? text.getBytes(StandardCharsets.US_ASCII) : text;
   }
 
   // ---------------------------------------------------------------------------------------------- large media
 
-  /** See {@link LargeMedia.Places}. What people have written is left alone: it is no reference, whatever it says. */
+  /** See {@link LargeMedia.Places}. User-written text is never treated as a reference. */
   static Message change(Message message, UnaryOperator<String> change) {
     Transcript.Entry before = entry(message);
     boolean isAnswer = message instanceof AssistantMessage;
@@ -181,7 +181,7 @@ final class RecordedResponses {
     return after.equals(before) ? message : message(after);
   }
 
-  /** A prompt as its provider is to get it: with what its references stand for. */
+  /** Resolves a prompt's media references before it is sent. */
   static Prompt restored(Prompt prompt, LargeMedia media) {
     return new Prompt(prompt.getInstructions().stream().map(each -> change(each, media::restored)).toList(), prompt.getOptions());
   }
@@ -260,7 +260,7 @@ final class RecordedResponses {
     }
     media.name(String.valueOf(parts.get("name")));
     if (parts.get("data") instanceof byte[] bytes) {
-      // Workflow code gets a reference as it gets a link: as a text.
+      // Workflow code sees a reference as a string, like a URL.
       String reference = LibraryValues.reference(bytes);
       return (reference == null ? media.data(bytes) : media.data(reference)).build();
     }

@@ -16,21 +16,20 @@ import org.springframework.ai.chat.memory.MessageWindowChatMemory;
 import org.springframework.ai.chat.messages.Message;
 
 /**
- * A memory that belongs to the run. It is not recorded: whenever a run is built anew, its code says
- * the same again, with the recorded answers. Outside of workflows it is the memory that the
- * application has.
+ * A chat memory that is scoped to a run. It is not recorded, because a replay rebuilds it from the
+ * recorded responses. Outside workflows it delegates to the application's memory.
  */
 final class RunChatMemory implements ChatMemory {
   private final ChatMemory outside;
   private final Supplier<? extends ChatMemory> fresh;
   private final ModelCalls calls;
 
-  /** By the context of the thread's run, of which every incarnation has its own. */
+  /** Keyed by the workflow context, which is distinct for each incarnation of a run. */
   private final Map<WorkflowContext, ChatMemory> runs =
       Collections.synchronizedMap(new WeakHashMap<>());
 
   /**
-   * In front of another memory.
+   * Wraps the application's memory.
    *
    * @param fresh makes an empty one for each run
    */
@@ -41,9 +40,8 @@ final class RunChatMemory implements ChatMemory {
   }
 
   /**
-   * Makes memories that keep as many messages as another one.
-   *
-   * @throws ConfigurationException if it does not say how many these are
+   * Returns a factory of memories with the same window size.
+   * @throws ConfigurationException if that size cannot be determined
    */
   static Supplier<ChatMemory> like(ChatMemory memory) {
     if (!(memory instanceof MessageWindowChatMemory)) {

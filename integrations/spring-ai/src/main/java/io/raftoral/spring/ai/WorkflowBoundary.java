@@ -19,20 +19,17 @@ import org.springframework.core.Ordered;
 import reactor.core.publisher.Flux;
 
 /**
- * The first advisor of all. Within a workflow it gives tools the form that they need there, and
- * refuses what would do something else on each node; elsewhere it does nothing.
+ * The first advisor in the chain. In a workflow it adapts the tools and rejects nondeterministic
+ * advisors. Elsewhere it does nothing.
  */
 final class WorkflowBoundary implements CallAdvisor, StreamAdvisor {
-  /**
-   * Marks requests that workflow code has made; whoever has one in hand on another thread is wrong
-   * there.
-   */
+  /** Marks requests from workflow code, which must stay on the workflow's thread. */
   private static final String OF_WORKFLOW = "raftoral.workflow";
 
   /** Marks clients that were made for workflows. */
   static final String OWNED = "raftoral.owned";
 
-  /** What advisors have that look for documents. */
+  /** Matches the dependencies of advisors that retrieve documents. */
   private static final Pattern RETRIEVAL =
       Pattern.compile("org\\.springframework\\.ai\\.(vectorstore|rag)\\..*");
 
@@ -57,7 +54,8 @@ final class WorkflowBoundary implements CallAdvisor, StreamAdvisor {
   }
 
   /**
-   * In a workflow the answer comes in one piece, when it is recorded; others may hear it before.
+   * Workflow code receives the response as one element, once it is recorded. Clients can stream it
+   * earlier.
    */
   @Override
   public Flux<ChatClientResponse> adviseStream(
@@ -96,10 +94,7 @@ final class WorkflowBoundary implements CallAdvisor, StreamAdvisor {
   // ----------------------------------------------------------------------------------------------
   // refusals
 
-  /**
-   * A client that was made for a workflow is used in it alone: what asks from elsewhere has left
-   * the workflow's thread.
-   */
+  /** Rejects the use of a workflow's client outside the workflow's thread. */
   private static void checkOwner(ChatClientRequest request) {
     if (request.context().containsKey(OWNED) && !Workflow.isEffect()) {
       throw elsewhere("the ChatClient of a workflow");
@@ -123,9 +118,8 @@ final class WorkflowBoundary implements CallAdvisor, StreamAdvisor {
   }
 
   /**
-   * Refuses advisors that would do something else on each node. A memory that all runs share would
-   * have each message once for every node, and again whenever a run is rebuilt; and a vector store
-   * may give every node another answer.
+   * Rejects nondeterministic advisors. A shared memory would receive each message from every node
+   * and every replay, and a vector store may return different results on each node.
    */
   private static void check(Advisor advisor) {
     if (advisor.getOrder() >= ModelStep.ORDER) {

@@ -5,8 +5,8 @@ import io.micrometer.observation.ObservationPredicate;
 import io.raftoral.agents.ModelCalls;
 
 /**
- * Leaves out what Spring AI observes in workflow code, since every node runs that, and again whenever a run is built anew; a prompt may also
- * wait for a person for days. What the node that acts for the run really asks of models is observed as everywhere.
+ * Suppresses Spring AI's observations in workflow code, which every node and every replay executes,
+ * and which can wait for days. The owner's actual model calls are still observed.
  */
 final class WorkflowObservations implements ObservationPredicate {
   private static final String SPRING_AI = "spring.ai.";

@@ -130,8 +130,8 @@ final class WorkflowTool implements ToolCallback {
   }
 
   /**
-   * Spring AI tells the model what a tool has thrown, and goes on. What ends the run is not for the
-   * model.
+   * Calls the tool as workflow code. Spring AI passes a tool's exceptions to the model, so errors
+   * that end the run must bypass it.
    */
   private String here(String input, @Nullable ToolContext context) {
     try {
@@ -151,8 +151,8 @@ final class WorkflowTool implements ToolCallback {
   }
 
   /**
-   * The model is to get a stored text itself, and not the JSON of its record. No other text of a
-   * tool is a reference.
+   * Passes a stored text to the model as its content instead of as JSON. Other tool output is never
+   * treated as a reference.
    */
   private String forModel(String result) {
     boolean isStored =
@@ -191,7 +191,7 @@ final class WorkflowTool implements ToolCallback {
         getToolDefinition(), new ToolFailedException(LargeMedia.escaped(message), cause));
   }
 
-  /** What the model is told. */
+  /** A tool failure that is passed to the model. */
   private static final class ToolFailedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -8,12 +8,9 @@ import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.util.StringUtils;
 
-/**
- * The certificates of an SSL bundle. Raftoral asks again and again, so those of an updated bundle
- * are used.
- */
+/** Reads certificates from an SSL bundle. Raftoral polls it, so bundle updates take effect. */
 record BundleCertificates(SslBundles bundles, @Nullable String name) {
-  /** Where they are; null if no bundle is named. */
+  /** Returns null if no bundle is configured. */
   @Nullable TlsSource source() {
     if (name == null || !StringUtils.hasText(name)) {
       return null;

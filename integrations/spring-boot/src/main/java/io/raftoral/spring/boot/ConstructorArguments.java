@@ -20,9 +20,9 @@ import org.springframework.core.MethodParameter;
 import org.springframework.core.annotation.MergedAnnotations;
 
 /**
- * What the constructors of workflow classes take, by Spring's rules for beans: which constructor is
- * meant, qualifiers, values, providers. Raftoral makes the objects, one for each run on every
- * replica, and gives them all the same arguments, but for prototypes, of which each has its own.
+ * Resolves the constructor arguments of workflow classes by Spring's injection rules. Raftoral
+ * creates one workflow object per run and replica. All share the same arguments, except for
+ * prototype beans.
  */
 final class ConstructorArguments {
   private static final Set<String> INJECTED =
@@ -34,7 +34,6 @@ final class ConstructorArguments {
 
   private final ConfigurableListableBeanFactory beans;
 
-  /** Asks {@code beans}. */
   ConstructorArguments(ConfigurableListableBeanFactory beans) {
     this.beans = beans;
   }
@@ -42,7 +41,7 @@ final class ConstructorArguments {
   /**
    * The arguments for a workflow class.
    *
-   * @throws ConfigurationException if it wants beans anywhere but in its constructor
+   * @throws ConfigurationException if it uses field or method injection
    * @throws org.springframework.beans.BeansException if there is no bean for a parameter
    */
   Object[] of(Class<?> workflow) {
@@ -86,7 +85,7 @@ final class ConstructorArguments {
                         beans.resolveDependency(parameter, workflow.getName())))));
   }
 
-  /** As libraries want workflows to have it. */
+  /** Applies the argument customizers. */
   private Object fitted(Class<?> workflow, Class<?> parameter, Object bean) {
     Object fitted = bean;
     for (WorkflowArgumentCustomizer each :
@@ -105,7 +104,7 @@ final class ConstructorArguments {
         : BeanUtils.getResolvableConstructor(workflow);
   }
 
-  /** They would stay null: they would be null when the first run needs them. */
+  /** Rejects field and method injection, which would leave nulls until a run fails on them. */
   private static void refuseInjection(Class<?> workflow) {
     List<String> wrong = new ArrayList<>();
     for (Class<?> each = workflow;

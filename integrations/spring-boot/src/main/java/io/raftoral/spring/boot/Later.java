@@ -5,14 +5,14 @@ import java.lang.reflect.Proxy;
 import java.util.function.Supplier;
 
 /**
- * Stands for an object that does not exist yet, or is replaced by another one: a node starts when all beans are there, and may
- * start again.
+ * Creates proxies for objects that are created later or replaced. The node starts after all beans
+ * exist, and can be restarted.
  */
 final class Later {
   private Later() {}
 
-  /** Passes each call on to what {@code target} gives at that moment; is never closed itself. */
-  @SuppressWarnings("ReferenceEquality") // a stand-in equals itself alone
+  /** Returns a proxy that delegates each call to the current target, and ignores {@code close}. */
+  @SuppressWarnings("ReferenceEquality") // proxies are compared by identity
   static <T> T of(Class<T> type, Supplier<T> target) {
     Object proxy =
         Proxy.newProxyInstance(

@@ -10,26 +10,23 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Starts the node when all singletons exist and before the web server opens, and closes it when
- * that has served its last request, before any bean is destroyed. May be started again, as tests do
- * that share a context.
+ * Starts the node after all singletons exist and before the web server starts. Closes it after the
+ * web server stops and before beans are destroyed. It can be restarted, which cached test contexts
+ * need.
  */
 final class NodeLifecycle implements SmartLifecycle {
-  /** Web servers are started 2048 before the last phase, and stopped in it. */
+  /** Lower than the web server's phase, which is {@code DEFAULT_PHASE - 2048}. */
   static final int PHASE = SmartLifecycle.DEFAULT_PHASE - 4096;
 
   private final NodeBuilder builder;
   private final RaftoralClient client;
   private final Duration drainTimeout;
 
-  /** Adds what exists only when all singletons do; null when it has. */
+  /** Applies the settings that need all singletons; null after it has run. */
   private @Nullable Consumer<NodeBuilder> completion;
 
   private volatile @Nullable RaftoralNode node;
 
-  /**
-   * Runs the node that {@code builder} describes when {@code completion} has added the last things.
-   */
   NodeLifecycle(NodeBuilder builder, Consumer<NodeBuilder> completion, Duration drainTimeout) {
     this.builder = builder;
     this.client = builder.client();
@@ -37,12 +34,12 @@ final class NodeLifecycle implements SmartLifecycle {
     this.drainTimeout = drainTimeout;
   }
 
-  /** Asks the node, as soon as it runs. */
+  /** Returns a client that works once the node is running. */
   RaftoralClient client() {
     return client;
   }
 
-  /** The node that runs. */
+  /** Returns the running node. */
   RaftoralNode node() {
     RaftoralNode running = node;
     if (running == null) {

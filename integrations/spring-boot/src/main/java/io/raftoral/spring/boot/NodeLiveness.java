@@ -7,7 +7,10 @@ import org.springframework.boot.availability.AvailabilityState;
 import org.springframework.boot.availability.LivenessState;
 import org.springframework.boot.health.application.LivenessStateHealthIndicator;
 
-/** In place of Boot's own liveness: a node that has stopped by itself helps only when the process is started again. */
+/**
+ * Replaces Boot's liveness indicator, because a node that has stopped itself needs a process
+ * restart.
+ */
 final class NodeLiveness extends LivenessStateHealthIndicator {
   private final RaftoralNode node;
 

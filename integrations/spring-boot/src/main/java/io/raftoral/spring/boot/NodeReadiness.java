@@ -9,10 +9,10 @@ import org.springframework.boot.availability.ReadinessState;
 import org.springframework.boot.health.application.ReadinessStateHealthIndicator;
 
 /**
- * In place of Boot's own readiness: the application is ready when it says so and its node has
- * caught up with a leader. It stays ready when the leader is lost, which all instances notice at
- * once: requests wait for the next one. An enforced replay check withholds readiness until the
- * build has passed.
+ * Replaces Boot's readiness indicator, and also requires that the node has caught up with a leader.
+ * It stays ready if the leader is lost, because all instances would otherwise become unready
+ * together; requests wait for the next leader. An enforced replay check withholds readiness until
+ * the build has passed.
  */
 final class NodeReadiness extends ReadinessStateHealthIndicator {
   private final RaftoralNode node;
@@ -39,7 +39,7 @@ final class NodeReadiness extends ReadinessStateHealthIndicator {
           && health.failure() == null
           && health.applyLag() <= maxApplyLag;
     } catch (NodeStoppedException notRunning) {
-      // It starts again from the beginning.
+      // A restarted node must catch up again.
       caughtUp = false;
       return false;
     }

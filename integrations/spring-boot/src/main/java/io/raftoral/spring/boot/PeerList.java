@@ -13,12 +13,15 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.core.convert.TypeDescriptor;
 import org.springframework.core.convert.converter.ConditionalGenericConverter;
 
-/** A map of names to addresses that may also be one text, as the command takes it: {@code n1=host:port,n2=host:port}. */
+/**
+ * Marks a peer map that can also be bound from one string, as in the CLI: {@code
+ * n1=host:port,n2=host:port}.
+ */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.PARAMETER)
 @interface PeerList {
 
-  /** Reads the text. */
+  /** Parses the string form. */
   final class Converter implements ConditionalGenericConverter {
     @Override
     public Set<ConvertiblePair> getConvertibleTypes() {

@@ -16,25 +16,22 @@ import org.springframework.core.env.Environment;
 import org.springframework.core.env.PropertySource;
 
 /**
- * Where the names of the founders come from. Spring merges maps from all its sources: {@code
- * raftoral.peers.n1} in the jar, for development, and three other names from the environment make a
- * cluster of four, of which one never comes. That cannot be taken back, since the founders count
- * for majorities, so a cluster is only founded with names that one source has all of.
+ * Requires that one property source lists all initial members. Spring merges maps from all sources,
+ * so a development peer in the jar and three peers from the environment would bootstrap a cluster
+ * of four. The missing member would count towards the quorum.
  */
 final class PeerSources {
   private static final ConfigurationPropertyName PEERS =
       ConfigurationPropertyName.of("raftoral.peers");
 
-  /** A directory with this file belongs to a node, whose founders are known. */
+  /** This file exists in the data directory of a node that has already been initialized. */
   private static final String IDENTITY = "identity";
 
   private PeerSources() {}
 
   /**
-   * Refuses names that were put together by accident.
-   *
-   * @throws ConfigurationException if a node with the directory {@code data} would found a cluster
-   *     of them
+   * Rejects a peer list that was merged from several sources.
+   * @throws ConfigurationException if the node would bootstrap a cluster from it
    */
   static void check(Collection<String> peers, Path data, Environment environment) {
     if (Files.exists(data.resolve(IDENTITY))) {
@@ -88,7 +85,7 @@ final class PeerSources {
         : Set.of();
   }
 
-  /** As the environment can have it: without regard to case and dashes. */
+  /** Normalizes case and dashes, as environment variables do. */
   private static String uniform(String name) {
     ConfigurationPropertyName key = ConfigurationPropertyName.adapt(name, '.');
     StringBuilder uniform = new StringBuilder();

@@ -118,8 +118,7 @@ final class PropertyMapping {
           !StringUtils.hasText(listen)
               ? membership.addresses().getOrDefault(name, properties.peers().get(name))
               : listen;
-      // Only a node that is alone has port 0. If peers are named, a customizer replaces them, as in
-      // tests.
+      // Only a single node can use port 0. A customizer then replaces any peers, as in tests.
       if (listen == null || !listen.endsWith(":0")) {
         PeerSources.check(properties.peers().keySet(), data, environment);
       }

@@ -14,8 +14,8 @@ import org.slf4j.LoggerFactory;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Declares the queues of the settings once the node runs. In the background, since that needs a
- * majority, and the first nodes of a cluster have to come up without one.
+ * Declares the configured queues after the node starts. It runs in the background, because it needs
+ * a quorum and a cluster's first nodes must start without one.
  */
 final class QueueDeclarations implements SmartLifecycle {
   private static final Logger LOG = LoggerFactory.getLogger(QueueDeclarations.class);

@@ -75,14 +75,14 @@ public final class RaftoralAutoConfiguration {
     return AesGcm.withKeysIn(Objects.requireNonNull(properties.encryptionKeys()));
   }
 
-  /** Starts workflows again and again. */
+  /** The client's schedule API. */
   @Bean
   @ConditionalOnMissingBean
   Schedules raftoralSchedules(QueueDeclarations queues) {
     return queues.schedules();
   }
 
-  /** Lets workflows wait for their turn. */
+  /** The client's queue API. */
   @Bean
   @ConditionalOnMissingBean
   Queues raftoralQueues(RaftoralClient client) {
@@ -98,7 +98,7 @@ public final class RaftoralAutoConfiguration {
             .collect(Collectors.toMap(Map.Entry::getKey, queue -> queue.getValue().limits())));
   }
 
-  /** What nodes run, those of tests included. */
+  /** The workflow types for real and simulated nodes. */
   @Bean
   @ConditionalOnMissingBean
   Workflows raftoralWorkflows(
@@ -160,14 +160,14 @@ public final class RaftoralAutoConfiguration {
       return new ExporterSetup(properties, beans);
     }
 
-    /** The node that runs: there is none yet when beans are made. */
+    /** A lazy proxy, because the node starts after the beans are created. */
     @Bean
     @ConditionalOnMissingBean
     RaftoralNode raftoralNode(NodeLifecycle lifecycle) {
       return Later.of(RaftoralNode.class, lifecycle::node);
     }
 
-    /** Does not need the node to be there: beans that workflows take may use the client. */
+    /** Does not depend on a running node, so that the dependencies of workflows can inject it. */
     @Bean
     @ConditionalOnMissingBean
     RaftoralClient raftoralClient(
@@ -177,7 +177,7 @@ public final class RaftoralAutoConfiguration {
     }
   }
 
-  /** A client of nodes elsewhere. */
+  /** Configuration for client mode. */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnProperty(name = "raftoral.mode", havingValue = "client")
   static class ClientConfiguration {

@@ -23,7 +23,7 @@ final class RaftoralFailureAnalyzer extends AbstractFailureAnalyzer<Configuratio
         "Raftoral: " + problem, unbound == null ? action(problem) : action(unbound), cause);
   }
 
-  /** A property has a value that it cannot have. */
+  /** Returns the advice for an invalid property value. */
   private static String action(BindException unbound) {
     ConfigurationProperty property = unbound.getProperty();
     String where =

@@ -50,7 +50,7 @@ public final class RaftoralHealthAutoConfiguration {
     return new NodeLiveness(availability, node);
   }
 
-  /** A client of nodes elsewhere. */
+  /** Configuration for client mode. */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnProperty(name = "raftoral.mode", havingValue = "client")
   static class ClientHealthConfiguration {

@@ -25,7 +25,7 @@ public final class RaftoralMetricsAutoConfiguration {
     return new Binding(node, registry);
   }
 
-  /** Meters are made of a node that runs, and read it for as long as the process lives. */
+  /** Binds the meters once the node is running. They stay registered until the process exits. */
   static final class Binding implements SmartLifecycle {
     private final NodeLifecycle node;
     private final MeterRegistry registry;

@@ -90,11 +90,11 @@ public record RaftoralProperties(
     @DefaultValue("segments") LogStoreType logStore,
     @DefaultValue("enforce") ReplayCheck replayCheck) {
 
-  /** What the properties say. */
+  /** Binds the properties. */
   @ConstructorBinding
   public RaftoralProperties {}
 
-  /** The leader acts for all workflows. */
+  /** Creates properties with which the leader owns all workflows. */
   public RaftoralProperties(
       boolean enabled,
       Mode mode,
@@ -212,9 +212,9 @@ public record RaftoralProperties(
 
   /** What runs in this process. */
   public enum Mode {
-    /** A node of the cluster, and a client that asks it. */
+    /** An embedded node, and a client for it. */
     NODE,
-    /** A client of nodes elsewhere. */
+    /** A client of a remote cluster. */
     CLIENT
   }
 

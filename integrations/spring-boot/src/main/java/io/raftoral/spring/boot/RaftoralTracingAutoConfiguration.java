@@ -21,7 +21,7 @@ import org.springframework.context.annotation.Bean;
 @ConditionalOnBooleanProperty(name = "raftoral.enabled", matchIfMissing = true)
 public final class RaftoralTracingAutoConfiguration {
 
-  /** Nodes and clients take it as the interceptor that it is. */
+  /** Nodes and clients pick up this bean as an interceptor. */
   @Bean
   @ConditionalOnMissingBean
   RaftoralTraces raftoralTraces(ObservationRegistry registry) {

@@ -76,7 +76,7 @@ public final class RaftoralTransactionsAutoConfiguration {
     return new IsolationCheck();
   }
 
-  /** Brings workflows to the cluster that transactions have started. */
+  /** Dispatches workflow starts from the transactional outbox. */
   @Bean
   @ConditionalOnBean(Transactions.class)
   Starts raftoralStarts(
@@ -84,7 +84,7 @@ public final class RaftoralTransactionsAutoConfiguration {
     return new Starts(transactions, client, listeners);
   }
 
-  /** Is told of each dispatcher. */
+  /** Called for each new dispatcher. */
   interface StartsListener {
     void started(StartDispatcher starts);
   }

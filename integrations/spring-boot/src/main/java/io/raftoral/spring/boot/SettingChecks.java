@@ -21,22 +21,22 @@ import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.util.ClassUtils;
 
 /**
- * Settings that do not mean what they seem to. Spring passes over names that nobody knows, so that
- * values stay unencrypted with {@code raftoral.encryption-key}, and takes times without a unit for
+ * Detects misspelt properties and durations without a unit. Spring ignores unknown names, so {@code
+ * raftoral.encryption-key} would leave values unencrypted, and it reads a bare number as
  * milliseconds.
  */
 final class SettingChecks {
   private static final ConfigurationPropertyName ALL = ConfigurationPropertyName.of("raftoral");
 
   /**
-   * What Kubernetes puts into the environment for a service of this name, and what the command
-   * reads.
+   * Matches the environment variables of the CLI, and those that Kubernetes sets for a Service
+   * named raftoral.
    */
   private static final Pattern OF_OTHERS =
       Pattern.compile(
           "raftoral\\.((.*\\.)?(service\\.(host|port)|port)(\\W.*)?|java\\.opts|no\\.build|tls)");
 
-  /** In an artifact that depends on this one, and that an application may do without. */
+  /** Loaded by name, because its artifact is optional and depends on this one. */
   private static final String OF_AGENTS = "io.raftoral.spring.ai.RaftoralAiProperties";
 
   /** Types by names. */
@@ -69,7 +69,7 @@ final class SettingChecks {
     }
   }
 
-  /** What is wrong with them, in words for whoever starts the application. */
+  /** Returns a message for each problem. */
   static List<String> of(Environment environment) {
     SettingChecks checks = new SettingChecks();
     List<String> wrong = new ArrayList<>();
@@ -144,7 +144,7 @@ final class SettingChecks {
     return text.toString();
   }
 
-  /** How many letters have to be changed, added or removed to make one of the other. */
+  /** Returns the edit distance. */
   private static int distance(String one, String other) {
     int[] row = new int[other.length() + 1];
     for (int j = 0; j <= other.length(); j++) {

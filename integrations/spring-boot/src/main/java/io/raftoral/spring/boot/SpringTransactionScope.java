@@ -68,7 +68,7 @@ public final class SpringTransactionScope implements TransactionScope {
     return new SpringTransactionScope(manager, database, level);
   }
 
-  /** The data source by which transaction managers know a transaction's connection. */
+  /** Returns the data source under which transaction managers bind their connections. */
   static DataSource target(DataSource database) {
     return database instanceof TransactionAwareDataSourceProxy proxy
         ? Objects.requireNonNull(proxy.getTargetDataSource())
@@ -198,8 +198,8 @@ public final class SpringTransactionScope implements TransactionScope {
   }
 
   /**
-   * Where a service has asked for a rollback and its exception was caught, Spring would roll back
-   * in silence.
+   * Throws if the transaction is rollback-only because of a caught exception. Spring would roll it
+   * back silently.
    */
   private static <T extends @Nullable Object> T committable(TransactionStatus status, T result) {
     if (status.isRollbackOnly()) {

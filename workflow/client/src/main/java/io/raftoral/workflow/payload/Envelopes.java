@@ -298,9 +298,8 @@ public final class Envelopes {
   }
 
   /**
-   * A value as JSON.
-   *
-   * @param what says in errors whose value it is
+   * Returns the JSON of a stored value.
+   * @param what names the value in errors
    * @throws PayloadException if it is sealed and cannot be opened here
    */
   public byte[] open(String what, byte[] stored) {

@@ -43,7 +43,7 @@ final class SimulatedClusterParameter implements ParameterResolver, AfterEachCal
     return cluster;
   }
 
-  /** Fails the test if one of Raftoral's own promises was broken, or a workflow diverged. */
+  /** Fails the test if an invariant was violated or a workflow diverged. */
   @Override
   public void afterEach(ExtensionContext context) {
     SimulatedCluster cluster =

@@ -20,7 +20,7 @@ import org.springframework.test.context.MergedContextConfiguration;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * Gives an application's node a cluster of its own. All are equal, so that tests share their
+ * Configures a single-node cluster. All instances are equal, so that Spring can cache test
  * contexts.
  */
 record TestNodeCustomizer() implements ContextCustomizer {
@@ -62,7 +62,8 @@ record TestNodeCustomizer() implements ContextCustomizer {
               new MapPropertySource("raftoral-test-defaults", Map.of("raftoral.cluster", "test")));
       TestPayloadStore.registerIfConfigured(context);
       context.getBeanFactory().registerSingleton(BEAN, node);
-      // Of singletons that were made elsewhere Spring destroys only those that are named.
+      // Spring destroys a manually registered singleton only if it is also registered as
+      // disposable.
       if (context.getBeanFactory() instanceof DefaultSingletonBeanRegistry registry) {
         registry.registerDisposableBean(BEAN, node);
       }
@@ -71,7 +72,7 @@ record TestNodeCustomizer() implements ContextCustomizer {
     }
   }
 
-  /** Has the first word, so that customizers of the application can say otherwise. */
+  /** Runs first, so that the application's customizers can override it. */
   private record TestNode(String name, Path directory)
       implements NodeBuilderCustomizer, DisposableBean, Ordered {
     @Override
