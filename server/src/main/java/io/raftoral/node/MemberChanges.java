@@ -380,8 +380,6 @@ public final class MemberChanges {
         .ifPresent(best -> state.transferLeadership(best.node()));
   }
 
-  // ------------------------------------------------------------------------------------------------ steps
-
   private CompletableFuture<@Nullable Void> dismiss(Roster.Node node) {
     return enroll(roster().with(node.withStanding(Standing.REMOVED)))
         .thenCompose(dismissed -> completeRemoval(node.name()));

@@ -229,9 +229,6 @@ public final class LargeMedia {
     return changed;
   }
 
-  // ----------------------------------------------------------------------------------------------
-  // keeping
-
   /**
    * Shrinks a side effect's outcome to fit the journal. Large media is always replaced by
    * references. Strings are replaced only if necessary, longest first, because workflow code may

@@ -63,9 +63,6 @@ public final class LibraryValues {
     }
   }
 
-  // ----------------------------------------------------------------------------------------------
-  // writing
-
   /** Converts every value in a map to its JSON-compatible form. */
   public Map<String, @Nullable Object> writeAll(Map<String, ? extends @Nullable Object> values) {
     Map<String, @Nullable Object> plain = new LinkedHashMap<>();
@@ -209,9 +206,6 @@ public final class LibraryValues {
     }
     return components;
   }
-
-  // ----------------------------------------------------------------------------------------------
-  // reading
 
   /** Restores a map that {@link #writeAll} converted, omitting null values. */
   public Map<String, Object> readAll(Map<String, ? extends @Nullable Object> plain) {

@@ -129,8 +129,6 @@ final class RecordedModel implements ChatModel {
     return model.supportedCapabilities();
   }
 
-  // ---------------------------------------------------------------------------------------------- records
-
   static ModelAnswer.Message write(AiMessage said, @Nullable FinishReason finish) {
     return new ModelAnswer.Message(
         said.text(),

@@ -102,9 +102,6 @@ public interface WorkflowContext {
         "this context supports only Class arguments, not " + type);
   }
 
-  // ---------------------------------------------------------------------------------------------
-  // waiting
-
   /** Sleeps on a durable timer, which survives restarts and leader changes. Never wakes early. */
   void sleep(Duration duration);
 
@@ -249,9 +246,6 @@ public interface WorkflowContext {
     throw new UnsupportedOperationException("this context does not support completion " + name);
   }
 
-  // --------------------------------------------------------------------------------------------
-  // parallel
-
   /**
    * Runs tasks in parallel branches, each on its own thread, and returns their results in order. If
    * a task fails, the others are cancelled and its exception is thrown. A checked exception is
@@ -395,9 +389,6 @@ public interface WorkflowContext {
     throw new UnsupportedOperationException("this context does not know child " + id);
   }
 
-  // ------------------------------------------------------------------------------------------ life
-  // of a run
-
   /**
    * Runs a saga: a sequence of steps that are compensated if it fails. If the steps throw, the run
    * is cancelled or times out, or its journal is full, the registered compensations run durably in
@@ -484,9 +475,6 @@ public interface WorkflowContext {
   default boolean nextEffectIs(String name) {
     throw new UnsupportedOperationException("this context has no journal");
   }
-
-  // ----------------------------------------------------------------------------------------
-  // determinism
 
   /**
    * Returns the cluster time at which the run's owner reached this call. The value never decreases

@@ -325,9 +325,6 @@ final class ActionRoutes {
     return Json.ok(new DoneView(!call.dryRun(), command));
   }
 
-  // ------------------------------------------------------------------------------------- what
-  // answers hold
-
   /**
    * The result of an action.
    * @param done false for a dry run

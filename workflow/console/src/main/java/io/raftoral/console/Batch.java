@@ -234,8 +234,6 @@ final class Batch {
     return new BatchView.Outcomes(found, place < results.length ? String.valueOf(place) : null);
   }
 
-  // ------------------------------------------------------------------------------------- what answers hold
-
   /**
    * The progress or preview of a batch.
    * @param left the number of runs that resuming it would process

@@ -159,9 +159,6 @@ final class ClusterRoutes {
     }
   }
 
-  // ------------------------------------------------------------------------------------- what
-  // answers hold
-
   /** All nodes. */
   record ClusterView(String cluster, @Nullable String leader, long term, List<Node> nodes) {
 

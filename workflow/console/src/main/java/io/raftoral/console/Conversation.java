@@ -264,8 +264,6 @@ final class Conversation {
     return Values.cut(json.startsWith("\"") ? Json.MAPPER.readTree(json).asString() : json, chars);
   }
 
-  // ------------------------------------------------------------------------------------- what answers hold
-
   /**
    * A page of a conversation.
    * @param total the number of model calls, including omitted ones

@@ -243,9 +243,6 @@ final class JournalRoutes {
             more));
   }
 
-  // ------------------------------------------------------------------------------------- what
-  // answers hold
-
   /** Part of a run's journal. */
   record JournalView(List<EntryView> entries, @Nullable String nextPageToken) {
 

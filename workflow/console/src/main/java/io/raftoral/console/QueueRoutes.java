@@ -108,8 +108,6 @@ final class QueueRoutes {
     return Json.ok(new DoneView(!call.dryRun(), command));
   }
 
-  // ------------------------------------------------------------------------------------- what answers hold
-
   record QueueView(
       String queue,
       LimitsView limits,

@@ -211,9 +211,6 @@ final class RunRoutes {
         ReplicasView.of(client.replicas(id), Shell.command("workflow replicas").about(id)));
   }
 
-  // ------------------------------------------------------------------------------------- what
-  // answers hold
-
   /** A run in brief. */
   record RunView(
       String workflow,

@@ -173,8 +173,6 @@ final class ScheduleRoutes {
     return times;
   }
 
-  // ------------------------------------------------------------------------------------- what answers hold
-
   record ScheduleView(
       String schedule,
       String type,

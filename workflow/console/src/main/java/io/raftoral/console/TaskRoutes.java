@@ -135,9 +135,6 @@ final class TaskRoutes {
     return Json.ok(new TaskListView(demand, tasks, workers, status.unresponsiveNodes()));
   }
 
-  // -----------------------------------------------------------------------------------------------
-  // taking
-
   private record TakeBody(
       @Nullable String worker,
       @Nullable List<@Nullable String> tasks,
@@ -234,9 +231,6 @@ final class TaskRoutes {
           failed.getMessage());
     }
   }
-
-  // --------------------------------------------------------------------------------------------
-  // reporting
 
   private record HeartbeatBody(@Nullable JsonNode progress) {}
 
@@ -366,9 +360,6 @@ final class TaskRoutes {
       case MALFORMED -> throw new ProblemException(422, "RESULT_MALFORMED", receipt.message());
     };
   }
-
-  // --------------------------------------------------------------------------------------------
-  // responses
 
   record AcceptedView(boolean accepted) {
     static final AcceptedView ACCEPTED = new AcceptedView(true);

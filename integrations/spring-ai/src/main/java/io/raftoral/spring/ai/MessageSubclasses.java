@@ -39,8 +39,6 @@ final class MessageSubclasses {
 
   private MessageSubclasses() {}
 
-  // ---------------------------------------------------------------------------------------------- writing
-
   /** Returns the class and the added fields of a message; null if it adds none, or if they {@linkplain #problem cannot be recorded}. */
   static @Nullable Map<String, Object> write(AssistantMessage message) {
     if (fields(message.getClass()).isEmpty()) {
@@ -98,8 +96,6 @@ final class MessageSubclasses {
     return VALUES.write(value);
   }
 
-  // ---------------------------------------------------------------------------------------------- reading
-
   /**
    * Restores the result of {@link #write}.
    *
@@ -155,8 +151,6 @@ final class MessageSubclasses {
         cause);
   }
 
-  // ---------------------------------------------------------------------------------------------- streams
-
   /**
    * Combines the added fields of a stream's chunks. Strings and lists are deltas and are concatenated, unless every chunk repeats the same
    * value. For other types the last value wins.
@@ -189,8 +183,6 @@ final class MessageSubclasses {
     }
     return values.getLast();
   }
-
-  // ---------------------------------------------------------------------------------------------- reflection
 
   private static AssistantMessage withBase(AssistantMessage base, Object message) {
     ReflectionUtils.doWithFields(

@@ -50,8 +50,6 @@ final class RecordedResponses {
 
   private RecordedResponses() {}
 
-  // ---------------------------------------------------------------------------------------------- writing
-
   /**
    * Converts a response that is about to be recorded.
    *
@@ -167,8 +165,6 @@ final class RecordedResponses {
     return LargeMedia.isReferenceToBytes(text) ? text.getBytes(StandardCharsets.US_ASCII) : text;
   }
 
-  // ---------------------------------------------------------------------------------------------- large media
-
   /** See {@link LargeMedia.Places}. User-written text is never treated as a reference. */
   static Message change(Message message, UnaryOperator<String> change) {
     Transcript.Entry before = entry(message);
@@ -185,8 +181,6 @@ final class RecordedResponses {
   static Prompt restored(Prompt prompt, LargeMedia media) {
     return new Prompt(prompt.getInstructions().stream().map(each -> change(each, media::restored)).toList(), prompt.getOptions());
   }
-
-  // ---------------------------------------------------------------------------------------------- reading
 
   static ChatResponse read(ModelAnswer answer) {
     ChatResponseMetadata.Builder metadata =

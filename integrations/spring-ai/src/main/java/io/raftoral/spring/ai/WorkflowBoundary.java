@@ -91,9 +91,6 @@ final class WorkflowBoundary implements CallAdvisor, StreamAdvisor {
     return request.mutate().prompt(request.prompt().mutate().chatOptions(fit).build()).build();
   }
 
-  // ----------------------------------------------------------------------------------------------
-  // refusals
-
   /** Rejects the use of a workflow's client outside the workflow's thread. */
   private static void checkOwner(ChatClientRequest request) {
     if (request.context().containsKey(OWNED) && !Workflow.isEffect()) {

@@ -172,9 +172,6 @@ public final class Registration {
     return Invocation.call(() -> entry.invoke(object, arguments));
   }
 
-  // --------------------------------------------------------------------------------------------
-  // handlers
-
   private void listen(WorkflowContext context, Object object, TypedHandler handler) {
     TypeRef<@Nullable Object> argument = TypeRef.of(handler.arguments().inputType());
     TypeRef<@Nullable Object> result = TypeRef.of(handler.returned().plainType());

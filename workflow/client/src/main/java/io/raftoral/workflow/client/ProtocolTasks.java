@@ -100,8 +100,6 @@ final class ProtocolTasks implements Tasks {
     return current.addresses();
   }
 
-  // Status
-
   @Override
   public TaskStatus status() {
     Map<String, CompletableFuture<Answer>> answers = new TreeMap<>();
@@ -187,8 +185,6 @@ final class ProtocolTasks implements Tasks {
         one.running() + other.running(),
         Collections.min(List.of(one.lastSeen(), other.lastSeen())));
   }
-
-  // Taking
 
   @Override
   public List<Execution> take(
@@ -341,8 +337,6 @@ final class ProtocolTasks implements Tasks {
       throw unreadable;
     }
   }
-
-  // Reporting
 
   @Override
   public Receipt heartbeat(String execution, @Nullable String progressJson) {

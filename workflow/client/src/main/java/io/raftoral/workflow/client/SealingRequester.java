@@ -153,9 +153,6 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
         start.delayMs());
   }
 
-  // ----------------------------------------------------------------------------------------------
-  // answers
-
   private Answer opened(Answer answer) {
     return switch (answer) {
       case Answer.Completed completed when opens(completed.resultJson()) ->

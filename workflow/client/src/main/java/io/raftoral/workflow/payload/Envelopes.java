@@ -192,9 +192,6 @@ public final class Envelopes {
         : failure.getCause() != null && !(failure.getCause() instanceof PayloadException);
   }
 
-  // ----------------------------------------------------------------------------------------------
-  // sealing
-
   /** Seals a value. Returns it unchanged if it is already sealed or encryption is off. */
   public byte[] seal(byte[] json) {
     return seal(json, false);
@@ -280,9 +277,6 @@ public final class Envelopes {
     Parts parts = isSealed(stored) ? parts(Payloads.text(stored)) : null;
     return parts == null ? "" : parts.value.key();
   }
-
-  // ----------------------------------------------------------------------------------------------
-  // opening
 
   /** Whether a value is in an envelope or in the payload store. */
   public static boolean isSealed(byte[] value) {
@@ -383,9 +377,6 @@ public final class Envelopes {
     }
   }
 
-  // ---------------------------------------------------------------------------------------------
-  // comparing
-
   /** Whether two stored inputs are the same value. */
   public enum Comparison {
     SAME,
@@ -418,9 +409,6 @@ public final class Envelopes {
     }
     return first.digest.equals(second.digest) ? Comparison.SAME : Comparison.DIFFERENT;
   }
-
-  // ----------------------------------------------------------------------------------------- what
-  // people see
 
   /** A stored value for display: JSON, or a JSON string which says that it is encrypted. */
   public String show(String stored) {

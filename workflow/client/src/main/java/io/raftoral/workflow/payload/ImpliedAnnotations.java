@@ -64,8 +64,6 @@ final class ImpliedAnnotations extends JacksonAnnotationIntrospector {
     this.clearTexts = clearTexts;
   }
 
-  // ---------------------------------------------------------------------------------------- sealed types
-
   @Override
   public JsonTypeInfo.@Nullable Value findPolymorphicTypeInfo(MapperConfig<?> config, Annotated annotated) {
     JsonTypeInfo.@Nullable Value declared = super.findPolymorphicTypeInfo(config, annotated);
@@ -199,8 +197,6 @@ final class ImpliedAnnotations extends JacksonAnnotationIntrospector {
     return leaves;
   }
 
-  // --------------------------------------------------------------------------------------- hidden fields
-
   @Override
   public VisibilityChecker findAutoDetectVisibility(
       MapperConfig<?> config, AnnotatedClass type, VisibilityChecker checker) {
@@ -232,8 +228,6 @@ final class ImpliedAnnotations extends JacksonAnnotationIntrospector {
         && method.getDeclaringClass() != Object.class
         && (name.length() > 3 && name.startsWith("get") || name.length() > 2 && name.startsWith("is"));
   }
-
-  // ----------------------------------------------------------------------------------------------- enums
 
   @Override
   @SuppressWarnings("NullAway") // Jackson uses null for constants without an explicit name

@@ -486,9 +486,6 @@ public final class Payloads {
     return step.getPropertyName() == null ? "[" + step.getIndex() + "]" : step.getPropertyName();
   }
 
-  // ------------------------------------------------------------------------------------------
-  // plain texts
-
   // A fast path for printable ASCII strings, whose JSON is their bytes in quotes. Every replica
   // encodes each assigned value and decodes each outcome, and Jackson is ten times slower for such
   // strings.

@@ -34,8 +34,6 @@ final class RoundTripCheck {
 
   private RoundTripCheck() {}
 
-  // ------------------------------------------------------------------------------------ the JDK's objects
-
   /**
    * Returns why a class cannot be read back, or null. JDK classes often have getters without
    * matching setters.
@@ -86,8 +84,6 @@ final class RoundTripCheck {
     return type.getName().startsWith("java.") || type.getName().startsWith("javax.");
   }
 
-  // ---------------------------------------------------------------------------------------- keys of maps
-
   private static final ClassValue<Boolean> HAS_TEXT =
       new ClassValue<>() {
         @Override
@@ -131,8 +127,6 @@ final class RoundTripCheck {
     return "keys of maps are written as texts, and " + type.getName()
         + " has none of its own; annotate what names it with @JsonKey, or use a list of pairs";
   }
-
-  // ------------------------------------------------------------------------------------------ subclasses
 
   /**
    * Returns what is lost if an instance of {@code type} is decoded as {@code declared}, or null.

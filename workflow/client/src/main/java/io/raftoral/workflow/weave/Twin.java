@@ -136,9 +136,6 @@ public final class Twin {
     }
   }
 
-  // ------------------------------------------------------------------------------------- their
-  // twins
-
   private Map<String, byte[]> build() {
     Renamer renamer = new Renamer(names);
     Map<String, byte[]> renamed = new HashMap<>();

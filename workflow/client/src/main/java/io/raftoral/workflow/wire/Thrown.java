@@ -274,9 +274,6 @@ final class Thrown {
     }
   }
 
-  // ------------------------------------------------------------------------------------------- and
-  // back
-
   /** The failure as an exception that prints like the one that was thrown. */
   static RecordedException recorded(Result.Failure failure) {
     Result.Origin origin = failure.origin();

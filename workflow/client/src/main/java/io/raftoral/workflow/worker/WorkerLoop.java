@@ -224,8 +224,6 @@ final class WorkerLoop implements Worker {
     runtime.await(closed);
   }
 
-  // The loop
-
   private void update(Runnable event) {
     List<Runnable> due;
     lock.lock();
@@ -392,8 +390,6 @@ final class WorkerLoop implements Worker {
         });
   }
 
-  // Members and polls
-
   private void refreshMembers() {
     membersDueMs = NEVER;
     send("", new Request.AskMembers(false), MAX_HEARTBEAT_MS, this::onMembers);
@@ -465,8 +461,6 @@ final class WorkerLoop implements Worker {
         ? refused.message()
         : "it responded with " + answer.getClass().getSimpleName();
   }
-
-  // Exchanges
 
   private int freeCapacity() {
     return concurrency - running - promised;
@@ -635,8 +629,6 @@ final class WorkerLoop implements Worker {
     task.leaseEndMs = sentMs + leaseMs * LEASE_PERCENT / 100;
   }
 
-  // Adoption
-
   /** Sends heartbeats for the unconfirmed tasks of each node to the other nodes. */
   private void searchOwners(long nowMs) {
     if (!hasUnconfirmedTasks()) {
@@ -707,8 +699,6 @@ final class WorkerLoop implements Worker {
       }
     }
   }
-
-  // Tasks
 
   private void accept(NodeLink link, TaskExecution execution, long sentMs) {
     LeasedTask task = new LeasedTask(execution);

@@ -354,9 +354,6 @@ final class Commands {
     }
   }
 
-  // ----------------------------------------------------------------------------------------------
-  // starts
-
   /**
    * Builds the command for a start request.
    *
@@ -668,9 +665,6 @@ final class Commands {
     }
   }
 
-  // -----------------------------------------------------------------------------------------------
-  // encryption
-
   /** Decrypts a client's payload, if necessary, and returns its JSON. */
   private byte[] decrypt(String what, byte[] json) {
     return RequestValues.open(config.envelopes(), what, json);
@@ -711,9 +705,6 @@ final class Commands {
         ? RequestValues.seal(config.envelopes()::seal, offload(json))
         : json;
   }
-
-  // -------------------------------------------------------------------------------------------
-  // schedules
 
   private void checkConditionalChangeSupported(String seen, String what) {
     if (!seen.isEmpty()) {
@@ -944,9 +935,6 @@ final class Commands {
     }
     return schedule;
   }
-
-  // ----------------------------------------------------------------------------------------
-  // validation
 
   private void checkSize(String signal, byte[] json) {
     int max = maxValueBytes();

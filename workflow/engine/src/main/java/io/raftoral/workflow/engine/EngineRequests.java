@@ -393,9 +393,6 @@ public final class EngineRequests {
     return refusedStarts.sum();
   }
 
-  // -------------------------------------------------------------------------------- pending
-  // proposals
-
   /**
    * Registers a proposal. Returns false if {@code max} proposals of its kind (starts or others) are
    * already pending.
@@ -454,8 +451,7 @@ public final class EngineRequests {
     return taken;
   }
 
-  // ------------------------------------------------------------------------------------- the apply
-  // thread
+  // The following methods run on the apply thread.
 
   /** Handles an applied start, which either created a run or found an existing one. */
   void onApplied(Applied.Started started) {

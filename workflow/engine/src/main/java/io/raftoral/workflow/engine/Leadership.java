@@ -106,8 +106,7 @@ public final class Leadership {
         .orElse(voters.isEmpty() ? node : voters.getFirst());
   }
 
-  // ------------------------------------------------------------------------------------- the apply
-  // thread
+  // The following methods run on the apply thread.
 
   void setVoters(List<Long> present) {
     voters = present;

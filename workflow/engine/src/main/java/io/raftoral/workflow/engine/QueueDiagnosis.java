@@ -125,9 +125,6 @@ final class QueueDiagnosis {
     return wait.kind().equals("queue");
   }
 
-  // ------------------------------------------------------------------------------------------ the
-  // search
-
   /** Explains why a run is deadlocked, or returns null if it is not. */
   private @Nullable String deadlock(RunRef root) {
     if (!graph.containsKey(root)) {
@@ -199,9 +196,6 @@ final class QueueDiagnosis {
   private List<Wait> waits(RunRef run) {
     return graph.getOrDefault(run, List.of());
   }
-
-  // ------------------------------------------------------------------------------------------- the
-  // graph
 
   /**
    * One wait for each branch of a run; none if any branch can make progress regardless of permits.

@@ -162,8 +162,7 @@ public final class Waits {
     }
   }
 
-  // ------------------------------------------------------------------------------------- the apply
-  // thread
+  // The following methods run on the apply thread.
 
   void onUpdateAnswered(Applied.UpdateAnswered answered) {
     answered(new UpdateKey(answered.info().workflowId(), answered.requestId()), answered.answer());

@@ -352,8 +352,7 @@ public final class WorkflowEngine implements StateMachine {
     return now;
   }
 
-  // ------------------------------------------------------------------------------------------- any
-  // thread
+  // The following methods may be called from any thread.
 
   /** Returns the entry point for requests that change state. */
   public EngineRequests requests() {
@@ -674,8 +673,7 @@ public final class WorkflowEngine implements StateMachine {
     }
   }
 
-  // --------------------------------------------------------------------------------------- state
-  // machine
+  // The following methods implement the state machine.
 
   @Override
   public SnapshotMetadata applied() {
@@ -935,9 +933,6 @@ public final class WorkflowEngine implements StateMachine {
   public long durableIndex() {
     return durability.durableIndex();
   }
-
-  // --------------------------------------------------------------------------------------------
-  // shutdown
 
   /** Stops the engine: side effects are interrupted, threads unwind, and pending requests fail. */
   public void close() {

@@ -439,9 +439,6 @@ final class RequestServer implements RequestHandler {
     reply.send(ClientCodec.encode(new ClientCodec.Reply(answer, address)));
   }
 
-  // ------------------------------------------------------------------------------- in-process
-  // clients
-
   /** Returns a requester that calls this server directly, without a socket. */
   Requester requester() {
     return new Requester() {

@@ -176,8 +176,6 @@ final class CallScan {
     }
   }
 
-  // ------------------------------------------------------------------------------------------ where calls lead
-
   private Visit next(Declared found, Declared around, @Nullable Nondeterminism each, boolean isWarnOnly) {
     return new Visit(
         scan, found, around, visit, visit.quiet(), Suppressions.forCallees(found, visit.allowed()), each,
@@ -261,8 +259,6 @@ final class CallScan {
       }
     }
   }
-
-  // ------------------------------------------------------------------------------------------ lambdas
 
   /**
    * Analyzes the callbacks of a JDK method, which may run once per element.

@@ -406,8 +406,6 @@ final class MethodScan {
     }
   }
 
-  // ------------------------------------------------------------------------------------------ where it depends on a log level
-
   /**
    * Handles a branch on a log level. Both paths may do the same work, for example if one only adds
    * timing.
@@ -459,8 +457,6 @@ final class MethodScan {
                     && (visit.scan().isApplication(call.owner().asInternalName())
                         || call.owner().asInternalName().startsWith("io/raftoral/workflow/")));
   }
-
-  // ------------------------------------------------------------------------------------------ where static fields are filled
 
   /**
    * A block that is guarded by a tainted condition.

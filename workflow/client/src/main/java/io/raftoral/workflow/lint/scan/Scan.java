@@ -283,8 +283,6 @@ public final class Scan {
     return arguments;
   }
 
-  // ------------------------------------------------------------------------------------------ for visits
-
   static String key(Declared declared) {
     return ClassIndex.name(declared.owner()) + "." + declared.method().methodName()
         + declared.method().methodType().stringValue();

@@ -80,8 +80,6 @@ public final class Deployments {
     return Build.hash(type.inputType().getTypeName() + " -> " + type.resultType().getTypeName());
   }
 
-  // ------------------------------------------------------------------------------------------------ builds
-
   /** The entries with which this node announces its build. */
   public List<TypeVersion> announcement() {
     return local.toAnnouncement();
@@ -195,9 +193,6 @@ public final class Deployments {
         .mapToInt(Build.Code::signature)
         .findFirst();
   }
-
-  // -----------------------------------------------------------------------------------------------
-  // markers
 
   /**
    * Returns the version of a change that a branch may take at the end of its journal: the newest

@@ -85,9 +85,6 @@ public final class Proposer {
     }
   }
 
-  // -------------------------------------------------------------------------------------------
-  // commands
-
   /** Proposes a command without a listener. The caller must propose it again if it is lost. */
   public void propose(Command command) {
     propose(command, ProposalListener.IGNORE);
@@ -174,9 +171,6 @@ public final class Proposer {
     return latencyMicros.read();
   }
 
-  // ----------------------------------------------------------------------------------------------
-  // leadership
-
   /**
    * Sets the term in which this node is the active leader, or {@link #PASSIVE}. Apply thread only.
    */
@@ -202,9 +196,6 @@ public final class Proposer {
   public boolean isLeader(long term) {
     return leaderTerm == term;
   }
-
-  // --------------------------------------------------------------------------------------------
-  // backpressure
 
   /**
    * Records that an overloaded leader refused a running workflow's command, to be retried in {@code

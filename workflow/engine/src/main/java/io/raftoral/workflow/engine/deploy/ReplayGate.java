@@ -209,8 +209,7 @@ public final class ReplayGate {
     stopped = true;
   }
 
-  // ------------------------------------------------------------------------------------------- any
-  // thread
+  // The following methods may be called from any thread.
 
   /** The result as of the last step, without pending markers. This is cheap. */
   public BuildStatus status() {
@@ -300,7 +299,7 @@ public final class ReplayGate {
         : witness.serve(request, accepted);
   }
 
-  // ------------------------------------------------------------------------------------------------ steps
+  // The following methods implement the steps.
 
   private void scheduleStep(long delayMs) {
     runtime.schedulePoll(
@@ -583,8 +582,6 @@ public final class ReplayGate {
         + "\": "
         + example.message;
   }
-
-  // ------------------------------------------------------------------------------------------------ rules
 
   private boolean isRegression(BlockedRuns.Entry entry) {
     return peers.values().stream().anyMatch(peer -> peer.vouchesFor(entry));

@@ -165,8 +165,7 @@ public final class RunIndex {
     recent = new RecentCounts(nowMs);
   }
 
-  // ------------------------------------------------------------------------------------ the apply
-  // thread
+  // The following methods run on the apply thread.
 
   /** Counts an applied event and, if the index is active, queues it for the index thread. */
   public void onApplied(Applied event) {
@@ -246,8 +245,7 @@ public final class RunIndex {
         release);
   }
 
-  // ----------------------------------------------------------------------------------- the index
-  // thread
+  // The following methods run on the index thread.
 
   private synchronized void startIfNeeded() {
     if (eventQueue == null && !stopped) {
@@ -504,8 +502,7 @@ public final class RunIndex {
     }
   }
 
-  // --------------------------------------------------------------------------------------- any
-  // thread
+  // The following methods may be called from any thread.
 
   /**
    * Starts the index if necessary, and waits up to {@link #CATCH_UP_TIMEOUT_MS} until it contains
@@ -672,8 +669,7 @@ public final class RunIndex {
     }
   }
 
-  // ---------------------------------------------------------------------------------------- the
-  // last hour
+  // The following methods implement the statistics of the last hour.
 
   /**
    * Per-second counts of applied events for the last hour, by the group's clock. The apply thread

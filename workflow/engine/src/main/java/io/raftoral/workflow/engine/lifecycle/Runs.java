@@ -161,8 +161,7 @@ public final class Runs {
     queryReplicas = new QueryReplicas(services, sleeping);
   }
 
-  // ------------------------------------------------------------------------------------- the apply
-  // thread
+  // The following methods run on the apply thread.
 
   /**
    * Creates replicas for the runs that were awake at node startup. They start passive and replay
@@ -507,8 +506,7 @@ public final class Runs {
     hosts.values().forEach(host -> host.stop(abandon));
   }
 
-  // ------------------------------------------------------------------------------------------- any
-  // thread
+  // The following methods may be called from any thread.
 
   /** Returns the tasks that this node offers to workers. */
   public TaskBoard tasks() {

@@ -105,8 +105,6 @@ public final class SleepingRuns implements SleepScheduler {
     scheduleSweep();
   }
 
-  // ------------------------------------------------------------------------------------------------ sleeping
-
   @Override
   public void scheduleSweep() {
     if (services.ownership().ownsAnyWorkflows() && sweeping.compareAndSet(false, true)) {
@@ -191,8 +189,6 @@ public final class SleepingRuns implements SleepScheduler {
     }
     return summarizeWaits(host);
   }
-
-  // -------------------------------------------------------------------------------------------------- waking
 
   /** Called when a run has gone to sleep until {@code wakeMs}. */
   void onRunAsleep(long wakeMs) {

@@ -562,8 +562,7 @@ public final class EffectPermits implements LingerBuffer.Sender {
     }
   }
 
-  // ------------------------------------------------------------------------------------------ with
-  // the lock
+  // The following methods run under the lock.
 
   /** Closes and unregisters a request. Sends nothing. */
   @GuardedBy("lock")
@@ -687,8 +686,7 @@ public final class EffectPermits implements LingerBuffer.Sender {
     sendRelease(List.of(number));
   }
 
-  // ------------------------------------------------------------------------------- with the lock
-  // or without
+  // The following methods may be called with or without the lock.
 
   private void sendRelease(List<Long> all) {
     if (!all.isEmpty()) {
@@ -747,8 +745,7 @@ public final class EffectPermits implements LingerBuffer.Sender {
             });
   }
 
-  // ---------------------------------------------------------------------------------------
-  // periodic tasks
+  // The following methods implement the periodic tasks.
 
   @GuardedBy("lock")
   private void scheduleHeartbeat() {
@@ -835,8 +832,7 @@ public final class EffectPermits implements LingerBuffer.Sender {
     }
   }
 
-  // ---------------------------------------------------------------------------------------- the
-  // apply thread
+  // The following methods run on the apply thread.
 
   /** Buffers an event if it is addressed to this process. */
   public void enqueueEvent(Holder holder, Applied event) {

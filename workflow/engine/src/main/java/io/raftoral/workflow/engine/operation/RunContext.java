@@ -189,9 +189,6 @@ public final class RunContext implements RunOfFormat {
         .withArguments(_ -> ArgumentPrints.ofTask(input));
   }
 
-  // ---------------------------------------------------------------------------------------------
-  // waiting
-
   @Override
   public void sleep(Duration duration) {
     waits.await(Operation.Purpose.TIMER, () -> false, setTimer(Math.max(0, saturatedMs(duration))));
@@ -307,9 +304,6 @@ public final class RunContext implements RunOfFormat {
     return new SignalCompletion<>(this, name, type.type());
   }
 
-  // --------------------------------------------------------------------------------------------
-  // branches
-
   @Override
   public <T extends @Nullable Object> List<T> all(List<? extends Callable<? extends T>> tasks) {
     return newForkJoin().all(tasks, ForkJoin.MAX_BRANCHES);
@@ -411,9 +405,6 @@ public final class RunContext implements RunOfFormat {
     }
     throw new ContinueAsNew(json, new TypedValue(payloads, type, input), options.children());
   }
-
-  // ----------------------------------------------------------------------------------------
-  // determinism
 
   @Override
   public Instant now() {
@@ -556,9 +547,6 @@ public final class RunContext implements RunOfFormat {
     branch.markYield(YieldPoint.Kind.COMMIT, branch.scope().handledNames());
     branch.journal().awaitOutputCommit();
   }
-
-  // ---------------------------------------------------------------------------------------------
-  // internal
 
   private ForkJoin newForkJoin() {
     if (!info.cooperative()) {

@@ -45,9 +45,6 @@ final class SignalDispatcher {
     this.context = context;
   }
 
-  // --------------------------------------------------------------------------------------------
-  // handlers
-
   @SuppressWarnings("unchecked") // the argument is decoded as this type
   <T extends @Nullable Object> void onSignal(String signal, Type type, Consumer<T> handler) {
     registerHandler(

@@ -283,8 +283,7 @@ public final class CommandRelay {
     }
   }
 
-  // ---------------------------------------------------------------------------------------------
-  // with the lock
+  // The following methods run under the lock.
 
   /**
    * Sends the unsent commands, if the leader is known and this node has applied an entry of its
@@ -417,8 +416,7 @@ public final class CommandRelay {
     return Reason.OVERLOADED;
   }
 
-  // ------------------------------------------------------------------------------------------ the
-  // apply thread
+  // The following methods run on the apply thread.
 
   /** Records the current leader and term. */
   public void onRoleChange(RoleChange change) {

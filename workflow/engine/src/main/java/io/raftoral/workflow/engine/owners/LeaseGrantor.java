@@ -168,8 +168,7 @@ final class LeaseGrantor {
     marks = new GraceMarks(times);
   }
 
-  // ------------------------------------------------------------------------------------------ the
-  // apply thread
+  // The following methods run on the apply thread.
 
   /**
    * Records that this node has won an election.
@@ -236,8 +235,7 @@ final class LeaseGrantor {
     }
   }
 
-  // ---------------------------------------------------------------------------------------------
-  // any thread
+  // The following methods may be called from any thread.
 
   CompletableFuture<Answer> handleRenewal(Request.AskPermit request) {
     Holder holder = request.holder();

@@ -352,8 +352,7 @@ public final class Ownership {
     };
   }
 
-  // ------------------------------------------------------------------------------------------ the
-  // apply thread
+  // The following methods run on the apply thread.
 
   /** Handles a change of this node's role or of the leader. */
   public void onRoleChange(RoleChange change) {

@@ -108,9 +108,6 @@ public final class CrashGuard {
     }
   }
 
-  // ------------------------------------------------------------------------------------------
-  // admission
-
   /**
    * Whether a run may get threads now. If not, it is blocked, or is loaded when it may. Needs the
    * run's lock.
@@ -167,9 +164,6 @@ public final class CrashGuard {
             + info.workflowId()
             + "\", or terminate it");
   }
-
-  // ------------------------------------------------------------------------------------------
-  // changes
 
   /** Ends recovery. The caller loads the shadows afterwards. */
   public void recovered() {
@@ -254,9 +248,6 @@ public final class CrashGuard {
     return suspects.values().stream().sorted(Comparator.comparingInt(this::rank)).toList();
   }
 
-  // ------------------------------------------------------------------------------------------
-  // status
-
   /** Whether this node executes no workflow code. */
   public boolean isSafeMode() {
     return safeMode;
@@ -281,9 +272,6 @@ public final class CrashGuard {
             + " runs are quarantined because the process died repeatedly while they were executing: the node's log names them."
             + " Release them with raftoral workflow retry, or terminate them";
   }
-
-  // ------------------------------------------------------------------------------------------
-  // tracking
 
   /** Records when one thread of a run executes. Confined to that thread. */
   public final class Tracker {

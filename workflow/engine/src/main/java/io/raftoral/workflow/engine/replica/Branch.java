@@ -267,8 +267,7 @@ public final class Branch implements LingerBuffer.Sender {
     thread = services.runtime().spawn(name, () -> run(body));
   }
 
-  // -------------------------------------------------------------------------------- on the
-  // branch's thread
+  // The following methods run on the branch's thread.
 
   private void run(Runnable body) {
     markProgress();
@@ -631,7 +630,7 @@ public final class Branch implements LingerBuffer.Sender {
     }
   }
 
-  // -------------------------------------------------------------------------------- any thread
+  // The following methods may be called from any thread.
 
   /** The long-running operation in progress, or null. */
   public @Nullable Operation currentOperation() {
@@ -692,8 +691,7 @@ public final class Branch implements LingerBuffer.Sender {
     }
   }
 
-  // -------------------------------------------------------------------------------- under the
-  // run's lock
+  // The following methods run under the run's lock.
 
   /**
    * Marks the thread as woken and returns it for the caller to wake. Returns null if it is not

@@ -172,8 +172,7 @@ public final class BranchEffects {
     this.branch = branch;
   }
 
-  // -------------------------------------------------------------------------------- on the
-  // branch's thread
+  // The following methods run on the branch's thread.
 
   /**
    * Waits for the right to run an at-most-once effect. Rule <b>At most once</b>: only the
@@ -465,8 +464,7 @@ public final class BranchEffects {
     boolean ignored = Thread.interrupted();
   }
 
-  // -------------------------------------------------------------------------------- under the
-  // run's lock
+  // The following methods run under the run's lock.
 
   /**
    * Returns whether this node has proposed the intent of an at-most-once effect whose outcome is

@@ -167,9 +167,6 @@ public final class BranchScope {
                 || parent.compensationDepth > 0);
   }
 
-  // -------------------------------------------------------------------------------- allowed
-  // operations
-
   /** Throws if {@code operation} is not allowed now. */
   void checkAllowed(Operation operation) {
     checkNotNested();
@@ -328,9 +325,6 @@ public final class BranchScope {
     return outcome;
   }
 
-  // -------------------------------------------------------------------------------- cancellation
-  // and sagas
-
   /** The reason of a cancellation that has not been delivered and can be now, or null. */
   public @Nullable String pendingCancel() {
     if (compensationDepth > 0) {
@@ -459,9 +453,6 @@ public final class BranchScope {
   public void cancel(String reason) {
     ownCancelReason = reason;
   }
-
-  // ---------------------------------------------------------------- handlers, versions and
-  // variables
 
   public void registerHandler(String name, Handler handler) {
     Map<String, Handler> more = new TreeMap<>(home.handlers);

@@ -118,7 +118,7 @@ public final class Incarnation {
     execution = host.code().newExecution(this, host);
   }
 
-  // -------------------------------------------------------------------------------- any thread
+  // The following methods may be called from any thread.
 
   /** The context that workflow code sees, shared by all branches. */
   WorkflowContext context() {
@@ -365,8 +365,7 @@ public final class Incarnation {
     }
   }
 
-  // -------------------------------------------------------------------------------- under the
-  // run's lock
+  // The following methods run under the run's lock.
 
   /** Starts the main branch. */
   void start() {

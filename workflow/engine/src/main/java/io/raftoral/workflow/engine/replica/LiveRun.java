@@ -31,9 +31,6 @@ public record LiveRun(RunHost host, RunServices services, String node) {
 
   private static final long NANOS_PER_MS = 1_000_000;
 
-  // -------------------------------------------------------------------------------------------
-  // replica state
-
   /** Returns the problem that prevents this replica from continuing, or null. */
   public @Nullable RunProblem problem() {
     try (ShortLock _ = host.hold()) {
@@ -59,9 +56,6 @@ public record LiveRun(RunHost host, RunServices services, String node) {
       return host.incarnation() == null ? RunReplica.State.COLD : RunReplica.State.SHADOW;
     }
   }
-
-  // --------------------------------------------------------------------------------------- branch
-  // activities
 
   /** A busy thread and its activity. */
   private record BusyThread(RunActivity activity, EngineRuntime.EngineThread thread) {}
@@ -203,9 +197,6 @@ public record LiveRun(RunHost host, RunServices services, String node) {
             ? Instant.ofEpochMilli(reportedMs)
             : null);
   }
-
-  // ----------------------------------------------------------------------------------- variables
-  // and signals
 
   /**
    * Returns the initial value of a variable as JSON, or null if it is unknown on this node.

@@ -90,9 +90,6 @@ public final class Residency {
     this.sleeping = sleeping;
   }
 
-  // ----------------------------------------------------------------------------------------
-  // accounting
-
   /** Starts accounting for the run. */
   void open(RunMemory memory) {
     account = memory.open(this, host.info().type(), descriptorBytes(), initialBytes());
@@ -223,9 +220,6 @@ public final class Residency {
   public @Nullable Suspension suspension() {
     return suspension;
   }
-
-  // ------------------------------------------------------------------------------------------
-  // eviction
 
   /**
    * Evicts the run if that is safe now. Returns whether its memory is free, or about to be. Takes
@@ -365,9 +359,6 @@ public final class Residency {
       }
     }
   }
-
-  // -------------------------------------------------------------------------------------------
-  // loading
 
   /** Loads the run if it is suspended, because what it waits for may have happened. */
   void resume() {

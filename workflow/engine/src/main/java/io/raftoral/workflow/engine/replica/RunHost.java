@@ -187,8 +187,7 @@ public final class RunHost implements GuardedRun {
     return residency;
   }
 
-  // -------------------------------------------------------------------------- called by the apply
-  // thread
+  // The following methods run on the apply thread.
 
   /** Starts the replica. It gets a thread unless its code is missing or {@code memory} is full. */
   public void start(RunMemory memory) {
@@ -612,8 +611,7 @@ public final class RunHost implements GuardedRun {
     }
   }
 
-  // -------------------------------------------------------------- called by the incarnation, under
-  // the lock
+  // The following methods are called by the incarnation, under the lock.
 
   /** Counts an event that a thread may be waiting for. */
   @SuppressWarnings("NonAtomicVolatileUpdate") // written under the lock, read anywhere
@@ -801,8 +799,7 @@ public final class RunHost implements GuardedRun {
     }
   }
 
-  // ------------------------------------------------------------------------------------------- any
-  // thread
+  // The following methods may be called from any thread.
 
   /** A counter of the events, other than journal entries, that a thread may be waiting for. */
   public long changeCount() {

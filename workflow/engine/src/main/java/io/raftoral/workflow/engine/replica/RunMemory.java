@@ -388,8 +388,7 @@ public final class RunMemory {
     }
   }
 
-  // ------------------------------------------------------------------------------------------- any
-  // thread
+  // The following methods may be called from any thread.
 
   /** Returns why starts are rejected, or null if the budget allows them. */
   public @Nullable String startRejection() {
@@ -452,8 +451,7 @@ public final class RunMemory {
     stopped = true;
   }
 
-  // --------------------------------------------------------------------------- thresholds, under
-  // the lock
+  // The following methods run under the lock.
 
   private long capacityBytes() {
     return Math.max(budgetBytes - descriptorBytes, budgetBytes / 4);
@@ -505,8 +503,7 @@ public final class RunMemory {
     return loadedBytes - targetBytes;
   }
 
-  // ------------------------------------------------------------------------------------- the timer
-  // thread
+  // The following methods run on the timer thread.
 
   private void schedulePass() {
     schedule(passScheduled, PASS_DELAY_MS);

@@ -316,9 +316,6 @@ public final class Applier {
     }
   }
 
-  // ----------------------------------------------------------------------------------------- group
-  // commands
-
   private void applyAnnounce(Command.Announce a) {
     groupChanged = true;
     writer.batch.put(keys.node(a.node().node()), RecordCodec.node(a.node()).build().toByteArray());
@@ -366,9 +363,6 @@ public final class Applier {
       writer.batch.put(keys.roster(), next.encode().toByteArray());
     }
   }
-
-  // ------------------------------------------------------------------------------------------- run
-  // commands
 
   private void applyCheckpoint(Command.Checkpoint c) {
     OpenRun run = writer.openRun(c.slot(), c.run());
@@ -578,9 +572,6 @@ public final class Applier {
       }
     }
   }
-
-  // -----------------------------------------------------------------------------------------
-  // protocol rules
 
   /**
    * Returns the epoch that commands for a run must carry: that of its slot, or the entry's term

@@ -74,8 +74,7 @@ public final class OpenBatch {
     this.onWriteFailure = onWriteFailure;
   }
 
-  // ------------------------------------------------------------------------------------- the apply
-  // thread
+  // The following methods run on the apply thread.
 
   /**
    * {@linkplain Applier#apply Applies} entries.
@@ -114,8 +113,7 @@ public final class OpenBatch {
     }
   }
 
-  // ------------------------------------------------------------------------------------------- any
-  // thread
+  // The following methods may be called from any thread.
 
   /**
    * Writes the batch, so that the store contains everything that has been applied.

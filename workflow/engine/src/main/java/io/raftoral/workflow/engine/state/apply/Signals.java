@@ -76,9 +76,6 @@ public final class Signals {
     this.writer = writer;
   }
 
-  // --------------------------------------------------------------------------------------------
-  // requests
-
   /** Whether a request was already applied to a run or to its predecessor. */
   boolean isKnownRequest(RunInfo info, String requestId) {
     return writer.request(info, requestId).known();
@@ -128,9 +125,6 @@ public final class Signals {
       put(to, request.getKey(), request.getValue());
     }
   }
-
-  // --------------------------------------------------------------------------------- signals and
-  // updates
 
   void signal(Command.Signal s) {
     RunInfo info = writer.info(s.workflowId());
@@ -262,9 +256,6 @@ public final class Signals {
       writer.events.add(new Applied.RequestsChanged(to.info, to.asks()));
     }
   }
-
-  // --------------------------------------------------------------------------------------------
-  // ending runs
 
   void cancel(Command.Cancel c) {
     int fingerprint = RequestFingerprint.of(c.terminate() ? "terminate" : "cancel");

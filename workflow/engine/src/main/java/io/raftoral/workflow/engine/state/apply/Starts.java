@@ -42,9 +42,6 @@ final class Starts {
     timeouts = new RunTimeouts(writer);
   }
 
-  // ------------------------------------------------------------------------------------------
-  // client starts
-
   /** Starts a run, or reports the existing run of the workflow ID. */
   void start(Command.Start start) {
     RunInfo found = withInput(writer.info(start.workflowId()));
@@ -167,9 +164,6 @@ final class Starts {
     }
   }
 
-  // ----------------------------------------------------------------------------- children and
-  // continuations
-
   /**
    * Starts a child atomically with the checkpoint that records it. If the ID is in use, nothing is
    * started, which the parent detects later. The exception is a finished child of the run from
@@ -242,9 +236,6 @@ final class Starts {
     writer.events.add(new Applied.Started(next.info, true, writer.entryTerm));
     signals.transferToContinuation(run, next, ended.reencrypted().signals());
   }
-
-  // -------------------------------------------------------------------------------------------
-  // restarts
 
   /**
    * Restarts a workflow from a position: a new run with the same ID starts with a prefix of the

@@ -112,9 +112,6 @@ public final class KeyLayout {
     this.prefix = ByteBuffer.allocate(Long.BYTES).putLong(group).array();
   }
 
-  // ---------------------------------------------------------------------------------------------
-  // group keys
-
   /** Returns the range of all of the group's keys. Its lower bound is their common prefix. */
   public Range group() {
     return new Range(
@@ -257,9 +254,6 @@ public final class KeyLayout {
     return decodeString(key, SLOT_PREFIX_BYTES + 1 + Long.BYTES);
   }
 
-  // --------------------------------------------------------------------------------------------
-  // run indexes
-
   public byte[] id(String workflowId) {
     byte[] id = bytes(workflowId);
     return slotKey(slot(workflowId), ID, id.length).put(id).array();
@@ -342,9 +336,6 @@ public final class KeyLayout {
   public Range timers(int slot) {
     return all(slot, TIMER);
   }
-
-  // --------------------------------------------------------------------------------------------
-  // run records
 
   /** Returns the range of all records of a slot's runs with numbers in {@code [from, to)}. */
   public Range runs(int slot, long from, long to) {
@@ -484,8 +475,6 @@ public final class KeyLayout {
     return ByteBuffer.wrap(key).getLong(RUN_PREFIX_BYTES + 1 + Short.BYTES);
   }
 
-  // ------------------------------------------------------------------------------------------------ journal
-
   /** Returns the key of the journal record that ends at position {@code last}. */
   public byte[] journal(int slot, long run, BranchPath branch, long last) {
     byte[] path = path(branch);
@@ -530,8 +519,6 @@ public final class KeyLayout {
   public static long journalPosition(byte[] key) {
     return ByteBuffer.wrap(key).getLong(key.length - Long.BYTES);
   }
-
-  // ------------------------------------------------------------------------------------------------ helpers
 
   private Range all(int slot, byte kind) {
     return new Range(allocateKey(slot, kind, 0), allocateKey(slot, (byte) (kind + 1), 0));

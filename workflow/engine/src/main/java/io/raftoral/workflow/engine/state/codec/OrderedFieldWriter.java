@@ -68,9 +68,6 @@ public final class OrderedFieldWriter {
     }
   }
 
-  // --------------------------------------------------------------------------------------------
-  // fields
-
   /** Writes a {@code uint64} or a non-negative {@code uint32}. */
   void writeNumber(int field, long value) throws IOException {
     if (value != 0) {

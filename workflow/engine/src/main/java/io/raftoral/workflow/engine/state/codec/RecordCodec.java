@@ -66,9 +66,6 @@ public final class RecordCodec {
     batch.put(key, record.sizeBytes(), record::write);
   }
 
-  // ------------------------------------------------------------------------------------------
-  // group records
-
   public static byte[] meta(GroupMetadata meta) {
     ConfState members = meta.applied().confState();
     return WorkflowProto.Meta.newBuilder()
@@ -144,9 +141,6 @@ public final class RecordCodec {
         node.getName(),
         node.getTypesList().stream().map(RecordCodec::type).toList());
   }
-
-  // --------------------------------------------------------------------------------------------
-  // run records
 
   public static byte[] encodeInfo(RunInfo info) {
     WorkflowProto.RunInfo.Builder builder =
@@ -371,9 +365,6 @@ public final class RecordCodec {
         head.hasTimerDeadlineMs() ? head.getTimerDeadlineMs() : BranchHead.NO_TIMER);
   }
 
-  // ---------------------------------------------------------------------------- journal, inbox and
-  // requests
-
   /**
    * Decodes up to {@code limit} of a record's entries in {@code [from, to)}. {@code last} is its
    * last position.
@@ -514,9 +505,6 @@ public final class RecordCodec {
   public static WorkflowProto.VariableRef decodeVariable(byte[] bytes) {
     return parse(WorkflowProto.VariableRef.parser(), bytes);
   }
-
-  // ---------------------------------------------------------------------------------------- shared
-  // messages
 
   public static WorkflowProto.RunRef ref(Command.RunRef run) {
     return WorkflowProto.RunRef.newBuilder().setRun(run.run()).setSlot(run.slot()).build();

@@ -33,9 +33,6 @@ import org.jspecify.annotations.Nullable;
 public final class StepCodec {
   private StepCodec() {}
 
-  // -------------------------------------------------------------------------------------------
-  // commands
-
   static byte[] encode(int version, Command.Checkpoint c) {
     return OrderedFieldWriter.encode(
         out -> {
@@ -162,9 +159,6 @@ public final class StepCodec {
         : null;
   }
 
-  // -------------------------------------------------------------------------------------------
-  // outcomes
-
   public static byte @Nullable [] encode(Outcome outcome) {
     return switch (outcome) {
       case Outcome.Assigned a when a.result() instanceof Result.Value value ->
@@ -237,8 +231,6 @@ public final class StepCodec {
         worker);
   }
 
-  // ------------------------------------------------------------------------------------------------ journal
-
   /**
    * Prepares a journal record: outcomes at consecutive positions, by one author.
    *
@@ -258,9 +250,6 @@ public final class StepCodec {
           }
         });
   }
-
-  // ---------------------------------------------------------------------------------------- nested
-  // messages
 
   private static void writeRunRef(OrderedFieldWriter out, int field, long run, int slot)
       throws IOException {

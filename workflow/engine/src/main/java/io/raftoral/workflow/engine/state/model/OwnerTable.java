@@ -254,9 +254,6 @@ public final class OwnerTable {
     return isInEffect() ? new OwnerTable(version + gap, owners, epochs, types, new BitSet()) : this;
   }
 
-  // ------------------------------------------------------------------------------------------
-  // serialization
-
   public WorkflowProto.Owners encode() {
     List<Holder> distinct = new ArrayList<>(owners());
     WorkflowProto.Owners.Builder out = WorkflowProto.Owners.newBuilder().setVersion(version);

@@ -96,9 +96,6 @@ public final class EffectPermit {
     inUseSinceMs = nowMs;
   }
 
-  // --------------------------------------------------------------------------- references stored
-  // in queues
-
   byte[] ref() {
     return QueueKeys.effectRef(holder, number);
   }
@@ -107,9 +104,6 @@ public final class EffectPermit {
     ByteBuffer in = ByteBuffer.wrap(ref);
     return new Holder(in.getLong(), in.getLong());
   }
-
-  // --------------------------------------------------------------------------------------- stored
-  // records
 
   public static EffectPermit decodeRequest(Holder holder, long number, byte[] stored) {
     WorkflowProto.AskedPlace in = RecordCodec.parse(WorkflowProto.AskedPlace.parser(), stored);

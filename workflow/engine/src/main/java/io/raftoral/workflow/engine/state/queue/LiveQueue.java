@@ -183,9 +183,6 @@ public final class LiveQueue {
     return (dueMs == NEVER ? out : out.setDueMs(dueMs)).build();
   }
 
-  // -------------------------------------------------------------------------------------------
-  // revisions
-
   /**
    * Whether a queue, null if absent, is at the revision that the caller has seen. An empty revision
    * always matches.
@@ -202,9 +199,6 @@ public final class LiveQueue {
   void incrementRevision() {
     changes++;
   }
-
-  // ---------------------------------------------------------------------------------------------
-  // limits
 
   QueueLimits limits() {
     return limits;
@@ -314,9 +308,6 @@ public final class LiveQueue {
           Math.max(theoreticalArrivalTime, nowMs * limits.rate()) + limits.period().toMillis();
     }
   }
-
-  // ------------------------------------------------------------------------ tickets and queue
-  // positions
 
   /** Allocates the ticket for a new waiter. */
   long nextTicket() {

@@ -83,9 +83,6 @@ public final class PermitState {
     holders.write();
   }
 
-  // -------------------------------------------------------------------------------------------
-  // processes
-
   public void applyHeartbeat(Command.RenewPermits k) {
     HolderState held = holders.find(k.holder());
     if (held != null) {
@@ -166,9 +163,6 @@ public final class PermitState {
       holders.recordRemaining(held, left[0], timedOut ? left[1] : held.timeoutMs());
     }
   }
-
-  // ---------------------------------------------------------------------------------------------
-  // permits
 
   public void applyRequest(Command.RequestPermit request) {
     HolderState known = releaseAll(holders.find(request.holder()), request.released());

@@ -62,9 +62,6 @@ final class QueueScheduler {
     }
   }
 
-  // -----------------------------------------------------------------------------------------
-  // enqueueing
-
   /** Appends a waiter to its per-key queue. */
   void add(LiveQueue queue, QueueEntry entry, long ticket, byte[] ref) {
     if (QueueKeys.isRun(ref)) {
@@ -153,9 +150,6 @@ final class QueueScheduler {
       key.keyQueues.remove(keyQueue);
     }
   }
-
-  // ----------------------------------------------------------------------------------------
-  // dispatching
 
   /**
    * Grants a side effect a permit without a ticket if it would not have to wait. Returns whether it
@@ -294,9 +288,6 @@ final class QueueScheduler {
             keys.add(RecordCodec.parse(WorkflowProto.QueuePlace.parser(), value).getKey()));
     return keys;
   }
-
-  // ----------------------------------------------------------------------------------- queue
-  // positions
 
   /** Allocates a queue position at the back of a priority's round-robin order. */
   private long allocatePosition(LiveQueue queue, int priority, String key) {

@@ -139,9 +139,6 @@ public final class QueueState {
     }
   }
 
-  // ------------------------------------------------------------------------------------------ the
-  // queues
-
   public void put(Command.PutQueue c) {
     Request.PutQueue request = c.request();
     Applied.RequestStatus reception = put(queues.get(request.name()), request);
@@ -272,9 +269,6 @@ public final class QueueState {
     }
   }
 
-  // -----------------------------------------------------------------------------------------
-  // enqueueing
-
   /** Returns why the queue rejects an entry, or null if it accepts it. */
   public Applied.@Nullable RequestStatus rejectionReason(QueueEntry entry) {
     LiveQueue queue = queues.get(entry.queue());
@@ -355,9 +349,6 @@ public final class QueueState {
         RunHead.NEVER,
         List.of(new RunActivity("", "queue", queue.name, 0, now, null, "", null, "", null)));
   }
-
-  // -----------------------------------------------------------------------------------------
-  // dispatching
 
   /**
    * Allows another {@value #MAX_WAITERS_PER_COMMAND} waiters to be dispatched or purged. Called
@@ -499,9 +490,6 @@ public final class QueueState {
       writer.delete(queue.keys.deduplication(queued.entry().deduplicationKey()));
     }
   }
-
-  // ------------------------------------------------------------------------------------------
-  // releasing
 
   /**
    * Releases the permit of a run that is suspended for at least the queue's long-sleep threshold.

@@ -144,8 +144,6 @@ public sealed class StateReader permits StateWriter {
     return value;
   }
 
-  // ------------------------------------------------------------------------------------------------ runs
-
   /** Returns the newest run of a workflow ID, or null if there is none. */
   public @Nullable RunInfo info(String workflowId) {
     long run = newestRun(workflowId);
@@ -376,9 +374,6 @@ public sealed class StateReader permits StateWriter {
     return awake;
   }
 
-  // ---------------------------------------------------------------------------------------------
-  // journals
-
   /** Returns the head of a branch, or an empty head if the branch has not been forked yet. */
   public BranchHead branch(RunInfo info, BranchPath branch) {
     if (branch.equals(BranchPath.MAIN)) {
@@ -504,9 +499,6 @@ public sealed class StateReader permits StateWriter {
         });
     return new JournalPage(entries, next[0]);
   }
-
-  // -------------------------------------------------------------------------- variables, signals,
-  // requests
 
   /** Returns the result of a finished run, which is its last outcome. */
   public Result result(RunInfo info, RunHead head) {
@@ -732,9 +724,6 @@ public sealed class StateReader permits StateWriter {
                 WireCodec.decode(RecordCodec.parse(WorkflowProto.Divergence.parser(), value))));
     return found;
   }
-
-  // --------------------------------------------------------------------------------------------
-  // the group
 
   /** Returns a reader for the indexes of time-triggered work. */
   public DueIndex dueIndex() {

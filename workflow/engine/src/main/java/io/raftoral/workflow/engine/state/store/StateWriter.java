@@ -166,9 +166,6 @@ public final class StateWriter extends StateReader {
     exporters.load();
   }
 
-  // ----------------------------------------------------------------------------------- reads and
-  // writes
-
   @Override
   public byte @Nullable [] get(byte[] key) {
     if (KeyLayout.isPaged(key)) {
@@ -408,9 +405,6 @@ public final class StateWriter extends StateReader {
     }
   }
 
-  // ------------------------------------------------------------------------------------------ the
-  // group
-
   /** The group's clock. */
   public long clockMs() {
     return meta.clockMs();
@@ -477,9 +471,6 @@ public final class StateWriter extends StateReader {
     }
     return set.deadlineMs();
   }
-
-  // ------------------------------------------------------------------------------------------- the
-  // runs
 
   /** May lack a large input; see {@link #withInput}. */
   @Override
