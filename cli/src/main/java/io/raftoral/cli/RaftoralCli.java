@@ -36,6 +36,7 @@ public final class RaftoralCli {
 
   /**
    * Creates the command line.
+   *
    * @param environment the environment variables
    */
   public RaftoralCli(Screen screen, Map<String, String> environment) {

@@ -2,7 +2,10 @@ package io.raftoral.proto;
 
 import io.raftoral.raft.message.Message;
 
-/** The kinds of {@link Message}, each with the number of its body in {@code RaftMessage}. For codecs and counters. */
+/**
+ * The kinds of {@link Message}, each with the number of its body in {@code RaftMessage}. For codecs
+ * and counters.
+ */
 public enum MessageKind {
   APPEND_REQUEST(4),
   APPEND_ACCEPTED(5),

@@ -299,7 +299,6 @@ final class MessageReader {
     return number == 1;
   }
 
-
   private static Entry entry(FieldReader in) throws IOException, DecodeException {
     long term = 0;
     long index = 0;

@@ -11,8 +11,9 @@ import java.util.function.Function;
  * The replicated names and addresses of the cluster's nodes, which Raft knows only by ID. A change
  * replaces the whole roster, with a compare-and-set on its revision. The Raft configuration, not
  * the roster, determines which nodes vote.
+ *
  * @param revision 0 if the membership has never changed; nothing is stored then, and the initial
- * member list applies
+ *     member list applies
  * @param nodes sorted by ID, including removed nodes
  */
 public record Roster(long revision, List<Node> nodes) {
@@ -21,11 +22,12 @@ public record Roster(long revision, List<Node> nodes) {
 
   /**
    * A current or former member.
+   *
    * @param id its Raft ID, which is never reused
    * @param address its advertised {@code host:port}
    * @param standing its intended role
    * @param moved whether the address was changed explicitly, so that it takes precedence over peer
-   * lists
+   *     lists
    */
   public record Node(long id, String name, String address, Standing standing, boolean moved) {
     /** Creates a node that has not moved. */

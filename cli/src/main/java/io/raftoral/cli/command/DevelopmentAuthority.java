@@ -166,6 +166,7 @@ final class DevelopmentAuthority {
   /**
    * Issues an HTTPS server certificate, for example for a console. It grants no access to a
    * cluster.
+   *
    * @param file the base name of its files
    */
   TlsFiles issueServer(String file, List<String> hosts, Duration lifetime)

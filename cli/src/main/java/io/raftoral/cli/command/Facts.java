@@ -1,9 +1,9 @@
 package io.raftoral.cli.command;
 
 import io.raftoral.cli.text.Screen;
+import io.raftoral.cli.text.ScreenTable;
 import io.raftoral.cli.text.ScreenTable.Cell;
 import io.raftoral.cli.text.ScreenTable.Column;
-import io.raftoral.cli.text.ScreenTable;
 import java.util.List;
 
 /** Prints one name and value per line. Values are not truncated to the screen width. */

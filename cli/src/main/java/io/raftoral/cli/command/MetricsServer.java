@@ -23,7 +23,8 @@ final class MetricsServer implements AutoCloseable {
   private static final String PATH = "/metrics";
   private static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
-  private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+  private final PrometheusMeterRegistry registry =
+      new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
   private final HttpServer server;
   private volatile boolean hasNode;
 
@@ -63,7 +64,9 @@ final class MetricsServer implements AutoCloseable {
 
   private static HttpAnswer text(int status, String body) {
     return new HttpAnswer(
-        status, Map.of("Content-Type", CONTENT_TYPE), new HttpAnswer.Whole(body.getBytes(StandardCharsets.UTF_8)));
+        status,
+        Map.of("Content-Type", CONTENT_TYPE),
+        new HttpAnswer.Whole(body.getBytes(StandardCharsets.UTF_8)));
   }
 
   @Override

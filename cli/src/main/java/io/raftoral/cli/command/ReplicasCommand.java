@@ -19,7 +19,8 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * {@code workflow replicas}, {@code retry} and {@code skip}: show a run's replicas, and retry or skip blocked ones.
+ * {@code workflow replicas}, {@code retry} and {@code skip}: show a run's replicas, and retry or
+ * skip blocked ones.
  */
 abstract class ReplicasCommand implements Callable<Integer> {
   private final Screen screen;

@@ -21,7 +21,11 @@ public final class Workspace implements AutoCloseable {
     this.directory = directory;
     this.temporary = temporary;
     interrupted =
-        new Thread(() -> screen.err().println("raftoral: interrupted; the nodes' data is left in " + directory));
+        new Thread(
+            () ->
+                screen
+                    .err()
+                    .println("raftoral: interrupted; the nodes' data is left in " + directory));
     Runtime.getRuntime().addShutdownHook(interrupted);
   }
 

@@ -12,4 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param journal of its only run, in the order of positions
  */
 record ClientReport(
-    String workflow, Errand.@Nullable Answer answer, @Nullable String failure, List<HistoryEntry> journal) {}
+    String workflow,
+    Errand.@Nullable Answer answer,
+    @Nullable String failure,
+    List<HistoryEntry> journal) {}

@@ -31,6 +31,7 @@ final class Disturbances {
 
   /**
    * Creates the fault injector.
+   *
    * @param directory a directory on the same disk as the nodes' data
    */
   Disturbances(

@@ -9,7 +9,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/** Replaces one member after the other while nodes are killed, as {@code docs/members.md} says. One thread runs it. */
+/**
+ * Replaces one member after the other while nodes are killed, as {@code docs/members.md} says. One
+ * thread runs it.
+ */
 final class Operator {
   /** How long a step is retried. Every step is idempotent and resumable. */
   private static final Duration PATIENCE = Duration.ofMinutes(3);
@@ -25,7 +28,8 @@ final class Operator {
    *
    * @param strikes how many {@code killer} plans; the changes are spread over them
    */
-  Operator(NodeProcesses nodes, RaftoralClient client, Killer killer, int strikes, EventLog timeline) {
+  Operator(
+      NodeProcesses nodes, RaftoralClient client, Killer killer, int strikes, EventLog timeline) {
     this.nodes = nodes;
     this.client = client;
     this.killer = killer;
@@ -63,7 +67,8 @@ final class Operator {
         return;
       } catch (RaftoralException e) {
         if (System.nanoTime() > endNanos) {
-          throw new IllegalStateException("could not " + what + " within " + PATIENCE + ": " + e.getMessage(), e);
+          throw new IllegalStateException(
+              "could not " + what + " within " + PATIENCE + ": " + e.getMessage(), e);
         }
         timeline.progress(() -> "cannot " + what + " yet: " + e.getMessage());
       }

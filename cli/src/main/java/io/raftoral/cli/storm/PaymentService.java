@@ -45,7 +45,8 @@ final class PaymentService implements AutoCloseable {
 
   /** Starts on any free port; each call takes {@code latency}. */
   static PaymentService start(Duration latency) throws IOException {
-    HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), BACKLOG);
+    HttpServer server =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), BACKLOG);
     PaymentService service = new PaymentService(server, latency);
     server.createContext("/payments", service::pay);
     server.setExecutor(service.threads);
@@ -57,7 +58,8 @@ final class PaymentService implements AutoCloseable {
     ServiceCall call = JsonMapper.shared().readValue(exchange.getRequestBody(), ServiceCall.class);
     // A call that is retried after a timeout waits for the original.
     CompletableFuture<Void> end = new CompletableFuture<>();
-    CompletableFuture<Void> first = calls.putIfAbsent(exchange.getRequestHeaders().getFirst("Raftoral-Call"), end);
+    CompletableFuture<Void> first =
+        calls.putIfAbsent(exchange.getRequestHeaders().getFirst("Raftoral-Call"), end);
     if (first == null) {
       work(call);
       end.complete(null);

@@ -24,6 +24,7 @@ import java.util.stream.IntStream;
  * late and not as a violation. Delays cannot explain a token that two nodes use, a token that
  * decreases between steps, or a step that arrives before any call of the previous step. These mean
  * that a workflow had two owners at once, or that a service could not distinguish them.
+ *
  * @param workflows the number of accepted workflows
  * @param checkpoints the total in all journals
  * @param effects the side effect executions in the ledger

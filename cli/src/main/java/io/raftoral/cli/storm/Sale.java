@@ -59,6 +59,7 @@ final class Sale {
 
   /**
    * The parameters of a sale.
+   *
    * @param each the orders per customer
    * @param payments the payment service's limits
    * @param lowered the temporarily lowered concurrency limit

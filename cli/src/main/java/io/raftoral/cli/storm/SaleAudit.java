@@ -13,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Checks the payment service's log against the queue's guarantees.
+ *
  * @param orders the number of accepted orders
  * @param payments the number of calls received
  * @param mostAtATime the peak concurrency
@@ -34,6 +35,7 @@ record SaleAudit(
   /**
    * The interval of a lowered limit. It starts after all calls admitted under the old limit have
    * finished.
+   *
    * @param fromNanos a {@link System#nanoTime} value
    */
   record Lowered(int running, long fromNanos, long toNanos) {

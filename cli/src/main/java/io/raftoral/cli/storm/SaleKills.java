@@ -45,6 +45,7 @@ record SaleKills(int count, int late, long meanIntervalMs, long longestIntervalM
       isLate = backNanos > dueNanos + beat.toNanos();
       dueNanos = isLate ? backNanos : dueNanos + beat.toNanos();
     }
-    return new SaleKills(count, late, Math.round(intervalsMs.getAverage()), Math.max(0, intervalsMs.getMax()));
+    return new SaleKills(
+        count, late, Math.round(intervalsMs.getAverage()), Math.max(0, intervalsMs.getMax()));
   }
 }

@@ -41,6 +41,7 @@ final class Storm {
 
   /**
    * The parameters of a storm.
+   *
    * @param workflows the number of workflows
    * @param request each workflow's input
    * @param strikes the number of kills

@@ -18,6 +18,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /**
  * A command that kills node processes under load, and reports violated guarantees.
+ *
  * @param <R> the result type
  */
 abstract class TrialCommand<R> implements Callable<Integer> {

@@ -4,15 +4,29 @@ import java.text.BreakIterator;
 import java.util.Locale;
 
 /**
- * How many columns of a terminal a text takes. Chinese, Japanese and Korean characters and most emoji take two, marks
- * that combine with the character before them none. The ranges are those of Unicode's East Asian Width (UAX 11), in
- * blocks rather than character by character: enough for names in a table.
+ * How many columns of a terminal a text takes. Chinese, Japanese and Korean characters and most
+ * emoji take two, marks that combine with the character before them none. The ranges are those of
+ * Unicode's East Asian Width (UAX 11), in blocks rather than character by character: enough for
+ * names in a table.
  */
 final class DisplayWidth {
   private static final int[][] WIDE = {
-    {0x1100, 0x115F}, {0x2E80, 0x303E}, {0x3041, 0x33FF}, {0x3400, 0x4DBF}, {0x4E00, 0x9FFF}, {0xA000, 0xA4CF},
-    {0xA960, 0xA97F}, {0xAC00, 0xD7A3}, {0xF900, 0xFAFF}, {0xFE30, 0xFE6F}, {0xFF00, 0xFF60}, {0xFFE0, 0xFFE6},
-    {0x1F300, 0x1F64F}, {0x1F680, 0x1F6FF}, {0x1F900, 0x1F9FF}, {0x20000, 0x3FFFD},
+    {0x1100, 0x115F},
+    {0x2E80, 0x303E},
+    {0x3041, 0x33FF},
+    {0x3400, 0x4DBF},
+    {0x4E00, 0x9FFF},
+    {0xA000, 0xA4CF},
+    {0xA960, 0xA97F},
+    {0xAC00, 0xD7A3},
+    {0xF900, 0xFAFF},
+    {0xFE30, 0xFE6F},
+    {0xFF00, 0xFF60},
+    {0xFFE0, 0xFFE6},
+    {0x1F300, 0x1F64F},
+    {0x1F680, 0x1F6FF},
+    {0x1F900, 0x1F9FF},
+    {0x20000, 0x3FFFD},
   };
   private static final int ZERO_WIDTH_JOINER = 0x200D;
 
@@ -32,7 +46,10 @@ final class DisplayWidth {
     return width;
   }
 
-  /** {@code text}, cut to {@code columns} with an ellipsis if it is longer; never cut inside of a character. */
+  /**
+   * {@code text}, cut to {@code columns} with an ellipsis if it is longer; never cut inside of a
+   * character.
+   */
   static String truncate(String text, int columns) {
     if (of(text) <= columns) {
       return text;

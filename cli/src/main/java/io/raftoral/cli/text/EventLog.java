@@ -70,7 +70,8 @@ public final class EventLog {
   private void redraw() {
     if (!shown.isEmpty()) {
       String line = stamp() + shown;
-      String fitting = line.length() < screen.width() ? line : line.substring(0, screen.width() - 1);
+      String fitting =
+          line.length() < screen.width() ? line : line.substring(0, screen.width() - 1);
       screen.out().print(Tone.FAINT.paint(fitting, screen.colour()));
       screen.out().flush();
     }

@@ -5,13 +5,15 @@ import java.util.Map;
 
 /**
  * A command's output streams and terminal capabilities.
+ *
  * @param out standard output
  * @param err standard error
  * @param interactive whether lines may be overwritten to show progress
  * @param colour whether to use colours
  * @param width in columns
  */
-public record Screen(PrintWriter out, PrintWriter err, boolean interactive, boolean colour, int width) {
+public record Screen(
+    PrintWriter out, PrintWriter err, boolean interactive, boolean colour, int width) {
   /** The width if the output is not a terminal, or its width is unknown. */
   public static final int DEFAULT_WIDTH = 100;
 
@@ -21,11 +23,13 @@ public record Screen(PrintWriter out, PrintWriter err, boolean interactive, bool
   /**
    * The screen of this process.
    *
-   * @param columns of the terminal as the launcher found them, empty if output does not go to a terminal
-   * @param environment {@code NO_COLOR} and {@code TERM=dumb} switch colours off; {@code COLUMNS} is the width where
-   *     there is no terminal
+   * @param columns of the terminal as the launcher found them, empty if output does not go to a
+   *     terminal
+   * @param environment {@code NO_COLOR} and {@code TERM=dumb} switch colours off; {@code COLUMNS}
+   *     is the width where there is no terminal
    */
-  public static Screen of(PrintWriter out, PrintWriter err, String columns, Map<String, String> environment) {
+  public static Screen of(
+      PrintWriter out, PrintWriter err, String columns, Map<String, String> environment) {
     boolean terminal = !columns.isEmpty();
     boolean dumb = "dumb".equals(environment.get("TERM"));
     boolean colour = terminal && !dumb && environment.getOrDefault("NO_COLOR", "").isEmpty();

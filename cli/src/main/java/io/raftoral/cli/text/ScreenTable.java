@@ -55,7 +55,8 @@ public final class ScreenTable {
   /** Adds a row: one cell for each column. */
   public void row(List<Cell> cells) {
     if (cells.size() != columns.size()) {
-      throw new IllegalArgumentException(cells.size() + " cells for " + columns.size() + " columns");
+      throw new IllegalArgumentException(
+          cells.size() + " cells for " + columns.size() + " columns");
     }
     rows.add(cells.stream().map(cell -> new Cell(printable(cell.text()), cell.tone())).toList());
   }
@@ -71,7 +72,11 @@ public final class ScreenTable {
     }
     fit(widths, width);
     List<String> lines = new ArrayList<>();
-    lines.add(line(columns.stream().map(column -> new Cell(column.title(), Tone.STRONG)).toList(), widths, colour));
+    lines.add(
+        line(
+            columns.stream().map(column -> new Cell(column.title(), Tone.STRONG)).toList(),
+            widths,
+            colour));
     for (List<Cell> row : rows) {
       lines.add(line(row, widths, colour));
     }
@@ -90,7 +95,9 @@ public final class ScreenTable {
         if (own == Fit.WHOLE && fit == Fit.OPTIONAL) {
           widths[i] = 0;
         } else if (own == fit) {
-          int least = Math.min(widths[i], Math.max(MIN_ELASTIC_WIDTH, DisplayWidth.of(columns.get(i).title())));
+          int least =
+              Math.min(
+                  widths[i], Math.max(MIN_ELASTIC_WIDTH, DisplayWidth.of(columns.get(i).title())));
           int cut = Math.max(least, widths[i] - excess);
           boolean hide = fit == Fit.OPTIONAL && widths[i] - cut < excess;
           widths[i] = hide ? 0 : cut;
@@ -116,7 +123,8 @@ public final class ScreenTable {
       String text = DisplayWidth.truncate(cells.get(i).text(), widths[i]);
       String padding = " ".repeat(widths[i] - DisplayWidth.of(text));
       String painted = cells.get(i).tone().paint(text, colour);
-      line.append(line.isEmpty() ? "" : GAP).append(columns.get(i).number() ? padding + painted : painted + padding);
+      line.append(line.isEmpty() ? "" : GAP)
+          .append(columns.get(i).number() ? padding + painted : painted + padding);
     }
     return line.toString().stripTrailing();
   }

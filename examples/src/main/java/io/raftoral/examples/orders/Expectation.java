@@ -6,9 +6,10 @@ import java.util.TreeMap;
 
 /**
  * The expected outcome of an order, which the demo compares with the actual one.
+ *
  * @param status the final status
  * @param calls the number of effective calls per side effect; absent for those that must not be
- * called
+ *     called
  * @param checkpoints the number of checkpoints, including the start and the end
  */
 public record Expectation(OrderStatus status, Map<String, Integer> calls, int checkpoints) {

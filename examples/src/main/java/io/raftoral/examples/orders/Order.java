@@ -16,10 +16,12 @@ import org.jspecify.annotations.Nullable;
  * @param item any text, 1 to {@value #MAX_TEXT_BYTES} bytes of UTF-8
  * @param quantity 1 to {@value #MAX_QUANTITY}
  * @param amountCents what is to be charged, 1 to {@value #MAX_AMOUNT_CENTS}
- * @param declines how often the payment is declined before it is accepted, 0 to {@value #MAX_DECLINES}
+ * @param declines how often the payment is declined before it is accepted, 0 to {@value
+ *     #MAX_DECLINES}
  * @param refused whether the payment is refused for good in the end
  * @param waitMs how long the order waits, durably, before it is charged, 0 to {@value #MAX_WAIT_MS}
- * @param expected the outcome that the file's author expects, null for the one that follows from the rest
+ * @param expected the outcome that the file's author expects, null for the one that follows from
+ *     the rest
  */
 public record Order(
     String id,
@@ -100,7 +102,8 @@ public record Order(
   @SuppressWarnings("ConstantValue")
   private static void text(String field, @Nullable String value) {
     if (value == null || value.isBlank()) {
-      throw new IllegalArgumentException(field + " must not be " + (value == null ? "missing" : "empty"));
+      throw new IllegalArgumentException(
+          field + " must not be " + (value == null ? "missing" : "empty"));
     }
     int bytes = value.getBytes(StandardCharsets.UTF_8).length;
     if (bytes > MAX_TEXT_BYTES) {
@@ -111,7 +114,8 @@ public record Order(
 
   private static void range(String field, long value, long from, long to) {
     if (value < from || value > to) {
-      throw new IllegalArgumentException(field + " must be " + from + " to " + to + ", but is " + value);
+      throw new IllegalArgumentException(
+          field + " must be " + from + " to " + to + ", but is " + value);
     }
   }
 }

@@ -12,10 +12,13 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Fulfils an order: reserves the goods, waits if the order says so, charges the customer, and ships. A declined payment
- * is tried again; if it fails for good, the reservation is released and the order cancelled. If a node fails, another resumes from the last checkpoint.
+ * Fulfils an order: reserves the goods, waits if the order says so, charges the customer, and
+ * ships. A declined payment is tried again; if it fails for good, the reservation is released and
+ * the order cancelled. If a node fails, another resumes from the last checkpoint.
  */
-@DistributedWorkflow(name = OrderFulfilment.TYPE, searchable = {"customer", "amountCents"})
+@DistributedWorkflow(
+    name = OrderFulfilment.TYPE,
+    searchable = {"customer", "amountCents"})
 public class OrderFulfilment {
   /** The name under which the workflow is registered. */
   public static final String TYPE = "order-fulfilment";
@@ -60,7 +63,8 @@ public class OrderFulfilment {
     } catch (PaymentDeclinedException | PaymentRefusedException e) {
       release(order);
       status = OrderStatus.CANCELLED;
-      return new OrderReceipt(order.id(), OrderStatus.CANCELLED, null, null, String.valueOf(e.getMessage()));
+      return new OrderReceipt(
+          order.id(), OrderStatus.CANCELLED, null, null, String.valueOf(e.getMessage()));
     }
     status = OrderStatus.PAID;
 
@@ -77,7 +81,8 @@ public class OrderFulfilment {
   @SideEffect(
       name = CHARGE,
       recordInput = true,
-      retry = @Retry(attempts = MAX_CHARGES, backoff = "50ms", notOn = PaymentRefusedException.class))
+      retry =
+          @Retry(attempts = MAX_CHARGES, backoff = "50ms", notOn = PaymentRefusedException.class))
   private String charge(Order order)
       throws IOException, InterruptedException, PaymentDeclinedException, PaymentRefusedException {
     return shop.chargePayment(Workflow.effect(), order);

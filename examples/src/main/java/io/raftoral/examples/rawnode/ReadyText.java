@@ -50,7 +50,8 @@ final class ReadyText {
       writes.add(entries(ready.entries()));
     }
     if (hardState != null) {
-      String vote = hardState.vote() == Message.NOBODY ? "no vote" : "vote for n" + hardState.vote();
+      String vote =
+          hardState.vote() == Message.NOBODY ? "no vote" : "vote for n" + hardState.vote();
       writes.add("term " + hardState.term() + ", " + vote + ", commit index " + hardState.commit());
     }
     return String.join("; ", writes);
@@ -61,7 +62,8 @@ final class ReadyText {
   }
 
   private static String entry(Entry entry) {
-    return "entry " + entry.index()
+    return "entry "
+        + entry.index()
         + switch (entry) {
           case Entry.Normal blank when blank.data().length == 0 -> " (blank)";
           case Entry.Normal command -> " \"" + new String(command.data(), UTF_8) + "\"";
@@ -72,14 +74,16 @@ final class ReadyText {
   /** Combines identical messages to several nodes into one line. */
   private static void send(List<Message> messages, List<String> lines) {
     Map<String, String> receivers = new LinkedHashMap<>();
-    messages.forEach(message -> receivers.merge(text(message), "n" + message.to(), (a, b) -> a + ", " + b));
+    messages.forEach(
+        message -> receivers.merge(text(message), "n" + message.to(), (a, b) -> a + ", " + b));
     receivers.forEach((text, to) -> lines.add("send   " + text + " to " + to));
   }
 
   private static String text(Message message) {
     return message.getClass().getSimpleName()
         + switch (message) {
-          case Message.AppendRequest append when append.entries().isEmpty() -> " (commit index " + append.commit() + ")";
+          case Message.AppendRequest append when append.entries().isEmpty() ->
+              " (commit index " + append.commit() + ")";
           case Message.AppendRequest append -> " (" + entries(append.entries()) + ")";
           case Message.AppendAccepted accepted -> " (up to index " + accepted.matchIndex() + ")";
           case Message.PreVoteResponse vote -> vote.granted() ? " (yes)" : " (no)";

@@ -10,7 +10,10 @@ import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.Signal;
 import java.time.Duration;
 
-/** Charges a card, and ships. A declined card is tried again every ten minutes, or as soon as the customer names another. */
+/**
+ * Charges a card, and ships. A declined card is tried again every ten minutes, or as soon as the
+ * customer names another.
+ */
 @DistributedWorkflow(name = "checkout")
 public class Checkout {
   /**

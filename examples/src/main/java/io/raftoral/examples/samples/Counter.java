@@ -27,7 +27,12 @@ public final class Counter {
 
   /** Returns the workflow type, whose side effects call {@code ledger}. */
   public static WorkflowType<Request, Answer> type(Ledger ledger) {
-    return WorkflowType.of(TYPE, 1, Request.class, Answer.class, (workflow, request) -> run(workflow, request, ledger));
+    return WorkflowType.of(
+        TYPE,
+        1,
+        Request.class,
+        Answer.class,
+        (workflow, request) -> run(workflow, request, ledger));
   }
 
   private static Answer run(WorkflowContext workflow, Request request, Ledger ledger) {

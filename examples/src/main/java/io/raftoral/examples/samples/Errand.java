@@ -52,7 +52,12 @@ public final class Errand {
 
   /** Returns the workflow type, whose side effects call {@code ledger}. */
   public static WorkflowType<Request, Answer> type(Ledger ledger) {
-    return WorkflowType.of(TYPE, 1, Request.class, Answer.class, (workflow, request) -> run(workflow, request, ledger));
+    return WorkflowType.of(
+        TYPE,
+        1,
+        Request.class,
+        Answer.class,
+        (workflow, request) -> run(workflow, request, ledger));
   }
 
   private static Answer run(WorkflowContext workflow, Request request, Ledger ledger) {
@@ -76,7 +81,8 @@ public final class Errand {
     return new Answer(done.get(), onceKnown, numbers);
   }
 
-  private static void call(WorkflowContext workflow, String name, Delivery delivery, Ledger ledger) {
+  private static void call(
+      WorkflowContext workflow, String name, Delivery delivery, Ledger ledger) {
     workflow
         .sideEffect(
             name,

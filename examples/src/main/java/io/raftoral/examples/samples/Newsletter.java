@@ -6,7 +6,10 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Sends a letter to each of thousands of subscribers, each by a workflow of its own, and counts those that arrived. */
+/**
+ * Sends a letter to each of thousands of subscribers, each by a workflow of its own, and counts
+ * those that arrived.
+ */
 @DistributedWorkflow(name = "newsletter")
 public class Newsletter {
   /** What is sent, to {@code subscriber-0} and so on. */
@@ -17,7 +20,9 @@ public class Newsletter {
     List<ChildWorkflow<Boolean>> letters = new ArrayList<>();
     for (int i = 0; i < issue.subscribers(); i++) {
       // The children run concurrently, and the parent does not wait here.
-      letters.add(Workflow.startChild(Letter::run, Workflow.id() + "-" + i, issue.title() + " for subscriber-" + i));
+      letters.add(
+          Workflow.startChild(
+              Letter::run, Workflow.id() + "-" + i, issue.title() + " for subscriber-" + i));
     }
     int arrived = 0;
     for (ChildWorkflow<Boolean> letter : letters) {

@@ -12,6 +12,7 @@ import java.time.Duration;
 public class ParcelWatch {
   /**
    * The parcel to track.
+   *
    * @param trips the number of polls until it is delivered
    * @param asked the number of polls so far; 0 at the start
    */

@@ -36,26 +36,32 @@ public final class Purchase {
 
   /** Returns the workflow type. */
   public static WorkflowType<Request, Answer> type() {
-    return WorkflowType.of(TYPE, 1, Request.class, Answer.class, Purchase::run).withSearchable("item", "amountCents");
+    return WorkflowType.of(TYPE, 1, Request.class, Answer.class, Purchase::run)
+        .withSearchable("item", "amountCents");
   }
 
   private static Answer run(WorkflowContext workflow, Request request) {
-    ReplicatedVar<Integer> amount = workflow.replicated("amountCents", Integer.class, request.amountCents());
+    ReplicatedVar<Integer> amount =
+        workflow.replicated("amountCents", Integer.class, request.amountCents());
     workflow.<Integer, Integer>onUpdate(
         "change-amount",
         Integer.class,
         Integer.class,
         cents -> {
           if (cents <= 0) {
-            throw new IllegalArgumentException("an amount has to be positive, but this one is " + cents);
+            throw new IllegalArgumentException(
+                "an amount has to be positive, but this one is " + cents);
           }
         },
         cents -> {
           amount.set(cents);
           return cents;
         });
-    Optional<Decision> decision = workflow.receive("decision", Decision.class, Duration.ofDays(request.days()));
+    Optional<Decision> decision =
+        workflow.receive("decision", Decision.class, Duration.ofDays(request.days()));
     return new Answer(
-        decision.map(Decision::approved).orElse(false), amount.get(), decision.map(Decision::by).orElse(null));
+        decision.map(Decision::approved).orElse(false),
+        amount.get(),
+        decision.map(Decision::by).orElse(null));
   }
 }

@@ -10,9 +10,11 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The program that Raftoral was invented for: a loop around a call that may fail, with its counter and its result as
- * replicated variables. It reads like a single-threaded program on one machine. It runs on all machines of the cluster: the
- * leader makes the calls, the others follow it checkpoint by checkpoint, and the next leader resumes in the same iteration, with {@code retry_count} as it was.
+ * The program that Raftoral was invented for: a loop around a call that may fail, with its counter
+ * and its result as replicated variables. It reads like a single-threaded program on one machine.
+ * It runs on all machines of the cluster: the leader makes the calls, the others follow it
+ * checkpoint by checkpoint, and the next leader resumes in the same iteration, with {@code
+ * retry_count} as it was.
  *
  * <p>(A retry policy of the side effect does the same in one line. This is what it does.)
  */
@@ -52,14 +54,16 @@ public final class RetryLoop {
 
   /** Returns the workflow type, whose side effect calls {@code api}. */
   public static WorkflowType<Request, Answer> type(Api api) {
-    return WorkflowType.of(TYPE, 1, Request.class, Answer.class, (workflow, request) -> run(workflow, request, api));
+    return WorkflowType.of(
+        TYPE, 1, Request.class, Answer.class, (workflow, request) -> run(workflow, request, api));
   }
 
   private static Answer run(WorkflowContext workflow, Request request, Api api) {
     ReplicatedVar<Integer> retryCount = workflow.replicated("retry_count", Integer.class, 0);
     ReplicatedVar<@Nullable String> result = workflow.replicated("result", String.class, null);
     Effect<String> call =
-        workflow.sideEffect("call-api", String.class, context -> api.call(context, request, retryCount.get()));
+        workflow.sideEffect(
+            "call-api", String.class, context -> api.call(context, request, retryCount.get()));
 
     while (result.get() == null && retryCount.get() <= request.maxRetries()) {
       try {

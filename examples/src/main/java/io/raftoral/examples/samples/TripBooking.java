@@ -8,11 +8,15 @@ import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.util.List;
 
-/** Books hotel, flight and car, or none of them: what was booked is cancelled, last first, if one is unavailable. */
+/**
+ * Books hotel, flight and car, or none of them: what was booked is cancelled, last first, if one is
+ * unavailable.
+ */
 @DistributedWorkflow(name = "trip-booking")
 public class TripBooking {
   /**
    * The trip to book.
+   *
    * @param soldOut the unavailable part: "hotel", "flight" or "car"; anything else for none
    */
   public record Trip(String city, String soldOut) {}

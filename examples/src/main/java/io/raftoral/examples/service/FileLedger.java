@@ -31,7 +31,8 @@ public final class FileLedger implements Ledger {
 
   @Override
   public synchronized void record(ServiceCall call) throws IOException {
-    byte[] line = (JsonMapper.shared().writeValueAsString(call) + "\n").getBytes(StandardCharsets.UTF_8);
+    byte[] line =
+        (JsonMapper.shared().writeValueAsString(call) + "\n").getBytes(StandardCharsets.UTF_8);
     opened().write(line);
   }
 

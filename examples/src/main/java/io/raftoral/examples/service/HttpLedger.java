@@ -36,6 +36,7 @@ public final class HttpLedger implements Ledger {
 
   /**
    * Creates a ledger that posts to a URL.
+   *
    * @throws IllegalArgumentException if it is not an {@code http} or {@code https} URL
    */
   public HttpLedger(String url) {

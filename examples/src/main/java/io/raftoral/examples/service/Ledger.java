@@ -6,6 +6,7 @@ import java.io.IOException;
 public interface Ledger extends AutoCloseable {
   /**
    * Records a call before it is executed.
+   *
    * @throws IOException if recording fails, which fails the side effect
    * @throws InterruptedException if the side effect is interrupted
    */

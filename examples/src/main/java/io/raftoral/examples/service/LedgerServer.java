@@ -31,7 +31,8 @@ public final class LedgerServer implements AutoCloseable {
 
   /** Starts on any free port of loopback. */
   public static LedgerServer start() throws IOException {
-    HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), BACKLOG);
+    HttpServer server =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), BACKLOG);
     LedgerServer ledger = new LedgerServer(server);
     server.createContext("/effects", ledger::write);
     server.setExecutor(ledger.threads);

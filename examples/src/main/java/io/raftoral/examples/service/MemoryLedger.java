@@ -12,9 +12,10 @@ public final class MemoryLedger implements Ledger {
 
   /**
    * A recorded call.
+   *
    * @param nanoTime its arrival, by {@link System#nanoTime}
    * @param effective whether it was the first with its idempotency key; like a payment service, the
-   * ledger treats later ones as duplicates
+   *     ledger treats later ones as duplicates
    */
   public record Entry(ServiceCall call, long nanoTime, boolean effective) {}
 

@@ -22,6 +22,7 @@ public record Budgets(Prices prices, Budget run, @Nullable TenantBudget tenant) 
 
   /**
    * Checks the budgets on the node that is about to call a model.
+   *
    * @param effect the calling side effect
    * @throws BudgetExceededException if a budget is exhausted
    */

@@ -90,9 +90,7 @@ public final class LargeMedia {
     T change(T value, UnaryOperator<String> change);
   }
 
-  /**
-   * Wraps a store's exception, so that its HTTP status is not attributed to the model provider.
-   */
+  /** Wraps a store's exception, so that its HTTP status is not attributed to the model provider. */
   static final class StoreFailedException extends UncheckedIOException {
     private static final long serialVersionUID = 1L;
 
@@ -233,6 +231,7 @@ public final class LargeMedia {
    * Shrinks a side effect's outcome to fit the journal. Large media is always replaced by
    * references. Strings are replaced only if necessary, longest first, because workflow code may
    * read them.
+   *
    * @param what names the outcome in errors
    */
   <T> T fitted(String what, T said, Places<T> places) throws InterruptedException {

@@ -24,6 +24,7 @@ final class LiveAnswer implements Consumer<String> {
 
   /**
    * A progress report.
+   *
    * @param call the ID of the model call
    * @param from the offset of {@code text} in the response
    */

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The HTTP status and retry delay of a provider's exception. Provider libraries share no exception
  * class, so the accessors for the status and headers are found by name.
+ *
  * @param status 0 if there was no response or the status is unknown
  * @param delay null if the provider requested none
  */
@@ -27,11 +28,18 @@ record ProviderFailure(int status, @Nullable Duration delay) {
 
   private static final int MAX_CAUSES = 16;
 
-  /** Matches a delay that appears only in the message: "Please try again in 1m2.5s", {@code "retryDelay": "34s"}. */
+  /**
+   * Matches a delay that appears only in the message: "Please try again in 1m2.5s", {@code
+   * "retryDelay": "34s"}.
+   */
   private static final Pattern IN_TEXT =
-      Pattern.compile("(?i)(?:try again in|retryDelay\"?\\s*[:=])\\s*\"?(?:(\\d+)h)?(?:(\\d+)m(?!s))?(?:(\\d+(?:\\.\\d+)?)(ms|s))?");
+      Pattern.compile(
+          "(?i)(?:try again in|retryDelay\"?\\s*[:=])\\s*\"?(?:(\\d+)h)?(?:(\\d+)m(?!s))?(?:(\\d+(?:\\.\\d+)?)(ms|s))?");
 
-  /** Spring AI's own clients, such as that for Ollama, have the status only in the message: "HTTP 404 - no such model". */
+  /**
+   * Spring AI's own clients, such as that for Ollama, have the status only in the message: "HTTP
+   * 404 - no such model".
+   */
   private static final Pattern STATUS_IN_TEXT = Pattern.compile("(?:HTTP )?([45]\\d\\d) - ");
 
   /** Looks through an exception and its causes, but not into those of a media store. */
@@ -40,7 +48,9 @@ record ProviderFailure(int status, @Nullable Duration delay) {
     Duration inHeaders = null;
     Duration inText = null;
     Throwable each = thrown;
-    for (int i = 0; i < MAX_CAUSES && each != null && !(each instanceof LargeMedia.StoreFailedException); i++, each = each.getCause()) {
+    for (int i = 0;
+        i < MAX_CAUSES && each != null && !(each instanceof LargeMedia.StoreFailedException);
+        i++, each = each.getCause()) {
       status = status == 0 ? status(each) : status;
       inHeaders = inHeaders == null ? inHeaders(each) : inHeaders;
       inText = inText == null ? inText(String.valueOf(each.getMessage())) : inText;
@@ -53,7 +63,9 @@ record ProviderFailure(int status, @Nullable Duration delay) {
     if (status >= 400 && status < 500 && !PASSING.contains(status)) {
       return new ModelRefusedException(status, thrown);
     }
-    return delay == null ? thrown : new RetryLaterException(delay.compareTo(MAX_DELAY) > 0 ? MAX_DELAY : delay, thrown);
+    return delay == null
+        ? thrown
+        : new RetryLaterException(delay.compareTo(MAX_DELAY) > 0 ? MAX_DELAY : delay, thrown);
   }
 
   private static int status(Throwable thrown) {
@@ -100,7 +112,8 @@ record ProviderFailure(int status, @Nullable Duration delay) {
       return Duration.ofMillis((long) (Double.parseDouble(text.strip()) * (isMs ? 1 : 1_000)));
     } catch (NumberFormatException isDate) {
       try {
-        return Duration.between(Instant.now(), DateTimeFormatter.RFC_1123_DATE_TIME.parse(text.strip(), Instant::from));
+        return Duration.between(
+            Instant.now(), DateTimeFormatter.RFC_1123_DATE_TIME.parse(text.strip(), Instant::from));
       } catch (DateTimeException neither) {
         return null;
       }
@@ -116,7 +129,10 @@ record ProviderFailure(int status, @Nullable Duration delay) {
     delay = found.group(1) == null ? delay : delay.plusHours(Long.parseLong(found.group(1)));
     delay = found.group(2) == null ? delay : delay.plusMinutes(Long.parseLong(found.group(2)));
     if (found.group(3) != null) {
-      delay = delay.plusMillis((long) (Double.parseDouble(found.group(3)) * (found.group(4).equals("ms") ? 1 : 1_000)));
+      delay =
+          delay.plusMillis(
+              (long)
+                  (Double.parseDouble(found.group(3)) * (found.group(4).equals("ms") ? 1 : 1_000)));
     }
     return delay.isZero() ? null : delay;
   }
@@ -126,7 +142,9 @@ record ProviderFailure(int status, @Nullable Duration delay) {
     for (Method method : on.getClass().getMethods()) {
       if (method.getName().equals(name)
           && method.getParameterCount() == arguments.length
-          && (arguments.length == 0 || method.getParameterTypes()[0] == String.class || method.getParameterTypes()[0] == Object.class)) {
+          && (arguments.length == 0
+              || method.getParameterTypes()[0] == String.class
+              || method.getParameterTypes()[0] == Object.class)) {
         try {
           method.setAccessible(true);
           return method.invoke(on, arguments);

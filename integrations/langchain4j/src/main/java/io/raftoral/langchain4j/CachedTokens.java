@@ -9,13 +9,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * The tokens that were read from or written to a provider's prompt cache. Provider modules share no
  * class for this, so the accessors are found by name.
+ *
  * @param isApart whether the input token count excludes them
  */
 record CachedTokens(long read, long written, boolean isApart) {
   /** The accessor of Anthropic and Bedrock. */
   private static final List<String> READ = List.of("cacheReadInputTokens");
 
-  private static final List<String> WRITTEN = List.of("cacheCreationInputTokens", "cacheWriteInputTokens");
+  private static final List<String> WRITTEN =
+      List.of("cacheCreationInputTokens", "cacheWriteInputTokens");
 
   static CachedTokens of(TokenUsage usage) {
     // Gemini and OpenAI include cached tokens in the input tokens.
@@ -25,15 +27,24 @@ record CachedTokens(long read, long written, boolean isApart) {
     Object details = call(usage, "inputTokensDetails");
     return details == null
         ? new CachedTokens(number(usage, READ), number(usage, WRITTEN), true)
-        : new CachedTokens(number(details, List.of("cachedTokens")), number(details, List.of("cacheWriteTokens")), false);
+        : new CachedTokens(
+            number(details, List.of("cachedTokens")),
+            number(details, List.of("cacheWriteTokens")),
+            false);
   }
 
   ModelAnswer.Tokens with(long input, long output, long total) {
-    return new ModelAnswer.Tokens(isApart ? input + read + written : input, output, total, read, written);
+    return new ModelAnswer.Tokens(
+        isApart ? input + read + written : input, output, total, read, written);
   }
 
   private static long number(Object on, List<String> names) {
-    return names.stream().map(name -> call(on, name)).filter(Number.class::isInstance).findFirst().map(found -> ((Number) found).longValue()).orElse(0L);
+    return names.stream()
+        .map(name -> call(on, name))
+        .filter(Number.class::isInstance)
+        .findFirst()
+        .map(found -> ((Number) found).longValue())
+        .orElse(0L);
   }
 
   /** Calls a public method by name, or returns null if there is none. */

@@ -48,7 +48,10 @@ final class MessageMedia {
   }
 
   private static Set<String> texts(List<Content> contents) {
-    return contents.stream().filter(TextContent.class::isInstance).map(each -> ((TextContent) each).text()).collect(Collectors.toSet());
+    return contents.stream()
+        .filter(TextContent.class::isInstance)
+        .map(each -> ((TextContent) each).text())
+        .collect(Collectors.toSet());
   }
 
   private static ChatMessage changePlain(ChatMessage message, UnaryOperator<String> change) {
@@ -77,7 +80,8 @@ final class MessageMedia {
     return changeImages(attributes, each -> each instanceof Map<?, ?> parts ? image(parts) : each);
   }
 
-  private static Map<String, Object> changeImages(Map<String, Object> attributes, UnaryOperator<Object> change) {
+  private static Map<String, Object> changeImages(
+      Map<String, Object> attributes, UnaryOperator<Object> change) {
     Map<String, Object> changed = new LinkedHashMap<>(attributes);
     if (attributes.get(AiMessage.GENERATED_IMAGES_KEY) instanceof List<?> images) {
       changed.put(AiMessage.GENERATED_IMAGES_KEY, images.stream().map(change).toList());

@@ -40,7 +40,8 @@ import org.jspecify.annotations.Nullable;
  * that makes the call.
  */
 final class RecordedModel implements ChatModel {
-  private static final LibraryValues VALUES = new LibraryValues(RecordedModel.class.getClassLoader());
+  private static final LibraryValues VALUES =
+      new LibraryValues(RecordedModel.class.getClassLoader());
   private static final String THINKING = "thinking";
 
   static final LibraryRetries RETRIES =
@@ -48,7 +49,8 @@ final class RecordedModel implements ChatModel {
           "dev.langchain4j.",
           List.of(ChatModel.class, StreamingChatModel.class),
           UnaryOperator.identity(),
-          model -> model instanceof ChatModel chat ? CountedModel.plain(ChatModel.class, chat) : model,
+          model ->
+              model instanceof ChatModel chat ? CountedModel.plain(ChatModel.class, chat) : model,
           "build it with maxRetries(0)");
 
   private final ChatModel model;
@@ -83,12 +85,19 @@ final class RecordedModel implements ChatModel {
 
   /** Resolves a request's media references before it is sent. */
   private ChatRequest restored(ChatRequest request) {
-    return ChatRequest.builder().messages(MessageMedia.change(request.messages(), calls.media()::restored)).parameters(request.parameters()).build();
+    return ChatRequest.builder()
+        .messages(MessageMedia.change(request.messages(), calls.media()::restored))
+        .parameters(request.parameters())
+        .build();
   }
 
   private ModelAnswer ask(ChatRequest request, Consumer<String> said) throws Exception {
-    ChatResponse response = once instanceof SpokenModel spoken ? spoken.chat(request, said) : ModelCalls.countedByCaller(() -> once.chat(request));
-    return UnusableAnswerException.requireComplete(write(response, request.modelName()), once instanceof SpokenModel);
+    ChatResponse response =
+        once instanceof SpokenModel spoken
+            ? spoken.chat(request, said)
+            : ModelCalls.countedByCaller(() -> once.chat(request));
+    return UnusableAnswerException.requireComplete(
+        write(response, request.modelName()), once instanceof SpokenModel);
   }
 
   /** Returns the messages since the model's last response, for display. */
@@ -99,7 +108,8 @@ final class RecordedModel implements ChatModel {
         case AiMessage said -> news.clear();
         case SystemMessage system -> news.add(ModelInput.of("system", system.text()));
         case UserMessage user -> news.add(ModelInput.of("user", text(user.contents())));
-        case ToolExecutionResultMessage tool -> news.add(ModelInput.ofTool(tool.toolName(), text(tool.id()), text(tool.contents())));
+        case ToolExecutionResultMessage tool ->
+            news.add(ModelInput.ofTool(tool.toolName(), text(tool.id()), text(tool.contents())));
         default -> news.add(ModelInput.of("user", each.toString()));
       }
     }
@@ -111,7 +121,9 @@ final class RecordedModel implements ChatModel {
   }
 
   private static String text(Content content) {
-    return content instanceof TextContent text ? text.text() : "(" + content.type().name().toLowerCase(Locale.ROOT) + ")";
+    return content instanceof TextContent text
+        ? text.text()
+        : "(" + content.type().name().toLowerCase(Locale.ROOT) + ")";
   }
 
   @Override
@@ -133,7 +145,10 @@ final class RecordedModel implements ChatModel {
     return new ModelAnswer.Message(
         said.text(),
         said.toolExecutionRequests().stream()
-            .map(each -> new ModelAnswer.ToolRequest(text(each.id()), "function", each.name(), text(each.arguments())))
+            .map(
+                each ->
+                    new ModelAnswer.ToolRequest(
+                        text(each.id()), "function", each.name(), text(each.arguments())))
             .toList(),
         finish == null ? null : finish.name(),
         VALUES.writeAll(MessageMedia.withPlainImages(said.attributes())),
@@ -148,8 +163,12 @@ final class RecordedModel implements ChatModel {
         usage == null
             ? ModelAnswer.Tokens.NONE
             : CachedTokens.of(usage)
-                .with(number(usage.inputTokenCount()), number(usage.outputTokenCount()), number(usage.totalTokenCount()));
-    String model = text(response.modelName()).isBlank() ? text(requestedModel) : response.modelName();
+                .with(
+                    number(usage.inputTokenCount()),
+                    number(usage.outputTokenCount()),
+                    number(usage.totalTokenCount()));
+    String model =
+        text(response.modelName()).isBlank() ? text(requestedModel) : response.modelName();
     return new ModelAnswer(model, text(response.id()), tokens, List.of(message), Map.of());
   }
 
@@ -167,7 +186,13 @@ final class RecordedModel implements ChatModel {
         .thinking(message.details().get(THINKING) instanceof String thinking ? thinking : null)
         .toolExecutionRequests(
             message.tools().stream()
-                .map(each -> ToolExecutionRequest.builder().id(each.id()).name(each.name()).arguments(each.arguments()).build())
+                .map(
+                    each ->
+                        ToolExecutionRequest.builder()
+                            .id(each.id())
+                            .name(each.name())
+                            .arguments(each.arguments())
+                            .build())
                 .toList())
         .attributes(MessageMedia.withImages(VALUES.readAll(message.metadata())))
         .build();
@@ -180,7 +205,8 @@ final class RecordedModel implements ChatModel {
         .aiMessage(read(message))
         .id(answer.id())
         .modelName(answer.model())
-        .tokenUsage(new TokenUsage((int) tokens.said(), (int) tokens.output(), (int) tokens.total()))
+        .tokenUsage(
+            new TokenUsage((int) tokens.said(), (int) tokens.output(), (int) tokens.total()))
         .finishReason(message.finish() == null ? null : FinishReason.valueOf(message.finish()))
         .build();
   }

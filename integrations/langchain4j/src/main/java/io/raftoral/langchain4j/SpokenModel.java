@@ -60,7 +60,8 @@ final class SpokenModel implements ChatModel {
   public ChatResponse doChat(ChatRequest request) {
     try {
       ChatResponse response = chat(request, nobody -> {});
-      UnusableAnswerException.requireComplete(RecordedModel.write(response, request.modelName()), true);
+      UnusableAnswerException.requireComplete(
+          RecordedModel.write(response, request.modelName()), true);
       return response;
     } catch (RuntimeException failed) {
       throw failed;

@@ -18,7 +18,9 @@ final class Bell {
    */
   synchronized long await(long seen, long millis) throws InterruptedException {
     long endNanos = System.nanoTime() + millis * 1_000_000;
-    for (long leftMs = millis; rings == seen && leftMs > 0; leftMs = (endNanos - System.nanoTime() + 999_999) / 1_000_000) {
+    for (long leftMs = millis;
+        rings == seen && leftMs > 0;
+        leftMs = (endNanos - System.nanoTime() + 999_999) / 1_000_000) {
       wait(leftMs);
     }
     return rings;

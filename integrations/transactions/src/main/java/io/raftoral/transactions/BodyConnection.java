@@ -21,11 +21,15 @@ final class BodyConnection implements InvocationHandler {
   /** Statements that begin or end a transaction; a savepoint may be rolled back to. */
   private static final Pattern ENDS =
       Pattern.compile(
-          "\\s*(commit|rollback(?!\\s+(\\w+\\s+)?to\\b)|abort|end|begin|start\\s+transaction)\\b.*", Pattern.CASE_INSENSITIVE | Pattern.DOTALL);
+          "\\s*(commit|rollback(?!\\s+(\\w+\\s+)?to\\b)|abort|end|begin|start\\s+transaction)\\b.*",
+          Pattern.CASE_INSENSITIVE | Pattern.DOTALL);
 
   private final Connection connection;
 
-  /** Whether the body is that of a step, whose own statements fix the isolation level and detect a rollback. */
+  /**
+   * Whether the body is that of a step, whose own statements fix the isolation level and detect a
+   * rollback.
+   */
   private final boolean step;
 
   /** The last error with which the database rolled the transaction back, such as a deadlock. */
@@ -41,9 +45,12 @@ final class BodyConnection implements InvocationHandler {
     return new BodyConnection(connection, true).proxy();
   }
 
-  /** Runs the body of {@code inTransaction}, and throws if it has caught an error that ended the transaction. */
-  static <T extends @Nullable Object, E extends Exception> T runChecked(Connection connection, TransactionBody<T, E> body)
-      throws SQLException, E {
+  /**
+   * Runs the body of {@code inTransaction}, and throws if it has caught an error that ended the
+   * transaction.
+   */
+  static <T extends @Nullable Object, E extends Exception> T runChecked(
+      Connection connection, TransactionBody<T, E> body) throws SQLException, E {
     BodyConnection handler = new BodyConnection(connection, false);
     T result = body.run(handler.proxy());
     Dialects.checkNotAborted(connection);
@@ -59,12 +66,15 @@ final class BodyConnection implements InvocationHandler {
   }
 
   private Connection proxy() {
-    return (Connection) Proxy.newProxyInstance(BodyConnection.class.getClassLoader(), new Class<?>[] {Connection.class}, this);
+    return (Connection)
+        Proxy.newProxyInstance(
+            BodyConnection.class.getClassLoader(), new Class<?>[] {Connection.class}, this);
   }
 
   @Override
   @SuppressWarnings("ReferenceEquality") // proxies are compared by identity
-  public @Nullable Object invoke(Object proxy, Method method, @Nullable Object @Nullable [] arguments) throws Throwable {
+  public @Nullable Object invoke(
+      Object proxy, Method method, @Nullable Object @Nullable [] arguments) throws Throwable {
     int count = arguments == null ? 0 : arguments.length;
     switch (method.getName()) {
       case "close" -> {
@@ -93,25 +103,31 @@ final class BodyConnection implements InvocationHandler {
       default -> {}
     }
     Object result = call(connection, method, arguments);
-    return result instanceof Statement statement && (!step || method.getName().equals("createStatement"))
+    return result instanceof Statement statement
+            && (!step || method.getName().equals("createStatement"))
         ? checked(statement, method.getReturnType())
         : result;
   }
 
-  /** Within a transaction, drivers would apply the level to later transactions only, or commit first. */
+  /**
+   * Within a transaction, drivers would apply the level to later transactions only, or commit
+   * first.
+   */
   private void requireIsolation(int level) throws SQLException {
     if (level <= connection.getTransactionIsolation()) {
       return;
     }
     if (step || !(Dialects.isPostgres(connection) || Dialects.isMySql(connection))) {
       throw new SQLException(
-          "the body cannot raise the isolation level of its transaction to " + Dialects.isolationName(level)
+          "the body cannot raise the isolation level of its transaction to "
+              + Dialects.isolationName(level)
               + ": use Transactions.withIsolation(…)");
     }
     Dialects.setLocalIsolation(connection, level);
   }
 
-  private static @Nullable Object call(Object target, Method method, @Nullable Object @Nullable [] arguments) throws Throwable {
+  private static @Nullable Object call(
+      Object target, Method method, @Nullable Object @Nullable [] arguments) throws Throwable {
     try {
       return method.invoke(target, arguments);
     } catch (InvocationTargetException thrown) {
@@ -144,13 +160,17 @@ final class BodyConnection implements InvocationHandler {
   }
 
   private static void check(@Nullable Object @Nullable [] arguments) throws SQLException {
-    if (arguments != null && arguments.length > 0 && arguments[0] instanceof String text && ENDS.matcher(text).matches()) {
+    if (arguments != null
+        && arguments.length > 0
+        && arguments[0] instanceof String text
+        && ENDS.matcher(text).matches()) {
       throw refused("\"" + text.strip() + "\"");
     }
   }
 
   private static SQLException refused(String what) {
     return new SQLException(
-        what + " is refused here: the transaction commits when its body returns, and rolls back when it throws");
+        what
+            + " is refused here: the transaction commits when its body returns, and rolls back when it throws");
   }
 }

@@ -43,7 +43,10 @@ final class EffectUses {
         return true;
       }
       EffectContext mine = get();
-      return mine != null && other instanceof Use that && that.database == database && that.refersTo(mine);
+      return mine != null
+          && other instanceof Use that
+          && that.database == database
+          && that.refersTo(mine);
     }
 
     @Override

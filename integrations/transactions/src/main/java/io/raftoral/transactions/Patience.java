@@ -25,7 +25,8 @@ final class Patience {
       return false;
     }
     try {
-      Thread.sleep(Math.min(leftMs, ThreadLocalRandom.current().nextLong(pauseMs / 2, pauseMs + 1)));
+      Thread.sleep(
+          Math.min(leftMs, ThreadLocalRandom.current().nextLong(pauseMs / 2, pauseMs + 1)));
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
       return false;

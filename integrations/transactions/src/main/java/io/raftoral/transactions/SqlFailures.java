@@ -28,7 +28,9 @@ final class SqlFailures {
    * connection. H2: broken connection or closed database.
    */
   private static final Set<String> PASSING_STATES =
-      Set.of("55P03", "57014", "53300", "57P01", "57P02", "57P03", "HYT00", "HYT01", "70100", "90067", "90098", "90121");
+      Set.of(
+          "55P03", "57014", "53300", "57P01", "57P02", "57P03", "HYT00", "HYT01", "70100", "90067",
+          "90098", "90121");
 
   /**
    * The MySQL and MariaDB codes for a lock timeout and a write conflict, which have no SQL state.
@@ -64,14 +66,20 @@ final class SqlFailures {
   }
 
   /**
-   * MariaDB's driver throws {@link SQLTransientConnectionException} for every SQL state that it does not know, such as that of a trigger's
-   * {@code SIGNAL}. Connection pools throw the same class, but without an error code or with the driver's exception as the cause.
+   * MariaDB's driver throws {@link SQLTransientConnectionException} for every SQL state that it
+   * does not know, such as that of a trigger's {@code SIGNAL}. Connection pools throw the same
+   * class, but without an error code or with the driver's exception as the cause.
    */
   private static boolean isUnclassifiedServerError(SQLException sql) {
-    return sql instanceof SQLTransientConnectionException && sql.getErrorCode() > 0 && sql.getCause() == null;
+    return sql instanceof SQLTransientConnectionException
+        && sql.getErrorCode() > 0
+        && sql.getCause() == null;
   }
 
-  /** Whether the database has rolled back the whole transaction. Code 1020 is a write conflict under MariaDB's snapshot isolation. */
+  /**
+   * Whether the database has rolled back the whole transaction. Code 1020 is a write conflict under
+   * MariaDB's snapshot isolation.
+   */
   static boolean isRollback(SQLException sql) {
     String state = String.valueOf(sql.getSQLState());
     return state.startsWith("40") || state.equals("HY000") && sql.getErrorCode() == 1020;
@@ -94,6 +102,7 @@ final class SqlFailures {
 
   /** Whether a table is missing. */
   static boolean isMissingTable(Throwable failure) {
-    return failure instanceof SQLException sql && Set.of("42P01", "42S02", "42S04").contains(String.valueOf(sql.getSQLState()));
+    return failure instanceof SQLException sql
+        && Set.of("42P01", "42S02", "42S04").contains(String.valueOf(sql.getSQLState()));
   }
 }

@@ -34,7 +34,13 @@ final class StartTable {
    *
    * @param kept its serialized options, null for the default
    */
-  record Row(String id, String workflowId, String type, String input, @Nullable String kept, long createdMs) {
+  record Row(
+      String id,
+      String workflowId,
+      String type,
+      String input,
+      @Nullable String kept,
+      long createdMs) {
     /** Parses the options lazily, so that a row from a newer release cannot block the others. */
     StartOptions options() {
       return StartTable.options(kept, id);
@@ -67,18 +73,28 @@ final class StartTable {
     private static String json(StartSignal signal) {
       return signal.json()
           ? String.valueOf(signal.value())
-          : Payloads.text(Payloads.ofRequests().encode("the value of signal " + signal.name(), Object.class, signal.value()));
+          : Payloads.text(
+              Payloads.ofRequests()
+                  .encode("the value of signal " + signal.name(), Object.class, signal.value()));
     }
 
     /** The options of a start that may be sent more than once. */
     StartOptions options(String requestId) {
       StartOptions options =
           new StartOptions(
-              timeoutMs == null ? null : Duration.ofMillis(timeoutMs), idReuse, null, null, headers, Duration.ofMillis(delayMs), queue);
+              timeoutMs == null ? null : Duration.ofMillis(timeoutMs),
+              idReuse,
+              null,
+              null,
+              headers,
+              Duration.ofMillis(delayMs),
+              queue);
       if (signal != null) {
         options = options.withSignalJson(signal, Objects.requireNonNull(signalJson));
       }
-      return signal == null && idReuse == IdReuse.NEVER ? options : options.withRequestId(requestId);
+      return signal == null && idReuse == IdReuse.NEVER
+          ? options
+          : options.withRequestId(requestId);
     }
   }
 
@@ -86,7 +102,13 @@ final class StartTable {
 
   /** Inserts a start. Encrypted values stay sealed until they reach the cluster. */
   static void insert(
-      Connection connection, StartOutbox outbox, String type, String workflowId, String input, StartOptions options, Envelopes envelopes)
+      Connection connection,
+      StartOutbox outbox,
+      String type,
+      String workflowId,
+      String input,
+      StartOptions options,
+      Envelopes envelopes)
       throws SQLException {
     ClusterIdentity cluster = outbox.cluster();
     boolean scoped = !cluster.name().isEmpty() && outbox.isMigrated(connection);
@@ -94,7 +116,9 @@ final class StartTable {
     try (PreparedStatement insert =
         connection.prepareStatement(
             "INSERT INTO raftoral_starts (id, workflow_id, workflow_type, input, options, created_ms, due_ms"
-                + (scoped ? ", cluster_name, cluster_id) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)" : ") VALUES (?, ?, ?, ?, ?, ?, ?)"))) {
+                + (scoped
+                    ? ", cluster_name, cluster_id) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)"
+                    : ") VALUES (?, ?, ?, ?, ?, ?, ?)"))) {
       insert.setString(1, UUID.randomUUID().toString());
       insert.setString(2, workflowId);
       insert.setString(3, type);
@@ -111,15 +135,21 @@ final class StartTable {
   }
 
   private static String json(StartOptions options, Envelopes envelopes) {
-    return Payloads.text(Payloads.ofRequests().encode("options of a start", KeptOptions.class, KeptOptions.of(options, envelopes)));
+    return Payloads.text(
+        Payloads.ofRequests()
+            .encode("options of a start", KeptOptions.class, KeptOptions.of(options, envelopes)));
   }
 
   /** Locks starts that are due and that nobody else has locked. */
-  static List<Row> due(Connection connection, StartOutbox.Filter filter, int most) throws SQLException {
+  static List<Row> due(Connection connection, StartOutbox.Filter filter, int most)
+      throws SQLException {
     try (PreparedStatement select =
         connection.prepareStatement(
-            "SELECT id, workflow_id, workflow_type, input, options, created_ms FROM raftoral_starts WHERE due_ms <= ? AND " + filter.sql()
-                + " ORDER BY due_ms LIMIT " + most + " FOR UPDATE SKIP LOCKED")) {
+            "SELECT id, workflow_id, workflow_type, input, options, created_ms FROM raftoral_starts WHERE due_ms <= ? AND "
+                + filter.sql()
+                + " ORDER BY due_ms LIMIT "
+                + most
+                + " FOR UPDATE SKIP LOCKED")) {
       select.setLong(1, System.currentTimeMillis());
       filter.bind(select, 2);
       List<Row> rows = new ArrayList<>();
@@ -127,7 +157,12 @@ final class StartTable {
         while (found.next()) {
           rows.add(
               new Row(
-                  found.getString(1), found.getString(2), found.getString(3), found.getString(4), found.getString(5), found.getLong(6)));
+                  found.getString(1),
+                  found.getString(2),
+                  found.getString(3),
+                  found.getString(4),
+                  found.getString(5),
+                  found.getLong(6)));
         }
       }
       return rows;
@@ -138,13 +173,16 @@ final class StartTable {
     if (json == null) {
       return StartOptions.DEFAULT;
     }
-    Object kept = Payloads.ofRequests().decode("options of a start", KeptOptions.class, json.getBytes(StandardCharsets.UTF_8));
+    Object kept =
+        Payloads.ofRequests()
+            .decode("options of a start", KeptOptions.class, json.getBytes(StandardCharsets.UTF_8));
     return ((KeptOptions) Objects.requireNonNull(kept)).options(id);
   }
 
   /** Deletes the starts that the cluster has accepted. */
   static void delete(Connection connection, List<Row> started) throws SQLException {
-    try (PreparedStatement delete = connection.prepareStatement("DELETE FROM raftoral_starts WHERE id = ?")) {
+    try (PreparedStatement delete =
+        connection.prepareStatement("DELETE FROM raftoral_starts WHERE id = ?")) {
       for (Row each : started) {
         delete.setString(1, each.id());
         delete.addBatch();
@@ -154,7 +192,8 @@ final class StartTable {
   }
 
   /** Records a transient failure and the next attempt's time. */
-  static void postpone(Connection connection, Row row, String problem, Duration pause) throws SQLException {
+  static void postpone(Connection connection, Row row, String problem, Duration pause)
+      throws SQLException {
     fail(connection, row, problem, System.currentTimeMillis() + pause.toMillis(), null);
   }
 
@@ -163,34 +202,45 @@ final class StartTable {
     fail(connection, row, problem, NEVER, System.currentTimeMillis());
   }
 
-  private static void fail(Connection connection, Row row, String problem, long dueMs, @Nullable Long failedMs)
+  private static void fail(
+      Connection connection, Row row, String problem, long dueMs, @Nullable Long failedMs)
       throws SQLException {
     try (PreparedStatement update =
-        connection.prepareStatement("UPDATE raftoral_starts SET due_ms = ?, failed_ms = ?, problem = ? WHERE id = ?")) {
+        connection.prepareStatement(
+            "UPDATE raftoral_starts SET due_ms = ?, failed_ms = ?, problem = ? WHERE id = ?")) {
       update.setLong(1, dueMs);
       update.setObject(2, failedMs, java.sql.Types.BIGINT);
-      update.setString(3, problem.substring(0, Math.min(MOST_PROBLEM, problem.length())).replace('\0', ' '));
+      update.setString(
+          3, problem.substring(0, Math.min(MOST_PROBLEM, problem.length())).replace('\0', ' '));
       update.setString(4, row.id());
       update.executeUpdate();
     }
   }
 
-  static List<FailedStart> failed(Connection connection, StartOutbox.Filter filter) throws SQLException {
+  static List<FailedStart> failed(Connection connection, StartOutbox.Filter filter)
+      throws SQLException {
     try (PreparedStatement select =
             connection.prepareStatement(
                 "SELECT workflow_id, workflow_type, problem, failed_ms FROM raftoral_starts WHERE failed_ms IS NOT NULL AND "
-                    + filter.sql() + " ORDER BY failed_ms DESC LIMIT " + MOST_FAILED);
+                    + filter.sql()
+                    + " ORDER BY failed_ms DESC LIMIT "
+                    + MOST_FAILED);
         ResultSet found = query(select, filter)) {
       List<FailedStart> failed = new ArrayList<>();
       while (found.next()) {
         failed.add(
-            new FailedStart(found.getString(1), found.getString(2), found.getString(3), Instant.ofEpochMilli(found.getLong(4))));
+            new FailedStart(
+                found.getString(1),
+                found.getString(2),
+                found.getString(3),
+                Instant.ofEpochMilli(found.getLong(4))));
       }
       return failed;
     }
   }
 
-  static int retry(Connection connection, StartOutbox.Filter filter, String workflowId) throws SQLException {
+  static int retry(Connection connection, StartOutbox.Filter filter, String workflowId)
+      throws SQLException {
     try (PreparedStatement update =
         connection.prepareStatement(
             "UPDATE raftoral_starts SET due_ms = ?, created_ms = ?, failed_ms = NULL WHERE workflow_id = ? AND failed_ms IS NOT NULL AND "
@@ -204,25 +254,34 @@ final class StartTable {
     }
   }
 
-  /** The clusters with starts outside of {@code own} that have been due for at least {@code overdue}: nobody dispatches for them. */
-  static List<ClusterIdentity> neglectedClusters(Connection connection, StartOutbox.Filter own, Duration overdue) throws SQLException {
+  /**
+   * The clusters with starts outside of {@code own} that have been due for at least {@code
+   * overdue}: nobody dispatches for them.
+   */
+  static List<ClusterIdentity> neglectedClusters(
+      Connection connection, StartOutbox.Filter own, Duration overdue) throws SQLException {
     try (PreparedStatement select =
         connection.prepareStatement(
-            "SELECT DISTINCT cluster_name, cluster_id FROM raftoral_starts WHERE due_ms < ? AND NOT (" + own.sql()
-                + ") ORDER BY cluster_name, cluster_id LIMIT " + MAX_NEGLECTED)) {
+            "SELECT DISTINCT cluster_name, cluster_id FROM raftoral_starts WHERE due_ms < ? AND NOT ("
+                + own.sql()
+                + ") ORDER BY cluster_name, cluster_id LIMIT "
+                + MAX_NEGLECTED)) {
       select.setLong(1, System.currentTimeMillis() - overdue.toMillis());
       own.bind(select, 2);
       List<ClusterIdentity> clusters = new ArrayList<>();
       try (ResultSet found = select.executeQuery()) {
         while (found.next()) {
-          clusters.add(new ClusterIdentity(found.getString(1), Objects.requireNonNullElse(found.getString(2), "")));
+          clusters.add(
+              new ClusterIdentity(
+                  found.getString(1), Objects.requireNonNullElse(found.getString(2), "")));
         }
       }
       return clusters;
     }
   }
 
-  private static ResultSet query(PreparedStatement select, StartOutbox.Filter filter) throws SQLException {
+  private static ResultSet query(PreparedStatement select, StartOutbox.Filter filter)
+      throws SQLException {
     filter.bind(select, 1);
     return select.executeQuery();
   }

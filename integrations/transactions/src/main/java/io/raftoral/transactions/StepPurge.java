@@ -46,9 +46,12 @@ final class StepPurge {
     ClusterStatus status = client.clusterStatus(false);
     cluster = new ClusterIdentity(status.cluster(), status.clusterId());
     if (cluster.id().isEmpty()) {
-      Transactions.LOG.warn("cluster {} did not report its ID, so its steps are not purged: upgrade all nodes to 0.4.0 or newer", cluster.name());
+      Transactions.LOG.warn(
+          "cluster {} did not report its ID, so its steps are not purged: upgrade all nodes to 0.4.0 or newer",
+          cluster.name());
     }
-    beforeMs = Math.min(oldestBackup.toEpochMilli(), System.currentTimeMillis() - LATECOMERS.toMillis());
+    beforeMs =
+        Math.min(oldestBackup.toEpochMilli(), System.currentTimeMillis() - LATECOMERS.toMillis());
   }
 
   /** Goes through all steps; returns how many it has deleted. */
@@ -63,7 +66,8 @@ final class StepPurge {
       for (Old each : page) {
         Long endMs = each.runEndedMs() == null ? end(each.key()) : each.runEndedMs();
         if (endMs != null && endMs < beforeMs) {
-          // The stored end time may stem from another cluster's purge. In release 0.3.0 that also marked open runs of a namesake.
+          // The stored end time may stem from another cluster's purge. In release 0.3.0 that also
+          // marked open runs of a namesake.
           if (end(each.key()) != null) {
             over.add(each.key());
           }
@@ -71,7 +75,8 @@ final class StepPurge {
           ended.put(each.key(), endMs);
         }
       }
-      scope.<@Nullable Void, RuntimeException>inTransaction(connection -> apply(connection, over, ended));
+      scope.<@Nullable Void, RuntimeException>inTransaction(
+          connection -> apply(connection, over, ended));
       deleted += over.size();
       if (page.size() < PAGE) {
         return deleted;
@@ -85,7 +90,8 @@ final class StepPurge {
     try (PreparedStatement select =
         connection.prepareStatement(
             "SELECT operation_key, run_ended_ms FROM raftoral_steps WHERE operation_key > ? AND recorded_ms < ?"
-                + " ORDER BY operation_key LIMIT " + PAGE)) {
+                + " ORDER BY operation_key LIMIT "
+                + PAGE)) {
       select.setString(1, from);
       select.setLong(2, beforeMs);
       List<Old> page = new ArrayList<>();
@@ -124,9 +130,11 @@ final class StepPurge {
     }
   }
 
-  private static @Nullable Void apply(Connection connection, List<String> over, Map<String, Long> ended) throws SQLException {
+  private static @Nullable Void apply(
+      Connection connection, List<String> over, Map<String, Long> ended) throws SQLException {
     if (!over.isEmpty()) {
-      try (PreparedStatement delete = connection.prepareStatement("DELETE FROM raftoral_steps WHERE operation_key = ?")) {
+      try (PreparedStatement delete =
+          connection.prepareStatement("DELETE FROM raftoral_steps WHERE operation_key = ?")) {
         for (String each : over) {
           delete.setString(1, each);
           delete.addBatch();
@@ -136,7 +144,8 @@ final class StepPurge {
     }
     if (!ended.isEmpty()) {
       try (PreparedStatement update =
-          connection.prepareStatement("UPDATE raftoral_steps SET run_ended_ms = ? WHERE operation_key = ?")) {
+          connection.prepareStatement(
+              "UPDATE raftoral_steps SET run_ended_ms = ? WHERE operation_key = ?")) {
         for (Map.Entry<String, Long> each : ended.entrySet()) {
           update.setLong(1, Objects.requireNonNull(each.getValue()));
           update.setString(2, each.getKey());

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class StepTable {
   /**
    * A committed step.
+   *
    * @param outcome JSON; null if the body committed the transaction itself and then did not finish
    */
   record Step(@Nullable String outcome) {}
@@ -23,7 +24,8 @@ final class StepTable {
   /** Inserts a key in the current transaction. Returns false if it is already committed. */
   static boolean claim(Connection connection, String key) throws SQLException {
     try (PreparedStatement insert =
-        connection.prepareStatement("INSERT INTO raftoral_steps (operation_key, recorded_ms) VALUES (?, ?)")) {
+        connection.prepareStatement(
+            "INSERT INTO raftoral_steps (operation_key, recorded_ms) VALUES (?, ?)")) {
       insert.setString(1, key);
       insert.setLong(2, System.currentTimeMillis());
       insert.executeUpdate();
@@ -38,11 +40,13 @@ final class StepTable {
 
   /**
    * Inserts a step and commits, in one round trip to PostgreSQL.
+   *
    * @return false if the key is already committed; the transaction must then be rolled back
    */
   static boolean commit(Connection connection, String key, String outcome) throws SQLException {
     try (PreparedStatement insert =
-        connection.prepareStatement("INSERT INTO raftoral_steps (operation_key, outcome, recorded_ms) VALUES (?, ?, ?); COMMIT")) {
+        connection.prepareStatement(
+            "INSERT INTO raftoral_steps (operation_key, outcome, recorded_ms) VALUES (?, ?, ?); COMMIT")) {
       insert.setString(1, key);
       insert.setString(2, outcome);
       insert.setLong(3, System.currentTimeMillis());
@@ -62,7 +66,8 @@ final class StepTable {
    */
   static boolean complete(Connection connection, String key, String outcome) throws SQLException {
     try (PreparedStatement update =
-        connection.prepareStatement("UPDATE raftoral_steps SET outcome = ? WHERE operation_key = ?")) {
+        connection.prepareStatement(
+            "UPDATE raftoral_steps SET outcome = ? WHERE operation_key = ?")) {
       update.setString(1, outcome);
       update.setString(2, key);
       return update.executeUpdate() == 1;

@@ -21,6 +21,7 @@ public final class Workers extends ThreadPoolExecutor {
 
   /**
    * Creates a pool that starts threads on demand.
+   *
    * @param maxWaiting the queue capacity; further tasks are rejected
    */
   public Workers(int threads, int maxWaiting, ThreadFactory factory) {

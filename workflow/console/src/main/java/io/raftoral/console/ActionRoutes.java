@@ -37,6 +37,7 @@ final class ActionRoutes {
 
   /**
    * Creates the routes.
+   *
    * @param client a client that rejects unknown JSON properties
    */
   ActionRoutes(RaftoralClient client) {
@@ -327,6 +328,7 @@ final class ActionRoutes {
 
   /**
    * The result of an action.
+   *
    * @param done false for a dry run
    * @param command the equivalent CLI command
    * @param answer the result of a query or update; otherwise null
@@ -396,6 +398,7 @@ final class ActionRoutes {
 
     /**
      * A preview of a restart.
+     *
      * @param position the last position of the main branch to keep
      * @param kept the number of entries kept
      * @param again a bounded list of the operations that may be repeated

@@ -63,7 +63,9 @@ final class Batch {
   /** Restores a batch from its file. */
   Batch(BatchFile.Kept kept) {
     this(kept.head(), kept.file());
-    kept.lines().stream().filter(line -> line.at() >= 0 && line.at() < results.length).forEach(this::note);
+    kept.lines().stream()
+        .filter(line -> line.at() >= 0 && line.at() < results.length)
+        .forEach(this::note);
     endedAt = kept.changedAt();
   }
 
@@ -79,9 +81,7 @@ final class Batch {
     return results.length;
   }
 
-  /**
-   * Starts or resumes the batch. Runs without an outcome are retried with the same request IDs.
-   */
+  /** Starts or resumes the batch. Runs without an outcome are retried with the same request IDs. */
   synchronized void begin(RaftoralClient client) {
     if (working > 0 || leftCount == 0) {
       return;
@@ -114,7 +114,9 @@ final class Batch {
       } catch (RaftoralException e) {
         Problem problem = Problem.of(e);
         Result result = problem.status() == 504 ? Result.UNKNOWN : Result.REFUSED;
-        record(new BatchFile.Line(place, result, problem.code(), problem.detail()), problem.retryable());
+        record(
+            new BatchFile.Line(place, result, problem.code(), problem.detail()),
+            problem.retryable());
       } catch (RuntimeException e) {
         record(new BatchFile.Line(place, Result.UNKNOWN, "FAILED", e.toString()), false);
       }
@@ -193,7 +195,10 @@ final class Batch {
     int done = counts.getOrDefault(Result.DONE, 0);
     int refused = counts.getOrDefault(Result.REFUSED, 0);
     int unknown = counts.getOrDefault(Result.UNKNOWN, 0);
-    State state = working > 0 ? State.RUNNING : done + refused + unknown < results.length ? State.STOPPED : State.FINISHED;
+    State state =
+        working > 0
+            ? State.RUNNING
+            : done + refused + unknown < results.length ? State.STOPPED : State.FINISHED;
     return new BatchView(
         head.batch(),
         head.task().action(),
@@ -220,6 +225,7 @@ final class Batch {
 
   /**
    * Returns a page of outcomes.
+   *
    * @param only the result to filter by; null for all
    * @param from the first index to examine
    */
@@ -228,7 +234,8 @@ final class Batch {
     int place = from;
     for (; place < results.length && found.size() < limit; place++) {
       if (only == null || results[place] == only) {
-        found.add(new Outcome(head.workflows().get(place), results[place], codes[place], details[place]));
+        found.add(
+            new Outcome(head.workflows().get(place), results[place], codes[place], details[place]));
       }
     }
     return new BatchView.Outcomes(found, place < results.length ? String.valueOf(place) : null);
@@ -236,6 +243,7 @@ final class Batch {
 
   /**
    * The progress or preview of a batch.
+   *
    * @param left the number of runs that resuming it would process
    * @param leftOut the workflows that were excluded because only their earlier runs matched
    */
@@ -270,7 +278,8 @@ final class Batch {
       WAITING
     }
 
-    record Outcome(String workflow, Result outcome, @Nullable String code, @Nullable String detail) {}
+    record Outcome(
+        String workflow, Result outcome, @Nullable String code, @Nullable String detail) {}
 
     /** A page of outcomes. */
     record Outcomes(List<Outcome> outcomes, @Nullable String nextPageToken) {}

@@ -46,9 +46,10 @@ final class BatchFile {
 
   /**
    * A batch's definition.
+   *
    * @param runs each workflow's target run; null if irrelevant or unknown
    * @param stages the indexes in {@code workflows} that wait for all earlier entries to finish;
-   * null if there are none
+   *     null if there are none
    * @param leftOut the workflows that were excluded because only their earlier runs matched
    */
   record Head(
@@ -69,9 +70,7 @@ final class BatchFile {
      */
     private static final String NAMED = "b-";
 
-    /**
-     * Derives a batch's name from the idempotency key, so that it is the same on every console.
-     */
+    /** Derives a batch's name from the idempotency key, so that it is the same on every console. */
     static String nameOf(String key) {
       return NAMED + UUID.nameUUIDFromBytes(key.getBytes(StandardCharsets.UTF_8));
     }

@@ -169,10 +169,11 @@ final class BatchRoutes {
 
   /**
    * The distinct workflows that a batch targets.
+   *
    * @param runs each workflow's target run; null if unknown
    * @param found the search results; empty if the workflows were selected by ID
    * @param leftOut the workflows that were excluded because their matching runs have been
-   * superseded
+   *     superseded
    */
   private record Meant(
       List<String> workflows,

@@ -16,7 +16,11 @@ import tools.jackson.databind.JsonNode;
  * @param value of the signal
  */
 record BatchTask(
-    BatchAction action, @Nullable String reason, @Nullable Long position, @Nullable String signal, @Nullable JsonNode value) {
+    BatchAction action,
+    @Nullable String reason,
+    @Nullable Long position,
+    @Nullable String signal,
+    @Nullable JsonNode value) {
   BatchTask {
     if (position != null && position < 0) {
       throw ProblemException.badRequest("position must not be negative, and is " + position);
@@ -28,6 +32,7 @@ record BatchTask(
 
   /**
    * Applies the action to one run.
+   *
    * @param key the request ID, which deduplicates retries
    */
   void carryOut(RaftoralClient client, String workflow, String key) {
@@ -37,7 +42,9 @@ record BatchTask(
       case RETRY -> {
         var _ = client.retry(workflow);
       }
-      case RESTART -> client.restart(workflow, position == null ? client.restartPoint(workflow) : position, key);
+      case RESTART ->
+          client.restart(
+              workflow, position == null ? client.restartPoint(workflow) : position, key);
       case SIGNAL -> client.signal(workflow, name(), key, json());
     }
   }
@@ -55,7 +62,8 @@ record BatchTask(
     String command =
         switch (action) {
           case CANCEL, TERMINATE -> each.option("reason", why()).about("{}");
-          case RESTART -> (position == null ? each : each.option("position", position.toString())).about("{}");
+          case RESTART ->
+              (position == null ? each : each.option("position", position.toString())).about("{}");
           case SIGNAL -> each.option("value", json()).about("{}", name());
           case RETRY -> each.about("{}");
         };

@@ -30,9 +30,7 @@ final class Batches {
   /** By idempotency key, oldest first. Loaded on first use. */
   private @Nullable Map<String, Batch> kept;
 
-  /**
-   * Creates a registry that stores batches in {@code directory}, sealed with {@code envelopes}.
-   */
+  /** Creates a registry that stores batches in {@code directory}, sealed with {@code envelopes}. */
   Batches(RaftoralClient client, @Nullable Path directory, Envelopes envelopes) {
     this.envelopes = envelopes;
     this.client = client;

@@ -345,9 +345,7 @@ final class ClusterRoutes {
       List<Integer> failures,
       List<Integer> effects) {
 
-    /**
-     * Aggregates per-second counts into buckets, aligned so that the newest bucket is complete.
-     */
+    /** Aggregates per-second counts into buckets, aligned so that the newest bucket is complete. */
     static ActivityView of(RunStatistics statistics, int stepSeconds) {
       List<Second> seconds = statistics.seconds();
       int left = seconds.size() % stepSeconds;

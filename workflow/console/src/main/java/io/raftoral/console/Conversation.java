@@ -1,8 +1,8 @@
 package io.raftoral.console;
 
 import io.raftoral.console.Conversation.ConversationView.Cost;
-import io.raftoral.console.Conversation.ConversationView.Told;
 import io.raftoral.console.Conversation.ConversationView.Tokens;
+import io.raftoral.console.Conversation.ConversationView.Told;
 import io.raftoral.console.Conversation.ConversationView.ToolView;
 import io.raftoral.console.Conversation.ConversationView.TurnView;
 import io.raftoral.console.Timeline.State;
@@ -100,9 +100,22 @@ final class Conversation {
 
     TurnView view() {
       return new TurnView(
-          number, branch, position, from, to, state, attempts, model, told, said,
-          tools.stream().map(each -> new ToolView(each.id, each.name, each.arguments, each.result)).toList(),
-          tokens, cost, error);
+          number,
+          branch,
+          position,
+          from,
+          to,
+          state,
+          attempts,
+          model,
+          told,
+          said,
+          tools.stream()
+              .map(each -> new ToolView(each.id, each.name, each.arguments, each.result))
+              .toList(),
+          tokens,
+          cost,
+          error);
     }
   }
 
@@ -122,6 +135,7 @@ final class Conversation {
 
   /**
    * Creates an empty conversation.
+   *
    * @param begun the run's start time
    * @param limit the maximum number of calls
    * @param before includes only calls with smaller numbers
@@ -135,12 +149,16 @@ final class Conversation {
   }
 
   /** Builds the view from a run's journal and current activities. */
-  static ConversationView of(RunDescription run, Iterator<HistoryEntry> journal, int limit, int before, int chars) {
+  static ConversationView of(
+      RunDescription run, Iterator<HistoryEntry> journal, int limit, int before, int chars) {
     Conversation conversation = new Conversation(run.summary().startedAt(), limit, before, chars);
     journal.forEachRemaining(conversation::add);
     run.activities().forEach(conversation::add);
     return new ConversationView(
-        conversation.turns.stream().map(Turn::view).toList(), conversation.total, conversation.tokens, conversation.cost);
+        conversation.turns.stream().map(Turn::view).toList(),
+        conversation.total,
+        conversation.tokens,
+        conversation.cost);
   }
 
   private Branch branch(String label) {
@@ -152,7 +170,9 @@ final class Conversation {
     if (entry.kind().equals("effect")) {
       if (entry.name().equals(MODEL)) {
         called(branch, entry);
-      } else if (entry.name().startsWith(TOOL) && branch.turn != null && Json.isJson(entry.value())) {
+      } else if (entry.name().startsWith(TOOL)
+          && branch.turn != null
+          && Json.isJson(entry.value())) {
         branch.turn.returned(null, entry.name().substring(TOOL.length()), shown(entry.value()));
       }
     }
@@ -180,7 +200,8 @@ final class Conversation {
 
   /** Adds a call that is in flight or waiting for a retry. */
   private void add(RunActivity doing) {
-    if (!doing.name().equals(MODEL) || !(doing.kind().equals("effect") || doing.kind().equals("retry"))) {
+    if (!doing.name().equals(MODEL)
+        || !(doing.kind().equals("effect") || doing.kind().equals("retry"))) {
       return;
     }
     Branch branch = branch(doing.branch());
@@ -192,10 +213,15 @@ final class Conversation {
     turn.state = State.OPEN;
     turn.position = null;
     turn.to = null;
-    if (doing.reported() != null && doing.reported().startsWith("{") && Json.isJson(doing.reported())) {
+    if (doing.reported() != null
+        && doing.reported().startsWith("{")
+        && Json.isJson(doing.reported())) {
       // Progress holds only the tail of a long response.
       JsonNode heard = Json.MAPPER.readTree(doing.reported());
-      turn.said = Values.cut((heard.path("from").asLong(0) > 0 ? "…" : "") + heard.path("text").asString(""), chars);
+      turn.said =
+          Values.cut(
+              (heard.path("from").asLong(0) > 0 ? "…" : "") + heard.path("text").asString(""),
+              chars);
     }
   }
 
@@ -222,7 +248,9 @@ final class Conversation {
     List<Told> told = new ArrayList<>();
     for (JsonNode each : Json.MAPPER.readTree(input)) {
       String text = Values.cut(each.path("text").asString(""), chars);
-      if (previous == null || !each.has("id") || !previous.returned(each.get("id").asString(""), "", text)) {
+      if (previous == null
+          || !each.has("id")
+          || !previous.returned(each.get("id").asString(""), "", text)) {
         told.add(new Told(each.path("role").asString(""), text));
       }
     }
@@ -239,11 +267,16 @@ final class Conversation {
     JsonNode used = answer.path("tokens");
     turn.tokens =
         new Tokens(
-            used.path("input").asLong(0), used.path("output").asLong(0), used.path("cacheRead").asLong(0), used.path("cacheWritten").asLong(0));
+            used.path("input").asLong(0),
+            used.path("output").asLong(0),
+            used.path("cacheRead").asLong(0),
+            used.path("cacheWritten").asLong(0));
     tokens = tokens.plus(turn.tokens);
     JsonNode price = answer.path("cost");
     if (price.has("amount")) {
-      turn.cost = new Cost(price.get("amount").asDecimal(BigDecimal.ZERO), price.path("currency").asString(""));
+      turn.cost =
+          new Cost(
+              price.get("amount").asDecimal(BigDecimal.ZERO), price.path("currency").asString(""));
       cost = turn.cost.plus(cost);
     }
     StringBuilder said = new StringBuilder();
@@ -252,7 +285,10 @@ final class Conversation {
       said.append(said.isEmpty() || text.isEmpty() ? "" : "\n\n").append(text);
       for (JsonNode tool : message.path("tools")) {
         turn.tools.add(
-            new Tool(tool.path("id").asString(""), tool.path("name").asString(""), Values.cut(tool.path("arguments").asString(""), chars)));
+            new Tool(
+                tool.path("id").asString(""),
+                tool.path("name").asString(""),
+                Values.cut(tool.path("arguments").asString(""), chars)));
       }
     }
     turn.said = said.isEmpty() ? null : Values.cut(said.toString(), chars);
@@ -266,10 +302,11 @@ final class Conversation {
 
   /**
    * A page of a conversation.
+   *
    * @param total the number of model calls, including omitted ones
    * @param tokens the usage of all calls
    * @param cost the total for calls with a price, in the latest call's currency; null if there are
-   * none
+   *     none
    */
   record ConversationView(List<TurnView> turns, int total, Tokens tokens, @Nullable Cost cost) {
 
@@ -301,13 +338,19 @@ final class Conversation {
       static final Tokens NONE = new Tokens(0, 0, 0, 0);
 
       Tokens plus(Tokens more) {
-        return new Tokens(input + more.input, output + more.output, cacheRead + more.cacheRead, cacheWritten + more.cacheWritten);
+        return new Tokens(
+            input + more.input,
+            output + more.output,
+            cacheRead + more.cacheRead,
+            cacheWritten + more.cacheWritten);
       }
     }
 
     record Cost(BigDecimal amount, String currency) {
       Cost plus(@Nullable Cost before) {
-        return before != null && before.currency.equals(currency) ? new Cost(amount.add(before.amount), currency) : this;
+        return before != null && before.currency.equals(currency)
+            ? new Cost(amount.add(before.amount), currency)
+            : this;
       }
     }
   }

@@ -20,7 +20,8 @@ final class Csv {
   private static final String MARK = "\uFEFF";
 
   private static final List<String> COLUMNS =
-      List.of("workflow", "run", "type", "version", "status", "started", "ended", "parent", "error");
+      List.of(
+          "workflow", "run", "type", "version", "status", "started", "ended", "parent", "error");
 
   /** Put before the name of a searchable value if another column has that name. */
   private static final String VALUE_PREFIX = "values.";
@@ -30,7 +31,8 @@ final class Csv {
    * {@code 0815}, {@code 1E5} or a card number.
    */
   private static final Pattern TAKEN_FOR_MORE =
-      Pattern.compile("[=+\\-@\\t\\r\\n].*|\\s+[=+\\-@].*|0\\d+|\\d{16,}|\\d+[eE]\\d+", Pattern.DOTALL);
+      Pattern.compile(
+          "[=+\\-@\\t\\r\\n].*|\\s+[=+\\-@].*|0\\d+|\\d{16,}|\\d+[eE]\\d+", Pattern.DOTALL);
 
   /** The numeric precision of spreadsheets. */
   private static final int MAX_DIGITS = 15;
@@ -43,14 +45,19 @@ final class Csv {
   }
 
   byte[] head() {
-    return (MARK + line(Stream.concat(COLUMNS.stream(), valueHeadings().stream().map(Csv::text)))).getBytes(StandardCharsets.UTF_8);
+    return (MARK + line(Stream.concat(COLUMNS.stream(), valueHeadings().stream().map(Csv::text))))
+        .getBytes(StandardCharsets.UTF_8);
   }
 
-  /** A unique heading for each searchable value. Case is ignored, because spreadsheets and databases ignore it in column names. */
+  /**
+   * A unique heading for each searchable value. Case is ignored, because spreadsheets and databases
+   * ignore it in column names.
+   */
   private List<String> valueHeadings() {
     Set<String> used = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
     used.addAll(COLUMNS);
-    // Names that are free keep their heading, so they are reserved before any other name gets a prefix.
+    // Names that are free keep their heading, so they are reserved before any other name gets a
+    // prefix.
     Set<String> free = searchable.stream().filter(used::add).collect(Collectors.toSet());
     List<String> headings = new ArrayList<>();
     for (String name : searchable) {
@@ -82,7 +89,8 @@ final class Csv {
             run.endedAt() == null ? "" : run.endedAt().toString(),
             text(run.parent()),
             text(run.error()));
-    return line(Stream.concat(fields, searchable.stream().map(name -> value(values.get(name))))).getBytes(StandardCharsets.UTF_8);
+    return line(Stream.concat(fields, searchable.stream().map(name -> value(values.get(name)))))
+        .getBytes(StandardCharsets.UTF_8);
   }
 
   /** Formats a JSON value, leaving numbers numeric so that they can be summed. */
@@ -100,6 +108,9 @@ final class Csv {
   }
 
   private static String line(Stream<String> fields) {
-    return fields.map(field -> '"' + field.replace("\"", "\"\"") + '"').collect(Collectors.joining(",")) + "\r\n";
+    return fields
+            .map(field -> '"' + field.replace("\"", "\"\"") + '"')
+            .collect(Collectors.joining(","))
+        + "\r\n";
   }
 }

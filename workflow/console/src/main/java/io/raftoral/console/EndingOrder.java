@@ -17,6 +17,7 @@ import java.util.stream.Gatherers;
  * could execute side effects before the batch reaches them. The batch therefore has three stages:
  * queued runs, runs whose side effect is queued, and all others. Each queue is processed from the
  * back, because its front may be dispatched at any time.
+ *
  * @param stages the indexes in {@code workflows} at which later stages start
  */
 record EndingOrder(List<String> workflows, List<Integer> stages) {
@@ -25,10 +26,12 @@ record EndingOrder(List<String> workflows, List<Integer> stages) {
 
   /**
    * Orders workflows.
+   *
    * @param workflows oldest first, if that is known
    * @param known summaries that do not have to be fetched
    */
-  static EndingOrder of(RaftoralClient client, List<String> workflows, Map<String, RunSummary> known) {
+  static EndingOrder of(
+      RaftoralClient client, List<String> workflows, Map<String, RunSummary> known) {
     Map<String, RunSummary> runs = new HashMap<>(known);
     if (!runs.keySet().containsAll(workflows) && anybodyWaits(client)) {
       workflows.stream()
@@ -46,7 +49,10 @@ record EndingOrder(List<String> workflows, List<Integer> stages) {
       if (now == null || !now.kind().equals("queue")) {
         rest.add(workflow);
       } else {
-        (ofEffects.computeIfAbsent(now.name(), queue -> effectsWait(client, queue)) ? waitWithEffects : waitToBegin).add(workflow);
+        (ofEffects.computeIfAbsent(now.name(), queue -> effectsWait(client, queue))
+                ? waitWithEffects
+                : waitToBegin)
+            .add(workflow);
       }
     }
     List<String> ordered = new ArrayList<>();
@@ -82,7 +88,8 @@ record EndingOrder(List<String> workflows, List<Integer> stages) {
   private static boolean effectsWait(RaftoralClient client, String name) {
     try {
       QueueDescription queue = client.queues().describe(name);
-      return queue.waits().isEmpty() || queue.waits().stream().anyMatch(wait -> !wait.effect().isEmpty());
+      return queue.waits().isEmpty()
+          || queue.waits().stream().anyMatch(wait -> !wait.effect().isEmpty());
     } catch (RefusedException refused) {
       if (refused.code() != RefusedException.Code.UNKNOWN_WORKFLOW) {
         throw refused;

@@ -45,13 +45,30 @@ record Filters(
     @Nullable String release,
     @Nullable String changed,
     @Nullable String unchanged) {
-  private static final Pattern CONDITION = Pattern.compile("([^=<>!]+)(!=|<=|>=|=|<|>)(.*)", Pattern.DOTALL);
+  private static final Pattern CONDITION =
+      Pattern.compile("([^=<>!]+)(!=|<=|>=|=|<|>)(.*)", Pattern.DOTALL);
   private static final long MAX_STUCK_SECONDS = Integer.MAX_VALUE;
 
   /** The names of the parameters that {@link #of} reads. */
   static final List<String> PARAMETERS =
       List.of(
-          "type", "status", "idPrefix", "text", "failure", "startedFrom", "startedBefore", "endedFrom", "endedBefore", "parent", "stuckSeconds", "diverged", "newest", "where", "release", "changed", "unchanged");
+          "type",
+          "status",
+          "idPrefix",
+          "text",
+          "failure",
+          "startedFrom",
+          "startedBefore",
+          "endedFrom",
+          "endedBefore",
+          "parent",
+          "stuckSeconds",
+          "diverged",
+          "newest",
+          "where",
+          "release",
+          "changed",
+          "unchanged");
 
   /** The sort orders, by their API names. */
   private static final Map<String, Order> ORDERS = orders();
@@ -92,7 +109,8 @@ record Filters(
   }
 
   static Order order(Call call) {
-    return Objects.requireNonNull(ORDERS.get(call.word("sort", List.copyOf(ORDERS.keySet()), "-started")));
+    return Objects.requireNonNull(
+        ORDERS.get(call.word("sort", List.copyOf(ORDERS.keySet()), "-started")));
   }
 
   /** Returns the search for the first page. */
@@ -103,7 +121,8 @@ record Filters(
             .withVariables(conditions().stream().map(Filters::condition).toList());
     if (stuckSeconds != null) {
       if (stuckSeconds < 0 || stuckSeconds > MAX_STUCK_SECONDS) {
-        throw ProblemException.badRequest("stuckSeconds must be 0 to " + MAX_STUCK_SECONDS + ", and is " + stuckSeconds);
+        throw ProblemException.badRequest(
+            "stuckSeconds must be 0 to " + MAX_STUCK_SECONDS + ", and is " + stuckSeconds);
       }
       filter = filter.withStuckFor(Duration.ofSeconds(stuckSeconds));
     }
@@ -132,15 +151,33 @@ record Filters(
   /** Returns a copy that matches only the latest run of each workflow. */
   Filters withNewest() {
     return new Filters(
-        type, status, idPrefix, text, failure, startedFrom, startedBefore, endedFrom, endedBefore, parent, stuckSeconds, diverged, true, where, release,
-        changed, unchanged);
+        type,
+        status,
+        idPrefix,
+        text,
+        failure,
+        startedFrom,
+        startedBefore,
+        endedFrom,
+        endedBefore,
+        parent,
+        stuckSeconds,
+        diverged,
+        true,
+        where,
+        release,
+        changed,
+        unchanged);
   }
 
   private List<String> conditions() {
     List<String> given = where == null ? List.of() : where;
     return release == null
         ? given
-        : Stream.concat(given.stream(), Stream.of(RunSearch.RELEASE + "=" + Json.MAPPER.writeValueAsString(release))).toList();
+        : Stream.concat(
+                given.stream(),
+                Stream.of(RunSearch.RELEASE + "=" + Json.MAPPER.writeValueAsString(release)))
+            .toList();
   }
 
   /**
@@ -151,13 +188,20 @@ record Filters(
     Matcher parts = CONDITION.matcher(text);
     if (!parts.matches()) {
       throw ProblemException.badRequest(
-          "where takes VARIABLE=JSON, or one of != < <= > >= in place of =, and is \"" + text + "\"");
+          "where takes VARIABLE=JSON, or one of != < <= > >= in place of =, and is \""
+              + text
+              + "\"");
     }
     Comparison comparison =
-        Arrays.stream(Comparison.values()).filter(each -> each.sign().equals(parts.group(2))).findFirst().orElseThrow();
+        Arrays.stream(Comparison.values())
+            .filter(each -> each.sign().equals(parts.group(2)))
+            .findFirst()
+            .orElseThrow();
     String value = parts.group(3).strip();
     return new VariableCondition(
-        parts.group(1).strip(), comparison, Json.isJson(value) ? value : Json.MAPPER.writeValueAsString(value));
+        parts.group(1).strip(),
+        comparison,
+        Json.isJson(value) ? value : Json.MAPPER.writeValueAsString(value));
   }
 
   /** Appends the equivalent options of {@code workflow list}. */

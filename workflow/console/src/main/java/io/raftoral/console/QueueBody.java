@@ -5,7 +5,11 @@ import io.raftoral.workflow.QueueEntry;
 import org.jspecify.annotations.Nullable;
 
 /** The queue settings in a request body. */
-record QueueBody(@Nullable String name, @Nullable String key, @Nullable Integer priority, @Nullable String deduplicationKey) {
+record QueueBody(
+    @Nullable String name,
+    @Nullable String key,
+    @Nullable Integer priority,
+    @Nullable String deduplicationKey) {
   static @Nullable QueueBody of(@Nullable QueueEntry entry) {
     return entry == null
         ? null

@@ -28,14 +28,24 @@ final class QueueRoutes {
 
   List<Route> routes() {
     return List.of(
-        Route.get("/queues", _ -> Json.ok(new QueueView.All(client.queues().list().stream().map(queue -> QueueView.of(queue, false)).toList()))),
-        Route.get("/queues/{queue}", call -> Json.ok(QueueView.of(client.queues().describe(call.path("queue")), true))),
+        Route.get(
+            "/queues",
+            _ ->
+                Json.ok(
+                    new QueueView.All(
+                        client.queues().list().stream()
+                            .map(queue -> QueueView.of(queue, false))
+                            .toList()))),
+        Route.get(
+            "/queues/{queue}",
+            call -> Json.ok(QueueView.of(client.queues().describe(call.path("queue")), true))),
         Route.post("/queues/{queue}", this::put).withMethod("PUT").with("revision"),
         change("", "delete", (queues, name, _) -> queues.delete(name)).withMethod("DELETE"),
         change("/pause", "pause", (queues, name, _) -> queues.pause(name)),
         change("/resume", "resume", (queues, name, _) -> queues.resume(name)),
         change("/drain", "drain", (queues, name, _) -> queues.drain(name)),
-        change("/purge", "purge", (queues, name, call) -> queues.purge(name, call.idempotencyKey())));
+        change(
+            "/purge", "purge", (queues, name, call) -> queues.purge(name, call.idempotencyKey())));
   }
 
   /** An operator action on a queue. */
@@ -45,14 +55,16 @@ final class QueueRoutes {
 
   private Route change(String path, String word, Change change) {
     return Route.post(
-        "/queues/{queue}" + path,
-        call -> {
-          String name = call.path("queue");
-          if (!call.dryRun()) {
-            change.make(queues(call), name, call);
-          }
-          return Json.ok(new DoneView(!call.dryRun(), shell("queue " + word, call).about(name)));
-        }).with("revision");
+            "/queues/{queue}" + path,
+            call -> {
+              String name = call.path("queue");
+              if (!call.dryRun()) {
+                change.make(queues(call), name, call);
+              }
+              return Json.ok(
+                  new DoneView(!call.dryRun(), shell("queue " + word, call).about(name)));
+            })
+        .with("revision");
   }
 
   /** Returns the queue API, conditional on the caller's expected revision if there is one. */
@@ -63,7 +75,9 @@ final class QueueRoutes {
 
   private static Shell shell(String command, Call call) {
     String revision = call.text("revision");
-    return revision == null ? Shell.command(command) : Shell.command(command).option("revision", revision);
+    return revision == null
+        ? Shell.command(command)
+        : Shell.command(command).option("revision", revision);
   }
 
   /** The requested limits. Omitted ones get their defaults. */
@@ -81,9 +95,12 @@ final class QueueRoutes {
       QueueLimits limits =
           QueueLimits.atMost(Objects.requireNonNullElse(running, 0))
               .withRunningPerKey(Objects.requireNonNullElse(runningPerKey, 0))
-              .withRate(Objects.requireNonNullElse(rate, 0), Duration.ofMillis(Objects.requireNonNullElse(periodMs, 1_000L)))
+              .withRate(
+                  Objects.requireNonNullElse(rate, 0),
+                  Duration.ofMillis(Objects.requireNonNullElse(periodMs, 1_000L)))
               .withWaiting(Objects.requireNonNullElse(waiting, QueueLimits.DEFAULT_WAITING))
-              .withKeptFor(keptForMs == null ? QueueLimits.DEFAULT_KEPT : Duration.ofMillis(keptForMs))
+              .withKeptFor(
+                  keptForMs == null ? QueueLimits.DEFAULT_KEPT : Duration.ofMillis(keptForMs))
               .withLongSleep(Duration.ofMillis(Objects.requireNonNullElse(longSleepMs, 0L)));
       return burst == null ? limits : limits.withBurst(burst);
     }
@@ -126,19 +143,35 @@ final class QueueRoutes {
     /** All queues. */
     record All(List<QueueView> queues) {}
 
-    record LimitsView(int running, int runningPerKey, int rate, long periodMs, int burst, long waiting, long keptForMs, long longSleepMs) {}
+    record LimitsView(
+        int running,
+        int runningPerKey,
+        int rate,
+        long periodMs,
+        int burst,
+        long waiting,
+        long keptForMs,
+        long longSleepMs) {}
 
     /** A permit holder. */
     record PlaceView(String workflow, long run, String effect, String key, Instant since) {
       static PlaceView of(QueuePlace place) {
-        return new PlaceView(place.workflowId(), place.run(), place.effect(), place.key(), place.since());
+        return new PlaceView(
+            place.workflowId(), place.run(), place.effect(), place.key(), place.since());
       }
     }
 
     /** A run or side effect that waits for a permit. */
-    record WaitView(String workflow, long run, String effect, String key, int priority, Instant since) {
+    record WaitView(
+        String workflow, long run, String effect, String key, int priority, Instant since) {
       static WaitView of(QueueWait wait) {
-        return new WaitView(wait.workflowId(), wait.run(), wait.effect(), wait.key(), wait.priority(), wait.since());
+        return new WaitView(
+            wait.workflowId(),
+            wait.run(),
+            wait.effect(),
+            wait.key(),
+            wait.priority(),
+            wait.since());
       }
     }
 
@@ -150,7 +183,14 @@ final class QueueRoutes {
       return new QueueView(
           queue.name(),
           new LimitsView(
-              limits.running(), limits.runningPerKey(), limits.rate(), limits.period().toMillis(), limits.burst(), limits.waiting(), limits.keptFor().toMillis(), limits.longSleep().toMillis()),
+              limits.running(),
+              limits.runningPerKey(),
+              limits.rate(),
+              limits.period().toMillis(),
+              limits.burst(),
+              limits.waiting(),
+              limits.keptFor().toMillis(),
+              limits.longSleep().toMillis()),
           queue.paused(),
           queue.draining(),
           queue.createdAt(),

@@ -266,6 +266,7 @@ final class RunRoutes {
 
   /**
    * A page of runs.
+   *
    * @param total the number of matches; null if unknown
    * @param examined the runs examined for this page
    * @param failures the number of matches per error

@@ -42,7 +42,10 @@ final class ScheduleRoutes {
     return List.of(
         Route.get("/schedules", this::list, "upcoming"),
         Route.get("/schedules/{schedule}", this::describe, "upcoming", "values", "valueChars"),
-        Route.post("/schedules/{schedule}", this::create).withMethod("PUT").with("replace").with("revision"),
+        Route.post("/schedules/{schedule}", this::create)
+            .withMethod("PUT")
+            .with("replace")
+            .with("revision"),
         change("", "delete", (schedules, id) -> schedules.delete(id)).withMethod("DELETE"),
         change("/pause", "pause", (schedules, id) -> schedules.pause(id)),
         change("/resume", "resume", (schedules, id) -> schedules.resume(id)),
@@ -52,14 +55,16 @@ final class ScheduleRoutes {
 
   private Route change(String path, String word, BiConsumer<Schedules, String> change) {
     return Route.post(
-        "/schedules/{schedule}" + path,
-        call -> {
-          String id = call.path("schedule");
-          if (!call.dryRun()) {
-            change.accept(schedules(call), id);
-          }
-          return Json.ok(new DoneView(!call.dryRun(), shell("schedule " + word, call).about(id)));
-        }).with("revision");
+            "/schedules/{schedule}" + path,
+            call -> {
+              String id = call.path("schedule");
+              if (!call.dryRun()) {
+                change.accept(schedules(call), id);
+              }
+              return Json.ok(
+                  new DoneView(!call.dryRun(), shell("schedule " + word, call).about(id)));
+            })
+        .with("revision");
   }
 
   /** Returns the schedule API, conditional on the caller's expected revision if there is one. */
@@ -70,20 +75,26 @@ final class ScheduleRoutes {
 
   private static Shell shell(String command, Call call) {
     String revision = call.text("revision");
-    return revision == null ? Shell.command(command) : Shell.command(command).option("revision", revision);
+    return revision == null
+        ? Shell.command(command)
+        : Shell.command(command).option("revision", revision);
   }
 
   private HttpAnswer list(Call call) {
     int upcoming = call.number("upcoming", 0, MAX_UPCOMING, 5);
     return Json.ok(
         new ScheduleView.All(
-            client.schedules().list().stream().map(schedule -> ScheduleView.of(schedule, upcoming, null)).toList()));
+            client.schedules().list().stream()
+                .map(schedule -> ScheduleView.of(schedule, upcoming, null))
+                .toList()));
   }
 
   private HttpAnswer describe(Call call) {
     return Json.ok(
         ScheduleView.of(
-            client.schedules().describe(call.path("schedule")), call.number("upcoming", 0, MAX_UPCOMING, 5), Values.of(call)));
+            client.schedules().describe(call.path("schedule")),
+            call.number("upcoming", 0, MAX_UPCOMING, 5),
+            Values.of(call)));
   }
 
   private record Create(
@@ -101,7 +112,8 @@ final class ScheduleRoutes {
     String id = call.path("schedule");
     Create asked = call.body(Create.class);
     if (asked.type() == null || (asked.cron() == null) == (asked.everyMs() == null)) {
-      throw ProblemException.badRequest("the body needs \"type\", and either \"cron\" or \"everyMs\"");
+      throw ProblemException.badRequest(
+          "the body needs \"type\", and either \"cron\" or \"everyMs\"");
     }
     String input = String.valueOf(Objects.requireNonNullElse(asked.input(), "null"));
     Shell shell = shell("schedule create", call).option("type", asked.type()).json("input", input);
@@ -151,12 +163,16 @@ final class ScheduleRoutes {
     if (range.from() == null || range.before() == null) {
       throw ProblemException.badRequest("the body needs \"from\" and \"before\"");
     }
-    List<Instant> times = times(client.schedules().describe(id).timing(), range.from(), range.before());
+    List<Instant> times =
+        times(client.schedules().describe(id).timing(), range.from(), range.before());
     if (!call.dryRun()) {
       schedules(call).backfill(id, range.from(), range.before());
     }
     String command =
-        shell("schedule backfill", call).option("from", range.from().toString()).option("to", range.before().toString()).about(id);
+        shell("schedule backfill", call)
+            .option("from", range.from().toString())
+            .option("to", range.before().toString())
+            .about(id);
     return Json.ok(new Backfilled(!call.dryRun(), command, times));
   }
 
@@ -165,7 +181,8 @@ final class ScheduleRoutes {
     Instant next = timing.next(from.minusMillis(1));
     while (next != null && next.isBefore(before)) {
       if (times.size() == MAX_BACKFILL) {
-        throw ProblemException.badRequest("there are more than " + MAX_BACKFILL + " times in this range: choose a shorter one");
+        throw ProblemException.badRequest(
+            "there are more than " + MAX_BACKFILL + " times in this range: choose a shorter one");
       }
       times.add(next);
       next = timing.next(next);
@@ -204,14 +221,17 @@ final class ScheduleRoutes {
      * @param values null to leave its input out
      */
     static ScheduleView of(ScheduleDescription schedule, int upcoming, @Nullable Values values) {
-      ScheduleTiming.Cron cron = schedule.timing() instanceof ScheduleTiming.Cron found ? found : null;
+      ScheduleTiming.Cron cron =
+          schedule.timing() instanceof ScheduleTiming.Cron found ? found : null;
       return new ScheduleView(
           schedule.id(),
           schedule.type(),
           values == null ? null : values.show(schedule.input()),
           cron == null ? null : cron.expression(),
           cron == null ? null : cron.zone(),
-          schedule.timing() instanceof ScheduleTiming.Every every ? every.period().toMillis() : null,
+          schedule.timing() instanceof ScheduleTiming.Every every
+              ? every.period().toMillis()
+              : null,
           schedule.options().overlap(),
           schedule.options().catchUp().toMillis(),
           schedule.options().headers(),

@@ -79,6 +79,7 @@ public final class Timeline {
 
   /**
    * Creates an empty timeline.
+   *
    * @param begun the start of the run, or of the run that it was restarted from
    * @param now the end of the timeline if the run is open
    * @param limit the maximum number of bars

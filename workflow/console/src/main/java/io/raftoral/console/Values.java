@@ -8,8 +8,9 @@ import tools.jackson.databind.util.RawValue;
 
 /**
  * How workflow values are rendered in a response.
+ *
  * @param asText whether to send JSON as a string, because some languages lose numeric precision
- * when parsing
+ *     when parsing
  * @param chars the maximum length of each string
  */
 public record Values(boolean asText, int chars) {
@@ -56,6 +57,7 @@ public record Values(boolean asText, int chars) {
 
   /**
    * A rendered workflow value.
+   *
    * @param shown the object to serialize
    */
   record Payload(@JsonValue Object shown) {

@@ -33,14 +33,16 @@ class Questions {
   }
 
   @PutMapping("/questions/{id}")
-  String ask(@PathVariable String id, @RequestParam String customer, @RequestParam String question) {
+  String ask(
+      @PathVariable String id, @RequestParam String customer, @RequestParam String question) {
     return client.start(SupportAgent::run, id, customer, question).result(PATIENCE);
   }
 
   /** Streams the agent's response as server-sent events. */
   @GetMapping(path = "/questions/{id}/answer", produces = MediaType.TEXT_EVENT_STREAM_VALUE)
   Flux<AnswerPart> answer(@PathVariable String id) {
-    return Flux.fromStream(() -> AnswerStream.of(client, id)).subscribeOn(Schedulers.boundedElastic());
+    return Flux.fromStream(() -> AnswerStream.of(client, id))
+        .subscribeOn(Schedulers.boundedElastic());
   }
 
   @GetMapping("/questions/{id}/waits-for")

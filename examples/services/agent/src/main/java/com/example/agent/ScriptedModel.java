@@ -26,7 +26,9 @@ class ScriptedModel {
             switch (request.turn()) {
               case 0 -> ScriptedReply.tool("orders", "{\"customer\": \"ada\"}");
               case 1 -> ScriptedReply.tool("refund", "{\"order\": \"ada-1\", \"cents\": 1999}");
-              default -> ScriptedReply.text("About your teapot: " + request.lastMessage()).withDelay(SPEAKS);
+              default ->
+                  ScriptedReply.text("About your teapot: " + request.lastMessage())
+                      .withDelay(SPEAKS);
             });
   }
 }

@@ -13,7 +13,8 @@ public class Shop {
   private final Map<String, Integer> refunds = new ConcurrentHashMap<>();
 
   public List<Order> orders(String customer) {
-    return List.of(new Order(customer + "-1", "a teapot", 1_999), new Order(customer + "-2", "two cups", 500));
+    return List.of(
+        new Order(customer + "-1", "a teapot", 1_999), new Order(customer + "-2", "two cups", 500));
   }
 
   /** Refunds once per idempotency key. */

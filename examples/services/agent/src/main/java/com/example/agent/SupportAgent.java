@@ -30,7 +30,10 @@ public class SupportAgent {
   }
 
   public String run(String customer, String question) {
-    return chat.prompt("Customer " + customer + " writes: " + question).tools(this).call().content();
+    return chat.prompt("Customer " + customer + " writes: " + question)
+        .tools(this)
+        .call()
+        .content();
   }
 
   /** Returns the order whose refund is awaiting approval. */

@@ -30,9 +30,12 @@ final class AnthropicProtocol {
       for (JsonNode part : message.path("content")) {
         String expected = signatures.get(part.path("id").asString(""));
         if (part.path("type").asString("").equals("thinking")) {
-          signature = part.path("thinking").asString("") + "/" + part.path("signature").asString("");
+          signature =
+              part.path("thinking").asString("") + "/" + part.path("signature").asString("");
         } else if (expected != null && !expected.equals(signature)) {
-          return "the call of tool " + part.path("name").asString("") + " lacks the thinking block that came before it, or has another one";
+          return "the call of tool "
+              + part.path("name").asString("")
+              + " lacks the thinking block that came before it, or has another one";
         }
       }
     }
@@ -51,20 +54,32 @@ final class AnthropicProtocol {
     ArrayNode content = answer.putArray("content");
     String signature = "signed-" + Integer.toHexString(reply.thinking().hashCode());
     if (!reply.thinking().isEmpty()) {
-      content.addObject().put("type", "thinking").put("thinking", reply.thinking()).put("signature", signature);
+      content
+          .addObject()
+          .put("type", "thinking")
+          .put("thinking", reply.thinking())
+          .put("signature", signature);
     }
     if (!reply.text().isEmpty()) {
       content.addObject().put("type", "text").put("text", reply.text());
     }
     for (ScriptedReply.Tool each : reply.tools()) {
-      String id = "call-" + Integer.toHexString(request.body().path("messages").hashCode()) + "-" + content.size();
-      ObjectNode call = content.addObject().put("type", "tool_use").put("id", id).put("name", each.name());
+      String id =
+          "call-"
+              + Integer.toHexString(request.body().path("messages").hashCode())
+              + "-"
+              + content.size();
+      ObjectNode call =
+          content.addObject().put("type", "tool_use").put("id", id).put("name", each.name());
       call.set("input", JSON.readTree(each.arguments()));
       if (!reply.thinking().isEmpty()) {
         signatures.put(id, reply.thinking() + "/" + signature);
       }
     }
-    answer.putObject("usage").put("input_tokens", request.tokens()).put("output_tokens", reply.tokens());
+    answer
+        .putObject("usage")
+        .put("input_tokens", request.tokens())
+        .put("output_tokens", reply.tokens());
     return answer;
   }
 
@@ -96,7 +111,10 @@ final class AnthropicProtocol {
           }
         }
         default -> {
-          empty.put("id", part.get("id").asString()).put("name", part.get("name").asString()).putObject("input");
+          empty
+              .put("id", part.get("id").asString())
+              .put("name", part.get("name").asString())
+              .putObject("input");
           events.add(event(begin));
           events.add(delta(i, "input_json_delta", "partial_json", part.get("input").toString()));
         }
@@ -104,7 +122,9 @@ final class AnthropicProtocol {
       events.add(event(JSON.createObjectNode().put("type", "content_block_stop").put("index", i)));
     }
     ObjectNode end = JSON.createObjectNode().put("type", "message_delta");
-    end.putObject("delta").put("stop_reason", whole.get("stop_reason").asString()).putNull("stop_sequence");
+    end.putObject("delta")
+        .put("stop_reason", whole.get("stop_reason").asString())
+        .putNull("stop_sequence");
     end.set("usage", whole.get("usage"));
     events.add(event(end));
     events.add(event(JSON.createObjectNode().put("type", "message_stop")));
@@ -112,7 +132,8 @@ final class AnthropicProtocol {
   }
 
   private static String delta(int index, String type, String field, String value) {
-    ObjectNode event = JSON.createObjectNode().put("type", "content_block_delta").put("index", index);
+    ObjectNode event =
+        JSON.createObjectNode().put("type", "content_block_delta").put("index", index);
     event.putObject("delta").put("type", type).put(field, value);
     return event(event);
   }

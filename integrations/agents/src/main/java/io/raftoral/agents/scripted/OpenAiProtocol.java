@@ -48,7 +48,11 @@ final class OpenAiProtocol {
   private static void addUsage(ObjectNode answer, ScriptedRequest request, ScriptedReply reply) {
     int in = request.tokens();
     int out = reply.tokens();
-    answer.putObject("usage").put("prompt_tokens", in).put("completion_tokens", out).put("total_tokens", in + out);
+    answer
+        .putObject("usage")
+        .put("prompt_tokens", in)
+        .put("completion_tokens", out)
+        .put("total_tokens", in + out);
   }
 
   /** Formats a response word by word, as server-sent events. */
@@ -56,7 +60,8 @@ final class OpenAiProtocol {
     List<String> events = new ArrayList<>();
     for (String word : reply.text().split("(?<= )", -1)) {
       ObjectNode chunk = frame(request, "chat.completion.chunk");
-      ObjectNode choice = chunk.putArray("choices").addObject().put("index", 0).putNull("finish_reason");
+      ObjectNode choice =
+          chunk.putArray("choices").addObject().put("index", 0).putNull("finish_reason");
       choice.putObject("delta").put("role", "assistant").put("content", word);
       events.add(DATA + chunk);
     }

@@ -19,8 +19,9 @@ import org.springframework.util.StringUtils;
 import reactor.core.publisher.Sinks;
 
 /**
- * Joins the chunks of a streamed answer. Spring AI's {@link MessageAggregator} alone drops media, cached token counts and the fields of message
- * subclasses, and it loses the finish reason if another chunk follows.
+ * Joins the chunks of a streamed answer. Spring AI's {@link MessageAggregator} alone drops media,
+ * cached token counts and the fields of message subclasses, and it loses the finish reason if
+ * another chunk follows.
  */
 final class AnswerParts {
   /** The metadata key under which Ollama streams its reasoning, as deltas. */
@@ -50,7 +51,8 @@ final class AnswerParts {
     parts.tryEmitNext(part).orThrow();
     if (part.getResult() != null) {
       collect(part.getResult());
-      // Gemini makes one generation of each part of a chunk, such as a thought and a text. The aggregator reads only the first.
+      // Gemini makes one generation of each part of a chunk, such as a thought and a text. The
+      // aggregator reads only the first.
       for (Generation each : part.getResults().subList(1, part.getResults().size())) {
         if (Integer.valueOf(0).equals(each.getOutput().getMetadata().get("candidateIndex"))) {
           parts.tryEmitNext(new ChatResponse(List.of(each))).orThrow();
@@ -77,19 +79,23 @@ final class AnswerParts {
     if (message.getMetadata().get(THINKING) instanceof String delta) {
       thinking.append(delta);
     }
-    if (StringUtils.hasText(chunk.getMetadata().getFinishReason()) && !hasDefaultFinishReason(message)) {
+    if (StringUtils.hasText(chunk.getMetadata().getFinishReason())
+        && !hasDefaultFinishReason(message)) {
       finish = chunk.getMetadata();
     }
   }
 
   /**
-   * Spring AI's Gemini model reports STOP for every chunk that has no finish reason. Only string identity distinguishes the two: the default
-   * holds the interned name of an enum constant, whereas a reason that the provider sent was parsed from JSON.
+   * Spring AI's Gemini model reports STOP for every chunk that has no finish reason. Only string
+   * identity distinguishes the two: the default holds the interned name of an enum constant,
+   * whereas a reason that the provider sent was parsed from JSON.
    */
   @SuppressWarnings("ReferenceEquality")
   private static boolean hasDefaultFinishReason(AssistantMessage chunk) {
     Object reason = chunk.getMetadata().get("finishReason");
-    return reason != null && reason.getClass().getName().equals("com.google.genai.types.FinishReason") && reason.toString() == "STOP";
+    return reason != null
+        && reason.getClass().getName().equals("com.google.genai.types.FinishReason")
+        && reason.toString() == "STOP";
   }
 
   /** Returns the complete response, after the last chunk. */
@@ -102,10 +108,19 @@ final class AnswerParts {
       properties.put(THINKING, thinking.toString());
     }
     AssistantMessage withMedia =
-        AssistantMessage.builder().content(said.getText()).properties(properties).toolCalls(said.getToolCalls()).media(media).build();
+        AssistantMessage.builder()
+            .content(said.getText())
+            .properties(properties)
+            .toolCalls(said.getToolCalls())
+            .media(media)
+            .build();
     ChatResponseMetadata known = answer.getMetadata();
     return new ChatResponse(
         List.of(new Generation(MessageSubclasses.join(withMedia, subclassChunks), finish)),
-        ChatResponseMetadata.builder().id(known.getId()).model(known.getModel()).usage(usage == null ? known.getUsage() : usage).build());
+        ChatResponseMetadata.builder()
+            .id(known.getId())
+            .model(known.getModel())
+            .usage(usage == null ? known.getUsage() : usage)
+            .build());
   }
 }

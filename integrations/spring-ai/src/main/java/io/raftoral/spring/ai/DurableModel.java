@@ -39,9 +39,16 @@ final class DurableModel implements ChatModel {
   @Override
   public ChatResponse call(Prompt prompt) {
     if (ModelCalls.areRecorded()) {
-      return RecordedResponses.read(calls.ask(ModelStep.news(prompt), () -> RecordedResponses.writeComplete(model.call(restored(prompt)), withModelName(prompt), false)));
+      return RecordedResponses.read(
+          calls.ask(
+              ModelStep.news(prompt),
+              () ->
+                  RecordedResponses.writeComplete(
+                      model.call(restored(prompt)), withModelName(prompt), false)));
     }
-    return counts() ? ModelStep.counted(calls, withModelName(prompt), () -> model.call(restored(prompt))) : model.plain().call(prompt);
+    return counts()
+        ? ModelStep.counted(calls, withModelName(prompt), () -> model.call(restored(prompt)))
+        : model.plain().call(prompt);
   }
 
   @Override
@@ -53,9 +60,16 @@ final class DurableModel implements ChatModel {
                 RecordedResponses.read(
                     calls.askAloud(
                         ModelStep.news(prompt),
-                        said -> RecordedResponses.writeComplete(ModelStep.whole(model.stream(restored(prompt)), said), withModelName(prompt), true))));
+                        said ->
+                            RecordedResponses.writeComplete(
+                                ModelStep.whole(model.stream(restored(prompt)), said),
+                                withModelName(prompt),
+                                true))));
           }
-          return counts() ? ModelStep.countedStream(calls, withModelName(prompt), model.stream(restored(prompt))) : model.plain().stream(prompt);
+          return counts()
+              ? ModelStep.countedStream(
+                  calls, withModelName(prompt), model.stream(restored(prompt)))
+              : model.plain().stream(prompt);
         });
   }
 

@@ -76,7 +76,8 @@ final class ForeignCalls implements ObservationHandler<Observation.Context> {
   record InRegistries(ForeignCalls handler) implements BeanPostProcessor {
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
-      if (bean instanceof ObservationRegistry registry && !registry.equals(ObservationRegistry.NOOP)) {
+      if (bean instanceof ObservationRegistry registry
+          && !registry.equals(ObservationRegistry.NOOP)) {
         registry.observationConfig().observationHandler(handler);
       }
       return bean;
@@ -85,7 +86,8 @@ final class ForeignCalls implements ObservationHandler<Observation.Context> {
 
   @Override
   public boolean supportsContext(Observation.Context context) {
-    return context instanceof ChatModelObservationContext || context instanceof ChatClientObservationContext;
+    return context instanceof ChatModelObservationContext
+        || context instanceof ChatClientObservationContext;
   }
 
   @Override
@@ -112,7 +114,9 @@ final class ForeignCalls implements ObservationHandler<Observation.Context> {
       return Workflow.effect();
     }
     ObservationView parent = context.getParentObservation();
-    for (int i = 0; i < MAX_PARENTS && parent != null; i++, parent = parent.getContextView().getParentObservation()) {
+    for (int i = 0;
+        i < MAX_PARENTS && parent != null;
+        i++, parent = parent.getContextView().getParentObservation()) {
       EffectContext effect = parent.getContextView().get(EffectContext.class);
       if (effect != null) {
         return effect;
@@ -137,7 +141,8 @@ final class ForeignCalls implements ObservationHandler<Observation.Context> {
   WorkflowInterceptor endOfEffects() {
     return new WorkflowInterceptor() {
       @Override
-      public <T extends @Nullable Object> T effect(EffectContext effect, Callable<T> attempt) throws Exception {
+      public <T extends @Nullable Object> T effect(EffectContext effect, Callable<T> attempt)
+          throws Exception {
         try {
           return attempt.call();
         } finally {

@@ -20,14 +20,18 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Records and restores the fields that a subclass adds to {@link AssistantMessage}. Providers such as DeepSeek and Bedrock keep the model's
- * reasoning there and require it in the next request.
+ * Records and restores the fields that a subclass adds to {@link AssistantMessage}. Providers such
+ * as DeepSeek and Bedrock keep the model's reasoning there and require it in the next request.
  *
- * <p>A field may hold anything that {@link LibraryValues} records exactly, an object of a class in the subclass's own package, or a list of
- * such objects. The class of a nested object comes from the field's declaration, never from the recorded data, because a {@link Transcript}
- * may be supplied by a client. The recorded form has no new value kinds, so nodes of release 0.3.0 can still read the answer.
+ * <p>A field may hold anything that {@link LibraryValues} records exactly, an object of a class in
+ * the subclass's own package, or a list of such objects. The class of a nested object comes from
+ * the field's declaration, never from the recorded data, because a {@link Transcript} may be
+ * supplied by a client. The recorded form has no new value kinds, so nodes of release 0.3.0 can
+ * still read the answer.
  */
-@AllowNondeterminism(reason = "the class loader finds the same classes on every node", callees = true)
+@AllowNondeterminism(
+    reason = "the class loader finds the same classes on every node",
+    callees = true)
 final class MessageSubclasses {
   private static final String CLASS = "class";
   private static final String FIELDS = "fields";
@@ -39,7 +43,10 @@ final class MessageSubclasses {
 
   private MessageSubclasses() {}
 
-  /** Returns the class and the added fields of a message; null if it adds none, or if they {@linkplain #problem cannot be recorded}. */
+  /**
+   * Returns the class and the added fields of a message; null if it adds none, or if they
+   * {@linkplain #problem cannot be recorded}.
+   */
   static @Nullable Map<String, Object> write(AssistantMessage message) {
     if (fields(message.getClass()).isEmpty()) {
       return null;
@@ -58,7 +65,8 @@ final class MessageSubclasses {
   static @Nullable String problem(AssistantMessage message) {
     try {
       if (!fields(message.getClass()).isEmpty()) {
-        // A field may be declared with a type that the restored value does not have, such as LinkedList.
+        // A field may be declared with a type that the restored value does not have, such as
+        // LinkedList.
         readFields(messageClass(message.getClass().getName()), writeFields(message, 0));
       }
       return null;
@@ -69,29 +77,37 @@ final class MessageSubclasses {
 
   private static Map<String, @Nullable Object> writeFields(Object object, int depth) {
     Class<?> type = object.getClass();
-    if (depth > MAX_DEPTH || type.isAnonymousClass() || type.isLocalClass() || ClassUtils.isInnerClass(type)) {
-      throw new IllegalArgumentException(type.getName() + " is an inner class or is nested too deeply");
+    if (depth > MAX_DEPTH
+        || type.isAnonymousClass()
+        || type.isLocalClass()
+        || ClassUtils.isInnerClass(type)) {
+      throw new IllegalArgumentException(
+          type.getName() + " is an inner class or is nested too deeply");
     }
     Map<String, @Nullable Object> written = new LinkedHashMap<>();
     for (Field field : fields(type)) {
-      written.put(field.getName(), writeValue(field, field.getGenericType(), get(field, object), depth));
+      written.put(
+          field.getName(), writeValue(field, field.getGenericType(), get(field, object), depth));
     }
     return written;
   }
 
-  private static @Nullable Object writeValue(Field field, Type declared, @Nullable Object value, int depth) {
+  private static @Nullable Object writeValue(
+      Field field, Type declared, @Nullable Object value, int depth) {
     if (value == null) {
       return null;
     }
     Class<?> element = elementClass(field, declared);
     if (element != null) {
-      return ((List<?>) value).stream().<@Nullable Object>map(each -> writeValue(field, element, each, depth)).toList();
+      return ((List<?>) value)
+          .stream().<@Nullable Object>map(each -> writeValue(field, element, each, depth)).toList();
     }
     if (isNested(field, declared) && value.getClass().equals(declared)) {
       return writeFields(value, depth + 1);
     }
     if (isNested(field, declared) || !VALUES.isExact(value)) {
-      throw new IllegalArgumentException("field " + field.getName() + " holds a " + value.getClass().getName());
+      throw new IllegalArgumentException(
+          "field " + field.getName() + " holds a " + value.getClass().getName());
     }
     return VALUES.write(value);
   }
@@ -103,7 +119,8 @@ final class MessageSubclasses {
    * @throws IllegalStateException if the class no longer exists or has other fields
    */
   static AssistantMessage read(AssistantMessage base, Map<?, ?> state) {
-    return withBase(base, readFields(messageClass(String.valueOf(state.get(CLASS))), state.get(FIELDS)));
+    return withBase(
+        base, readFields(messageClass(String.valueOf(state.get(CLASS))), state.get(FIELDS)));
   }
 
   private static Class<?> messageClass(String name) {
@@ -141,19 +158,23 @@ final class MessageSubclasses {
     if (element != null && written instanceof List<?> list) {
       return list.stream().<@Nullable Object>map(each -> readValue(field, element, each)).toList();
     }
-    return isNested(field, declared) ? readFields((Class<?>) declared, written) : VALUES.read(written);
+    return isNested(field, declared)
+        ? readFields((Class<?>) declared, written)
+        : VALUES.read(written);
   }
 
   private static IllegalStateException incompatible(String what, @Nullable Throwable cause) {
     return new IllegalStateException(
-        "cannot restore " + what + " from a recorded message: it is missing or declared differently. If the library was upgraded, keep the"
+        "cannot restore "
+            + what
+            + " from a recorded message: it is missing or declared differently. If the library was upgraded, keep the"
             + " previous version until the run has ended",
         cause);
   }
 
   /**
-   * Combines the added fields of a stream's chunks. Strings and lists are deltas and are concatenated, unless every chunk repeats the same
-   * value. For other types the last value wins.
+   * Combines the added fields of a stream's chunks. Strings and lists are deltas and are
+   * concatenated, unless every chunk repeats the same value. For other types the last value wins.
    *
    * @param base the aggregated text, metadata, tool calls and media
    */
@@ -164,7 +185,12 @@ final class MessageSubclasses {
     }
     Object joined = INSTANCES.newInstance(type);
     for (Field field : fields(type)) {
-      List<Object> values = chunks.stream().filter(type::isInstance).map(each -> get(field, each)).filter(Objects::nonNull).toList();
+      List<Object> values =
+          chunks.stream()
+              .filter(type::isInstance)
+              .map(each -> get(field, each))
+              .filter(Objects::nonNull)
+              .toList();
       if (!values.isEmpty()) {
         set(field, joined, joinValues(field, values));
       }
@@ -186,16 +212,22 @@ final class MessageSubclasses {
 
   private static AssistantMessage withBase(AssistantMessage base, Object message) {
     ReflectionUtils.doWithFields(
-        AssistantMessage.class, field -> set(field, message, get(field, base)), field -> !Modifier.isStatic(field.getModifiers()));
+        AssistantMessage.class,
+        field -> set(field, message, get(field, base)),
+        field -> !Modifier.isStatic(field.getModifiers()));
     return (AssistantMessage) message;
   }
 
   /** Returns the persistent fields of a class, without those of {@link AssistantMessage} itself. */
   private static List<Field> fields(Class<?> of) {
     List<Field> fields = new ArrayList<>();
-    for (Class<?> type = of; type != null && type != AssistantMessage.class; type = type.getSuperclass()) {
+    for (Class<?> type = of;
+        type != null && type != AssistantMessage.class;
+        type = type.getSuperclass()) {
       for (Field field : type.getDeclaredFields()) {
-        if (!Modifier.isStatic(field.getModifiers()) && !Modifier.isTransient(field.getModifiers()) && !field.isSynthetic()) {
+        if (!Modifier.isStatic(field.getModifiers())
+            && !Modifier.isTransient(field.getModifiers())
+            && !field.isSynthetic()) {
           fields.add(field);
         }
       }
@@ -203,7 +235,10 @@ final class MessageSubclasses {
     return fields;
   }
 
-  /** Whether a type is recorded field by field: a concrete class in the package of the class that declares the field. */
+  /**
+   * Whether a type is recorded field by field: a concrete class in the package of the class that
+   * declares the field.
+   */
   private static boolean isNested(Field field, Type declared) {
     return declared instanceof Class<?> type
         && !type.isRecord()
@@ -215,7 +250,9 @@ final class MessageSubclasses {
 
   /** Returns the element class of a list of nested objects, or null for any other type. */
   private static @Nullable Class<?> elementClass(Field field, Type declared) {
-    return declared instanceof ParameterizedType list && list.getRawType().equals(List.class) && isNested(field, list.getActualTypeArguments()[0])
+    return declared instanceof ParameterizedType list
+            && list.getRawType().equals(List.class)
+            && isNested(field, list.getActualTypeArguments()[0])
         ? (Class<?>) list.getActualTypeArguments()[0]
         : null;
   }
@@ -230,7 +267,8 @@ final class MessageSubclasses {
 
   private static Field open(Field field) {
     if (!field.trySetAccessible()) {
-      throw new IllegalArgumentException("field " + field.getName() + " is in a module that is not open");
+      throw new IllegalArgumentException(
+          "field " + field.getName() + " is in a module that is not open");
     }
     return field;
   }

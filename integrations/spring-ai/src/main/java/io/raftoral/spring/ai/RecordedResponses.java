@@ -46,7 +46,8 @@ final class RecordedResponses {
   private static final String FILTERS = "contentFilters";
   private static final String SUBCLASS = "raftoral.messageSubclass";
 
-  private static final LibraryValues VALUES = new LibraryValues(RecordedResponses.class.getClassLoader());
+  private static final LibraryValues VALUES =
+      new LibraryValues(RecordedResponses.class.getClassLoader());
 
   private RecordedResponses() {}
 
@@ -62,21 +63,30 @@ final class RecordedResponses {
       if (problem != null) {
         throw UnusableAnswerException.nonRetryable(
             answer,
-            "contains a " + each.getOutput().getClass().getName() + " that cannot be recorded: " + problem + ". Hold this conversation inside a"
+            "contains a "
+                + each.getOutput().getClass().getName()
+                + " that cannot be recorded: "
+                + problem
+                + ". Hold this conversation inside a"
                 + " @SideEffect method, or use another model");
       }
     }
     return answer;
   }
 
-  /** Converts a response. If it does not name its model, as with Bedrock, the requested model is used. */
+  /**
+   * Converts a response. If it does not name its model, as with Bedrock, the requested model is
+   * used.
+   */
   static ModelAnswer write(ChatResponse response, Prompt prompt) {
     String requested = prompt.getOptions() == null ? null : prompt.getOptions().getModel();
     ChatResponseMetadata metadata = response.getMetadata();
     Map<String, @Nullable Object> more = new LinkedHashMap<>();
     metadata.entrySet().forEach(each -> more.put(each.getKey(), VALUES.write(each.getValue())));
     return new ModelAnswer(
-        StringUtils.hasText(metadata.getModel()) ? metadata.getModel() : Objects.requireNonNullElse(requested, ""),
+        StringUtils.hasText(metadata.getModel())
+            ? metadata.getModel()
+            : Objects.requireNonNullElse(requested, ""),
         metadata.getId(),
         tokens(metadata.getUsage()),
         response.getResults().stream().map(RecordedResponses::message).toList(),
@@ -87,8 +97,10 @@ final class RecordedResponses {
   private static ModelAnswer.Tokens tokens(Usage usage) {
     Object counted = usage.getNativeUsage();
     String usageClass = counted == null ? "" : counted.getClass().getName();
-    boolean apart = usageClass.startsWith("com.anthropic.") || usageClass.startsWith("software.amazon.awssdk.");
-    long cached = number(usage.getCacheReadInputTokens()) + number(usage.getCacheWriteInputTokens());
+    boolean apart =
+        usageClass.startsWith("com.anthropic.") || usageClass.startsWith("software.amazon.awssdk.");
+    long cached =
+        number(usage.getCacheReadInputTokens()) + number(usage.getCacheWriteInputTokens());
     return new ModelAnswer.Tokens(
         number(usage.getPromptTokens()) + (apart ? cached : 0),
         number(usage.getCompletionTokens()),
@@ -116,7 +128,8 @@ final class RecordedResponses {
       details.put(FILTERS, VALUES.write(List.copyOf(known.getContentFilters())));
     }
     if (!said.getMedia().isEmpty()) {
-      details.put(MEDIA, VALUES.write(said.getMedia().stream().map(RecordedResponses::media).toList()));
+      details.put(
+          MEDIA, VALUES.write(said.getMedia().stream().map(RecordedResponses::media).toList()));
     }
     Map<String, Object> subclass = MessageSubclasses.write(said);
     if (subclass != null) {
@@ -125,7 +138,10 @@ final class RecordedResponses {
     return new ModelAnswer.Message(
         said.getText(),
         said.getToolCalls().stream()
-            .map(each -> new ModelAnswer.ToolRequest(each.id(), each.type(), each.name(), each.arguments()))
+            .map(
+                each ->
+                    new ModelAnswer.ToolRequest(
+                        each.id(), each.type(), each.name(), each.arguments()))
             .toList(),
         known.getFinishReason(),
         metadata(said),
@@ -136,17 +152,27 @@ final class RecordedResponses {
   static Transcript.Entry entry(Message message) {
     String role = message.getMessageType().getValue();
     return switch (message) {
-      case AssistantMessage said -> new Transcript.Entry(role, message(new Generation(said)), List.of());
+      case AssistantMessage said ->
+          new Transcript.Entry(role, message(new Generation(said)), List.of());
       case ToolResponseMessage tools ->
           new Transcript.Entry(
               role,
               new ModelAnswer.Message(null, List.of(), null, metadata(message), Map.of()),
-              tools.getResponses().stream().map(each -> new Transcript.Result(each.id(), each.name(), each.responseData())).toList());
+              tools.getResponses().stream()
+                  .map(each -> new Transcript.Result(each.id(), each.name(), each.responseData()))
+                  .toList());
       default -> {
-        List<Media> media = message instanceof MediaContent with ? List.copyOf(with.getMedia()) : List.of();
+        List<Media> media =
+            message instanceof MediaContent with ? List.copyOf(with.getMedia()) : List.of();
         Map<String, @Nullable Object> details =
-            media.isEmpty() ? Map.of() : Map.of(MEDIA, VALUES.write(media.stream().map(RecordedResponses::media).toList()));
-        yield new Transcript.Entry(role, new ModelAnswer.Message(message.getText(), List.of(), null, metadata(message), details), List.of());
+            media.isEmpty()
+                ? Map.of()
+                : Map.of(
+                    MEDIA, VALUES.write(media.stream().map(RecordedResponses::media).toList()));
+        yield new Transcript.Entry(
+            role,
+            new ModelAnswer.Message(message.getText(), List.of(), null, metadata(message), details),
+            List.of());
       }
     };
   }
@@ -154,7 +180,8 @@ final class RecordedResponses {
   private static Map<String, @Nullable Object> media(Media media) {
     Map<String, @Nullable Object> parts = new LinkedHashMap<>();
     parts.put("type", media.getMimeType().toString());
-    parts.put("data", media.getData() instanceof byte[] bytes ? bytes : data(media.getData().toString()));
+    parts.put(
+        "data", media.getData() instanceof byte[] bytes ? bytes : data(media.getData().toString()));
     parts.put("id", media.getId());
     parts.put("name", media.getName());
     return parts;
@@ -172,21 +199,35 @@ final class RecordedResponses {
     Transcript.Entry after =
         new Transcript.Entry(
             before.role(),
-            before.message().change(text -> isAnswer || !text.equals(message.getText()) ? change.apply(text) : text),
-            before.results().stream().map(each -> new Transcript.Result(each.id(), each.tool(), change.apply(each.said()))).toList());
+            before
+                .message()
+                .change(
+                    text ->
+                        isAnswer || !text.equals(message.getText()) ? change.apply(text) : text),
+            before.results().stream()
+                .map(
+                    each ->
+                        new Transcript.Result(each.id(), each.tool(), change.apply(each.said())))
+                .toList());
     return after.equals(before) ? message : message(after);
   }
 
   /** Resolves a prompt's media references before it is sent. */
   static Prompt restored(Prompt prompt, LargeMedia media) {
-    return new Prompt(prompt.getInstructions().stream().map(each -> change(each, media::restored)).toList(), prompt.getOptions());
+    return new Prompt(
+        prompt.getInstructions().stream().map(each -> change(each, media::restored)).toList(),
+        prompt.getOptions());
   }
 
   static ChatResponse read(ModelAnswer answer) {
     ChatResponseMetadata.Builder metadata =
-        ChatResponseMetadata.builder().model(answer.model()).id(answer.id()).usage(usage(answer.tokens()));
+        ChatResponseMetadata.builder()
+            .model(answer.model())
+            .id(answer.id())
+            .usage(usage(answer.tokens()));
     VALUES.readAll(answer.metadata()).forEach(metadata::keyValue);
-    return new ChatResponse(answer.messages().stream().map(RecordedResponses::generation).toList(), metadata.build());
+    return new ChatResponse(
+        answer.messages().stream().map(RecordedResponses::generation).toList(), metadata.build());
   }
 
   private static Usage usage(ModelAnswer.Tokens tokens) {
@@ -207,7 +248,8 @@ final class RecordedResponses {
     if (details.remove(MEDIA) instanceof List<?> all) {
       all.forEach(each -> media.add(media((Map<?, ?>) each)));
     }
-    ChatGenerationMetadata.Builder known = ChatGenerationMetadata.builder().finishReason(message.finish());
+    ChatGenerationMetadata.Builder known =
+        ChatGenerationMetadata.builder().finishReason(message.finish());
     if (details.remove(FILTERS) instanceof List<?> filters) {
       filters.forEach(each -> known.contentFilter(String.valueOf(each)));
     }
@@ -217,11 +259,16 @@ final class RecordedResponses {
             .properties(VALUES.readAll(message.metadata()))
             .toolCalls(
                 message.tools().stream()
-                    .map(each -> new AssistantMessage.ToolCall(each.id(), each.type(), each.name(), each.arguments()))
+                    .map(
+                        each ->
+                            new AssistantMessage.ToolCall(
+                                each.id(), each.type(), each.name(), each.arguments()))
                     .toList())
             .media(media)
             .build();
-    return new Generation(subclass instanceof Map<?, ?> state ? MessageSubclasses.read(said, state) : said, known.metadata(details).build());
+    return new Generation(
+        subclass instanceof Map<?, ?> state ? MessageSubclasses.read(said, state) : said,
+        known.metadata(details).build());
   }
 
   /** The opposite of {@link #entry}. */
@@ -233,7 +280,13 @@ final class RecordedResponses {
       case ASSISTANT -> generation(message).getOutput();
       case TOOL ->
           ToolResponseMessage.builder()
-              .responses(entry.results().stream().map(each -> new ToolResponseMessage.ToolResponse(each.id(), each.tool(), each.said())).toList())
+              .responses(
+                  entry.results().stream()
+                      .map(
+                          each ->
+                              new ToolResponseMessage.ToolResponse(
+                                  each.id(), each.tool(), each.said()))
+                      .toList())
               .metadata(metadata)
               .build();
       case SYSTEM -> SystemMessage.builder().text(text).metadata(metadata).build();
@@ -248,7 +301,8 @@ final class RecordedResponses {
   }
 
   private static Media media(Map<?, ?> parts) {
-    Media.Builder media = Media.builder().mimeType(MimeType.valueOf(String.valueOf(parts.get("type"))));
+    Media.Builder media =
+        Media.builder().mimeType(MimeType.valueOf(String.valueOf(parts.get("type"))));
     if (parts.get("id") instanceof String id) {
       media.id(id);
     }

@@ -41,6 +41,7 @@ final class RunChatMemory implements ChatMemory {
 
   /**
    * Returns a factory of memories with the same window size.
+   *
    * @throws ConfigurationException if that size cannot be determined
    */
   static Supplier<ChatMemory> like(ChatMemory memory) {

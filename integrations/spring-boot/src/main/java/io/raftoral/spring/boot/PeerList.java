@@ -34,16 +34,22 @@ import org.springframework.core.convert.converter.ConditionalGenericConverter;
     }
 
     @Override
-    public Object convert(@Nullable Object source, TypeDescriptor sourceType, TypeDescriptor targetType) {
+    public Object convert(
+        @Nullable Object source, TypeDescriptor sourceType, TypeDescriptor targetType) {
       Map<String, String> peers = new LinkedHashMap<>();
       String text = String.valueOf(source);
       for (String peer : text.isBlank() ? Set.<String>of() : Texts.items(text)) {
         int equals = peer.indexOf('=');
         if (equals <= 0) {
-          throw new ConfigurationException("\"" + peer + "\" is not name=host:port; write n1=host:port,n2=host:port with all nodes");
+          throw new ConfigurationException(
+              "\""
+                  + peer
+                  + "\" is not name=host:port; write n1=host:port,n2=host:port with all nodes");
         }
-        if (peers.put(peer.substring(0, equals).strip(), peer.substring(equals + 1).strip()) != null) {
-          throw new ConfigurationException("\"" + text + "\" names " + peer.substring(0, equals) + " twice");
+        if (peers.put(peer.substring(0, equals).strip(), peer.substring(equals + 1).strip())
+            != null) {
+          throw new ConfigurationException(
+              "\"" + text + "\" names " + peer.substring(0, equals) + " twice");
         }
       }
       return peers;

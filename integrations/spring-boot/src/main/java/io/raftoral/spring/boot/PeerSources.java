@@ -31,6 +31,7 @@ final class PeerSources {
 
   /**
    * Rejects a peer list that was merged from several sources.
+   *
    * @throws ConfigurationException if the node would bootstrap a cluster from it
    */
   static void check(Collection<String> peers, Path data, Environment environment) {

@@ -24,12 +24,15 @@ final class Arguments {
   /**
    * The parameters of a method.
    *
-   * @param in the workflow class, against which the type variables of an inherited method are resolved
+   * @param in the workflow class, against which the type variables of an inherited method are
+   *     resolved
    */
   Arguments(Class<?> in, Method method) {
     this.method = method;
     types =
-        Arrays.stream(method.getGenericParameterTypes()).map(each -> Generics.resolve(in, each)).toArray(Type[]::new);
+        Arrays.stream(method.getGenericParameterTypes())
+            .map(each -> Generics.resolve(in, each))
+            .toArray(Type[]::new);
   }
 
   /** The types of the parameters. */
@@ -48,6 +51,7 @@ final class Arguments {
 
   /**
    * Validates a caller's arguments.
+   *
    * @throws ConfigurationException if they do not match the method's parameters
    */
   void check(@Nullable Object... given) {
@@ -63,7 +67,12 @@ final class Arguments {
               .map(each -> each == null ? "null" : each.getClass().getSimpleName())
               .collect(Collectors.joining(", "));
       throw new ConfigurationException(
-          method.getDeclaringClass().getSimpleName() + "." + shown() + " was called with (" + passed + ")");
+          method.getDeclaringClass().getSimpleName()
+              + "."
+              + shown()
+              + " was called with ("
+              + passed
+              + ")");
     }
   }
 
@@ -71,7 +80,8 @@ final class Arguments {
     return method.getName()
         + Arrays.stream(method.getParameters())
             .map(Parameter::getParameterizedType)
-            .map(each -> each instanceof Class<?> plain ? plain.getSimpleName() : each.getTypeName())
+            .map(
+                each -> each instanceof Class<?> plain ? plain.getSimpleName() : each.getTypeName())
             .collect(Collectors.joining(", ", "(", ")"));
   }
 

@@ -58,8 +58,10 @@ final class ClassBytes {
     int at = method + 8;
     for (int i = 0; i < attributes; i++) {
       if (text(unsigned(at)).equals("Code")) {
-        // Name and length of the attribute, then sizes of stack and locals, and the length of the instructions.
-        return new Code((unsigned(method) & STATIC) != 0, file.slice(at + 14, file.getInt(at + 10)));
+        // Name and length of the attribute, then sizes of stack and locals, and the length of the
+        // instructions.
+        return new Code(
+            (unsigned(method) & STATIC) != 0, file.slice(at + 14, file.getInt(at + 10)));
       }
       at = afterAttribute(at);
     }
@@ -71,7 +73,9 @@ final class ClassBytes {
     int at = constants[constant];
     int named = constants[unsigned(at + 3)];
     return new Wrappers.Call(
-        text(unsigned(constants[unsigned(at + 1)] + 1)), text(unsigned(named + 1)), text(unsigned(named + 3)));
+        text(unsigned(constants[unsigned(at + 1)] + 1)),
+        text(unsigned(named + 1)),
+        text(unsigned(named + 3)));
   }
 
   private int afterMembers(int at) {

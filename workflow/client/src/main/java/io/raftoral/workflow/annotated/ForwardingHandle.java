@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A handle that delegates to an untyped one.
+ *
  * @param <O> the result type
  */
 public interface ForwardingHandle<O extends @Nullable Object> extends WorkflowHandle<O> {

@@ -14,7 +14,10 @@ final class Invocation {
     T call() throws ReflectiveOperationException;
   }
 
-  /** Calls, and throws what the method throws, with the names of the application's classes in its stack trace. */
+  /**
+   * Calls, and throws what the method throws, with the names of the application's classes in its
+   * stack trace.
+   */
   static <T extends @Nullable Object> T call(Reflective<T> call) throws Exception {
     try {
       return call.call();
@@ -36,7 +39,10 @@ final class Invocation {
     }
   }
 
-  @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // hides a checked exception from the compiler
+  @SuppressWarnings({
+    "unchecked",
+    "TypeParameterUnusedInFormals"
+  }) // hides a checked exception from the compiler
   private static <E extends Exception> E sneaked(Exception e) throws E {
     throw (E) e;
   }

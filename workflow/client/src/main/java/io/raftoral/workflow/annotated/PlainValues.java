@@ -101,9 +101,7 @@ final class PlainValues {
     }
   }
 
-  /**
-   * Reports findings in the code. Errors are opt-in, because earlier releases did not check it.
-   */
+  /** Reports findings in the code. Errors are opt-in, because earlier releases did not check it. */
   private static void checkCode(String workflow, List<Finding> findings, LintPolicy policy) {
     List<String> errors = new ArrayList<>();
     for (Finding each : findings) {

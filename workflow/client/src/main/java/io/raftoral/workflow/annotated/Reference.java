@@ -21,6 +21,7 @@ record Reference(WorkflowClass type, String method, String descriptor) {
 
   /**
    * Resolves a method reference.
+   *
    * @throws ConfigurationException if it cannot be resolved, or its class is not a workflow
    */
   static Reference of(Serializable reference) {

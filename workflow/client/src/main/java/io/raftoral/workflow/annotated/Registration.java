@@ -43,10 +43,11 @@ public final class Registration {
 
   /**
    * Returns the workflow type of a class.
+   *
    * @param weave whether to weave a class that was not woven at build time
    * @param lint the policy for nondeterministic code
    * @param dependencies the constructor arguments, which all runs share unless they are {@link
-   * io.raftoral.workflow.PerRun}
+   *     io.raftoral.workflow.PerRun}
    * @throws ConfigurationException listing all problems, if the class is not a valid workflow
    */
   public static WorkflowType<?, ?> of(

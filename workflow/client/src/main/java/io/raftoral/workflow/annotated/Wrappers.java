@@ -24,16 +24,19 @@ final class Wrappers {
   /** A call of a method. */
   record Call(String owner, String method, String descriptor) {
     private boolean isBoxing() {
-      return owner.startsWith("java/lang/") && (method.equals("valueOf") || method.endsWith("Value"));
+      return owner.startsWith("java/lang/")
+          && (method.equals("valueOf") || method.endsWith("Value"));
     }
   }
 
   /**
    * Returns the call to which a method forwards its parameters in order, or null if it does
    * anything else.
+   *
    * @param in the internal name of the method's class
    */
-  static @Nullable Call wrapped(@Nullable ClassLoader loader, String in, String method, String descriptor) {
+  static @Nullable Call wrapped(
+      @Nullable ClassLoader loader, String in, String method, String descriptor) {
     byte[] bytes = ClassSource.of(loader).bytes(in);
     if (bytes == null) {
       return null;
@@ -42,7 +45,10 @@ final class Wrappers {
     ClassBytes.Code code = file.code(method, descriptor);
     return code == null
         ? null
-        : call(file, code.instructions(), parameters(code.isStatic(), MethodType.fromMethodDescriptorString(descriptor, loader)));
+        : call(
+            file,
+            code.instructions(),
+            parameters(code.isStatic(), MethodType.fromMethodDescriptorString(descriptor, loader)));
   }
 
   private static @Nullable Call call(ClassBytes file, ByteBuffer code, List<Integer> parameters) {

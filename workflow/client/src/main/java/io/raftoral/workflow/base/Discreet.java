@@ -2,9 +2,7 @@ package io.raftoral.workflow.base;
 
 import java.util.List;
 
-/**
- * An interceptor that records exceptions, and must omit their messages if values are encrypted.
- */
+/** An interceptor that records exceptions, and must omit their messages if values are encrypted. */
 public interface Discreet {
   /** Makes the interceptor record exceptions as {@link DiscreetException}s. */
   void beDiscreet();

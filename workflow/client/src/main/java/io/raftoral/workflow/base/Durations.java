@@ -16,6 +16,7 @@ public final class Durations {
   /**
    * Parses a duration such as {@code 500ms}, {@code 10s}, {@code 1h30m}, {@code 7d} or {@code
    * PT10S}.
+   *
    * @throws IllegalArgumentException if it is malformed or negative
    */
   public static Duration parse(String text) {

@@ -19,6 +19,7 @@ public final class InheritedVariables {
 
   /**
    * A variable and its snapshot value.
+   *
    * @param variable the engine's object, which distinguishes variables with the same name
    */
   public record Inherited(Object variable, @Nullable Object value) {}
@@ -49,7 +50,11 @@ public final class InheritedVariables {
   }
 
   /** The value of a variable as this thread sees it. */
-  @SuppressWarnings({"unchecked", "NullAway", "ReferenceEquality"}) // the value belongs to this variable
+  @SuppressWarnings({
+    "unchecked",
+    "NullAway",
+    "ReferenceEquality"
+  }) // the value belongs to this variable
   public static <T extends @Nullable Object> T valueOf(Object variable, String name, T present) {
     Inherited inherited = current().byName.get(name);
     return inherited != null && inherited.variable == variable ? (T) inherited.value : present;

@@ -32,6 +32,7 @@ public final class TextInput {
 
   /**
    * Decodes bytes, and removes a byte-order mark.
+   *
    * @throws NotTextException if the encoding is invalid
    */
   public static String decode(byte[] bytes) throws NotTextException {

@@ -22,7 +22,10 @@ public final class Annotated {
     return element
         .findAttribute(Attributes.runtimeVisibleAnnotations())
         .flatMap(
-            all -> all.annotations().stream().filter(each -> each.className().equalsString(descriptor)).findFirst())
+            all ->
+                all.annotations().stream()
+                    .filter(each -> each.className().equalsString(descriptor))
+                    .findFirst())
         .orElse(null);
   }
 
@@ -35,7 +38,10 @@ public final class Annotated {
   public static boolean isTool(AttributedElement element) {
     return element
         .findAttribute(Attributes.runtimeVisibleAnnotations())
-        .filter(all -> all.annotations().stream().anyMatch(each -> each.className().stringValue().matches(".*[/$]Tool;")))
+        .filter(
+            all ->
+                all.annotations().stream()
+                    .anyMatch(each -> each.className().stringValue().matches(".*[/$]Tool;")))
         .isPresent();
   }
 
@@ -43,23 +49,32 @@ public final class Annotated {
   public static boolean isKotlin(ClassModel model) {
     return model
         .findAttribute(Attributes.runtimeVisibleAnnotations())
-        .filter(all -> all.annotations().stream().anyMatch(each -> each.className().equalsString("Lkotlin/Metadata;")))
+        .filter(
+            all ->
+                all.annotations().stream()
+                    .anyMatch(each -> each.className().equalsString("Lkotlin/Metadata;")))
         .isPresent();
   }
 
   /** A string element, or {@code otherwise} if it is not given. */
   public static String string(Annotation annotation, String element, String otherwise) {
-    return value(annotation, element) instanceof AnnotationValue.OfString text ? text.stringValue() : otherwise;
+    return value(annotation, element) instanceof AnnotationValue.OfString text
+        ? text.stringValue()
+        : otherwise;
   }
 
   /** An int element, or {@code otherwise} if it is not given. */
   public static int number(Annotation annotation, String element, int otherwise) {
-    return value(annotation, element) instanceof AnnotationValue.OfInt number ? number.intValue() : otherwise;
+    return value(annotation, element) instanceof AnnotationValue.OfInt number
+        ? number.intValue()
+        : otherwise;
   }
 
   /** The name of an enum's constant, or {@code otherwise} if it is not given. */
   public static String constant(Annotation annotation, String element, String otherwise) {
-    return value(annotation, element) instanceof AnnotationValue.OfEnum one ? one.constantName().stringValue() : otherwise;
+    return value(annotation, element) instanceof AnnotationValue.OfEnum one
+        ? one.constantName().stringValue()
+        : otherwise;
   }
 
   /** The elements of an array of strings. */
@@ -77,7 +92,8 @@ public final class Annotated {
 
   /** Whether a boolean element is given, and true. */
   public static boolean isTrue(Annotation annotation, String element) {
-    return value(annotation, element) instanceof AnnotationValue.OfBoolean truth && truth.booleanValue();
+    return value(annotation, element) instanceof AnnotationValue.OfBoolean truth
+        && truth.booleanValue();
   }
 
   private static @Nullable AnnotationValue value(Annotation annotation, String element) {

@@ -58,7 +58,10 @@ public final class ClassIndex {
     return lineage;
   }
 
-  /** Whether {@code name} is {@code ancestor} or extends or implements it, as far as class files are known. */
+  /**
+   * Whether {@code name} is {@code ancestor} or extends or implements it, as far as class files are
+   * known.
+   */
   public boolean isSubtype(String name, String ancestor) {
     if (name.equals(ancestor) || ancestor.equals("java/lang/Object")) {
       return true;
@@ -140,7 +143,8 @@ public final class ClassIndex {
   public static boolean isThrowable(String name) {
     int exception = name.indexOf("Exception", name.lastIndexOf('/') + 1);
     int end = exception + "Exception".length();
-    return exception >= 0 && (end == name.length() || name.charAt(end) == '$') || name.endsWith("Error");
+    return exception >= 0 && (end == name.length() || name.charAt(end) == '$')
+        || name.endsWith("Error");
   }
 
   /** Formats an internal class name for messages. */

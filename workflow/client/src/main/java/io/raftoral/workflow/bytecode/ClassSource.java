@@ -46,7 +46,8 @@ public interface ClassSource {
         Path file = directory.resolve(name + ".class");
         return Files.isRegularFile(file) ? Files.readAllBytes(file) : null;
       } catch (IOException e) {
-        throw new UncheckedIOException("class file " + name + " below " + directory + " cannot be read", e);
+        throw new UncheckedIOException(
+            "class file " + name + " below " + directory + " cannot be read", e);
       }
     };
   }

@@ -20,9 +20,7 @@ import java.util.zip.CRC32C;
  * same code, so a deployment cannot explain a divergence between them.
  */
 public final class CodePrint {
-  /**
-   * The maximum number of class files hashed, breadth-first. It bounds the cost to about 10 ms.
-   */
+  /** The maximum number of class files hashed, breadth-first. It bounds the cost to about 10 ms. */
   private static final int MAX_CLASSES = 200;
 
   /** The number of package segments that identify an application, as in {@code com.example}. */
@@ -50,9 +48,7 @@ public final class CodePrint {
     Class<?> type();
   }
 
-  /**
-   * The hash of the code that an object runs. Reads the class files on the first call.
-   */
+  /** The hash of the code that an object runs. Reads the class files on the first call. */
   public static int of(Object code) {
     return KNOWN.get(code instanceof Written written ? written.type() : code.getClass());
   }

@@ -41,9 +41,7 @@ public final class CodeRelease {
 
   private CodeRelease() {}
 
-  /**
-   * The release of the code that an object runs; never empty. Reads files on the first call.
-   */
+  /** The release of the code that an object runs; never empty. Reads files on the first call. */
   public static String of(Object code) {
     if (code instanceof LibraryCode supplied) {
       return KNOWN.get(supplied.definedBy());

@@ -5,7 +5,8 @@ import java.util.regex.Pattern;
 /** Recognizes code that the Kotlin compiler generates. */
 public final class KotlinCode {
   private static final Pattern GETTER = Pattern.compile("(get|is)[^a-z].*\\(\\)[^V].*");
-  private static final Pattern SETTER = Pattern.compile("set[^a-z].*\\((\\[*(L[^;]*;|[^L\\[]))\\)V");
+  private static final Pattern SETTER =
+      Pattern.compile("set[^a-z].*\\((\\[*(L[^;]*;|[^L\\[]))\\)V");
   private static final Pattern SUFFIX = Pattern.compile("(-[\\w-]+)?(\\$\\w+)?");
 
   private KotlinCode() {}
@@ -15,7 +16,9 @@ public final class KotlinCode {
    * parameters, and the module name for internal methods.
    */
   public static boolean isNamed(String compiled, String written) {
-    return !written.isEmpty() && compiled.startsWith(written) && SUFFIX.matcher(compiled.substring(written.length())).matches();
+    return !written.isEmpty()
+        && compiled.startsWith(written)
+        && SUFFIX.matcher(compiled.substring(written.length())).matches();
   }
 
   /** Whether a method of this descriptor is a {@code suspend fun}. */

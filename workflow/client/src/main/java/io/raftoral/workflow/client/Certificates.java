@@ -28,9 +28,12 @@ public final class Certificates {
     try {
       return new Security.Tls(
           switch (source) {
-            case Tls files -> TlsContext.load(new TlsFiles(files.authority(), files.certificate(), files.key()));
+            case Tls files ->
+                TlsContext.load(new TlsFiles(files.authority(), files.certificate(), files.key()));
             case TlsSource.KeyStores stores ->
-                TlsContext.load(new TlsKeyStores(stores.keys(), stores.alias(), stores.password(), stores.trusted()));
+                TlsContext.load(
+                    new TlsKeyStores(
+                        stores.keys(), stores.alias(), stores.password(), stores.trusted()));
             case TlsSource.Contexts contexts -> TlsContext.of(contexts.current());
           });
     } catch (CertificateProblemException e) {

@@ -53,6 +53,7 @@ public record Deadline(long atNanos, LongSupplier clock) {
   /**
    * Returns the retry backoff, which doubles from {@value #FIRST_PAUSE_MS} ms to {@value
    * #MAX_PAUSE_MS} ms. Jitter of up to half of it keeps rejected callers from retrying together.
+   *
    * @param pauses the number of earlier backoffs
    */
   public static long pauseMs(int pauses) {

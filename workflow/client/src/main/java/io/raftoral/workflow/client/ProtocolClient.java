@@ -102,8 +102,7 @@ public final class ProtocolClient implements RaftoralClient {
   private final Tasks tasks;
 
   /**
-   * Creates a client that owns {@code requester}; the first interceptor is the
-   * outermost.
+   * Creates a client that owns {@code requester}; the first interceptor is the outermost.
    *
    * @param codec of the cluster's values, null if there is none
    */
@@ -635,6 +634,7 @@ public final class ProtocolClient implements RaftoralClient {
   /**
    * Fetches until the page is full or the list ends. A node scans a bounded number of runs per
    * request, so one response may have few matches or none.
+   *
    * @param time after which a partial page is returned
    */
   static RunPage fullPage(RunFilter filter, Duration time, Function<RunFilter, RunPage> ask) {
@@ -791,8 +791,9 @@ public final class ProtocolClient implements RaftoralClient {
 
   /**
    * Creates a handle.
+   *
    * @param run the run number, which distinguishes it from earlier runs with this ID; {@link
-   * Request.AwaitEnd#ANY} if unknown
+   *     Request.AwaitEnd#ANY} if unknown
    */
   private <O extends @Nullable Object> WorkflowHandle<O> handle(
       String id, long run, Function<byte[], O> decoder) {

@@ -91,6 +91,7 @@ final class ProtocolQueues implements Queues {
   }
 
   private List<QueueDescription> ask(String name) {
-    return ProtocolClient.expected(Answer.Queues.class, asking.apply(new Request.AskQueues(name))).queues();
+    return ProtocolClient.expected(Answer.Queues.class, asking.apply(new Request.AskQueues(name)))
+        .queues();
   }
 }

@@ -43,13 +43,21 @@ final class ProtocolSchedules implements Schedules {
 
   @Override
   public <I> void create(
-      String id, ScheduleTiming timing, WorkflowType<I, ? extends @Nullable Object> type, I input, ScheduleOptions options) {
+      String id,
+      ScheduleTiming timing,
+      WorkflowType<I, ? extends @Nullable Object> type,
+      I input,
+      ScheduleOptions options) {
     send(id, timing, type.name(), json(id, type, input), options, false);
   }
 
   @Override
   public <I> void put(
-      String id, ScheduleTiming timing, WorkflowType<I, ? extends @Nullable Object> type, I input, ScheduleOptions options) {
+      String id,
+      ScheduleTiming timing,
+      WorkflowType<I, ? extends @Nullable Object> type,
+      I input,
+      ScheduleOptions options) {
     send(id, timing, type.name(), json(id, type, input), options, true);
   }
 
@@ -58,27 +66,35 @@ final class ProtocolSchedules implements Schedules {
   }
 
   @Override
-  public void create(String id, ScheduleTiming timing, String type, String inputJson, ScheduleOptions options) {
+  public void create(
+      String id, ScheduleTiming timing, String type, String inputJson, ScheduleOptions options) {
     send(id, timing, type, inputJson.getBytes(StandardCharsets.UTF_8), options, false);
   }
 
   @Override
-  public void put(String id, ScheduleTiming timing, String type, String inputJson, ScheduleOptions options) {
+  public void put(
+      String id, ScheduleTiming timing, String type, String inputJson, ScheduleOptions options) {
     send(id, timing, type, inputJson.getBytes(StandardCharsets.UTF_8), options, true);
   }
 
-  private void send(String id, ScheduleTiming timing, String type, byte[] json, ScheduleOptions options, boolean replace) {
+  private void send(
+      String id,
+      ScheduleTiming timing,
+      String type,
+      byte[] json,
+      ScheduleOptions options,
+      boolean replace) {
     Schedule schedule =
         new Schedule(
-            id,
-            type,
-            json,
-            timing,
-            options.overlap(),
-            options.catchUp().toMillis(),
-            options.headers(),
-            0,
-            Schedule.Progress.NONE)
+                id,
+                type,
+                json,
+                timing,
+                options.overlap(),
+                options.catchUp().toMillis(),
+                options.headers(),
+                0,
+                Schedule.Progress.NONE)
             .withQueue(options.queue());
     accepted(new Request.CreateSchedule(schedule, ProtocolClient.requestId(), replace, seen));
   }
@@ -142,7 +158,11 @@ final class ProtocolSchedules implements Schedules {
         schedule.type(),
         Payloads.text(schedule.input()),
         schedule.timing(),
-        new ScheduleOptions(schedule.overlap(), Duration.ofMillis(schedule.catchUpMs()), schedule.headers(), schedule.queue()),
+        new ScheduleOptions(
+            schedule.overlap(),
+            Duration.ofMillis(schedule.catchUpMs()),
+            schedule.headers(),
+            schedule.queue()),
         Instant.ofEpochMilli(schedule.createdMs()),
         progress.paused(),
         time(progress.nextMs()),
@@ -157,7 +177,8 @@ final class ProtocolSchedules implements Schedules {
 
   private static ScheduledRun ended(String schedule, Schedule.End end) {
     Instant due = Instant.ofEpochMilli(end.dueMs());
-    return new ScheduledRun(due, schedule + "@" + due, end.status(), Instant.ofEpochMilli(end.endedMs()));
+    return new ScheduledRun(
+        due, schedule + "@" + due, end.status(), Instant.ofEpochMilli(end.endedMs()));
   }
 
   private static @Nullable Instant time(long ms) {

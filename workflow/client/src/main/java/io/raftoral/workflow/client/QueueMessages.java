@@ -89,7 +89,11 @@ final class QueueMessages {
                   .map(
                       place ->
                           new QueuePlace(
-                              place.getWorkflowId(), place.getRun(), place.getEffect(), place.getKey(), Instant.ofEpochMilli(place.getSinceMs())))
+                              place.getWorkflowId(),
+                              place.getRun(),
+                              place.getEffect(),
+                              place.getKey(),
+                              Instant.ofEpochMilli(place.getSinceMs())))
                   .toList(),
               queue.getWaitsList().stream()
                   .map(

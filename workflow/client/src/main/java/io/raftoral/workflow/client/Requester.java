@@ -14,6 +14,7 @@ public interface Requester extends AutoCloseable {
 
   /**
    * Sends a request, and blocks and retries until there is a final response or the deadline passes.
+   *
    * @return never {@link Answer.Refused}; {@link Answer.StillRunning} if a wait timed out
    * @throws RaftoralException for a refusal or a timeout
    */

@@ -21,6 +21,7 @@ final class RunHandle<O extends @Nullable Object> implements WorkflowHandle<O>, 
 
   /**
    * Creates a handle.
+   *
    * @param timeout the default timeout for awaiting the result
    * @param results waits for the result
    */

@@ -23,6 +23,7 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class WatchedChannel implements RequestChannel {
   /**
    * The probe timing, in milliseconds.
+   *
    * @param silence the time without a response before the first probe
    * @param pulse the probe's timeout
    * @param again the interval between probes while requests remain pending

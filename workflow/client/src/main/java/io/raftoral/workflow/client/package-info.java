@@ -1,10 +1,9 @@
 /**
- * Clients, and the protocol they speak: how requests and answers travel, and which node to ask next
- * when one does not answer. The same client works inside a node and over the network.
+ * The client implementation: protocol codecs, retries and failover. The same client works inside a
+ * node and over the network.
  *
- * <p>What happens to a request: {@code RunHandle} (or another handle) makes it, {@code
- * ProtocolClient} asks until it is answered or its time is over, and {@code NetworkRequester}
- * brings it to a node.
+ * <p>A call passes from a handle such as {@code RunHandle} to {@code ProtocolClient}, which builds
+ * the request, and then to {@code NetworkRequester}, which delivers and retries it.
  */
 @ApiStatus.Internal
 @NullMarked

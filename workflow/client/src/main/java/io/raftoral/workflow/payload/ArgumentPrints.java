@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * check that they would have passed the same values. Two bytes identify the calling code, because
  * another build may pass different values. Each argument takes three bytes, which are zero if it
  * cannot be compared.
+ *
  * @param site the method, or null for a task
  * @param prints must not be modified
  */
@@ -30,8 +31,9 @@ public record ArgumentPrints(@Nullable Site site, byte[] prints) {
   public interface Recorder<T extends @Nullable Object> extends Effect<T> {
     /**
      * Returns a copy that records argument hashes.
+     *
      * @param arguments computes them from the code fingerprint; it is called only if they are
-     * recorded, and before the side effect can mutate the arguments
+     *     recorded, and before the side effect can mutate the arguments
      */
     Effect<T> withArguments(IntFunction<ArgumentPrints> arguments);
   }
@@ -43,6 +45,7 @@ public record ArgumentPrints(@Nullable Site site, byte[] prints) {
 
     /**
      * Creates the site of a method.
+     *
      * @param shown its name in reports
      */
     public Site(String shown, Method method) {

@@ -50,17 +50,26 @@ final class Elements extends ValueSerializerModifier {
 
   @Override
   public ValueSerializer<?> modifyCollectionSerializer(
-      SerializationConfig config, CollectionType type, BeanDescription.Supplier bean, ValueSerializer<?> serializer) {
-    boolean mayBeSet = !List.class.isAssignableFrom(type.getRawClass()) && !EnumSet.class.isAssignableFrom(type.getRawClass());
+      SerializationConfig config,
+      CollectionType type,
+      BeanDescription.Supplier bean,
+      ValueSerializer<?> serializer) {
+    boolean mayBeSet =
+        !List.class.isAssignableFrom(type.getRawClass())
+            && !EnumSet.class.isAssignableFrom(type.getRawClass());
     boolean untyped = isUntyped(type.getContentType());
     return mayBeSet || untyped
-        ? new Prepared(serializer, (value, context) -> prepared((Collection<?>) value, untyped, context))
+        ? new Prepared(
+            serializer, (value, context) -> prepared((Collection<?>) value, untyped, context))
         : serializer;
   }
 
   @Override
   public ValueSerializer<?> modifyMapSerializer(
-      SerializationConfig config, MapType type, BeanDescription.Supplier bean, ValueSerializer<?> serializer) {
+      SerializationConfig config,
+      MapType type,
+      BeanDescription.Supplier bean,
+      ValueSerializer<?> serializer) {
     boolean untyped = isUntyped(type.getContentType());
     Class<?> key = type.getKeyType().getRawClass();
     boolean lostKeys = !first && RoundTripCheck.isLostAsKey(key);
@@ -78,7 +87,10 @@ final class Elements extends ValueSerializerModifier {
 
   @Override
   public ValueSerializer<?> modifyArraySerializer(
-      SerializationConfig config, ArrayType type, BeanDescription.Supplier bean, ValueSerializer<?> serializer) {
+      SerializationConfig config,
+      ArrayType type,
+      BeanDescription.Supplier bean,
+      ValueSerializer<?> serializer) {
     return isUntyped(type.getContentType())
         ? new Prepared(serializer, (value, context) -> prepared((Object[]) value))
         : serializer;
@@ -130,8 +142,10 @@ final class Elements extends ValueSerializerModifier {
     return changed;
   }
 
-  private Collection<?> prepared(Collection<?> elements, boolean untyped, SerializationContext context) {
-    boolean isOrdered = !(elements instanceof Set) || elements instanceof SortedSet || elements instanceof EnumSet;
+  private Collection<?> prepared(
+      Collection<?> elements, boolean untyped, SerializationContext context) {
+    boolean isOrdered =
+        !(elements instanceof Set) || elements instanceof SortedSet || elements instanceof EnumSet;
     Collection<?> ordered = isOrdered || elements.isEmpty() ? elements : ordered(elements, context);
     return untyped && ordered.stream().anyMatch(BigDecimal.class::isInstance)
         ? ordered.stream().map(Elements::marked).toList()
@@ -145,7 +159,9 @@ final class Elements extends ValueSerializerModifier {
     Object sample = sorted.getFirst();
     if (sample == null || sample instanceof Comparable) {
       try {
-        sorted.sort((Comparator<@Nullable Object>) (Comparator<?>) Comparator.nullsLast(Comparator.naturalOrder()));
+        sorted.sort(
+            (Comparator<@Nullable Object>)
+                (Comparator<?>) Comparator.nullsLast(Comparator.naturalOrder()));
         return sorted;
       } catch (ClassCastException ofSeveralKinds) {
         // Ordered below.
@@ -159,7 +175,8 @@ final class Elements extends ValueSerializerModifier {
     if (context.getAttribute(STABLE) != null) {
       context.reportBadDefinition(
           elements.getClass(),
-          "a set of " + (sample == null ? "null" : sample.getClass().getName())
+          "a set of "
+              + (sample == null ? "null" : sample.getClass().getName())
               + " has another order on every node, since they cannot be compared; use a list or a sorted set");
     }
     return elements;
@@ -171,7 +188,8 @@ final class Elements extends ValueSerializerModifier {
     private final BiFunction<Object, SerializationContext, Object> preparation;
 
     @SuppressWarnings("unchecked") // the serializer only receives its own type
-    Prepared(ValueSerializer<?> usual, BiFunction<Object, SerializationContext, Object> preparation) {
+    Prepared(
+        ValueSerializer<?> usual, BiFunction<Object, SerializationContext, Object> preparation) {
       this.usual = (ValueSerializer<Object>) usual;
       this.preparation = preparation;
     }
@@ -182,7 +200,8 @@ final class Elements extends ValueSerializerModifier {
     }
 
     @Override
-    public ValueSerializer<?> createContextual(SerializationContext context, BeanProperty property) {
+    public ValueSerializer<?> createContextual(
+        SerializationContext context, BeanProperty property) {
       return new Prepared(usual.createContextual(context, property), preparation);
     }
 
@@ -220,8 +239,10 @@ final class Elements extends ValueSerializerModifier {
     }
 
     @Override
-    public ValueSerializer<?> createContextual(SerializationContext context, BeanProperty property) {
-      return new SelfNaming(usual.createContextual(context, property), type, context.findTypeSerializer(type));
+    public ValueSerializer<?> createContextual(
+        SerializationContext context, BeanProperty property) {
+      return new SelfNaming(
+          usual.createContextual(context, property), type, context.findTypeSerializer(type));
     }
 
     /** Jackson calls this if the declared type does not add a type name. */

@@ -68,11 +68,13 @@ final class EnumTexts extends DeserializationProblemHandler {
     return switch (type) {
       case ParameterizedType generic ->
           occurs(generic.getRawType(), seen)
-              || Arrays.stream(generic.getActualTypeArguments()).anyMatch(each -> occurs(each, seen));
+              || Arrays.stream(generic.getActualTypeArguments())
+                  .anyMatch(each -> occurs(each, seen));
       case GenericArrayType array -> occurs(array.getGenericComponentType(), seen);
       case WildcardType wildcard -> occurs(wildcard.getUpperBounds()[0], seen);
       case Class<?> plain when plain.isEnum() ->
-          Arrays.stream(plain.getEnumConstants()).anyMatch(each -> !((Enum<?>) each).name().equals(each.toString()));
+          Arrays.stream(plain.getEnumConstants())
+              .anyMatch(each -> !((Enum<?>) each).name().equals(each.toString()));
       case Class<?> plain when plain.isArray() -> occurs(plain.getComponentType(), seen);
       case Class<?> plain when plain.isPrimitive() || plain.getName().startsWith("java.") -> false;
       case Class<?> plain ->
@@ -81,7 +83,8 @@ final class EnumTexts extends DeserializationProblemHandler {
                   .anyMatch(field -> occurs(field.getGenericType(), seen))
               || plain.getSuperclass() != null && occurs(plain.getSuperclass(), seen)
               || plain.isSealed()
-                  && Arrays.stream(plain.getPermittedSubclasses()).anyMatch(each -> occurs(each, seen));
+                  && Arrays.stream(plain.getPermittedSubclasses())
+                      .anyMatch(each -> occurs(each, seen));
       default -> false;
     };
   }

@@ -293,6 +293,7 @@ public final class Envelopes {
 
   /**
    * Returns the JSON of a stored value.
+   *
    * @param what names the value in errors
    * @throws PayloadException if it is sealed and cannot be opened here
    */

@@ -21,7 +21,8 @@ public final class Generics {
   private Generics() {}
 
   /** A generic type with these arguments. */
-  public record Parameterized(Class<?> raw, List<Type> arguments, @Nullable Type owner) implements ParameterizedType {
+  public record Parameterized(Class<?> raw, List<Type> arguments, @Nullable Type owner)
+      implements ParameterizedType {
     @Override
     public Type[] getActualTypeArguments() {
       return arguments.toArray(Type[]::new);
@@ -40,7 +41,8 @@ public final class Generics {
     /** As errors show it, {@code java.util.List<java.lang.String>}. */
     @Override
     public String toString() {
-      return raw.getTypeName() + arguments.stream().map(Type::getTypeName).collect(Collectors.joining(", ", "<", ">"));
+      return raw.getTypeName()
+          + arguments.stream().map(Type::getTypeName).collect(Collectors.joining(", ", "<", ">"));
     }
   }
 
@@ -75,7 +77,9 @@ public final class Generics {
       case ParameterizedType generic ->
           new Parameterized(
               (Class<?>) generic.getRawType(),
-              Arrays.stream(generic.getActualTypeArguments()).map(each -> substitute(known, each)).toList(),
+              Arrays.stream(generic.getActualTypeArguments())
+                  .map(each -> substitute(known, each))
+                  .toList(),
               generic.getOwnerType());
       default -> type;
     };

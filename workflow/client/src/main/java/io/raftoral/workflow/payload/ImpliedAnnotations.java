@@ -39,7 +39,8 @@ final class ImpliedAnnotations extends JacksonAnnotationIntrospector {
 
   /** Read from a real annotation, because the factory methods differ between Jackson versions. */
   private static final JsonTypeInfo.Value BY_NAME =
-      Objects.requireNonNull(JsonTypeInfo.Value.from(Named.class.getAnnotation(JsonTypeInfo.class)));
+      Objects.requireNonNull(
+          JsonTypeInfo.Value.from(Named.class.getAnnotation(JsonTypeInfo.class)));
 
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = PROPERTY)
   private interface Named {}
@@ -65,7 +66,8 @@ final class ImpliedAnnotations extends JacksonAnnotationIntrospector {
   }
 
   @Override
-  public JsonTypeInfo.@Nullable Value findPolymorphicTypeInfo(MapperConfig<?> config, Annotated annotated) {
+  public JsonTypeInfo.@Nullable Value findPolymorphicTypeInfo(
+      MapperConfig<?> config, Annotated annotated) {
     JsonTypeInfo.@Nullable Value declared = super.findPolymorphicTypeInfo(config, annotated);
     if (declared != null || !(annotated instanceof AnnotatedClass type)) {
       return declared;
@@ -74,7 +76,9 @@ final class ImpliedAnnotations extends JacksonAnnotationIntrospector {
     if (isNamed(raw)) {
       return BY_NAME;
     }
-    return first || Enum.class.isAssignableFrom(raw) || NAMES.get(raw).isEmpty() ? null : BY_NAME.withDefaultImpl(raw);
+    return first || Enum.class.isAssignableFrom(raw) || NAMES.get(raw).isEmpty()
+        ? null
+        : BY_NAME.withDefaultImpl(raw);
   }
 
   @Override
@@ -86,8 +90,12 @@ final class ImpliedAnnotations extends JacksonAnnotationIntrospector {
     if (!(annotated instanceof AnnotatedClass type) || !isNamed(type.getRawType())) {
       return super.findSubtypes(config, annotated);
     }
-    if (!first && !_hasAnnotation(type, JsonTypeInfo.class) && !_hasAnnotation(type, JsonSubTypes.class)) {
-      return leaves(type.getRawType()).stream().map(each -> new NamedType(each, NAMES.get(each))).toList();
+    if (!first
+        && !_hasAnnotation(type, JsonTypeInfo.class)
+        && !_hasAnnotation(type, JsonSubTypes.class)) {
+      return leaves(type.getRawType()).stream()
+          .map(each -> new NamedType(each, NAMES.get(each)))
+          .toList();
     }
     if (super.findPolymorphicTypeInfo(config, annotated) != null) {
       return super.findSubtypes(config, annotated);
@@ -113,7 +121,8 @@ final class ImpliedAnnotations extends JacksonAnnotationIntrospector {
     if (name.isEmpty()) {
       throw InvalidDefinitionException.from(
           (JsonGenerator) null,
-          raw.getName() + " would not be found again: it extends a non-sealed class of a sealed type, which does not name it;"
+          raw.getName()
+              + " would not be found again: it extends a non-sealed class of a sealed type, which does not name it;"
               + " declare it in the permits clause, or annotate the sealed type with @JsonTypeInfo",
           config.constructType(raw));
     }
@@ -140,7 +149,9 @@ final class ImpliedAnnotations extends JacksonAnnotationIntrospector {
 
   /** Whether a class needs a discriminator because it has a sealed supertype. */
   static boolean isNamedLeaf(Class<?> type) {
-    return !Enum.class.isAssignableFrom(type) && !Modifier.isAbstract(type.getModifiers()) && !NAMES.get(type).isEmpty();
+    return !Enum.class.isAssignableFrom(type)
+        && !Modifier.isAbstract(type.getModifiers())
+        && !NAMES.get(type).isEmpty();
   }
 
   /** Returns the simple name, qualified with the enclosing classes if it would be ambiguous. */
@@ -156,11 +167,15 @@ final class ImpliedAnnotations extends JacksonAnnotationIntrospector {
     String nested = nested(type);
     return siblings.stream().noneMatch(each -> each.getSimpleName().equals(type.getSimpleName()))
         ? type.getSimpleName()
-        : siblings.stream().noneMatch(each -> nested(each).equals(nested)) ? nested : type.getName();
+        : siblings.stream().noneMatch(each -> nested(each).equals(nested))
+            ? nested
+            : type.getName();
   }
 
   private static String nested(Class<?> type) {
-    return type.getName().substring(type.getPackageName().length() + (type.getPackageName().isEmpty() ? 0 : 1)).replace('$', '.');
+    return type.getName()
+        .substring(type.getPackageName().length() + (type.getPackageName().isEmpty() ? 0 : 1))
+        .replace('$', '.');
   }
 
   /** All classes that the sealed types above a class permit, the class itself among them. */
@@ -172,7 +187,9 @@ final class ImpliedAnnotations extends JacksonAnnotationIntrospector {
 
   private static void collectSiblings(Class<?> type, Set<Class<?>> into) {
     // Skip the JDK's sealed interfaces, which strings and numbers implement.
-    for (Class<?> each = type; each != null && !each.getName().startsWith("java."); each = each.getSuperclass()) {
+    for (Class<?> each = type;
+        each != null && !each.getName().startsWith("java.");
+        each = each.getSuperclass()) {
       if (isNamed(each)) {
         into.addAll(leaves(each));
       }
@@ -201,22 +218,31 @@ final class ImpliedAnnotations extends JacksonAnnotationIntrospector {
   public VisibilityChecker findAutoDetectVisibility(
       MapperConfig<?> config, AnnotatedClass type, VisibilityChecker checker) {
     VisibilityChecker known = super.findAutoDetectVisibility(config, type, checker);
-    return !first && isClosed(type.getRawType()) ? known.withFieldVisibility(JsonAutoDetect.Visibility.ANY) : known;
+    return !first && isClosed(type.getRawType())
+        ? known.withFieldVisibility(JsonAutoDetect.Visibility.ANY)
+        : known;
   }
 
   /** Whether Jackson would find nothing to write, although there are fields. */
   private static boolean isClosed(Class<?> type) {
-    if (type.isRecord() || type.isInterface() || type.isEnum() || type.getName().startsWith("java")) {
+    if (type.isRecord()
+        || type.isInterface()
+        || type.isEnum()
+        || type.getName().startsWith("java")) {
       return false;
     }
     boolean hasFields = false;
     for (Class<?> each = type; each != null && each != Object.class; each = each.getSuperclass()) {
       hasFields |=
           Arrays.stream(each.getDeclaredFields())
-              .anyMatch(field -> !Modifier.isStatic(field.getModifiers()) && !Modifier.isTransient(field.getModifiers()));
+              .anyMatch(
+                  field ->
+                      !Modifier.isStatic(field.getModifiers())
+                          && !Modifier.isTransient(field.getModifiers()));
     }
     return hasFields
-        && Arrays.stream(type.getFields()).allMatch(field -> Modifier.isStatic(field.getModifiers()))
+        && Arrays.stream(type.getFields())
+            .allMatch(field -> Modifier.isStatic(field.getModifiers()))
         && Arrays.stream(type.getMethods()).noneMatch(ImpliedAnnotations::isGetter);
   }
 
@@ -226,12 +252,14 @@ final class ImpliedAnnotations extends JacksonAnnotationIntrospector {
         && method.getParameterCount() == 0
         && method.getReturnType() != void.class
         && method.getDeclaringClass() != Object.class
-        && (name.length() > 3 && name.startsWith("get") || name.length() > 2 && name.startsWith("is"));
+        && (name.length() > 3 && name.startsWith("get")
+            || name.length() > 2 && name.startsWith("is"));
   }
 
   @Override
   @SuppressWarnings("NullAway") // Jackson uses null for constants without an explicit name
-  public String[] findEnumValues(MapperConfig<?> config, AnnotatedClass type, Enum<?>[] constants, String[] names) {
+  public String[] findEnumValues(
+      MapperConfig<?> config, AnnotatedClass type, Enum<?>[] constants, String[] names) {
     String[] declared = super.findEnumValues(config, type, constants, names);
     if (clearTexts && EnumTexts.areClear(constants)) {
       for (int i = 0; i < constants.length; i++) {

@@ -15,8 +15,8 @@ import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Compares JSON semantically: {@code 1} and {@code 1.0} are the same,
- * and so are objects with properties in another order.
+ * Compares JSON semantically: {@code 1} and {@code 1.0} are the same, and so are objects with
+ * properties in another order.
  */
 public final class JsonMatch {
   private static final ObjectReader READER =
@@ -48,8 +48,9 @@ public final class JsonMatch {
 
   /**
    * Creates a matcher that compares values with {@code json}.
+   *
    * @throws IllegalArgumentException if it is invalid JSON, or the comparison needs an order that
-   * it lacks
+   *     it lacks
    */
   public static JsonMatch of(Comparison comparison, String json) {
     JsonNode wanted;

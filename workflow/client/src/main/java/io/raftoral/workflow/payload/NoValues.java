@@ -38,6 +38,7 @@ public final class NoValues {
 
   /**
    * Whether a class represents behavior or a resource instead of data.
+   *
    * @param name its internal name
    */
   public static boolean doSomething(String name) {

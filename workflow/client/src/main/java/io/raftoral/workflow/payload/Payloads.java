@@ -330,6 +330,7 @@ public final class Payloads {
 
   /**
    * Checks only for properties that {@code type} does not declare.
+   *
    * @throws PayloadException naming the first unknown property and the valid ones
    */
   public void checkFields(String what, Type type, byte[] json) {
@@ -387,6 +388,7 @@ public final class Payloads {
 
   /**
    * Tests a JSON round trip with a sample value.
+   *
    * @return the problem; empty if there is none, or if no sample can be created
    */
   public String roundTrip(Type type) {

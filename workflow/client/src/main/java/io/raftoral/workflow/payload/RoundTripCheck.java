@@ -39,12 +39,15 @@ final class RoundTripCheck {
    * matching setters.
    */
   static @Nullable String problem(Class<?> type, ValueSerializer<?> serializer) {
-    if (!isPlatform(type) || Throwable.class.isAssignableFrom(type) || !(serializer instanceof BeanSerializerBase bean)) {
+    if (!isPlatform(type)
+        || Throwable.class.isAssignableFrom(type)
+        || !(serializer instanceof BeanSerializerBase bean)) {
       return null;
     }
     for (var each = bean.properties(); each.hasNext(); ) {
       if (!isReadable(type, each.next())) {
-        return type.getName() + " is no value that JSON keeps: it would come back without what it holds";
+        return type.getName()
+            + " is no value that JSON keeps: it would come back without what it holds";
       }
     }
     return null;
@@ -53,7 +56,8 @@ final class RoundTripCheck {
   private static boolean isReadable(Class<?> type, PropertyWriter property) {
     String name = property.getName();
     String setter = "set" + Character.toUpperCase(name.charAt(0)) + name.substring(1);
-    return Arrays.stream(type.getMethods()).anyMatch(each -> each.getName().equals(setter) && each.getParameterCount() == 1)
+    return Arrays.stream(type.getMethods())
+            .anyMatch(each -> each.getName().equals(setter) && each.getParameterCount() == 1)
         || Arrays.stream(type.getFields()).anyMatch(each -> each.getName().equals(name));
   }
 
@@ -68,9 +72,11 @@ final class RoundTripCheck {
         switch (value) {
           case Pattern pattern when pattern.flags() != 0 ->
               "a Pattern comes back without its flags; write them into the expression, such as (?i)";
-          case Calendar calendar when !calendar.getTimeZone().hasSameRules(TimeZone.getTimeZone("UTC")) ->
+          case Calendar calendar
+              when !calendar.getTimeZone().hasSameRules(TimeZone.getTimeZone("UTC")) ->
               "a Calendar comes back without its zone; use ZonedDateTime";
-          case Optional<?> outer when outer.orElse(null) instanceof Optional<?> inner && inner.isEmpty() ->
+          case Optional<?> outer
+              when outer.orElse(null) instanceof Optional<?> inner && inner.isEmpty() ->
               "an Optional that holds an empty one comes back empty; use a record that says what is missing";
           default -> null;
         };
@@ -102,10 +108,16 @@ final class RoundTripCheck {
       return true;
     }
     if (isPlatform(type)) {
-      return !Collection.class.isAssignableFrom(type) && !Map.class.isAssignableFrom(type) && type != Optional.class;
+      return !Collection.class.isAssignableFrom(type)
+          && !Map.class.isAssignableFrom(type)
+          && type != Optional.class;
     }
-    return Stream.<AnnotatedElement>concat(Arrays.stream(type.getMethods()), Arrays.stream(type.getDeclaredFields()))
-            .anyMatch(each -> each.isAnnotationPresent(JsonKey.class) || each.isAnnotationPresent(JsonValue.class))
+    return Stream.<AnnotatedElement>concat(
+                Arrays.stream(type.getMethods()), Arrays.stream(type.getDeclaredFields()))
+            .anyMatch(
+                each ->
+                    each.isAnnotationPresent(JsonKey.class)
+                        || each.isAnnotationPresent(JsonValue.class))
         || saysWhatItIs(type);
   }
 
@@ -124,7 +136,8 @@ final class RoundTripCheck {
   }
 
   static String lostKey(Class<?> type) {
-    return "keys of maps are written as texts, and " + type.getName()
+    return "keys of maps are written as texts, and "
+        + type.getName()
         + " has none of its own; annotate what names it with @JsonKey, or use a list of pairs";
   }
 
@@ -145,9 +158,17 @@ final class RoundTripCheck {
       for (var field : each.getDeclaredFields()) {
         // Ignore the generated fields of proxies and mocks.
         boolean isData = !field.isSynthetic() && field.getName().indexOf('$') < 0;
-        if (isData && !Modifier.isStatic(field.getModifiers()) && !Modifier.isTransient(field.getModifiers())) {
-          return type.getName() + " would come back as " + declared.getName() + ", without its " + field.getName()
-              + "; make " + declared.getSimpleName() + " a sealed type, or annotate it with @JsonTypeInfo";
+        if (isData
+            && !Modifier.isStatic(field.getModifiers())
+            && !Modifier.isTransient(field.getModifiers())) {
+          return type.getName()
+              + " would come back as "
+              + declared.getName()
+              + ", without its "
+              + field.getName()
+              + "; make "
+              + declared.getSimpleName()
+              + " a sealed type, or annotate it with @JsonTypeInfo";
         }
       }
     }
@@ -166,7 +187,11 @@ final class RoundTripCheck {
   /** Whether a class has state that is lost if it is declared as its superclass. */
   static boolean mayBeSliced(Class<?> type) {
     Class<?> above = type.getSuperclass();
-    return above != null && above != Object.class && !isPlatform(type) && !above.isEnum() && !type.isRecord();
+    return above != null
+        && above != Object.class
+        && !isPlatform(type)
+        && !above.isEnum()
+        && !type.isRecord();
   }
 
   /** Checks a property value, or a collection element, for lost subclass fields. */
@@ -206,8 +231,10 @@ final class RoundTripCheck {
     }
 
     @Override
-    public ValueSerializer<?> createContextual(SerializationContext context, BeanProperty property) {
-      JavaType place = property == null ? (JavaType) context.getAttribute(ROOT) : property.getType();
+    public ValueSerializer<?> createContextual(
+        SerializationContext context, BeanProperty property) {
+      JavaType place =
+          property == null ? (JavaType) context.getAttribute(ROOT) : property.getType();
       String lost = problem == null ? sliced(place, type) : problem;
       ValueSerializer<?> inPlace = usual.createContextual(context, property);
       return lost == null ? inPlace : new InPlace(inPlace, type, lost);

@@ -39,8 +39,22 @@ final class SampleValues {
   static {
     List<Object> values =
         List.of(
-            1, 1L, (short) 1, (byte) 1, 1.5, 1.5f, true, 'a', "a", BigDecimal.ONE, BigInteger.ONE, Instant.EPOCH,
-            Duration.ofSeconds(1), LocalDate.EPOCH, LocalDate.EPOCH.atStartOfDay(), new UUID(1, 1));
+            1,
+            1L,
+            (short) 1,
+            (byte) 1,
+            1.5,
+            1.5f,
+            true,
+            'a',
+            "a",
+            BigDecimal.ONE,
+            BigInteger.ONE,
+            Instant.EPOCH,
+            Duration.ofSeconds(1),
+            LocalDate.EPOCH,
+            LocalDate.EPOCH.atStartOfDay(),
+            new UUID(1, 1));
     values.forEach(each -> KNOWN.put(each.getClass(), each));
     KNOWN.put(LocalDateTime.class, LocalDate.EPOCH.atStartOfDay());
     KNOWN.put(int.class, 1);
@@ -86,7 +100,10 @@ final class SampleValues {
     Map<TypeVariable<?>, Type> inner = new HashMap<>();
     for (int i = 0; i < type.getActualTypeArguments().length; i++) {
       Type argument = type.getActualTypeArguments()[i];
-      Type known = argument instanceof TypeVariable<?> variable ? bound.getOrDefault(variable, Object.class) : argument;
+      Type known =
+          argument instanceof TypeVariable<?> variable
+              ? bound.getOrDefault(variable, Object.class)
+              : argument;
       inner.put(raw.getTypeParameters()[i], known);
       parts.add(of(known, bound, depth + 1));
     }
@@ -104,10 +121,13 @@ final class SampleValues {
       Object second = parts.getLast();
       return first == null || second == null ? Map.of() : Map.of(first, second);
     }
-    return Collection.class.isAssignableFrom(raw) || Map.class.isAssignableFrom(raw) ? null : ofClass(raw, inner, depth);
+    return Collection.class.isAssignableFrom(raw) || Map.class.isAssignableFrom(raw)
+        ? null
+        : ofClass(raw, inner, depth);
   }
 
-  private static @Nullable Object ofClass(Class<?> type, Map<TypeVariable<?>, Type> bound, int depth) {
+  private static @Nullable Object ofClass(
+      Class<?> type, Map<TypeVariable<?>, Type> bound, int depth) {
     Object known = KNOWN.get(type);
     if (known != null) {
       return known;
@@ -170,7 +190,10 @@ final class SampleValues {
     }
     Object bean = constructor.newInstance(arguments);
     for (Field field : kept(type)) {
-      Object value = Modifier.isFinal(field.getModifiers()) ? null : of(field.getGenericType(), bound, depth + 1);
+      Object value =
+          Modifier.isFinal(field.getModifiers())
+              ? null
+              : of(field.getGenericType(), bound, depth + 1);
       if (value != null) {
         field.set(bean, value);
       }
@@ -182,7 +205,11 @@ final class SampleValues {
   static List<String> lost(Object bean, @Nullable Object copy) {
     Class<?> type = bean.getClass();
     List<String> lost = new ArrayList<>();
-    if (copy == null || copy.getClass() != type || type.isRecord() || type.isEnum() || type.getName().startsWith("java.")) {
+    if (copy == null
+        || copy.getClass() != type
+        || type.isRecord()
+        || type.isEnum()
+        || type.getName().startsWith("java.")) {
       return lost;
     }
     try {
@@ -190,7 +217,8 @@ final class SampleValues {
         Object before = field.get(bean);
         Object after = field.get(copy);
         // Samples are never zero, false or empty.
-        boolean isEmpty = after == null || !after.equals(before) && KNOWN.containsKey(after.getClass());
+        boolean isEmpty =
+            after == null || !after.equals(before) && KNOWN.containsKey(after.getClass());
         if (before != null && isEmpty) {
           lost.add(field.getName());
         }

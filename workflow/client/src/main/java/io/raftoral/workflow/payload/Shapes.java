@@ -39,7 +39,10 @@ public final class Shapes {
   public static String of(Type type) {
     Shapes shapes = new Shapes();
     try {
-      ObjectNode schema = type instanceof Payloads.Parts parts ? shapes.parts(parts) : shapes.schema(MAPPER.constructType(type));
+      ObjectNode schema =
+          type instanceof Payloads.Parts parts
+              ? shapes.parts(parts)
+              : shapes.schema(MAPPER.constructType(type));
       if (!shapes.definitions.isEmpty()) {
         schema.set("$defs", shapes.definitions);
       }
@@ -106,7 +109,10 @@ public final class Shapes {
       String of = variant.path("$ref").asString("");
       if (!of.isEmpty() && !ImpliedAnnotations.isNamed(permitted)) {
         variant = (ObjectNode) definitions.get(of.substring(of.lastIndexOf('/') + 1)).deepCopy();
-        variant.withObject("/properties").putObject(ImpliedAnnotations.PROPERTY).put("const", permitted.getSimpleName());
+        variant
+            .withObject("/properties")
+            .putObject(ImpliedAnnotations.PROPERTY)
+            .put("const", permitted.getSimpleName());
         variant.withArray("/required").add(ImpliedAnnotations.PROPERTY);
         variant.put("title", permitted.getSimpleName());
       }
@@ -207,7 +213,8 @@ public final class Shapes {
   }
 
   /** Records the format or enum values of a string. */
-  private static final class Strings extends JsonValueFormatVisitor.Base implements JsonStringFormatVisitor {
+  private static final class Strings extends JsonValueFormatVisitor.Base
+      implements JsonStringFormatVisitor {
     private final ObjectNode schema;
 
     Strings(ObjectNode schema) {

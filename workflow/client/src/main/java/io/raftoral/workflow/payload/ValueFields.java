@@ -43,7 +43,10 @@ record ValueFields(List<Field> all) {
     }
     List<java.lang.reflect.Field> fields =
         Arrays.stream(type.getDeclaredFields())
-            .filter(field -> !Modifier.isStatic(field.getModifiers()) && !Modifier.isTransient(field.getModifiers()))
+            .filter(
+                field ->
+                    !Modifier.isStatic(field.getModifiers())
+                        && !Modifier.isTransient(field.getModifiers()))
             .toList();
     if (!(type.isRecord() || isDataClass(type) || isBean(type, fields))
         || fields.stream().anyMatch(field -> isSpecial(field.getAnnotations()))) {
@@ -54,35 +57,47 @@ record ValueFields(List<Field> all) {
     } catch (InaccessibleObjectException closed) {
       return null;
     }
-    return new ValueFields(fields.stream().map(field -> new Field(field, field.getName().hashCode())).toList());
+    return new ValueFields(
+        fields.stream().map(field -> new Field(field, field.getName().hashCode())).toList());
   }
 
   /** Whether the annotations may customize serialization. */
   private static boolean isSpecial(Annotation[] annotations) {
     return Arrays.stream(annotations)
         .map(annotation -> annotation.annotationType().getName())
-        .anyMatch(name -> name.contains(".jackson.") && !name.endsWith(".JsonProperty") && !name.endsWith(".JsonTypeInfo") && !name.endsWith(".JsonSubTypes"));
+        .anyMatch(
+            name ->
+                name.contains(".jackson.")
+                    && !name.endsWith(".JsonProperty")
+                    && !name.endsWith(".JsonTypeInfo")
+                    && !name.endsWith(".JsonSubTypes"));
   }
 
   private static boolean isDataClass(Class<?> type) {
     return Modifier.isFinal(type.getModifiers())
-        && Arrays.stream(type.getAnnotations()).anyMatch(each -> each.annotationType().getName().equals("kotlin.Metadata"))
+        && Arrays.stream(type.getAnnotations())
+            .anyMatch(each -> each.annotationType().getName().equals("kotlin.Metadata"))
         && has(type, "component1", 0);
   }
 
   private static boolean isBean(Class<?> type, List<java.lang.reflect.Field> fields) {
     return type.getSuperclass() == Object.class
         && !fields.isEmpty()
-        && Arrays.stream(type.getDeclaredConstructors()).anyMatch(each -> each.getParameterCount() == 0)
+        && Arrays.stream(type.getDeclaredConstructors())
+            .anyMatch(each -> each.getParameterCount() == 0)
         && fields.stream()
             .allMatch(
                 field -> {
-                  String name = Character.toUpperCase(field.getName().charAt(0)) + field.getName().substring(1);
-                  return has(type, "set" + name, 1) && Stream.of("get", "is").anyMatch(verb -> has(type, verb + name, 0));
+                  String name =
+                      Character.toUpperCase(field.getName().charAt(0))
+                          + field.getName().substring(1);
+                  return has(type, "set" + name, 1)
+                      && Stream.of("get", "is").anyMatch(verb -> has(type, verb + name, 0));
                 });
   }
 
   private static boolean has(Class<?> type, String method, int parameters) {
-    return Arrays.stream(type.getMethods()).anyMatch(each -> each.getName().equals(method) && each.getParameterCount() == parameters);
+    return Arrays.stream(type.getMethods())
+        .anyMatch(each -> each.getName().equals(method) && each.getParameterCount() == parameters);
   }
 }

@@ -42,6 +42,7 @@ final class ValuePrint {
 
   /** Numbers with fewer digits fit into a long. */
   private static final int LONG_DIGITS = 19;
+
   private static final int BITS = 24;
   private static final long ABSENT = 0;
 
@@ -105,8 +106,10 @@ final class ValuePrint {
       case Optional<?> optional -> optional.isPresent() ? hash(optional.get()) : ABSENT;
       case List<?> list when isPlatform(list) -> ordered(list, list.size());
       case Collection<?> collection when isPlatform(collection) -> unordered(collection);
-      case Map<?, ?> map when isPlatform(map) && !(map instanceof WeakHashMap) -> unordered(map.entrySet());
-      case Map.Entry<?, ?> entry when unordered > 0 -> mixed(hash(entry.getKey())) * 31 + hash(entry.getValue());
+      case Map<?, ?> map when isPlatform(map) && !(map instanceof WeakHashMap) ->
+          unordered(map.entrySet());
+      case Map.Entry<?, ?> entry when unordered > 0 ->
+          mixed(hash(entry.getKey())) * 31 + hash(entry.getValue());
       default -> value.getClass().isArray() ? array(value) : object(value);
     };
   }
@@ -128,7 +131,9 @@ final class ValuePrint {
     int length = text.length();
     return length <= MAX_LENGTH
         ? text.hashCode()
-        : mixed(text.substring(0, MAX_LENGTH / 2).hashCode()) + mixed(text.substring(length - MAX_LENGTH / 2).hashCode()) * 31 + length;
+        : mixed(text.substring(0, MAX_LENGTH / 2).hashCode())
+            + mixed(text.substring(length - MAX_LENGTH / 2).hashCode()) * 31
+            + length;
   }
 
   private long array(Object array) {

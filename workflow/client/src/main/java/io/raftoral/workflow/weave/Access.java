@@ -15,16 +15,22 @@ enum Access {
   CONSTRUCT;
 
   /** Returns the method handle for this access. */
-  MethodHandle find(Lookup inside, Class<?> owner, String member, String descriptor, ClassLoader loader)
+  MethodHandle find(
+      Lookup inside, Class<?> owner, String member, String descriptor, ClassLoader loader)
       throws ReflectiveOperationException {
     return switch (this) {
       case GET -> inside.findGetter(owner, member, field(descriptor, loader));
       case SET -> inside.findSetter(owner, member, field(descriptor, loader));
       case GET_STATIC -> inside.findStaticGetter(owner, member, field(descriptor, loader));
       case SET_STATIC -> inside.findStaticSetter(owner, member, field(descriptor, loader));
-      case CALL -> inside.findVirtual(owner, member, MethodType.fromMethodDescriptorString(descriptor, loader));
-      case CALL_STATIC -> inside.findStatic(owner, member, MethodType.fromMethodDescriptorString(descriptor, loader));
-      case CONSTRUCT -> inside.findConstructor(owner, MethodType.fromMethodDescriptorString(descriptor, loader));
+      case CALL ->
+          inside.findVirtual(
+              owner, member, MethodType.fromMethodDescriptorString(descriptor, loader));
+      case CALL_STATIC ->
+          inside.findStatic(
+              owner, member, MethodType.fromMethodDescriptorString(descriptor, loader));
+      case CONSTRUCT ->
+          inside.findConstructor(owner, MethodType.fromMethodDescriptorString(descriptor, loader));
     };
   }
 

@@ -14,10 +14,12 @@ import org.jspecify.annotations.Nullable;
  * applications.
  */
 public final class Bootstraps {
-  private static final MethodHandle ASSIGN = find(AssignSite.class, "assign", void.class, Object.class, Object.class);
+  private static final MethodHandle ASSIGN =
+      find(AssignSite.class, "assign", void.class, Object.class, Object.class);
   private static final MethodHandle READ = find(ReadSite.class, "read", Object.class, Object.class);
   private static final MethodHandle IS_LIMITED = isLimited();
-  private static final MethodHandle CALL = find(EffectSite.class, "call", Object.class, Object[].class);
+  private static final MethodHandle CALL =
+      find(EffectSite.class, "call", Object.class, Object[].class);
 
   private Bootstraps() {}
 
@@ -26,7 +28,8 @@ public final class Bootstraps {
    *
    * @param type (object, value)void
    */
-  public static CallSite assign(MethodHandles.Lookup caller, String field, MethodType type, String variable)
+  public static CallSite assign(
+      MethodHandles.Lookup caller, String field, MethodType type, String variable)
       throws ReflectiveOperationException {
     Class<?> owner = type.parameterType(0);
     Class<?> fieldType = type.parameterType(1);
@@ -43,15 +46,19 @@ public final class Bootstraps {
 
   /**
    * Links a read of a replicated field. Branches and side effects may read a snapshot instead.
+   *
    * @param type (object)value
    */
-  public static CallSite read(MethodHandles.Lookup caller, String field, MethodType type, String variable)
+  public static CallSite read(
+      MethodHandles.Lookup caller, String field, MethodType type, String variable)
       throws ReflectiveOperationException {
     MethodHandle getter = caller.findGetter(type.parameterType(0), field, type.returnType());
     ReadSite site = new ReadSite(variable, getter.asType(MethodType.genericMethodType(1)));
     return new ConstantCallSite(
         MethodHandles.guardWithTest(
-            MethodHandles.dropArguments(IS_LIMITED, 0, type.parameterList()), READ.bindTo(site).asType(type), getter));
+            MethodHandles.dropArguments(IS_LIMITED, 0, type.parameterList()),
+            READ.bindTo(site).asType(type),
+            getter));
   }
 
   /** Links a call of a side effect. */
@@ -69,7 +76,8 @@ public final class Bootstraps {
             CALL.bindTo(site).asCollector(Object[].class, type.parameterCount()).asType(type));
       }
     }
-    throw new NoSuchMethodException("@SideEffect " + caller.lookupClass().getName() + "." + name + type);
+    throw new NoSuchMethodException(
+        "@SideEffect " + caller.lookupClass().getName() + "." + name + type);
   }
 
   /**
@@ -80,7 +88,12 @@ public final class Bootstraps {
    * @param descriptor of the member itself
    */
   public static CallSite access(
-      MethodHandles.Lookup caller, String member, MethodType type, String kind, String owner, String descriptor)
+      MethodHandles.Lookup caller,
+      String member,
+      MethodType type,
+      String kind,
+      String owner,
+      String descriptor)
       throws ReflectiveOperationException {
     ClassLoader loader = caller.lookupClass().getClassLoader();
     Class<?> declaring = Class.forName(owner, false, loader);
@@ -104,21 +117,26 @@ public final class Bootstraps {
   record ReadSite(String variable, MethodHandle getter) {
     @Nullable Object read(Object object) throws Throwable {
       Object present = getter.invokeExact(object);
-      return ((Woven) object).raftoral$run() == null ? present : InheritedVariables.valueOf(variable, present);
+      return ((Woven) object).raftoral$run() == null
+          ? present
+          : InheritedVariables.valueOf(variable, present);
     }
   }
 
   private static MethodHandle isLimited() {
     try {
-      return MethodHandles.lookup().findStatic(InheritedVariables.class, "areBound", MethodType.methodType(boolean.class));
+      return MethodHandles.lookup()
+          .findStatic(InheritedVariables.class, "areBound", MethodType.methodType(boolean.class));
     } catch (ReflectiveOperationException e) {
       throw new ExceptionInInitializerError(e);
     }
   }
 
-  private static MethodHandle find(Class<?> in, String name, Class<?> returned, Class<?>... parameters) {
+  private static MethodHandle find(
+      Class<?> in, String name, Class<?> returned, Class<?>... parameters) {
     try {
-      return MethodHandles.lookup().findVirtual(in, name, MethodType.methodType(returned, parameters));
+      return MethodHandles.lookup()
+          .findVirtual(in, name, MethodType.methodType(returned, parameters));
     } catch (ReflectiveOperationException e) {
       throw new ExceptionInInitializerError(e);
     }

@@ -65,16 +65,21 @@ public final class Company {
     }
   }
 
-  /** Classes that {@code user}'s code hands a woven object to, or that extend or implement a woven class. */
+  /**
+   * Classes that {@code user}'s code hands a woven object to, or that extend or implement a woven
+   * class.
+   */
   private Set<String> handedTo(Renamer renamer, ClassModel user) {
     Set<String> found = new LinkedHashSet<>();
     for (PoolEntry entry : user.constantPool()) {
-      if (entry instanceof MemberRefEntry member && renamer.mentionedIn(member.type().stringValue())) {
+      if (entry instanceof MemberRefEntry member
+          && renamer.mentionedIn(member.type().stringValue())) {
         String owner = member.owner().asInternalName();
         if (!owner.startsWith("[") && !ClassIndex.isPlatform(owner) && index.find(owner) != null) {
           found.add(owner);
         }
-      } else if (entry instanceof ClassEntry mentioned && extendsWoven(mentioned.asInternalName())) {
+      } else if (entry instanceof ClassEntry mentioned
+          && extendsWoven(mentioned.asInternalName())) {
         found.add(mentioned.asInternalName());
       }
     }
@@ -82,7 +87,8 @@ public final class Company {
   }
 
   private boolean extendsWoven(String name) {
-    ClassModel model = name.startsWith("[") || ClassIndex.isPlatform(name) ? null : index.find(name);
+    ClassModel model =
+        name.startsWith("[") || ClassIndex.isPlatform(name) ? null : index.find(name);
     if (model == null) {
       return false;
     }
@@ -96,7 +102,9 @@ public final class Company {
     ClassModel model = index.find(name);
     if (model == null) {
       throw new UnweavableException(
-          "the class file of " + ClassIndex.shown(name) + " is not on the class path; weave it at build time");
+          "the class file of "
+              + ClassIndex.shown(name)
+              + " is not on the class path; weave it at build time");
     }
     return model;
   }

@@ -42,8 +42,9 @@ final class EffectChecks {
 
   /**
    * Validates all side effects.
+   *
    * @return the names and descriptors of their verifiers and key methods, which are not entry
-   * methods
+   *     methods
    */
   static Set<String> check(List<ClassModel> lineage, Problems problems) {
     EffectChecks checks = new EffectChecks(problems);

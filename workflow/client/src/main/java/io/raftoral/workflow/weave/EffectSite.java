@@ -123,6 +123,7 @@ final class EffectSite {
 
   /**
    * Returns a side effect's queue entry without the key, or null if it has no queue.
+   *
    * @throws ConfigurationException if the annotation is invalid
    */
   static @Nullable QueueEntry entry(String shown, String queue, String keyMethod, int priority) {

@@ -20,7 +20,8 @@ public final class Effects {
       for (Method method : each.getDeclaredMethods()) {
         if (method.isAnnotationPresent(SideEffect.class)) {
           try {
-            var ignored = new EffectSite(MethodHandles.privateLookupIn(each, MethodHandles.lookup()), method);
+            var ignored =
+                new EffectSite(MethodHandles.privateLookupIn(each, MethodHandles.lookup()), method);
           } catch (IllegalAccessException e) {
             throw new IllegalStateException("a woven class lets its weaver in", e);
           }

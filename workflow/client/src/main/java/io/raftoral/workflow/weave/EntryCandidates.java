@@ -13,7 +13,11 @@ import java.util.Set;
 public final class EntryCandidates {
   private static final int SYNTHETIC = 0x1000;
   private static final Set<String> OF_OBJECT =
-      Set.of("toString()Ljava/lang/String;", "hashCode()I", "equals(Ljava/lang/Object;)Z", "finalize()V");
+      Set.of(
+          "toString()Ljava/lang/String;",
+          "hashCode()I",
+          "equals(Ljava/lang/Object;)Z",
+          "finalize()V");
 
   private final Set<String> seen = new HashSet<>();
   private final Map<String, Method> open = new LinkedHashMap<>();
@@ -25,6 +29,7 @@ public final class EntryCandidates {
 
   /**
    * Adds a method. A class's methods must be added before those of its superclasses.
+   *
    * @param flags the JVM access flags
    * @param hasRole whether it is annotated, or named in another method's annotation
    */
@@ -54,6 +59,7 @@ public final class EntryCandidates {
 
   /**
    * Returns the remaining candidates. A valid class has exactly one.
+   *
    * @param inKotlin whether to exclude generated property accessors
    */
   public List<Method> left(boolean inKotlin) {

@@ -4,6 +4,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A signal, update or query method.
+ *
  * @param kind its annotation
  * @param name the name that clients use
  * @param validator an update's validator, or null

@@ -38,8 +38,9 @@ final class Rebuilder {
 
   /**
    * Returns the rebuilt exception, or {@code failed} if it cannot be rebuilt.
+   *
    * @param causes whether to restore its causes and stack frames; otherwise its cause is {@code
-   * failed}
+   *     failed}
    */
   Throwable rebuild(SideEffectFailedException failed, boolean causes) {
     RecordedException recorded =

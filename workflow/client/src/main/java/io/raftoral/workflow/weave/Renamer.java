@@ -16,9 +16,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Renames classes throughout a class file: class entries,
- * descriptors, generic signatures, debug information, annotations. All of these are strings in the
- * constant pool, so only the pool is rewritten (JVMS 4.4); strings of the program are left alone.
+ * Renames classes throughout a class file: class entries, descriptors, generic signatures, debug
+ * information, annotations. All of these are strings in the constant pool, so only the pool is
+ * rewritten (JVMS 4.4); strings of the program are left alone.
  */
 final class Renamer {
   private static final int UTF8 = 1;

@@ -6,13 +6,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * The declarations and validation errors of a {@code @DistributedWorkflow} class and its
  * superclasses, for registration and for clients.
+ *
  * @param name the workflow type's name
  * @param entry the entry method, or null if there is no valid one
  * @param handlers the signal, update and query methods
  * @param problems the validation errors, each with its fix
  */
 public record WorkflowShape(
-    String name, int version, @Nullable Method entry, List<HandlerMethod> handlers, List<Problem> problems) {
+    String name,
+    int version,
+    @Nullable Method entry,
+    List<HandlerMethod> handlers,
+    List<Problem> problems) {
 
   /** Copies the lists. */
   public WorkflowShape {
@@ -29,6 +34,7 @@ public record WorkflowShape(
 
   /**
    * A validation error.
+   *
    * @param owner the internal name of the class
    * @param member the field or method; empty for the class itself
    */

@@ -164,6 +164,7 @@ public sealed interface Answer {
 
   /**
    * A run has ended without a result or, if the status is null, an update has failed.
+   *
    * @param failure the failure with its causes; null if they are unknown
    */
   record Failed(
@@ -271,6 +272,7 @@ public sealed interface Answer {
 
   /**
    * Answers {@link Request.TakeBackup}.
+   *
    * @param view the ID of the backup's view; empty if it no longer exists
    * @param header the backup header, in the first part only
    * @param data a part of the state
@@ -321,13 +323,14 @@ public sealed interface Answer {
 
   /**
    * Answers {@link Request.AskPermit} with an owner lease, measured from when the request was sent.
+   *
    * @param version the version of the ownership table that the owner must have applied
    * @param give how many slots to hand off to {@code to}
    * @param to null for no handoff
    * @param of the slots eligible for the handoff; empty for all workflow ID slots
    * @param othersBusy whether another process that is shutting down still needs a quorum
    * @param grace the slots in which running side effects may outlast the lease by the grace period;
-   * must not be modified
+   *     must not be modified
    * @param extendable whether a majority of the voters may extend this lease
    */
   record Permit(
@@ -356,6 +359,7 @@ public sealed interface Answer {
 
   /**
    * Answers {@link Request.Bundle}.
+   *
    * @param indexes the log indexes of the accepted commands, which are a prefix of the bundle
    * @param refusal the {@code ProposalResult.Reason} for the rest; empty if all were accepted
    */

@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A node's process, which can own workflows. A restarted node is a different holder, because it has
  * lost its in-memory state.
+ *
  * @param node the Raft node ID
  * @param life the process generation, which increases with each restart
  */

@@ -64,7 +64,8 @@ public final class QueueCodec {
   }
 
   public static PutQueue decode(WorkflowProto.PutQueue in) {
-    return new PutQueue(in.getName(), decode(in.getLimits()), in.getDeclared(), in.getRequestId(), in.getSeen());
+    return new PutQueue(
+        in.getName(), decode(in.getLimits()), in.getDeclared(), in.getRequestId(), in.getSeen());
   }
 
   public static WorkflowProto.ChangeQueue encode(ChangeQueue change) {

@@ -80,6 +80,7 @@ public sealed interface Request {
 
   /**
    * Like {@link Start}, with ID reuse and an optional signal. Deduplicated by request ID.
+   *
    * @param signal the signal's name; empty for none
    * @param signalJson must not be modified
    * @param strict see {@link Signal}
@@ -143,6 +144,7 @@ public sealed interface Request {
 
   /**
    * Wraps a request so that unknown JSON properties are rejected.
+   *
    * @param asked a request that contains JSON
    */
   record Strict(Request asked) implements Request {}
@@ -206,9 +208,7 @@ public sealed interface Request {
     /** Describes the command for messages. */
     String shown();
 
-    /**
-     * Returns the {@link Strict} variant, whose value is checked again when the run decodes it.
-     */
+    /** Returns the {@link Strict} variant, whose value is checked again when the run decodes it. */
     default Command strictly() {
       return this;
     }
@@ -292,12 +292,13 @@ public sealed interface Request {
 
   /**
    * Renews an owner lease.
+   *
    * @param leaving whether the owner wants to hand off the workflows that other nodes can run
    * @param closing whether it is shutting down, and also gives up workflows that no other node can
-   * run
+   *     run
    * @param busy whether it is shutting down, but still needs a quorum to record side effect results
    * @param urgent whether to respond immediately; otherwise renewals are batched into one heartbeat
-   * round
+   *     round
    * @param appliedIndex the owner's applied index
    * @param longRunning its slots with long-running side effects; must not be modified
    * @param gone the nodes whose processes it believes to have exited
@@ -339,6 +340,7 @@ public sealed interface Request {
 
   /**
    * A batch of commands from an owner.
+   *
    * @param term the bundle is rejected unless the receiver is the leader of this term
    * @param number the sequence number per process and term, from 1
    * @param commands must not be modified
@@ -361,10 +363,11 @@ public sealed interface Request {
 
   /**
    * Sends a signal or update to a run. Deduplicated by request ID.
+   *
    * @param json must not be modified
    * @param update whether this is an update, which returns a result
    * @param run the target run, or {@link #ANY_RUN}; the request is rejected if a restart or a new
-   * start has replaced that run
+   *     start has replaced that run
    * @param strict whether the run ignores a value with unknown properties; sent as {@link Strict}
    * @param by the caller's identity; empty to record none
    */
@@ -408,6 +411,7 @@ public sealed interface Request {
 
   /**
    * Cancels or terminates a run.
+   *
    * @param run the target run, as in {@link Signal}
    */
   record Cancel(
@@ -453,11 +457,12 @@ public sealed interface Request {
 
   /**
    * Restarts a workflow from a journal position.
+   *
    * @param version the type version; 0 to keep it
    * @param run the target run, as in {@link Signal}; a position other than 0 refers only to that
-   * run's journal, not to a successor's
+   *     run's journal, not to a successor's
    * @param dropsSignals whether to drop the signals received after the position, instead of
-   * redelivering them
+   *     redelivering them
    */
   record Restart(
       String workflowId,
@@ -535,6 +540,7 @@ public sealed interface Request {
 
   /**
    * Creates a schedule, unless an identical one exists.
+   *
    * @param replace whether to replace a different schedule with this ID, instead of failing
    * @param seen the expected {@linkplain Schedule#isAs revision}; empty for any
    */
@@ -558,8 +564,9 @@ public sealed interface Request {
 
   /**
    * Changes a schedule.
+   *
    * @param fromMs the inclusive start of a backfill, in milliseconds since 1970; for a trigger, the
-   * time in the run's ID, which deduplicates retries
+   *     time in the run's ID, which deduplicates retries
    * @param toMs the exclusive end of a backfill
    * @param seen the expected {@linkplain Schedule#isAs revision}; empty for any
    */
@@ -597,8 +604,9 @@ public sealed interface Request {
 
   /**
    * Creates a queue or updates its limits.
+   *
    * @param declared whether the application declares this at startup; an unchanged declaration has
-   * no effect
+   *     no effect
    */
   record PutQueue(String name, QueueLimits limits, boolean declared, String requestId, String seen)
       implements Command {
@@ -699,6 +707,7 @@ public sealed interface Request {
 
   /**
    * Reads the receiving node's view of the membership.
+   *
    * @param newest whether the read is linearizable, which requires a leader
    */
   record AskMembers(boolean newest) implements Request {}
@@ -708,6 +717,7 @@ public sealed interface Request {
 
   /**
    * Queries a run's state.
+   *
    * @param argumentJson must not be modified
    */
   record Query(String workflowId, String name, byte[] argumentJson) implements Read {
@@ -730,6 +740,7 @@ public sealed interface Request {
 
   /**
    * Waits for a run to finish, until the caller's timeout.
+   *
    * @param run the run number; earlier runs with the same ID are ignored
    */
   record AwaitEnd(String workflowId, long run) implements Wait {
@@ -744,6 +755,7 @@ public sealed interface Request {
 
   /**
    * Describes a run.
+   *
    * @param run its number, or {@link #NEWEST}
    */
   record Describe(String workflowId, long run) implements Read {
@@ -770,6 +782,7 @@ public sealed interface Request {
 
   /**
    * Reads a page of a run's journal.
+   *
    * @param limit the maximum number of entries
    */
   record History(String workflowId, String pageToken, int limit) implements Read {
@@ -782,6 +795,7 @@ public sealed interface Request {
   /**
    * Collects the state of a run's replicas from all nodes. It first applies {@code decision} to
    * blocked replicas, which is safe to repeat.
+   *
    * @param threads whether to include the active replica's threads
    * @param node the node that the decision applies to; empty for all
    */

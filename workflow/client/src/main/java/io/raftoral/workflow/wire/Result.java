@@ -40,7 +40,8 @@ public sealed interface Result {
    * @param supertypes names of superclasses, nearest first
    * @param origin where it came from; unknown in runs of the first format
    */
-  record Failure(String type, String message, List<String> supertypes, Origin origin) implements Result {
+  record Failure(String type, String message, List<String> supertypes, Origin origin)
+      implements Result {
     /** Longest message that is kept, in characters. */
     public static final int MAX_MESSAGE = 4_000;
 
@@ -99,10 +100,16 @@ public sealed interface Result {
       }
       origin.lines.forEach(line -> out.append('\n').append(indent).append("\tat ").append(line));
       for (Failure each : origin.suppressed) {
-        out.append('\n').append(indent).append("\tSuppressed: ").append(each.print(brief, indent + "\t"));
+        out.append('\n')
+            .append(indent)
+            .append("\tSuppressed: ")
+            .append(each.print(brief, indent + "\t"));
       }
       if (origin.cause != null) {
-        out.append('\n').append(indent).append("Caused by: ").append(origin.cause.print(brief, indent));
+        out.append('\n')
+            .append(indent)
+            .append("Caused by: ")
+            .append(origin.cause.print(brief, indent));
       }
       return out.toString();
     }
@@ -133,7 +140,9 @@ public sealed interface Result {
       }
       origin.suppressed.forEach(each -> builder.addSuppressed(each.encodeFailure()));
       origin.fields.forEach(
-          (name, json) -> builder.addFields(WorkflowProto.Failure.Field.newBuilder().setName(name).setValue(json)));
+          (name, json) ->
+              builder.addFields(
+                  WorkflowProto.Failure.Field.newBuilder().setName(name).setValue(json)));
       return builder.build();
     }
 
@@ -155,12 +164,16 @@ public sealed interface Result {
 
   /**
    * A failure's details, whose total size is bounded.
+   *
    * @param lines the application's stack frames, innermost first
    * @param suppressed suppressed exceptions, such as failed compensations
    * @param fields the exception's fields as JSON, by name
    */
   record Origin(
-      List<String> lines, @Nullable Failure cause, List<Failure> suppressed, SortedMap<String, String> fields) {
+      List<String> lines,
+      @Nullable Failure cause,
+      List<Failure> suppressed,
+      SortedMap<String, String> fields) {
     /** Nothing is known. */
     public static final Origin UNKNOWN = new Origin(List.of(), null, List.of());
 
@@ -186,7 +199,8 @@ public sealed interface Result {
     return switch (result) {
       case Result.Value v -> builder.setValue(UnsafeByteOperations.unsafeWrap(v.json())).build();
       case Result.Failure f -> builder.setFailure(f.encodeFailure()).build();
-      case Result.Unknown u -> builder.setUnknown(WorkflowProto.Unknown.getDefaultInstance()).build();
+      case Result.Unknown u ->
+          builder.setUnknown(WorkflowProto.Unknown.getDefaultInstance()).build();
     };
   }
 

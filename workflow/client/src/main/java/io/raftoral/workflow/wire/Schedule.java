@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A stored schedule.
+ *
  * @param input each run's input as JSON; must not be modified
  * @param catchUpMs the catch-up window: a time that was missed by more is skipped
  * @param headers each run's headers; empty in format 1
@@ -60,11 +61,14 @@ public record Schedule(
 
   /** Returns a copy with another queue, or with none. */
   public Schedule withQueue(@Nullable QueueEntry changed) {
-    return new Schedule(id, type, input, timing, overlap, catchUpMs, headers, createdMs, progress, revision, changed);
+    return new Schedule(
+        id, type, input, timing, overlap, catchUpMs, headers, createdMs, progress, revision,
+        changed);
   }
 
   /**
    * A schedule's mutable state.
+   *
    * @param nextMs the next due time; {@link #NEVER} if there is none or the schedule is paused
    * @param version the type version to start
    * @param lastMs the due time of the last run started, or {@link #NEVER}
@@ -87,7 +91,8 @@ public record Schedule(
       long passedMs,
       List<End> ends) {
     /** The initial state. */
-    public static final Progress NONE = new Progress(false, NEVER, 0, NEVER, "", 0, 0, List.of(), NEVER, List.of());
+    public static final Progress NONE =
+        new Progress(false, NEVER, 0, NEVER, "", 0, 0, List.of(), NEVER, List.of());
 
     /** How many ends are kept. */
     static final int MAX_ENDS = 10;
@@ -101,7 +106,17 @@ public record Schedule(
     /** Returns a copy that records a finished run. */
     public Progress ended(End end) {
       List<End> newest = Stream.concat(Stream.of(end), ends.stream()).limit(MAX_ENDS).toList();
-      return new Progress(paused, nextMs, version, lastMs, lastWorkflowId, started, skipped, waiting, passedMs, newest);
+      return new Progress(
+          paused,
+          nextMs,
+          version,
+          lastMs,
+          lastWorkflowId,
+          started,
+          skipped,
+          waiting,
+          passedMs,
+          newest);
     }
 
     /** Whether the last two runs have failed. */
@@ -111,30 +126,80 @@ public record Schedule(
 
     /** Returns a copy with another due time. */
     public Progress due(long changed) {
-      return new Progress(paused, changed, version, lastMs, lastWorkflowId, started, skipped, waiting, passedMs, ends);
+      return new Progress(
+          paused,
+          changed,
+          version,
+          lastMs,
+          lastWorkflowId,
+          started,
+          skipped,
+          waiting,
+          passedMs,
+          ends);
     }
 
     /** Returns a copy in which all times up to {@code changed} are processed. */
     public Progress passed(long changed) {
-      return new Progress(paused, nextMs, version, lastMs, lastWorkflowId, started, skipped, waiting, changed, ends);
+      return new Progress(
+          paused,
+          nextMs,
+          version,
+          lastMs,
+          lastWorkflowId,
+          started,
+          skipped,
+          waiting,
+          changed,
+          ends);
     }
 
     /** Returns a copy with another type version; 0 keeps the current one. */
     public Progress versioned(int changed) {
       return new Progress(
-          paused, nextMs, changed == 0 ? version : changed, lastMs, lastWorkflowId, started, skipped, waiting, passedMs, ends);
+          paused,
+          nextMs,
+          changed == 0 ? version : changed,
+          lastMs,
+          lastWorkflowId,
+          started,
+          skipped,
+          waiting,
+          passedMs,
+          ends);
     }
 
     public Progress pause(boolean changed) {
-      return new Progress(changed, nextMs, version, lastMs, lastWorkflowId, started, skipped, waiting, passedMs, ends);
+      return new Progress(
+          changed,
+          nextMs,
+          version,
+          lastMs,
+          lastWorkflowId,
+          started,
+          skipped,
+          waiting,
+          passedMs,
+          ends);
     }
 
     public Progress started(long atMs, String workflowId) {
-      return new Progress(paused, nextMs, version, atMs, workflowId, started + 1, skipped, waiting, passedMs, ends);
+      return new Progress(
+          paused, nextMs, version, atMs, workflowId, started + 1, skipped, waiting, passedMs, ends);
     }
 
     public Progress skipped(long more) {
-      return new Progress(paused, nextMs, version, lastMs, lastWorkflowId, started, skipped + more, waiting, passedMs, ends);
+      return new Progress(
+          paused,
+          nextMs,
+          version,
+          lastMs,
+          lastWorkflowId,
+          started,
+          skipped + more,
+          waiting,
+          passedMs,
+          ends);
     }
 
     public Progress waits(long atMs) {
@@ -144,7 +209,17 @@ public record Schedule(
     }
 
     public Progress waiting(List<Long> changed) {
-      return new Progress(paused, nextMs, version, lastMs, lastWorkflowId, started, skipped, changed, passedMs, ends);
+      return new Progress(
+          paused,
+          nextMs,
+          version,
+          lastMs,
+          lastWorkflowId,
+          started,
+          skipped,
+          changed,
+          passedMs,
+          ends);
     }
   }
 
@@ -169,40 +244,74 @@ public record Schedule(
     }
 
     private static End decode(WorkflowProto.Schedule.End end) {
-      return new End(end.getDueMs(), end.getEndedMs(), RunStatus.valueOf(end.getStatus().name().substring(PREFIX.length())));
+      return new End(
+          end.getDueMs(),
+          end.getEndedMs(),
+          RunStatus.valueOf(end.getStatus().name().substring(PREFIX.length())));
     }
   }
 
   /** Returns a copy with other progress. */
   public Schedule with(Progress changed) {
-    return new Schedule(id, type, input, timing, overlap, catchUpMs, headers, createdMs, changed, "", queue);
+    return new Schedule(
+        id, type, input, timing, overlap, catchUpMs, headers, createdMs, changed, "", queue);
   }
 
   /** Returns a copy without the input, which keeps listings small. */
   public Schedule withoutInput() {
-    return new Schedule(id, type, new byte[0], timing, overlap, catchUpMs, headers, createdMs, progress, revision, queue);
+    return new Schedule(
+        id,
+        type,
+        new byte[0],
+        timing,
+        overlap,
+        catchUpMs,
+        headers,
+        createdMs,
+        progress,
+        revision,
+        queue);
   }
 
   /** Returns a copy with its revision, for responses. */
   public Schedule seen() {
-    return new Schedule(id, type, input, timing, overlap, catchUpMs, headers, createdMs, progress, definition() + PARTS + begun(), queue);
+    return new Schedule(
+        id,
+        type,
+        input,
+        timing,
+        overlap,
+        catchUpMs,
+        headers,
+        createdMs,
+        progress,
+        definition() + PARTS + begun(),
+        queue);
   }
 
   /**
    * Whether the schedule is unchanged since a revision.
+   *
    * @param seen the expected revision; empty for any
    * @param runs whether starting a run counts as a change
    */
   public boolean isAs(String seen, boolean runs) {
-    return seen.isEmpty() || seen.equals(definition() + PARTS + begun()) || !runs && seen.startsWith(definition() + PARTS);
+    return seen.isEmpty()
+        || seen.equals(definition() + PARTS + begun())
+        || !runs && seen.startsWith(definition() + PARTS);
   }
 
   /** Returns a fingerprint of the schedule's settings. */
   private String definition() {
     Progress told = Progress.NONE.pause(progress.paused);
-    byte[] bytes = new Schedule(id, type, input, timing, overlap, catchUpMs, headers, createdMs, told, "", queue).encode().toByteArray();
+    byte[] bytes =
+        new Schedule(
+                id, type, input, timing, overlap, catchUpMs, headers, createdMs, told, "", queue)
+            .encode()
+            .toByteArray();
     try {
-      return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes), 0, Long.BYTES);
+      return HexFormat.of()
+          .formatHex(MessageDigest.getInstance("SHA-256").digest(bytes), 0, Long.BYTES);
     } catch (NoSuchAlgorithmException missing) {
       throw new IllegalStateException("every Java platform has SHA-256", missing);
     }
@@ -278,6 +387,7 @@ public record Schedule(
 
   /**
    * Converts a schedule from protobuf.
+   *
    * @throws io.raftoral.workflow.ConfigurationException if it is invalid
    */
   public static Schedule decode(WorkflowProto.Schedule in) {
@@ -330,7 +440,8 @@ public record Schedule(
       case OVERLAP_BUFFER_ALL -> OverlapPolicy.BUFFER_ALL;
       case OVERLAP_CANCEL_OTHER -> OverlapPolicy.CANCEL_OTHER;
       case OVERLAP_TERMINATE_OTHER -> OverlapPolicy.TERMINATE_OTHER;
-      case UNRECOGNIZED -> throw new UnknownCommandException("what a schedule does when runs overlap");
+      case UNRECOGNIZED ->
+          throw new UnknownCommandException("what a schedule does when runs overlap");
     };
   }
 }

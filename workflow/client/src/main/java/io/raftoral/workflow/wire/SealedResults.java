@@ -22,7 +22,8 @@ public final class SealedResults {
   /** Seals a result for storage. */
   public static Result seal(Envelopes envelopes, Result result) {
     return switch (result) {
-      case Result.Value value -> Envelopes.isSealed(value.json()) ? value : new Result.Value(envelopes.seal(value.json()));
+      case Result.Value value ->
+          Envelopes.isSealed(value.json()) ? value : new Result.Value(envelopes.seal(value.json()));
       case Failure failure when envelopes.seal() && !failure.supertypes().contains(SEALED) -> {
         List<String> supertypes = new ArrayList<>(failure.supertypes());
         supertypes.add(SEALED);
@@ -35,12 +36,16 @@ public final class SealedResults {
 
   /**
    * Opens a result, or returns it unchanged if it is not sealed.
+   *
    * @param what names the result in errors
    * @throws PayloadException if it cannot be opened here
    */
   public static Result open(Envelopes envelopes, String what, Result result) {
     return switch (result) {
-      case Result.Value value -> Envelopes.isSealed(value.json()) ? new Result.Value(envelopes.open(what, value.json())) : value;
+      case Result.Value value ->
+          Envelopes.isSealed(value.json())
+              ? new Result.Value(envelopes.open(what, value.json()))
+              : value;
       case Failure failure -> open(envelopes, what, failure);
       case Result.Unknown unknown -> unknown;
     };
@@ -48,7 +53,10 @@ public final class SealedResults {
 
   private static Failure open(Envelopes envelopes, String what, Failure failure) {
     return failure.supertypes().contains(SEALED)
-        ? texts(failure, failure.supertypes().stream().filter(name -> !name.equals(SEALED)).toList(), text -> envelopes.open(what, text))
+        ? texts(
+            failure,
+            failure.supertypes().stream().filter(name -> !name.equals(SEALED)).toList(),
+            text -> envelopes.open(what, text))
         : failure;
   }
 
@@ -57,16 +65,23 @@ public final class SealedResults {
     try {
       return open(envelopes, "a failure", failure);
     } catch (PayloadException withoutKey) {
-      return texts(failure, failure.supertypes().stream().filter(name -> !name.equals(SEALED)).toList(), Envelopes.NONE::showText);
+      return texts(
+          failure,
+          failure.supertypes().stream().filter(name -> !name.equals(SEALED)).toList(),
+          Envelopes.NONE::showText);
     }
   }
 
   /** Redacts a failure for logs, keeping only class names and stack frames. */
   public static Failure discreet(Failure failure) {
-    return texts(failure, failure.supertypes(), text -> text.isEmpty() ? text : "(its message is secret: see the workflow's description)");
+    return texts(
+        failure,
+        failure.supertypes(),
+        text -> text.isEmpty() ? text : "(its message is secret: see the workflow's description)");
   }
 
-  private static Failure texts(Failure failure, List<String> supertypes, UnaryOperator<String> change) {
+  private static Failure texts(
+      Failure failure, List<String> supertypes, UnaryOperator<String> change) {
     Origin origin = failure.origin();
     TreeMap<String, String> fields = new TreeMap<>();
     origin.fields().forEach((name, json) -> fields.put(name, change.apply(json)));
@@ -78,7 +93,9 @@ public final class SealedResults {
         new Origin(
             origin.lines(),
             cause == null ? null : texts(cause, cause.supertypes(), change),
-            origin.suppressed().stream().map(each -> texts(each, each.supertypes(), change)).toList(),
+            origin.suppressed().stream()
+                .map(each -> texts(each, each.supertypes(), change))
+                .toList(),
             fields));
   }
 }

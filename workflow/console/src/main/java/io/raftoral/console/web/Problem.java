@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An RFC 9457 error response.
+ *
  * @param title the status's reason phrase
  * @param code the machine-readable error code
  * @param retryable whether the request was definitely not executed, and may succeed later

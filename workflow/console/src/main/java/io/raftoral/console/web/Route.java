@@ -11,10 +11,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The handler for an HTTP method and path.
+ *
  * @param template the path as in {@code openapi.yaml}, such as {@code /runs/{id}/journal}
  * @param permission what a caller needs, except for a reader's dry run
  * @param parameters the allowed query parameters; others are rejected, because a misspelt filter
- * would match everything
+ *     would match everything
  * @param traffic how the route is used
  */
 public record Route(

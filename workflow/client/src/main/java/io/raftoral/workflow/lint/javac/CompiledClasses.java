@@ -94,7 +94,8 @@ final class CompiledClasses implements ClassSource {
     if (source == null || !"file".equals(source.toUri().getScheme())) {
       return null;
     }
-    return Path.of(source.toUri()).resolveSibling(name.substring(name.lastIndexOf('/') + 1) + ".class");
+    return Path.of(source.toUri())
+        .resolveSibling(name.substring(name.lastIndexOf('/') + 1) + ".class");
   }
 
   private byte @Nullable [] read(StandardLocation location, String name) {
@@ -121,9 +122,11 @@ final class CompiledClasses implements ClassSource {
         }
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("a file " + KnownCalls.FILE + " on the class path cannot be read", e);
+      throw new UncheckedIOException(
+          "a file " + KnownCalls.FILE + " on the class path cannot be read", e);
     }
-    for (StandardLocation place : List.of(StandardLocation.CLASS_PATH, StandardLocation.CLASS_OUTPUT)) {
+    for (StandardLocation place :
+        List.of(StandardLocation.CLASS_PATH, StandardLocation.CLASS_OUTPUT)) {
       byte[] file = readFile(place, KnownCalls.FILE);
       if (file != null) {
         files.putIfAbsent(new String(file, StandardCharsets.UTF_8), KnownCalls.FILE);
@@ -148,7 +151,10 @@ final class CompiledClasses implements ClassSource {
     return found;
   }
 
-  /** The classes of this compilation, and of the directory that it wrote to, that look like workflow classes. */
+  /**
+   * The classes of this compilation, and of the directory that it wrote to, that look like workflow
+   * classes.
+   */
   SortedSet<String> workflows() {
     return mentioning(ANNOTATION);
   }
@@ -171,7 +177,11 @@ final class CompiledClasses implements ClassSource {
       try (Stream<Path> all = Files.walk(written)) {
         for (Path file : all.filter(each -> each.toString().endsWith(".class")).toList()) {
           if (mentions(Files.readAllBytes(file), mentioned)) {
-            String name = written.relativize(file).toString().replace(file.getFileSystem().getSeparator(), "/");
+            String name =
+                written
+                    .relativize(file)
+                    .toString()
+                    .replace(file.getFileSystem().getSeparator(), "/");
             found.add(name.substring(0, name.length() - ".class".length()));
           }
         }
@@ -200,7 +210,9 @@ final class CompiledClasses implements ClassSource {
       URI file = filer.getResource(StandardLocation.CLASS_OUTPUT, "", "raftoral").toUri();
       Path found = "file".equals(file.getScheme()) ? Path.of(file).getParent() : null;
       // Without -d this is the working directory, which may contain unrelated classes.
-      return found != null && sources.keySet().stream().anyMatch(each -> Files.exists(found.resolve(each + ".class")))
+      return found != null
+              && sources.keySet().stream()
+                  .anyMatch(each -> Files.exists(found.resolve(each + ".class")))
           ? found
           : null;
     } catch (IOException | IllegalArgumentException e) {
@@ -219,7 +231,8 @@ final class CompiledClasses implements ClassSource {
         Files.deleteIfExists(beside);
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("the class file of " + ClassIndex.shown(name) + " cannot be deleted", e);
+      throw new UncheckedIOException(
+          "the class file of " + ClassIndex.shown(name) + " cannot be deleted", e);
     }
   }
 }

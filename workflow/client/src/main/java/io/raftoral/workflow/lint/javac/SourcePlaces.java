@@ -47,15 +47,18 @@ final class SourcePlaces {
   }
 
   /**
-   * Reports at a line of the source of a class; without a position if the class is not part of this compilation.
+   * Reports at a line of the source of a class; without a position if the class is not part of this
+   * compilation.
    *
    * @param line 0 for the declaration of the member, or of the class if there is none
    * @param member what is called, or declared; may be empty
    */
   void say(Severity severity, String owner, int line, String member, String message) {
-    Diagnostic.Kind kind = severity == Severity.ERROR ? Diagnostic.Kind.ERROR : Diagnostic.Kind.WARNING;
+    Diagnostic.Kind kind =
+        severity == Severity.ERROR ? Diagnostic.Kind.ERROR : Diagnostic.Kind.WARNING;
     JavaFileObject source = classes.source(owner);
-    Parsed file = source == null ? null : parsed.computeIfAbsent(source, SourcePlaces::parse).orElse(null);
+    Parsed file =
+        source == null ? null : parsed.computeIfAbsent(source, SourcePlaces::parse).orElse(null);
     Tree place = file == null ? null : place(file, owner, line, member);
     if (file == null || place == null) {
       messager.printMessage(kind, message);
@@ -78,7 +81,9 @@ final class SourcePlaces {
   }
 
   private static @Nullable Tree place(Parsed file, String owner, int line, String member) {
-    return line > 0 ? new Call(file, line, member).find() : new Declaration(owner, member).find(file.unit);
+    return line > 0
+        ? new Call(file, line, member).find()
+        : new Declaration(owner, member).find(file.unit);
   }
 
   /** Finds the node to highlight on a line: the named call, or else the smallest node. */

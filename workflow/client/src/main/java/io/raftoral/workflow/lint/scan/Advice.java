@@ -24,6 +24,7 @@ final class Advice {
 
   /**
    * Specific advice for some findings of a rule.
+   *
    * @param what matches their descriptions
    */
   private record Better(Rule rule, Pattern what, String instead) {}

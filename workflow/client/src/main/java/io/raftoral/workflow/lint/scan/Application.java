@@ -24,8 +24,8 @@ public final class Application {
   private Application() {}
 
   /**
-   * The classes of the workflow's own directory or jar, and those whose package has the same first two segments, such as com.acme (three where many
-   * share the first two, as in io.github.acme).
+   * The classes of the workflow's own directory or jar, and those whose package has the same first
+   * two segments, such as com.acme (three where many share the first two, as in io.github.acme).
    *
    * @param workflow its name, with slashes
    * @param together whether a class comes from the same place as the workflow

@@ -22,9 +22,27 @@ final class BeanAnnotations {
   /** By simple names, since several frameworks have each of them. */
   private static final Set<String> NAMES =
       Set.of(
-          "Transactional", "TransactionalEventListener", "Async", "Asynchronous", "Scheduled", "EventListener", "Cacheable", "CacheEvict",
-          "CachePut", "CacheResult", "Retryable", "ConcurrencyLimit", "CircuitBreaker", "Bulkhead", "TimeLimiter", "PreAuthorize",
-          "PostAuthorize", "Secured", "RolesAllowed", "PostConstruct", "PreDestroy");
+          "Transactional",
+          "TransactionalEventListener",
+          "Async",
+          "Asynchronous",
+          "Scheduled",
+          "EventListener",
+          "Cacheable",
+          "CacheEvict",
+          "CachePut",
+          "CacheResult",
+          "Retryable",
+          "ConcurrencyLimit",
+          "CircuitBreaker",
+          "Bulkhead",
+          "TimeLimiter",
+          "PreAuthorize",
+          "PostAuthorize",
+          "Secured",
+          "RolesAllowed",
+          "PostConstruct",
+          "PreDestroy");
 
   private BeanAnnotations() {}
 
@@ -41,7 +59,8 @@ final class BeanAnnotations {
         for (String each : isFirst ? ofClass : List.<String>of()) {
           visit.report(Rule.IO, each + Advice.OF_BEANS + " on the class", line(method), true);
         }
-        found(method).forEach(each -> visit.report(Rule.IO, each + Advice.OF_BEANS, line(method), true));
+        found(method)
+            .forEach(each -> visit.report(Rule.IO, each + Advice.OF_BEANS, line(method), true));
       }
     }
   }

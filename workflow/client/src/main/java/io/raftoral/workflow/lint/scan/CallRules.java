@@ -25,10 +25,13 @@ final class CallRules {
               + "|java/util/zip/(CRC32C?|Adler32|Checksum|Deflater|Inflater)|java/text/\\w*Format");
 
   private static final Pattern GROWTH =
-      Pattern.compile("add|addAll|addFirst|addLast|offer|offerFirst|offerLast|push|put|putAll|putIfAbsent|append|insert");
-  private static final Pattern COUNT = Pattern.compile("getAnd(Increment|Decrement|Add)|(increment|decrement|add)AndGet");
+      Pattern.compile(
+          "add|addAll|addFirst|addLast|offer|offerFirst|offerLast|push|put|putAll|putIfAbsent|append|insert");
+  private static final Pattern COUNT =
+      Pattern.compile("getAnd(Increment|Decrement|Add)|(increment|decrement|add)AndGet");
   private static final Pattern LOCAL_FORMAT =
-      Pattern.compile("%(?:\\d+\\$)?(?:[-#+ 0(]*,[-#+ 0,(]*\\d*(?:\\.\\d+)?d|[-#+ 0,(]*\\d*(?:\\.\\d+)?[eEfgGtT])");
+      Pattern.compile(
+          "%(?:\\d+\\$)?(?:[-#+ 0(]*,[-#+ 0,(]*\\d*(?:\\.\\d+)?d|[-#+ 0,(]*\\d*(?:\\.\\d+)?[eEfgGtT])");
 
   /**
    * Matches locale-independent date patterns: literals, numeric fields and separators, but not
@@ -38,12 +41,14 @@ final class CallRules {
       Pattern.compile("(?:'[^']*'|[yuDdQqHhkKmsSAnNVXxZ]|M{1,2}(?!M)|[^A-Za-z'])*");
 
   private static final Pattern IN_SEQUENCE =
-      Pattern.compile(".*(List|Deque|Queue|Vector|Stack|Collection|Linked.*|StringBu.*|StringJoiner)");
+      Pattern.compile(
+          ".*(List|Deque|Queue|Vector|Stack|Collection|Linked.*|StringBu.*|StringJoiner)");
   private static final Pattern FOR_THREADS =
       Pattern.compile("java/util/concurrent/(atomic/.*|Concurrent(Hash|SkipList).*)");
   private static final Set<String> FORMATTERS =
       Set.of("java/util/Formatter", "java/io/PrintStream", "java/io/PrintWriter");
-  private static final Set<String> TEXTS = Set.of("valueOf", "join", "format", "formatted", "concat");
+  private static final Set<String> TEXTS =
+      Set.of("valueOf", "join", "format", "formatted", "concat");
 
   private CallRules() {}
 
@@ -65,8 +70,14 @@ final class CallRules {
     String holder = receiver == null ? null : receiver.holder();
     boolean isAtomic = call.owner().startsWith("java/util/concurrent/atomic/");
     boolean isService = receiver != null && receiver.given() != null;
-    if (holder != null && !isService && (isAtomic || CHANGE.matcher(call.name()).matches() || isStateful(call))) {
-      visit.report(Rule.STATIC_STATE, call.shown() + " on " + holder, line, holder.equals(Services.SHARED) || isStateful(call));
+    if (holder != null
+        && !isService
+        && (isAtomic || CHANGE.matcher(call.name()).matches() || isStateful(call))) {
+      visit.report(
+          Rule.STATIC_STATE,
+          call.shown() + " on " + holder,
+          line,
+          holder.equals(Services.SHARED) || isStateful(call));
     } else if (isParallel(call)) {
       visit.report(Rule.THREAD, call.shown() + " in parallel", line, true);
     } else if (call.isOf("javax/crypto/Cipher", "init") && isRandomEncryption(call)) {
@@ -78,14 +89,18 @@ final class CallRules {
 
   /** Whether its arguments ask for several threads. */
   private static boolean isParallel(MethodCall call) {
-    boolean isBulk = call.owner().equals("java/util/concurrent/ConcurrentHashMap") && call.descriptor().startsWith("(J");
-    return call.isOf("java/util/stream/StreamSupport", "stream") && call.last().known() == Known.Constant.ONE
+    boolean isBulk =
+        call.owner().equals("java/util/concurrent/ConcurrentHashMap")
+            && call.descriptor().startsWith("(J");
+    return call.isOf("java/util/stream/StreamSupport", "stream")
+            && call.last().known() == Known.Constant.ONE
         || isBulk && call.argument(0).known() != Known.Constant.MOST;
   }
 
   /** Whether a cipher is initialized without an explicit initialization vector. */
   private static boolean isRandomEncryption(MethodCall call) {
-    return call.argument(0).known() == Known.Constant.ONE && call.descriptor().startsWith("(ILjava/security/Key;)");
+    return call.argument(0).known() == Known.Constant.ONE
+        && call.descriptor().startsWith("(ILjava/security/Key;)");
   }
 
   /** Whether a JDK class keeps hidden state between calls. */
@@ -94,19 +109,26 @@ final class CallRules {
   }
 
   private static boolean isStateful(MethodCall call) {
-    return isStateful(call.owner()) && !call.name().matches("(get|to|has|is)[A-Z].*|hashCode|equals");
+    return isStateful(call.owner())
+        && !call.name().matches("(get|to|has|is)[A-Z].*|hashCode|equals");
   }
 
   private static void checkFormat(Visit visit, MethodCall call, int line) {
     boolean isFormat =
         call.owner().equals("java/lang/String")
                 && (call.name().equals("formatted")
-                    || call.name().equals("format") && call.descriptor().startsWith("(Ljava/lang/String;"))
+                    || call.name().equals("format")
+                        && call.descriptor().startsWith("(Ljava/lang/String;"))
             || FORMATTERS.contains(call.owner())
                 && (call.name().equals("format") || call.name().equals("printf"))
                 && call.descriptor().startsWith("(Ljava/lang/String;");
-    Value format = call.name().equals("formatted") && call.receiver() != null ? call.receiver() : call.argument(0);
-    if (isFormat && format.known() instanceof Known.Text(String text) && LOCAL_FORMAT.matcher(text).find()) {
+    Value format =
+        call.name().equals("formatted") && call.receiver() != null
+            ? call.receiver()
+            : call.argument(0);
+    if (isFormat
+        && format.known() instanceof Known.Text(String text)
+        && LOCAL_FORMAT.matcher(text).find()) {
       visit.report(Rule.LOCALE, call.shown() + " with \"" + text + "\"", line, false);
     }
   }
@@ -131,7 +153,8 @@ final class CallRules {
 
   /** Whether the call returns the next value of a counter. */
   static boolean isCount(MethodCall call) {
-    return call.owner().startsWith("java/util/concurrent/atomic/Atomic") && COUNT.matcher(call.name()).matches();
+    return call.owner().startsWith("java/util/concurrent/atomic/Atomic")
+        && COUNT.matcher(call.name()).matches();
   }
 
   /** Whether the call adds an element to its receiver. */
@@ -142,7 +165,9 @@ final class CallRules {
 
   /** Whether the call appends to a string builder. */
   static boolean isText(MethodCall call) {
-    return call.name().equals("append") || call.name().equals("insert") || call.owner().equals("java/util/StringJoiner");
+    return call.name().equals("append")
+        || call.name().equals("insert")
+        || call.owner().equals("java/util/StringJoiner");
   }
 
   /** Whether the collection preserves insertion order. */

@@ -27,12 +27,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class CallScan {
   /** Matches methods that store a function argument without calling it. */
-  private static final Pattern KEEPS = Pattern.compile("<init>|of|ofEntries|entry|asList|add.*|put.*|offer.*|push|set");
+  private static final Pattern KEEPS =
+      Pattern.compile("<init>|of|ofEntries|entry|asList|add.*|put.*|offer.*|push|set");
 
-  private static final Set<String> OF_ALL_OBJECTS = Set.of("hashCode", "toString", "equals", "getClass");
+  private static final Set<String> OF_ALL_OBJECTS =
+      Set.of("hashCode", "toString", "equals", "getClass");
 
   /** The functional interfaces that represent branches. */
-  private static final Set<String> BRANCHES = Set.of("java/util/concurrent/Callable", "io/raftoral/workflow/BranchTask");
+  private static final Set<String> BRANCHES =
+      Set.of("java/util/concurrent/Callable", "io/raftoral/workflow/BranchTask");
 
   private final Visit visit;
   private final Scan scan;
@@ -58,6 +61,7 @@ final class CallScan {
 
   /**
    * Creates the scan for one method.
+   *
    * @param parameters maps local variable slots to parameter indexes
    */
   CallScan(Visit visit, UnorderedLoops loops, Map<Integer, Integer> parameters) {
@@ -101,8 +105,16 @@ final class CallScan {
     return invoke(call, opcode, origins, at, line, loops.each());
   }
 
-  private Value invoke(MethodCall call, Opcode opcode, List<Integer> origins, Frame at, int line, @Nullable Nondeterminism each) {
-    Value result = ReturnedValues.typed(call.name().equals("<init>") ? "L" + call.owner() + ";" : call.returned());
+  private Value invoke(
+      MethodCall call,
+      Opcode opcode,
+      List<Integer> origins,
+      Frame at,
+      int line,
+      @Nullable Nondeterminism each) {
+    Value result =
+        ReturnedValues.typed(
+            call.name().equals("<init>") ? "L" + call.owner() + ";" : call.returned());
     if (CallKinds.isBody(call)) {
       call.arguments().stream().map(Value::lambda).forEach(this::exempt);
     }
@@ -149,7 +161,9 @@ final class CallScan {
     fill(call, origins, at, each);
     stain(call, origins, at);
     Value known = isEffect ? result : count(call, origins, results.ofPlatform(call, result), each);
-    return random == null ? known : known.nondeterminism(Nondeterminism.join(known.nondeterminism(), random.warnOnly()));
+    return random == null
+        ? known
+        : known.nondeterminism(Nondeterminism.join(known.nondeterminism(), random.warnOnly()));
   }
 
   private void exempt(Known.@Nullable Lambda lambda) {
@@ -168,7 +182,8 @@ final class CallScan {
 
   private void describe(Value value) {
     if (scan.isApplication(value.type())) {
-      MethodCall call = new MethodCall(value.type(), "toString", "()Ljava/lang/String;", value, List.of());
+      MethodCall call =
+          new MethodCall(value.type(), "toString", "()Ljava/lang/String;", value, List.of());
       Declared found = scan.index().resolve(call.owner(), call.name(), call.descriptor());
       if (found != null && scan.isApplication(ClassIndex.name(found.owner()))) {
         scan.visit(next(found, found, null, true), List.of(value.outside()));
@@ -176,13 +191,22 @@ final class CallScan {
     }
   }
 
-  private Visit next(Declared found, Declared around, @Nullable Nondeterminism each, boolean isWarnOnly) {
+  private Visit next(
+      Declared found, Declared around, @Nullable Nondeterminism each, boolean isWarnOnly) {
     return new Visit(
-        scan, found, around, visit, visit.quiet(), Suppressions.forCallees(found, visit.allowed()), each,
-        level, visit.isWarnOnly() || isWarnOnly);
+        scan,
+        found,
+        around,
+        visit,
+        visit.quiet(),
+        Suppressions.forCallees(found, visit.allowed()),
+        each,
+        level,
+        visit.isWarnOnly() || isWarnOnly);
   }
 
-  private @Nullable Outcome follow(MethodCall call, Opcode opcode, Declared found, int line, @Nullable Nondeterminism each) {
+  private @Nullable Outcome follow(
+      MethodCall call, Opcode opcode, Declared found, int line, @Nullable Nondeterminism each) {
     if (call.name().equals("<init>") && scan.isApplication(call.owner())) {
       scan.instantiate(call.owner());
     }
@@ -199,20 +223,33 @@ final class CallScan {
     // An object created for one element is not shared between iterations.
     Nondeterminism around = isConstructor ? null : each;
     if (isConstructor) {
-      known.replaceAll(value -> value.nondeterminism() == null ? value : value.nondeterminism(value.nondeterminism().warnOnly()));
+      known.replaceAll(
+          value ->
+              value.nondeterminism() == null
+                  ? value
+                  : value.nondeterminism(value.nondeterminism().warnOnly()));
     }
-    Outcome outcome = scan.isOpen(found) ? scan.visit(next(found, found, around, false), known) : null;
+    Outcome outcome =
+        scan.isOpen(found) ? scan.visit(next(found, found, around, false), known) : null;
     boolean isVirtual = opcode == Opcode.INVOKEVIRTUAL || opcode == Opcode.INVOKEINTERFACE;
     for (Declared other : isVirtual ? scan.overriding(call, found) : List.<Declared>of()) {
       Outcome more = scan.visit(next(other, other, around, false), known);
-      outcome = outcome == null ? more : new Outcome(outcome.result().join(more.result()), outcome.spoiled(), outcome.left());
+      outcome =
+          outcome == null
+              ? more
+              : new Outcome(
+                  outcome.result().join(more.result()), outcome.spoiled(), outcome.left());
     }
     return outcome == null ? Outcome.UNKNOWN : outcome;
   }
 
   /** Analyzes a call of a JDK or library method, which the application may implement. */
   private @Nullable Outcome followPlatform(
-      MethodCall call, String declaring, List<Value> known, int line, @Nullable Nondeterminism each) {
+      MethodCall call,
+      String declaring,
+      List<Value> known,
+      int line,
+      @Nullable Nondeterminism each) {
     boolean isText = OF_ALL_OBJECTS.contains(call.name());
     if (!declaring.equals(call.owner()) && !isText) {
       // An application class may inherit the method from the JDK: new MyThread().start().
@@ -232,12 +269,19 @@ final class CallScan {
   }
 
   private void spoil(Outcome outcome, List<Integer> origins, Frame at) {
-    outcome.spoiled().forEach((index, nondeterminism) -> {
-      if (index < origins.size()) {
-        spoil(origins.get(index), nondeterminism.warnOnly(), at);
-      }
-    });
-    outcome.left().forEach((site, all) -> all.forEach((index, nondeterminism) -> spoil(site, index, nondeterminism, at)));
+    outcome
+        .spoiled()
+        .forEach(
+            (index, nondeterminism) -> {
+              if (index < origins.size()) {
+                spoil(origins.get(index), nondeterminism.warnOnly(), at);
+              }
+            });
+    outcome
+        .left()
+        .forEach(
+            (site, all) ->
+                all.forEach((index, nondeterminism) -> spoil(site, index, nondeterminism, at)));
   }
 
   /** Records that a lambda has filled a captured collection in a nondeterministic order. */
@@ -252,7 +296,10 @@ final class CallScan {
 
   private void spoil(int origin, Nondeterminism nondeterminism, Frame at) {
     if (origin >= 0) {
-      at.change(origin, known -> known.nondeterminism(Nondeterminism.join(known.nondeterminism(), nondeterminism)));
+      at.change(
+          origin,
+          known ->
+              known.nondeterminism(Nondeterminism.join(known.nondeterminism(), nondeterminism)));
       Integer parameter = parameters.get(origin);
       if (parameter != null) {
         spoiled.put(parameter, nondeterminism);
@@ -262,6 +309,7 @@ final class CallScan {
 
   /**
    * Analyzes the callbacks of a JDK method, which may run once per element.
+   *
    * @return the nondeterminism of their results, or null
    */
   private @Nullable Nondeterminism apply(
@@ -285,13 +333,22 @@ final class CallScan {
         String given = call.receiver() == null ? null : call.receiver().given();
         Nondeterminism inner = call.receiver() == null ? null : call.receiver().inner();
         Outcome outcome =
-            run(lambda, line, nondeterminism == null || isForOne ? each : nondeterminism.as(Degree.CHOICE), given, inner, at);
+            run(
+                lambda,
+                line,
+                nondeterminism == null || isForOne ? each : nondeterminism.as(Degree.CHOICE),
+                given,
+                inner,
+                at);
         if (isForOne && !origins.isEmpty()) {
           contain(origins.getFirst(), Nested.put(outcome.result()), at);
         }
         outcome.spoiled().forEach((index, lastly) -> spoil(lambda.site(), index, lastly, at));
         spoil(new Outcome(Value.ANY, Map.of(), outcome.left()), List.of(), at);
-        random = outcome.result().isChosen() ? Nondeterminism.join(random, outcome.result().nondeterminism()) : random;
+        random =
+            outcome.result().isChosen()
+                ? Nondeterminism.join(random, outcome.result().nondeterminism())
+                : random;
       } else if (isLast && nondeterminism != null) {
         visit.report(nondeterminism, call.shown() + " on " + nondeterminism.source(), line);
       }
@@ -301,9 +358,11 @@ final class CallScan {
 
   /**
    * Analyzes a call through a functional interface.
+   *
    * @return null for any other call, or if the target is unknown
    */
-  private @Nullable Outcome callFunction(MethodCall call, @Nullable Declared found, @Nullable Nondeterminism each) {
+  private @Nullable Outcome callFunction(
+      MethodCall call, @Nullable Declared found, @Nullable Nondeterminism each) {
     Value receiver = call.receiver();
     if (receiver == null || found == null || !found.method().flags().has(AccessFlag.ABSTRACT)) {
       return null;
@@ -331,19 +390,27 @@ final class CallScan {
 
   /** Analyzes the body of a lambda for which no call was found. */
   void body(Known.Lambda lambda, int line) {
-    if (!scan.isExempt(lambda) && !done.contains(lambda.site()) && scan.functions().mayBeCalled(lambda)) {
+    if (!scan.isExempt(lambda)
+        && !done.contains(lambda.site())
+        && scan.functions().mayBeCalled(lambda)) {
       run(lambda, line, visit.each(), null, null, new Frame());
     }
   }
 
   /**
    * Analyzes a call of a lambda.
+   *
    * @param each the unordered iteration that calls it, or null
    * @param given the element type, if the elements were injected into the workflow's constructor
    * @param inner the nondeterminism of elements that are themselves collections
    */
   private Outcome run(
-      Known.Lambda lambda, int line, @Nullable Nondeterminism each, @Nullable String given, @Nullable Nondeterminism inner, Frame at) {
+      Known.Lambda lambda,
+      int line,
+      @Nullable Nondeterminism each,
+      @Nullable String given,
+      @Nullable Nondeterminism inner,
+      Frame at) {
     boolean isBranch =
         lambda.function().equals("io/raftoral/workflow/BranchTask")
             || branches && BRANCHES.contains(lambda.function());
@@ -353,7 +420,9 @@ final class CallScan {
     }
     String element = each == null ? "" : UnorderedLoops.ELEMENT;
     for (String type : lambda.parameters()) {
-      Value parameter = ReturnedValues.typed(type.length() > 1 && !type.startsWith("[") ? "L" + type + ";" : type).at(element);
+      Value parameter =
+          ReturnedValues.typed(type.length() > 1 && !type.startsWith("[") ? "L" + type + ";" : type)
+              .at(element);
       parameter = type.startsWith("java/util/") ? Nested.taken(parameter, inner) : parameter;
       known.add(given == null ? parameter : scan.services().cast(parameter.given(given)));
     }
@@ -362,9 +431,11 @@ final class CallScan {
 
   /**
    * Analyzes a lambda's body or a method reference's target.
+   *
    * @param known the captured values, followed by the arguments
    */
-  Outcome perform(Known.Lambda lambda, List<Value> known, int line, @Nullable Nondeterminism each, Frame at) {
+  Outcome perform(
+      Known.Lambda lambda, List<Value> known, int line, @Nullable Nondeterminism each, Frame at) {
     DirectMethodHandleDesc target = lambda.target();
     String owner = MethodScan.internal(target.owner());
     if (target.methodName().startsWith("lambda$")) {
@@ -380,8 +451,12 @@ final class CallScan {
         };
     Value receiver = isStatic ? null : known.isEmpty() ? Value.ANY : known.removeFirst();
     boolean isInterface = target.isOwnerInterface();
-    Opcode opcode = isStatic ? Opcode.INVOKESTATIC : isInterface ? Opcode.INVOKEINTERFACE : Opcode.INVOKEVIRTUAL;
-    MethodCall call = new MethodCall(owner, target.methodName(), target.lookupDescriptor(), receiver, known);
+    Opcode opcode =
+        isStatic
+            ? Opcode.INVOKESTATIC
+            : isInterface ? Opcode.INVOKEINTERFACE : Opcode.INVOKEVIRTUAL;
+    MethodCall call =
+        new MethodCall(owner, target.methodName(), target.lookupDescriptor(), receiver, known);
     List<Integer> origins = new ArrayList<>(captured.getOrDefault(lambda.site(), List.of()));
     while (origins.size() <= known.size()) {
       origins.add(-1);
@@ -395,7 +470,9 @@ final class CallScan {
   /** Taints an object that a static initializer mutates depending on a rule violation. */
   private void stain(MethodCall call, List<Integer> origins, Frame at) {
     Value receiver = call.receiver();
-    if (!visit.quiet() || receiver == null || !CallRules.isChange(call) && !call.name().startsWith("load")) {
+    if (!visit.quiet()
+        || receiver == null
+        || !CallRules.isChange(call) && !call.name().startsWith("load")) {
       return;
     }
     Finding taint = condition;
@@ -405,7 +482,9 @@ final class CallScan {
     Finding found = taint;
     if (found != null && !origins.isEmpty()) {
       if (origins.getFirst() >= 0) {
-        at.change(origins.getFirst(), known -> known.tainted(Finding.join(known.taint(), found.warnOnly())));
+        at.change(
+            origins.getFirst(),
+            known -> known.tainted(Finding.join(known.taint(), found.warnOnly())));
       } else if (receiver.place().startsWith("f")) {
         scan.fields().stain(receiver.place().substring(1), found.warnOnly());
       }
@@ -430,7 +509,8 @@ final class CallScan {
    * Tracks an insertion into a collection or string builder, whose order or value may be
    * nondeterministic.
    */
-  private void fill(MethodCall call, List<Integer> origins, Frame at, @Nullable Nondeterminism each) {
+  private void fill(
+      MethodCall call, List<Integer> origins, Frame at, @Nullable Nondeterminism each) {
     Value receiver = call.receiver();
     boolean isSort = call.name().equals("sort");
     if (isSort && call.last().known() == Known.Ties.TIES) {
@@ -455,11 +535,20 @@ final class CallScan {
     Nondeterminism inside = null;
     Identity contents = Identity.NONE;
     for (Value argument : call.arguments()) {
-      contents = contents.join(isText || argument.type().startsWith("java/util/") ? argument.identity() : scan.identity(argument));
-      inside = Nondeterminism.join(inside, call.name().endsWith("All") ? argument.inner() : Nested.put(argument));
-      Nondeterminism given = isText && isOfObject ? results.text(argument) : argument.nondeterminism();
-      if (given != null && (given.degree() == Degree.CHOICE || !isSorted && call.name().endsWith("All"))) {
-        Nondeterminism put = isText ? given.as(Degree.CHOICE) : IterationOrder.atLeast(given, Degree.SEQUENCE);
+      contents =
+          contents.join(
+              isText || argument.type().startsWith("java/util/")
+                  ? argument.identity()
+                  : scan.identity(argument));
+      inside =
+          Nondeterminism.join(
+              inside, call.name().endsWith("All") ? argument.inner() : Nested.put(argument));
+      Nondeterminism given =
+          isText && isOfObject ? results.text(argument) : argument.nondeterminism();
+      if (given != null
+          && (given.degree() == Degree.CHOICE || !isSorted && call.name().endsWith("All"))) {
+        Nondeterminism put =
+            isText ? given.as(Degree.CHOICE) : IterationOrder.atLeast(given, Degree.SEQUENCE);
         nondeterminism = Nondeterminism.join(nondeterminism, isByTies ? put.warnOnly() : put);
       }
     }
@@ -472,7 +561,8 @@ final class CallScan {
     if (each != null && isOutside && isByTies) {
       nondeterminism = Nondeterminism.join(nondeterminism, each.as(Degree.SEQUENCE).warnOnly());
     } else if (each != null && isOutside && !isSorted && isInSequence) {
-      nondeterminism = Nondeterminism.join(nondeterminism, each.as(isText ? Degree.CHOICE : Degree.SEQUENCE));
+      nondeterminism =
+          Nondeterminism.join(nondeterminism, each.as(isText ? Degree.CHOICE : Degree.SEQUENCE));
     } else if (each != null && isOutside && loops.isNumbered(call.arguments(), origin)) {
       nondeterminism = Nondeterminism.join(nondeterminism, each.as(Degree.CHOICE).warnOnly());
     }
@@ -492,7 +582,8 @@ final class CallScan {
   }
 
   /** Tracks counter values, which reveal the iteration order. */
-  private Value count(MethodCall call, List<Integer> origins, Value result, @Nullable Nondeterminism each) {
+  private Value count(
+      MethodCall call, List<Integer> origins, Value result, @Nullable Nondeterminism each) {
     Value receiver = call.receiver();
     int origin = origins.isEmpty() ? -1 : origins.getFirst();
     if (each == null || receiver == null) {

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  * matters only when they format or parse a time.
  */
 final class DefaultZone {
-  private static final Set<String> USES = Set.of("format", "parse", "formatToCharacterIterator", "parseObject", "getTimeZone");
+  private static final Set<String> USES =
+      Set.of("format", "parse", "formatToCharacterIterator", "parseObject", "getTimeZone");
 
   private DefaultZone() {}
 
@@ -19,9 +20,15 @@ final class DefaultZone {
   static @Nullable Nondeterminism made(MethodCall call) {
     boolean isFormat =
         call.isOf("java/text/SimpleDateFormat", "<init>")
-            || call.owner().equals("java/text/DateFormat") && call.returned().equals("Ljava/text/DateFormat;");
+            || call.owner().equals("java/text/DateFormat")
+                && call.returned().equals("Ljava/text/DateFormat;");
     return isFormat
-        ? new Nondeterminism(Rule.ENVIRONMENT, Degree.BAG, "a " + MethodCall.shown(call.owner()) + " without setTimeZone()", "", true)
+        ? new Nondeterminism(
+            Rule.ENVIRONMENT,
+            Degree.BAG,
+            "a " + MethodCall.shown(call.owner()) + " without setTimeZone()",
+            "",
+            true)
         : null;
   }
 

@@ -33,6 +33,7 @@ final class EffectsOfOthers {
 
   /**
    * A field that side effects assign.
+   *
    * @param effect the name of one such side effect
    * @param in the assigning methods, which workflow code may also call
    */
@@ -75,13 +76,16 @@ final class EffectsOfOthers {
         }
       }
     }
-    Assigned found = assigned.get(ClassIndex.name(ClassIndex.ownerOf(field)) + "." + field.fieldName());
+    Assigned found =
+        assigned.get(ClassIndex.name(ClassIndex.ownerOf(field)) + "." + field.fieldName());
     return found == null || found.in.contains(Scan.key(reader)) ? null : found.effect;
   }
 
   /** Follows an effect's body through the workflow's own methods. */
   private void collect(Declared in, String effect, Set<String> seen) {
-    if (!index.isSubtype(workflow, ClassIndex.name(in.owner())) || in.method().code().isEmpty() || !seen.add(Scan.key(in))) {
+    if (!index.isSubtype(workflow, ClassIndex.name(in.owner()))
+        || in.method().code().isEmpty()
+        || !seen.add(Scan.key(in))) {
       return;
     }
     for (var element : in.method().code().get()) {
@@ -90,15 +94,28 @@ final class EffectsOfOthers {
           FieldModel field = index.field(put.owner().asInternalName(), put.name().stringValue());
           if (field != null && assigned != null) {
             String key = ClassIndex.name(ClassIndex.ownerOf(field)) + "." + put.name();
-            assigned.computeIfAbsent(key, any -> new Assigned(effect, new HashSet<>())).in.add(Scan.key(in));
+            assigned
+                .computeIfAbsent(key, any -> new Assigned(effect, new HashSet<>()))
+                .in
+                .add(Scan.key(in));
           }
         }
         case InvokeInstruction call ->
-            follow(call.owner().asInternalName(), call.name().stringValue(), call.type().stringValue(), effect, seen);
+            follow(
+                call.owner().asInternalName(),
+                call.name().stringValue(),
+                call.type().stringValue(),
+                effect,
+                seen);
         case InvokeDynamicInstruction dynamic -> {
           for (var argument : dynamic.bootstrapArgs()) {
             if (argument instanceof DirectMethodHandleDesc handle) {
-              follow(MethodScan.internal(handle.owner()), handle.methodName(), handle.lookupDescriptor(), effect, seen);
+              follow(
+                  MethodScan.internal(handle.owner()),
+                  handle.methodName(),
+                  handle.lookupDescriptor(),
+                  effect,
+                  seen);
             }
           }
         }
@@ -107,8 +124,10 @@ final class EffectsOfOthers {
     }
   }
 
-  private void follow(String owner, String name, String descriptor, String effect, Set<String> seen) {
-    Declared found = index.isSubtype(workflow, owner) ? index.resolve(owner, name, descriptor) : null;
+  private void follow(
+      String owner, String name, String descriptor, String effect, Set<String> seen) {
+    Declared found =
+        index.isSubtype(workflow, owner) ? index.resolve(owner, name, descriptor) : null;
     if (found != null) {
       collect(found, effect, seen);
     }

@@ -35,7 +35,8 @@ final class Functions {
   private boolean grew;
 
   /** A function's declaration. {@code quiet} means that it is outside workflow code. */
-  private record Written(Known.Lambda function, Declared in, Declared around, int line, boolean quiet) {}
+  private record Written(
+      Known.Lambda function, Declared in, Declared around, int line, boolean quiet) {}
 
   Functions(Scan scan) {
     this.scan = scan;
@@ -60,16 +61,15 @@ final class Functions {
     grew |= function != null && escaped.add(function.site());
   }
 
-  /**
-   * Records that a function is stored with others, so that a later read may return any of them.
-   */
+  /** Records that a function is stored with others, so that a later read may return any of them. */
   void keep(Known.@Nullable Lambda function) {
     grew |= function != null && kept.add(function.site());
   }
 
   /** Whether workflow code may call a function, although no call was found. */
   boolean mayBeCalled(Known.Lambda function) {
-    return escaped.contains(function.site()) || unknown.stream().anyMatch(each -> is(function, each));
+    return escaped.contains(function.site())
+        || unknown.stream().anyMatch(each -> is(function, each));
   }
 
   private boolean is(Known.Lambda function, String type) {
@@ -85,7 +85,10 @@ final class Functions {
       grew |= written.values().stream().anyMatch(one -> is(one.function, call.owner()));
     }
     for (Written one : List.copyOf(written.values())) {
-      if (one.quiet && !from.quiet() && kept.contains(one.function.site()) && is(one.function, call.owner())) {
+      if (one.quiet
+          && !from.quiet()
+          && kept.contains(one.function.site())
+          && is(one.function, call.owner())) {
         call(one.function, call.arguments(), from, each);
       }
     }
@@ -94,14 +97,23 @@ final class Functions {
   /**
    * Analyzes a call of a function. The outcome identifies mutated captured values by their indexes.
    */
-  Outcome call(Known.Lambda function, List<Value> arguments, Visit from, @Nullable Nondeterminism each) {
+  Outcome call(
+      Known.Lambda function, List<Value> arguments, Visit from, @Nullable Nondeterminism each) {
     Written place = written.get(function.site());
     if (place == null || from.depth() > Scan.MAX_DEPTH) {
       return Outcome.UNKNOWN;
     }
     Visit there =
         new Visit(
-            scan, place.in, place.around, from, from.quiet(), from.allowed(), each, from.level(), from.isWarnOnly() || place.quiet);
+            scan,
+            place.in,
+            place.around,
+            from,
+            from.quiet(),
+            from.allowed(),
+            each,
+            from.level(),
+            from.isWarnOnly() || place.quiet);
     Frame held = new Frame();
     Map<Integer, Integer> indexes = new LinkedHashMap<>();
     List<Value> known = new ArrayList<>();
@@ -117,6 +129,8 @@ final class Functions {
     CallScan calls = new CallScan(there, new UnorderedLoops(List.of(), each), indexes);
     calls.captured(function, List.copyOf(indexes.keySet()));
     Outcome outcome = calls.perform(function, known, place.line, each, held);
-    return outcome.spoiled().isEmpty() ? new Outcome(outcome.result(), calls.spoiled(), calls.left()) : outcome;
+    return outcome.spoiled().isEmpty()
+        ? new Outcome(outcome.result(), calls.spoiled(), calls.left())
+        : outcome;
   }
 }

@@ -1,7 +1,7 @@
 package io.raftoral.workflow.lint.scan;
 
-import io.raftoral.workflow.bytecode.ClassIndex.Declared;
 import io.raftoral.workflow.bytecode.ClassIndex;
+import io.raftoral.workflow.bytecode.ClassIndex.Declared;
 import io.raftoral.workflow.lint.scan.Value.Identity;
 import java.lang.classfile.Attributes;
 import java.lang.classfile.ClassModel;
@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Identities {
   private static final Pattern FUNCTION =
-      Pattern.compile("java/util/function/.*|java/lang/Runnable|java/util/concurrent/Callable|java/util/Comparator");
+      Pattern.compile(
+          "java/util/function/.*|java/lang/Runnable|java/util/concurrent/Callable|java/util/Comparator");
   private static final Pattern CLASS_NAME = Pattern.compile("L([^;<]+)[;<]");
   private static final Pattern VARIABLE = Pattern.compile("(^|[<;*+-])T[^;]+;");
   private static final String HASH = "hashCode()I";
@@ -51,7 +52,12 @@ final class Identities {
   Identity ofRecord(String type, List<Identity> components) {
     ClassModel model = index.find(type);
     List<RecordComponentInfo> declared =
-        model == null ? List.of() : model.findAttribute(Attributes.record()).map(RecordAttribute::components).orElse(List.of());
+        model == null
+            ? List.of()
+            : model
+                .findAttribute(Attributes.record())
+                .map(RecordAttribute::components)
+                .orElse(List.of());
     if (model == null || declared.size() != components.size()) {
       return Identity.NONE;
     }
@@ -69,7 +75,9 @@ final class Identities {
   /** Propagates a component's reason to the record, if the record's method uses its components. */
   private String in(ClassModel type, String method, String reason) {
     Declared declared = reason.isEmpty() ? null : resolve(ClassIndex.name(type), method);
-    return declared == null || !isGenerated(declared) ? "" : reason + " in " + MethodCall.shown(ClassIndex.name(type));
+    return declared == null || !isGenerated(declared)
+        ? ""
+        : reason + " in " + MethodCall.shown(ClassIndex.name(type));
   }
 
   private String reason(String type, String method) {
@@ -95,7 +103,8 @@ final class Identities {
     if (model == null) {
       return "";
     }
-    boolean isEnum = model.flags().has(AccessFlag.ENUM) || "java/lang/Enum".equals(ClassIndex.superName(model));
+    boolean isEnum =
+        model.flags().has(AccessFlag.ENUM) || "java/lang/Enum".equals(ClassIndex.superName(model));
     if (isEnum) {
       return method.equals(HASH) ? "enum " + MethodCall.shown(type) : "";
     }
@@ -121,11 +130,19 @@ final class Identities {
   private static boolean isGenerated(Declared declared) {
     return declared.owner().findAttribute(Attributes.record()).isPresent()
         && declared.method().code().isPresent()
-        && declared.method().code().get().elementStream()
+        && declared
+            .method()
+            .code()
+            .get()
+            .elementStream()
             .anyMatch(
                 each ->
                     each instanceof InvokeDynamicInstruction dynamic
-                        && dynamic.bootstrapMethod().owner().descriptorString().contains("ObjectMethods"));
+                        && dynamic
+                            .bootstrapMethod()
+                            .owner()
+                            .descriptorString()
+                            .contains("ObjectMethods"));
   }
 
   private static String signature(RecordComponentInfo component) {
@@ -136,7 +153,8 @@ final class Identities {
   }
 
   private String components(ClassModel type, String method) {
-    for (RecordComponentInfo each : type.findAttribute(Attributes.record()).orElseThrow().components()) {
+    for (RecordComponentInfo each :
+        type.findAttribute(Attributes.record()).orElseThrow().components()) {
       String declared = signature(each);
       String reason = declared.contains("[") ? "an array" : "";
       Matcher names = CLASS_NAME.matcher(declared);

@@ -27,7 +27,8 @@ final class IterationOrder {
           "java/util/concurrent/ConcurrentHashMap$KeySetView");
 
   private static final Pattern SORTED =
-      Pattern.compile("java/util/(Tree|Enum|Priority|Bit).*|java/util/concurrent/(ConcurrentSkipList|Priority).*");
+      Pattern.compile(
+          "java/util/(Tree|Enum|Priority|Bit).*|java/util/concurrent/(ConcurrentSkipList|Priority).*");
   private static final Pattern IN_SEQUENCE =
       Pattern.compile(
           "java/util/(Linked|Array).*|java/util/(Vector|Stack)"
@@ -45,6 +46,7 @@ final class IterationOrder {
       Pattern.compile(
           "size|length|isEmpty|isBlank|isPresent|count|contains|containsAll|containsKey|containsValue|getClass|close"
               + "|anyMatch|allMatch|noneMatch|sum|average|summaryStatistics|hasNext|hasMoreElements|sort|clear");
+
   private static final Pattern COMMUTES =
       Pattern.compile(
           "java/lang/(Integer|Long|Double|Math)\\.(sum|max|min|addExact)|java/math/BigDecimal\\.(add|max|min)"
@@ -55,11 +57,17 @@ final class IterationOrder {
   private static final Pattern ROUNDED = Pattern.compile("java/lang/(Double|Float)\\.sum.*");
 
   private static final Pattern COLLECTIONS =
-      Pattern.compile("java/util/(Collections|Arrays|List|Set|Map|Objects|Optional)|java/util/stream/.*");
+      Pattern.compile(
+          "java/util/(Collections|Arrays|List|Set|Map|Objects|Optional)|java/util/stream/.*");
   private static final Set<String> TEXTS =
-      Set.of("java/lang/String", "java/lang/StringBuilder", "java/lang/StringBuffer", "java/util/StringJoiner");
+      Set.of(
+          "java/lang/String",
+          "java/lang/StringBuilder",
+          "java/lang/StringBuffer",
+          "java/util/StringJoiner");
   private static final Set<String> KEEPS = Set.of("add", "put", "merge", "remove", "offer");
-  private static final Set<String> INDIFFERENT_OF_ALL = Set.of("max", "min", "frequency", "disjoint");
+  private static final Set<String> INDIFFERENT_OF_ALL =
+      Set.of("max", "min", "frequency", "disjoint");
 
   private IterationOrder() {}
 
@@ -82,7 +90,9 @@ final class IterationOrder {
       return false;
     }
     String type = collection.type().isEmpty() ? owner : collection.type();
-    return SORTED.matcher(type).matches() || HASHED.contains(type) || SORTED.matcher(owner).matches();
+    return SORTED.matcher(type).matches()
+        || HASHED.contains(type)
+        || SORTED.matcher(owner).matches();
   }
 
   /** What is known of a new object of the JDK. */
@@ -90,28 +100,38 @@ final class IterationOrder {
     Value made = Value.ANY.typed(call.owner());
     Nondeterminism copied = call.argument(0).nondeterminism();
     if (HASHED.contains(call.owner())) {
-      return made.nondeterminism(new Nondeterminism(Degree.BAG, MethodCall.shown(call.owner()), false));
+      return made.nondeterminism(
+          new Nondeterminism(Degree.BAG, MethodCall.shown(call.owner()), false));
     }
     if (SORTED.matcher(call.owner()).matches()) {
       boolean isByTies =
           call.descriptor().contains("Ljava/util/Comparator;")
               && call.arguments().stream().anyMatch(each -> each.known() == Known.Ties.TIES);
-      Value known = copied != null && copied.degree() == Degree.CHOICE ? made.nondeterminism(copied) : made.ordered(true);
+      Value known =
+          copied != null && copied.degree() == Degree.CHOICE
+              ? made.nondeterminism(copied)
+              : made.ordered(true);
       return isByTies ? known.known(Known.Ties.TIES) : known;
     }
     if (IN_SEQUENCE.matcher(call.owner()).matches()) {
-      return copied == null ? made.ordered(true) : made.nondeterminism(atLeast(copied, Degree.SEQUENCE).warnOnly());
+      return copied == null
+          ? made.ordered(true)
+          : made.nondeterminism(atLeast(copied, Degree.SEQUENCE).warnOnly());
     }
     Nondeterminism zone = DefaultZone.made(call);
     if (zone != null) {
       return made.nondeterminism(zone);
     }
     boolean isText = TEXTS.contains(call.owner());
-    return copied != null && (isText || copied.degree() == Degree.CHOICE) ? made.nondeterminism(copied.as(Degree.CHOICE)) : made;
+    return copied != null && (isText || copied.degree() == Degree.CHOICE)
+        ? made.nondeterminism(copied.as(Degree.CHOICE))
+        : made;
   }
 
   static Nondeterminism atLeast(Nondeterminism nondeterminism, Degree degree) {
-    return nondeterminism.degree().compareTo(degree) < 0 ? nondeterminism.as(degree) : nondeterminism;
+    return nondeterminism.degree().compareTo(degree) < 0
+        ? nondeterminism.as(degree)
+        : nondeterminism;
   }
 
   /** Returns the nondeterminism of a call's result, or null. */
@@ -130,7 +150,8 @@ final class IterationOrder {
     return made != null ? made : arguments(call);
   }
 
-  private static @Nullable Nondeterminism collection(MethodCall call, Nondeterminism nondeterminism) {
+  private static @Nullable Nondeterminism collection(
+      MethodCall call, Nondeterminism nondeterminism) {
     if (nondeterminism.degree() == Degree.CHOICE) {
       return nondeterminism;
     }
@@ -143,26 +164,57 @@ final class IterationOrder {
     return switch (call.name()) {
       case "firstKey", "lastKey", "firstEntry", "lastEntry", "pollFirstEntry", "pollLastEntry" ->
           nondeterminism.as(Degree.CHOICE).warnOnly();
-      case "stream", "parallelStream", "toArray", "iterator", "listIterator", "spliterator", "elements", "keys" ->
+      case "stream",
+          "parallelStream",
+          "toArray",
+          "iterator",
+          "listIterator",
+          "spliterator",
+          "elements",
+          "keys" ->
           nondeterminism.as(Degree.SEQUENCE);
-      case "toString", "getFirst", "getLast", "removeFirst", "removeLast", "next", "nextElement", "element", "peek",
-          "pop", "poll", "pollFirst", "pollLast", "first", "last", "findFirst" ->
+      case "toString",
+          "getFirst",
+          "getLast",
+          "removeFirst",
+          "removeLast",
+          "next",
+          "nextElement",
+          "element",
+          "peek",
+          "pop",
+          "poll",
+          "pollFirst",
+          "pollLast",
+          "first",
+          "last",
+          "findFirst" ->
           nondeterminism.as(Degree.CHOICE);
       case "get", "remove" ->
-          nondeterminism.degree() == Degree.SEQUENCE && call.descriptor().startsWith("(I)") ? nondeterminism.as(Degree.CHOICE) : null;
+          nondeterminism.degree() == Degree.SEQUENCE && call.descriptor().startsWith("(I)")
+              ? nondeterminism.as(Degree.CHOICE)
+              : null;
       case "equals", "hashCode", "indexOf" ->
-          nondeterminism.degree() == Degree.SEQUENCE ? nondeterminism.as(Degree.CHOICE).warnOnly() : null;
+          nondeterminism.degree() == Degree.SEQUENCE
+              ? nondeterminism.as(Degree.CHOICE).warnOnly()
+              : null;
       default -> null;
     };
   }
 
-  private static @Nullable Nondeterminism stream(MethodCall call, @Nullable Nondeterminism nondeterminism) {
+  private static @Nullable Nondeterminism stream(
+      MethodCall call, @Nullable Nondeterminism nondeterminism) {
     if (call.name().equals("collect")) {
-      return call.last().known() instanceof Known.Collects collector ? collector.of(nondeterminism) : nondeterminism;
+      return call.last().known() instanceof Known.Collects collector
+          ? collector.of(nondeterminism)
+          : nondeterminism;
     }
-    boolean isRounded = call.owner().equals("java/util/stream/DoubleStream") && call.name().matches("sum|average");
+    boolean isRounded =
+        call.owner().equals("java/util/stream/DoubleStream") && call.name().matches("sum|average");
     if (nondeterminism == null || INDIFFERENT.matcher(call.name()).matches()) {
-      return nondeterminism != null && isRounded ? nondeterminism.as(Degree.CHOICE).warnOnly() : null;
+      return nondeterminism != null && isRounded
+          ? nondeterminism.as(Degree.CHOICE).warnOnly()
+          : null;
     }
     if (nondeterminism.degree() == Degree.CHOICE || STREAM_STEP.matcher(call.name()).matches()) {
       return nondeterminism;
@@ -170,7 +222,10 @@ final class IterationOrder {
     return switch (call.name()) {
       // Ties keep their original order. Only some comparators are known to produce ties.
       case "sorted" -> call.last().known() == Known.Ties.TIES ? nondeterminism.warnOnly() : null;
-      case "max", "min" -> call.last().known() == Known.Ties.TIES ? nondeterminism.as(Degree.CHOICE).warnOnly() : null;
+      case "max", "min" ->
+          call.last().known() == Known.Ties.TIES
+              ? nondeterminism.as(Degree.CHOICE).warnOnly()
+              : null;
       case "toList", "toArray", "iterator", "spliterator" -> nondeterminism;
       case "reduce" -> commutes(call) ? null : nondeterminism.as(Degree.CHOICE);
       default -> nondeterminism.as(Degree.CHOICE);
@@ -188,9 +243,15 @@ final class IterationOrder {
     String from = MethodCall.shown(call.owner()) + "." + call.name() + "()";
     Nondeterminism bag = new Nondeterminism(Degree.BAG, from, false);
     return switch (call.owner()) {
-      case "java/util/Set" -> call.name().equals("of") && parameters(call) >= 2 || call.name().equals("copyOf") ? bag : null;
+      case "java/util/Set" ->
+          call.name().equals("of") && parameters(call) >= 2 || call.name().equals("copyOf")
+              ? bag
+              : null;
       case "java/util/Map" ->
-          call.name().equals("of") && parameters(call) >= 4 || call.name().matches("copyOf|ofEntries") ? bag : null;
+          call.name().equals("of") && parameters(call) >= 4
+                  || call.name().matches("copyOf|ofEntries")
+              ? bag
+              : null;
       case "java/util/concurrent/ConcurrentHashMap" -> call.name().equals("newKeySet") ? bag : null;
       // Library factories reveal the type: Guava's Maps.newHashMap(), Kotlin's hashMapOf().
       default -> isMadeByLibrary(call) ? bag.warnOnly() : null;
@@ -214,7 +275,9 @@ final class IterationOrder {
     for (Value each : call.arguments()) {
       nondeterminism = Nondeterminism.join(nondeterminism, each.nondeterminism());
     }
-    if (nondeterminism == null || call.returned().equals("V") || INDIFFERENT.matcher(call.name()).matches()) {
+    if (nondeterminism == null
+        || call.returned().equals("V")
+        || INDIFFERENT.matcher(call.name()).matches()) {
       return null;
     }
     if (nondeterminism.degree() == Degree.CHOICE) {
@@ -222,7 +285,9 @@ final class IterationOrder {
     }
     boolean isText = call.returned().equals("Ljava/lang/String;") || call.returned().equals("[B");
     if (call.owner().equals("java/util/Collections") && INDIFFERENT_OF_ALL.contains(call.name())) {
-      return call.last().known() == Known.Ties.TIES ? nondeterminism.as(Degree.CHOICE).warnOnly() : null;
+      return call.last().known() == Known.Ties.TIES
+          ? nondeterminism.as(Degree.CHOICE).warnOnly()
+          : null;
     }
     if (COLLECTIONS.matcher(call.owner()).matches() && !isText && call.returned().length() > 1) {
       return nondeterminism.degree() == Degree.BAG && call.owner().equals("java/util/List")
@@ -236,15 +301,24 @@ final class IterationOrder {
       return nondeterminism.as(Degree.CHOICE);
     }
     boolean isPlatform = call.owner().startsWith("java/");
-    return isText ? isPlatform ? nondeterminism.as(Degree.CHOICE) : nondeterminism.as(Degree.CHOICE).warnOnly() : null;
+    return isText
+        ? isPlatform
+            ? nondeterminism.as(Degree.CHOICE)
+            : nondeterminism.as(Degree.CHOICE).warnOnly()
+        : null;
   }
 
   /** Models Kotlin's extension functions on collections. */
-  private static @Nullable Nondeterminism extension(MethodCall call, Nondeterminism nondeterminism) {
+  private static @Nullable Nondeterminism extension(
+      MethodCall call, Nondeterminism nondeterminism) {
     if (call.returned().equals("Ljava/util/List;")) {
-      return call.name().startsWith("sorted") ? null : atLeast(nondeterminism, Degree.SEQUENCE).warnOnly();
+      return call.name().startsWith("sorted")
+          ? null
+          : atLeast(nondeterminism, Degree.SEQUENCE).warnOnly();
     }
-    return call.name().matches("(first|last|elementAt).*") ? nondeterminism.as(Degree.CHOICE).warnOnly() : null;
+    return call.name().matches("(first|last|elementAt).*")
+        ? nondeterminism.as(Degree.CHOICE).warnOnly()
+        : null;
   }
 
   /** What a collector or comparator is known to do, or null. */
@@ -252,12 +326,15 @@ final class IterationOrder {
     if (call.owner().equals("java/util/stream/Collectors")) {
       return collector(call);
     }
-    boolean byValue = call.owner().equals("java/util/Map$Entry") && call.name().equals("comparingByValue");
+    boolean byValue =
+        call.owner().equals("java/util/Map$Entry") && call.name().equals("comparingByValue");
     boolean byGetter =
         call.isOf("java/util/Comparator", "comparing")
-            || call.owner().equals("java/util/Comparator") && call.name().matches("comparing(Int|Long|Double)");
+            || call.owner().equals("java/util/Comparator")
+                && call.name().matches("comparing(Int|Long|Double)");
     Known.Lambda key = call.argument(0).lambda();
-    boolean entryValue = byGetter && key != null && key.target().methodName().matches("getValue|length|size");
+    boolean entryValue =
+        byGetter && key != null && key.target().methodName().matches("getValue|length|size");
     if (byValue || entryValue) {
       return Known.Ties.TIES;
     }
@@ -271,12 +348,17 @@ final class IterationOrder {
   private static Known collector(MethodCall call) {
     String from = "Collectors." + call.name() + "()";
     Nondeterminism bag = new Nondeterminism(Degree.BAG, from, false);
-    Known.Collects list = new Known.Collects(new Nondeterminism(Degree.SEQUENCE, from, false), false, null);
+    Known.Collects list =
+        new Known.Collects(new Nondeterminism(Degree.SEQUENCE, from, false), false, null);
     Known.Lambda last = call.last().lambda();
     Known.Collects inner =
         call.arguments().stream()
             .map(Value::known)
-            .flatMap(each -> each instanceof Known.Collects collector ? Stream.of(collector) : Stream.empty())
+            .flatMap(
+                each ->
+                    each instanceof Known.Collects collector
+                        ? Stream.of(collector)
+                        : Stream.empty())
             .findFirst()
             .orElse(null);
     boolean isMade = call.descriptor().contains("Ljava/util/function/Supplier;");
@@ -284,18 +366,23 @@ final class IterationOrder {
       case "toSet", "toUnmodifiableSet", "toUnmodifiableMap" -> new Known.Collects(bag, true, null);
       case "toMap", "toConcurrentMap" -> new Known.Collects(isMade ? null : bag, !isMade, null);
       case "groupingBy", "groupingByConcurrent" ->
-          new Known.Collects(isMade ? null : bag, !isMade, call.arguments().size() == 1 ? list : inner);
-      case "partitioningBy" -> new Known.Collects(null, false, call.arguments().size() == 1 ? list : inner);
+          new Known.Collects(
+              isMade ? null : bag, !isMade, call.arguments().size() == 1 ? list : inner);
+      case "partitioningBy" ->
+          new Known.Collects(null, false, call.arguments().size() == 1 ? list : inner);
       case "toCollection" -> {
         String made = last == null ? "" : MethodScan.internal(last.target().owner());
         yield HASHED.contains(made)
-            ? new Known.Collects(new Nondeterminism(Degree.BAG, MethodCall.shown(made), false), true, null)
+            ? new Known.Collects(
+                new Nondeterminism(Degree.BAG, MethodCall.shown(made), false), true, null)
             : SORTED.matcher(made).matches() ? new Known.Collects(null, false, null) : list;
       }
       case "collectingAndThen" -> inner == null ? list : finished(inner, last);
       case "mapping", "filtering", "flatMapping" -> inner == null ? list : inner;
       case "toList", "toUnmodifiableList" -> list;
-      case "reducing" -> new Known.Collects(commutes(call) ? null : new Nondeterminism(Degree.CHOICE, from, false), false, null);
+      case "reducing" ->
+          new Known.Collects(
+              commutes(call) ? null : new Nondeterminism(Degree.CHOICE, from, false), false, null);
       case "joining", "teeing", "summingDouble", "averagingDouble" ->
           new Known.Collects(new Nondeterminism(Degree.CHOICE, from, false), false, null);
       default -> new Known.Collects(null, false, null);
@@ -305,8 +392,10 @@ final class IterationOrder {
   /** Models a collector with a known finisher, such as one that copies a set into a list. */
   private static Known finished(Known.Collects collector, Known.@Nullable Lambda last) {
     Nondeterminism nondeterminism = collector.result();
-    if (last == null || last.target().methodName().startsWith("lambda$")
-        || nondeterminism == null || nondeterminism.degree() != Degree.BAG) {
+    if (last == null
+        || last.target().methodName().startsWith("lambda$")
+        || nondeterminism == null
+        || nondeterminism.degree() != Degree.BAG) {
       return collector;
     }
     String made =

@@ -35,8 +35,10 @@ public final class KnownCalls {
     static final RuleFile FILE = read();
 
     private static RuleFile read() {
-      try (InputStream in = Objects.requireNonNull(KnownCalls.class.getResourceAsStream("shipped.rules"))) {
-        return RuleFile.parse(new String(in.readAllBytes(), StandardCharsets.UTF_8), "shipped.rules");
+      try (InputStream in =
+          Objects.requireNonNull(KnownCalls.class.getResourceAsStream("shipped.rules"))) {
+        return RuleFile.parse(
+            new String(in.readAllBytes(), StandardCharsets.UTF_8), "shipped.rules");
       } catch (IOException e) {
         throw new UncheckedIOException("the lint's own rules cannot be read", e);
       }
@@ -45,6 +47,7 @@ public final class KnownCalls {
 
   /**
    * Returns these rules extended by a file, which takes precedence.
+   *
    * @param place the file's name in messages
    * @throws ConfigurationException naming the malformed line
    */

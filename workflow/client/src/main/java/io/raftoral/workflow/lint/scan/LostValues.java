@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LostValues {
   private static final Set<String> API =
-      Set.of("io/raftoral/workflow/WorkflowContext", "io/raftoral/workflow/Workflow", "io/raftoral/workflow/WorkflowType");
+      Set.of(
+          "io/raftoral/workflow/WorkflowContext",
+          "io/raftoral/workflow/Workflow",
+          "io/raftoral/workflow/WorkflowType");
   private static final String TYPE_REF = "io/raftoral/workflow/TypeRef";
 
   private final ClassIndex index;
@@ -55,7 +58,8 @@ public final class LostValues {
     for (CodeElement each : method.code().map(code -> code.elementList()).orElse(List.of())) {
       switch (each) {
         case LineNumber number -> line = number.line();
-        case ConstantInstruction constant when constant.constantValue() instanceof ClassDesc type -> named.add(type);
+        case ConstantInstruction constant when constant.constantValue() instanceof ClassDesc type ->
+            named.add(type);
         case InvokeInstruction call when API.contains(call.owner().asInternalName()) -> {
           int classes = call.type().stringValue().split("Ljava/lang/Class;", -1).length - 1;
           // Class literals of primitive types are not in the constant pool.
@@ -83,19 +87,30 @@ public final class LostValues {
         .findAttribute(Attributes.signature())
         .map(known -> known.asClassSignature().superclassSignature().typeArgs())
         .filter(arguments -> arguments.size() == 1)
-        .map(arguments -> arguments.getFirst() instanceof Signature.TypeArg.Bounded bounded ? bounded.boundType() : null)
+        .map(
+            arguments ->
+                arguments.getFirst() instanceof Signature.TypeArg.Bounded bounded
+                    ? bounded.boundType()
+                    : null)
         .orElse(null);
   }
 
   private void judge(MethodModel method, int line, String called, Signature type) {
     String problem = ValueTypes.problem(index, type);
-    if (problem != null && !Suppressions.allows(index, new Declared(in, method), Rule.SUPPRESSION)) {
-      add(ClassIndex.name(in), line, called, called + "(…) in " + simple(in) + "." + Suppressions.around(method), problem);
+    if (problem != null
+        && !Suppressions.allows(index, new Declared(in, method), Rule.SUPPRESSION)) {
+      add(
+          ClassIndex.name(in),
+          line,
+          called,
+          called + "(…) in " + simple(in) + "." + Suppressions.around(method),
+          problem);
     }
   }
 
   private void add(String owner, int line, String member, String where, String problem) {
-    found.add(new Misuse(owner, line, member, where + " has a value that would be lost: " + problem));
+    found.add(
+        new Misuse(owner, line, member, where + " has a value that would be lost: " + problem));
   }
 
   private static String simple(ClassModel model) {

@@ -93,12 +93,16 @@ final class MethodScan {
 
   /**
    * The result of scanning a method.
+   *
    * @param result the return value
    * @param spoiled the arguments that it filled in a nondeterministic order, by parameter index
    * @param left the same for the captured values of lambdas that are declared elsewhere, by
-   * declaration site
+   *     declaration site
    */
-  record Outcome(Value result, Map<Integer, Nondeterminism> spoiled, Map<String, Map<Integer, Nondeterminism>> left) {
+  record Outcome(
+      Value result,
+      Map<Integer, Nondeterminism> spoiled,
+      Map<String, Map<Integer, Nondeterminism>> left) {
     static final Outcome UNKNOWN = of(Value.ANY);
 
     static Outcome of(Value result) {
@@ -115,7 +119,8 @@ final class MethodScan {
     List<ClassDesc> types = method.methodTypeSymbol().parameterList();
     int receiver = ClassIndex.isStatic(method) ? 0 : 1;
     for (int i = 0; i < types.size() + receiver; i++) {
-      String type = i < receiver ? ClassIndex.name(visit.in().owner()) : internal(types.get(i - receiver));
+      String type =
+          i < receiver ? ClassIndex.name(visit.in().owner()) : internal(types.get(i - receiver));
       int size = i < receiver ? 1 : TypeKind.from(types.get(i - receiver)).slotSize();
       Value known = i < parameters.size() ? parameters.get(i) : Value.known(size == 2);
       slots.put(slot, i);
@@ -124,7 +129,9 @@ final class MethodScan {
     }
     for (CodeElement element : code) {
       if (element instanceof ExceptionCatch caught) {
-        handlers.computeIfAbsent(caught.tryStart(), label -> new ArrayList<>()).add(caught.handler());
+        handlers
+            .computeIfAbsent(caught.tryStart(), label -> new ArrayList<>())
+            .add(caught.handler());
         catches.add(caught);
       }
     }
@@ -200,8 +207,10 @@ final class MethodScan {
   private void step(Frame at, CodeElement element) {
     switch (element) {
       case ConstantInstruction constant -> at.push(constant(constant));
-      case LoadInstruction load -> at.push(loops.loaded(load.slot(), load(at, load)), at.first(load.slot()));
-      case StoreInstruction store -> at.store(store.slot(), conditional(loops.stored(store.slot(), at.peek())));
+      case LoadInstruction load ->
+          at.push(loops.loaded(load.slot(), load(at, load)), at.first(load.slot()));
+      case StoreInstruction store ->
+          at.store(store.slot(), conditional(loops.stored(store.slot(), at.peek())));
       case ArrayLoadInstruction load -> {
         int origin = at.origin(1);
         at.pop();
@@ -210,17 +219,27 @@ final class MethodScan {
         Nondeterminism nondeterminism = array.nondeterminism();
         at.push(
             Value.known(load.typeKind().slotSize() == 2)
-                .nondeterminism(nondeterminism == null ? null : nondeterminism.as(Value.Degree.CHOICE))
+                .nondeterminism(
+                    nondeterminism == null ? null : nondeterminism.as(Value.Degree.CHOICE))
                 .given(array.given())
-                .at(isCount ? UnorderedLoops.COUNT : UnorderedLoops.isSettled(array.place()) ? "" : UnorderedLoops.ELEMENT));
+                .at(
+                    isCount
+                        ? UnorderedLoops.COUNT
+                        : UnorderedLoops.isSettled(array.place()) ? "" : UnorderedLoops.ELEMENT));
       }
       case ArrayStoreInstruction _ -> fill(at);
       case StackInstruction stack -> stack(at, stack.opcode());
       case OperatorInstruction operator -> operate(at, operator);
       case ConvertInstruction convert -> {
         Value from = at.pop();
-        Value to = Value.known(convert.toType().slotSize() == 2).nondeterminism(from.nondeterminism()).at(from.place());
-        at.push(isRounded(convert.toType()) && !isRounded(convert.fromType()) ? to.known(Known.Whole.WHOLE) : to);
+        Value to =
+            Value.known(convert.toType().slotSize() == 2)
+                .nondeterminism(from.nondeterminism())
+                .at(from.place());
+        at.push(
+            isRounded(convert.toType()) && !isRounded(convert.fromType())
+                ? to.known(Known.Whole.WHOLE)
+                : to);
       }
       case TypeCheckInstruction check -> {
         int origin = at.origin(0);
@@ -309,15 +328,21 @@ final class MethodScan {
     Value array = at.pop();
     if (array.holder() != null) {
       boolean isWarnOnly = array.holder().equals(Services.SHARED);
-      visit.report(Rule.STATIC_STATE, "assignment to an element of " + array.holder(), line, isWarnOnly);
+      visit.report(
+          Rule.STATIC_STATE, "assignment to an element of " + array.holder(), line, isWarnOnly);
     }
     if (!at.isEmpty() && at.peek().equals(array) && array.type().startsWith("[")) {
       at.pop();
       Identity contents = visit.scan().identity(element);
       Value filled =
-          array.with(array.identity().join(contents))
-              .nondeterminism(Nondeterminism.join(array.nondeterminism(), element.nondeterminism()));
-      at.push(filled.at(UnorderedLoops.combine(array.place(), element.place(), ' ')).tainted(element.taint()));
+          array
+              .with(array.identity().join(contents))
+              .nondeterminism(
+                  Nondeterminism.join(array.nondeterminism(), element.nondeterminism()));
+      at.push(
+          filled
+              .at(UnorderedLoops.combine(array.place(), element.place(), ' '))
+              .tainted(element.taint()));
     }
   }
 
@@ -361,10 +386,14 @@ final class MethodScan {
               default -> ' ';
             };
         boolean isSum = sign == '+' && isRounded(operator.typeKind());
-        Nondeterminism nondeterminism = Nondeterminism.join(left.nondeterminism(), right.nondeterminism());
+        Nondeterminism nondeterminism =
+            Nondeterminism.join(left.nondeterminism(), right.nondeterminism());
         at.push(
             Value.known(!isComparison && operator.typeKind().slotSize() == 2)
-                .nondeterminism(isSum ? Nondeterminism.join(nondeterminism, loops.rounded(left, right)) : nondeterminism)
+                .nondeterminism(
+                    isSum
+                        ? Nondeterminism.join(nondeterminism, loops.rounded(left, right))
+                        : nondeterminism)
                 .tainted(left.taint() == null ? right.taint() : left.taint())
                 .at(UnorderedLoops.combine(left.place(), right.place(), sign)));
       }
@@ -381,7 +410,14 @@ final class MethodScan {
         reach(branch.target(), at);
         frame = null;
       }
-      case IF_ICMPEQ, IF_ICMPNE, IF_ICMPLT, IF_ICMPGE, IF_ICMPGT, IF_ICMPLE, IF_ACMPEQ, IF_ACMPNE -> {
+      case IF_ICMPEQ,
+          IF_ICMPNE,
+          IF_ICMPLT,
+          IF_ICMPGE,
+          IF_ICMPGT,
+          IF_ICMPLE,
+          IF_ACMPEQ,
+          IF_ACMPNE -> {
         Value right = at.pop();
         Value left = at.pop();
         loops.compare(left, right);
@@ -460,6 +496,7 @@ final class MethodScan {
 
   /**
    * A block that is guarded by a tainted condition.
+   *
    * @param end the block's exclusive end
    * @param depth the stack depth at the branch
    */
@@ -495,7 +532,9 @@ final class MethodScan {
   }
 
   private Value conditional(Value value) {
-    return conditions.isEmpty() ? value : value.tainted(Finding.join(value.taint(), conditions.getLast().taint));
+    return conditions.isEmpty()
+        ? value
+        : value.tainted(Finding.join(value.taint(), conditions.getLast().taint));
   }
 
   private void field(Frame at, FieldInstruction field) {
@@ -518,15 +557,22 @@ final class MethodScan {
       case PUTFIELD -> {
         Value value = at.pop();
         Value receiver = at.pop();
-        boolean isOwn = visit.scan().isWorkflow(owner) && !visit.in().method().methodName().equalsString("<init>");
+        boolean isOwn =
+            visit.scan().isWorkflow(owner)
+                && !visit.in().method().methodName().equalsString("<init>");
         Value assigned = conditional(isOwn ? loops.assigned(place, value) : value.at(""));
         visit.scan().fields().write(visit, owner, name, receiver, assigned, line, loops.each());
         if (calls.level() != null && visit.scan().fields().isReplicated(owner, name)) {
           String shown = MethodCall.shown(owner) + "." + name;
-          visit.report(Rule.ENVIRONMENT, "assignment to " + shown + Advice.AT_LEVEL + calls.level(), line, true);
+          visit.report(
+              Rule.ENVIRONMENT,
+              "assignment to " + shown + Advice.AT_LEVEL + calls.level(),
+              line,
+              true);
         }
       }
-      default -> visit.scan().fields().write(visit, owner, name, null, conditional(at.pop()), line, null);
+      default ->
+          visit.scan().fields().write(visit, owner, name, null, conditional(at.pop()), line, null);
     }
   }
 
@@ -545,14 +591,25 @@ final class MethodScan {
     Value receiver = isStatic ? null : at.pop();
     MethodCall call =
         new MethodCall(
-            invoke.owner().asInternalName(), invoke.name().stringValue(), type.descriptorString(), receiver, arguments);
-    Nondeterminism nondeterminism = ITERATORS.contains(call.name()) ? IterationOrder.nondeterminism(call.owner(), receiver) : null;
-    if (receiver != null && nondeterminism != null && nondeterminism.degree() != Value.Degree.CHOICE
+            invoke.owner().asInternalName(),
+            invoke.name().stringValue(),
+            type.descriptorString(),
+            receiver,
+            arguments);
+    Nondeterminism nondeterminism =
+        ITERATORS.contains(call.name())
+            ? IterationOrder.nondeterminism(call.owner(), receiver)
+            : null;
+    if (receiver != null
+        && nondeterminism != null
+        && nondeterminism.degree() != Value.Degree.CHOICE
         && loops.enter(index, nondeterminism.from(place()))) {
       at.push(Value.ANY.at(UnorderedLoops.ELEMENT).containing(receiver.inner()));
       return;
     }
-    if (receiver != null && receiver.known() == Known.Ties.TIES && receiver.nondeterminism() != null) {
+    if (receiver != null
+        && receiver.known() == Known.Ties.TIES
+        && receiver.nondeterminism() != null) {
       boolean isAsked = call.name().equals("isEmpty") || call.name().startsWith("poll");
       if (isAsked && !loops.isEmptied(origins.getFirst())) {
         loops.empty(index, receiver.nondeterminism().from(place()), origins.getFirst());
@@ -576,7 +633,8 @@ final class MethodScan {
       // Builder methods return their receiver.
       boolean isSame = receiver != null && CallRules.isText(call);
       boolean isInside = receiver != null && Nested.takes(call);
-      at.push(result, isSame ? origins.getFirst() : isInside ? Frame.inside(origins.getFirst()) : -1);
+      at.push(
+          result, isSame ? origins.getFirst() : isInside ? Frame.inside(origins.getFirst()) : -1);
     }
   }
 
@@ -618,7 +676,8 @@ final class MethodScan {
                   handle,
                   captured.stream().map(Value::outside).toList(),
                   internal(type.returnType()),
-                  dynamic.bootstrapArgs().size() > 2 && dynamic.bootstrapArgs().get(2) instanceof MethodTypeDesc called
+                  dynamic.bootstrapArgs().size() > 2
+                          && dynamic.bootstrapArgs().get(2) instanceof MethodTypeDesc called
                       ? called.parameterList().stream().map(MethodScan::internal).toList()
                       : List.of());
           lambdas.add(lambda);
@@ -637,7 +696,9 @@ final class MethodScan {
   /** Returns a class's internal name, or the descriptor of an array or primitive. */
   static String internal(ClassDesc type) {
     String descriptor = type.descriptorString();
-    return descriptor.startsWith("L") ? descriptor.substring(1, descriptor.length() - 1) : descriptor;
+    return descriptor.startsWith("L")
+        ? descriptor.substring(1, descriptor.length() - 1)
+        : descriptor;
   }
 
   static String key(DirectMethodHandleDesc handle) {

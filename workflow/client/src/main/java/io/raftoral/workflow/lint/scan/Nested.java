@@ -18,7 +18,8 @@ final class Nested {
               + "|compute.*|merge|putIfAbsent|orElse.*|.*(first|last|floor|ceiling|higher|lower)Entry");
 
   /** Matches calls whose results do not contain the nested collections. */
-  private static final Pattern OTHERS = Pattern.compile("keySet|getKey|.*Key|map|mapTo.*|mapMulti.*|flatMap.*|reduce");
+  private static final Pattern OTHERS =
+      Pattern.compile("keySet|getKey|.*Key|map|mapTo.*|mapMulti.*|flatMap.*|reduce");
 
   private Nested() {}
 
@@ -32,7 +33,9 @@ final class Nested {
   /** Returns the nested nondeterminism that a collection gains from this element, or null. */
   static @Nullable Nondeterminism put(Value element) {
     Nondeterminism nondeterminism = element.nondeterminism();
-    return nondeterminism == null || nondeterminism.degree() == Degree.CHOICE || DefaultZone.is(nondeterminism)
+    return nondeterminism == null
+            || nondeterminism.degree() == Degree.CHOICE
+            || DefaultZone.is(nondeterminism)
         ? element.inner()
         : Nondeterminism.join(element.inner(), nondeterminism.warnOnly());
   }
@@ -46,7 +49,9 @@ final class Nested {
       inner = Nondeterminism.join(inner, each.inner());
     }
     if (call.name().equals("collect") && call.last().known() instanceof Known.Collects collector) {
-      return known.containing(inner).containing(collector.inside(receiver == null ? null : receiver.nondeterminism()));
+      return known
+          .containing(inner)
+          .containing(collector.inside(receiver == null ? null : receiver.nondeterminism()));
     }
     if (inner == null || OTHERS.matcher(call.name()).matches()) {
       return known;
@@ -56,14 +61,21 @@ final class Nested {
 
   /** A value that was taken out of a collection. */
   static Value taken(Value element, @Nullable Nondeterminism inner) {
-    return inner == null ? element : element.containing(inner).nondeterminism(Nondeterminism.join(element.nondeterminism(), inner));
+    return inner == null
+        ? element
+        : element
+            .containing(inner)
+            .nondeterminism(Nondeterminism.join(element.nondeterminism(), inner));
   }
 
   /** Refines a value after a cast, which may show that it is not a collection. */
   static Value cast(Value value) {
     boolean isCollection = value.type().matches("java/util/.*|java/lang/Iterable|\\[.*");
     Nondeterminism nondeterminism = value.nondeterminism();
-    return value.inner() == null || nondeterminism == null || isCollection || nondeterminism.degree() == Degree.CHOICE
+    return value.inner() == null
+            || nondeterminism == null
+            || isCollection
+            || nondeterminism.degree() == Degree.CHOICE
         ? value
         : value.nondeterminism(null);
   }

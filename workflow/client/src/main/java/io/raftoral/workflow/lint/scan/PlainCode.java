@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The code of a plain API workflow: a lambda, a method reference or a class.
+ *
  * @param workflow its name; empty unless it is a constant where the type is created
  * @param method the method that runs
  * @param captured the types of the captured values, which all runs share; the receiver comes first
@@ -93,8 +94,8 @@ public record PlainCode(String workflow, Declared method, List<String> captured)
   }
 
   /**
-   * Returns the nearest preceding string constant that a number follows: WorkflowType.of("checkout", 1, Order.class,
-   * Receipt.class, …).
+   * Returns the nearest preceding string constant that a number follows:
+   * WorkflowType.of("checkout", 1, Order.class, Receipt.class, …).
    */
   private static String name(List<CodeElement> code, int before) {
     boolean isVersion = false;

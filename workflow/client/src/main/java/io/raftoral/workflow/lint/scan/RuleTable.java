@@ -29,7 +29,9 @@ final class RuleTable {
       if (owner.endsWith("*")) {
         BY_PACKAGE.add(new Entry(rule, owner.substring(0, owner.length() - 1), pattern));
       } else {
-        BY_OWNER.computeIfAbsent(owner, name -> new ArrayList<>()).add(new Entry(rule, owner, pattern));
+        BY_OWNER
+            .computeIfAbsent(owner, name -> new ArrayList<>())
+            .add(new Entry(rule, owner, pattern));
       }
     }
   }
@@ -46,15 +48,34 @@ final class RuleTable {
   private static void clock() {
     add(Rule.CLOCK, "(currentTimeMillis|nanoTime)\\(.*", "java/lang/System");
     String[] dates = {
-      "Instant", "LocalDate", "LocalTime", "LocalDateTime", "ZonedDateTime", "OffsetDateTime", "OffsetTime", "Year",
-      "YearMonth", "MonthDay", "chrono/JapaneseDate", "chrono/MinguoDate", "chrono/HijrahDate",
+      "Instant",
+      "LocalDate",
+      "LocalTime",
+      "LocalDateTime",
+      "ZonedDateTime",
+      "OffsetDateTime",
+      "OffsetTime",
+      "Year",
+      "YearMonth",
+      "MonthDay",
+      "chrono/JapaneseDate",
+      "chrono/MinguoDate",
+      "chrono/HijrahDate",
       "chrono/ThaiBuddhistDate"
     };
     for (String date : dates) {
       add(Rule.CLOCK, "now\\((Ljava/time/ZoneId;)?\\).*", "java/time/" + date);
     }
-    add(Rule.CLOCK, "(system.*|tickMillis|tickSeconds|tickMinutes)\\(.*", "java/time/Clock", "java/time/InstantSource");
-    add(Rule.CLOCK, "dateNow\\(.*", "java/time/chrono/Chronology", "java/time/chrono/IsoChronology");
+    add(
+        Rule.CLOCK,
+        "(system.*|tickMillis|tickSeconds|tickMinutes)\\(.*",
+        "java/time/Clock",
+        "java/time/InstantSource");
+    add(
+        Rule.CLOCK,
+        "dateNow\\(.*",
+        "java/time/chrono/Chronology",
+        "java/time/chrono/IsoChronology");
     add(Rule.CLOCK, "<init>\\(\\)V", "java/util/Date", "java/util/GregorianCalendar");
     add(Rule.CLOCK, "getInstance\\(.*", "java/util/Calendar");
     add(Rule.CLOCK, "createStarted\\(.*|<init>\\(.*", "com/google/common/base/Stopwatch");
@@ -71,7 +92,10 @@ final class RuleTable {
         "java/util/random/RandomGeneratorFactory");
     add(Rule.RANDOM, "shuffle\\(Ljava/util/List;\\)V", "java/util/Collections");
     add(Rule.RANDOM, "randomUUID\\(.*", "java/util/UUID");
-    add(Rule.RANDOM, "(generateKey|generateKeyPair|genKeyPair)\\(.*", "javax/crypto/KeyGenerator",
+    add(
+        Rule.RANDOM,
+        "(generateKey|generateKeyPair|genKeyPair)\\(.*",
+        "javax/crypto/KeyGenerator",
         "java/security/KeyPairGenerator");
     add(
         Rule.RANDOM,
@@ -90,11 +114,24 @@ final class RuleTable {
         "<init>\\(.*|(start|startVirtualThread|ofVirtual|ofPlatform|join|currentThread|yield|onSpinWait|interrupt"
             + "|interrupted|isInterrupted|isAlive|threadId|getId|activeCount|getAllStackTraces|getThreadGroup)\\(.*",
         "java/lang/Thread");
-    add(Rule.THREAD, ".*", "java/lang/Thread$Builder*", "java/util/Timer", "java/lang/ThreadGroup",
+    add(
+        Rule.THREAD,
+        ".*",
+        "java/lang/Thread$Builder*",
+        "java/util/Timer",
+        "java/lang/ThreadGroup",
         "java/util/concurrent/ThreadFactory");
-    add(Rule.THREAD, "(get|set|withInitial|remove|<init>)\\(.*", "java/lang/ThreadLocal",
+    add(
+        Rule.THREAD,
+        "(get|set|withInitial|remove|<init>)\\(.*",
+        "java/lang/ThreadLocal",
         "java/lang/InheritableThreadLocal");
-    add(Rule.THREAD, "parallelStream\\(.*", "java/util/Collection", "java/util/List", "java/util/Set",
+    add(
+        Rule.THREAD,
+        "parallelStream\\(.*",
+        "java/util/Collection",
+        "java/util/List",
+        "java/util/Set",
         "java/util/ArrayList");
     add(
         Rule.THREAD,
@@ -131,7 +168,11 @@ final class RuleTable {
         "java/util/concurrent/CompletableFuture",
         "java/util/concurrent/CompletionStage");
     add(Rule.WAIT, "(wait|notify|notifyAll)\\(.*", "java/lang/Object");
-    add(Rule.WAIT, "(get|resultNow)\\(.*", "java/util/concurrent/Future", "java/util/concurrent/FutureTask");
+    add(
+        Rule.WAIT,
+        "(get|resultNow)\\(.*",
+        "java/util/concurrent/Future",
+        "java/util/concurrent/FutureTask");
     add(
         Rule.WAIT,
         "(await|awaitAdvance|arriveAndAwaitAdvance|acquire|acquireUninterruptibly|tryAcquire|exchange)\\(.*",
@@ -142,8 +183,10 @@ final class RuleTable {
         "java/util/concurrent/Exchanger",
         "java/util/concurrent/locks/Condition");
     String[] queues = {
-      "BlockingQueue", "BlockingDeque", "ArrayBlockingQueue", "LinkedBlockingQueue", "LinkedBlockingDeque",
-      "PriorityBlockingQueue", "SynchronousQueue", "DelayQueue", "TransferQueue", "LinkedTransferQueue"
+      "BlockingQueue", "BlockingDeque", "ArrayBlockingQueue", "LinkedBlockingQueue",
+          "LinkedBlockingDeque",
+      "PriorityBlockingQueue", "SynchronousQueue", "DelayQueue", "TransferQueue",
+          "LinkedTransferQueue"
     };
     for (String queue : queues) {
       add(
@@ -170,9 +213,21 @@ final class RuleTable {
             + "|createNewFile|mkdir|mkdirs|renameTo|can.*|set(Readable|Writable|Executable|ReadOnly)|isFile|isDirectory"
             + "|isHidden|get(Free|Total|Usable)Space|getCanonical.*|getAbsolute.*)\\(.*",
         "java/io/File");
-    add(Rule.IO, "<init>\\(.*", "java/io/FileInputStream", "java/io/FileOutputStream", "java/io/FileReader",
-        "java/io/FileWriter", "java/io/RandomAccessFile", "java/util/zip/ZipFile", "java/util/jar/JarFile");
-    add(Rule.IO, "<init>\\(L(java/io/File|java/lang/String);.*", "java/io/PrintWriter", "java/io/PrintStream",
+    add(
+        Rule.IO,
+        "<init>\\(.*",
+        "java/io/FileInputStream",
+        "java/io/FileOutputStream",
+        "java/io/FileReader",
+        "java/io/FileWriter",
+        "java/io/RandomAccessFile",
+        "java/util/zip/ZipFile",
+        "java/util/jar/JarFile");
+    add(
+        Rule.IO,
+        "<init>\\(L(java/io/File|java/lang/String);.*",
+        "java/io/PrintWriter",
+        "java/io/PrintStream",
         "java/util/Formatter");
     add(Rule.IO, "<init>\\(L(java/io/File|java/nio/file/Path);.*", "java/util/Scanner");
     add(
@@ -210,7 +265,11 @@ final class RuleTable {
         "io/raftoral/transactions/Transactions",
         "io/raftoral/transactions/WorkflowStarts");
     add(Rule.IO, "(toRealPath|toAbsolutePath|register)\\(.*", "java/nio/file/Path");
-    add(Rule.IO, "open\\(.*", "java/nio/channels/FileChannel", "java/nio/channels/AsynchronousFileChannel");
+    add(
+        Rule.IO,
+        "open\\(.*",
+        "java/nio/channels/FileChannel",
+        "java/nio/channels/AsynchronousFileChannel");
     add(Rule.IO, "(console)\\(.*", "java/lang/System");
     add(Rule.IO, "readln\\(.*", "java/lang/IO");
     add(
@@ -246,14 +305,20 @@ final class RuleTable {
         "jakarta/ws/rs/client/*",
         "jakarta/mail/*");
     add(Rule.NETWORK, "(send|sendAsync|newWebSocketBuilder)\\(.*", "java/net/http/HttpClient");
-    add(Rule.NETWORK, "(openStream|openConnection|getContent|hashCode|equals)\\(.*", "java/net/URL");
+    add(
+        Rule.NETWORK,
+        "(openStream|openConnection|getContent|hashCode|equals)\\(.*",
+        "java/net/URL");
     add(
         Rule.NETWORK,
         "(getByName|getAllByName|getLocalHost|getHostName|getCanonicalHostName|isReachable)\\(.*",
         "java/net/InetAddress",
         "java/net/Inet4Address",
         "java/net/Inet6Address");
-    add(Rule.NETWORK, "<init>\\(Ljava/lang/String;I\\)V|getHostName\\(.*", "java/net/InetSocketAddress");
+    add(
+        Rule.NETWORK,
+        "<init>\\(Ljava/lang/String;I\\)V|getHostName\\(.*",
+        "java/net/InetSocketAddress");
     add(
         Rule.NETWORK,
         "open\\(.*",
@@ -273,17 +338,30 @@ final class RuleTable {
     add(Rule.ENVIRONMENT, "getInteger\\(.*", "java/lang/Integer");
     add(Rule.ENVIRONMENT, "getLong\\(.*", "java/lang/Long");
     add(Rule.ENVIRONMENT, "getBoolean\\(.*", "java/lang/Boolean");
-    add(Rule.ENVIRONMENT, "(availableProcessors|freeMemory|totalMemory|maxMemory|version)\\(.*", "java/lang/Runtime");
+    add(
+        Rule.ENVIRONMENT,
+        "(availableProcessors|freeMemory|totalMemory|maxMemory|version)\\(.*",
+        "java/lang/Runtime");
     add(Rule.ENVIRONMENT, ".*", "java/lang/management/*", "java/lang/ProcessHandle");
     add(Rule.ENVIRONMENT, "(getDefault|setDefault)\\(.*", "java/util/Locale", "java/util/TimeZone");
     add(Rule.ENVIRONMENT, "systemDefault\\(.*", "java/time/ZoneId");
     add(Rule.ENVIRONMENT, "defaultCharset\\(.*", "java/nio/charset/Charset");
     add(Rule.ENVIRONMENT, "getDefault\\(.*", "java/util/Currency");
     add(Rule.ENVIRONMENT, "environment\\(.*", "java/lang/ProcessBuilder");
-    add(Rule.LOCALE, "get(Instance|NumberInstance|CurrencyInstance|PercentInstance|IntegerInstance)\\(\\).*",
-        "java/text/NumberFormat", "java/text/DecimalFormat");
-    add(Rule.LOCALE, "<init>\\((Ljava/lang/String;)?\\)V", "java/text/SimpleDateFormat", "java/text/DecimalFormat");
-    add(Rule.LOCALE, "ofPattern\\(Ljava/lang/String;\\).*|ofLocalized.*", "java/time/format/DateTimeFormatter");
+    add(
+        Rule.LOCALE,
+        "get(Instance|NumberInstance|CurrencyInstance|PercentInstance|IntegerInstance)\\(\\).*",
+        "java/text/NumberFormat",
+        "java/text/DecimalFormat");
+    add(
+        Rule.LOCALE,
+        "<init>\\((Ljava/lang/String;)?\\)V",
+        "java/text/SimpleDateFormat",
+        "java/text/DecimalFormat");
+    add(
+        Rule.LOCALE,
+        "ofPattern\\(Ljava/lang/String;\\).*|ofLocalized.*",
+        "java/time/format/DateTimeFormatter");
     add(Rule.LOCALE, "getInstance\\(\\).*", "java/text/Collator", "java/text/BreakIterator");
     add(Rule.LOCALE, "toLocaleString\\(.*", "java/util/Date");
   }
@@ -293,8 +371,13 @@ final class RuleTable {
     add(Rule.IDENTITY, "<init>\\(.*", "java/util/IdentityHashMap");
     add(Rule.IDENTITY, "(toIdentityString)\\(.*", "java/util/Objects");
     add(Rule.COLLECTOR, "<init>\\(.*", "java/util/WeakHashMap", "java/lang/ref/ReferenceQueue");
-    add(Rule.COLLECTOR, "(get|refersTo|<init>|create)\\(.*", "java/lang/ref/WeakReference",
-        "java/lang/ref/SoftReference", "java/lang/ref/PhantomReference", "java/lang/ref/Reference",
+    add(
+        Rule.COLLECTOR,
+        "(get|refersTo|<init>|create)\\(.*",
+        "java/lang/ref/WeakReference",
+        "java/lang/ref/SoftReference",
+        "java/lang/ref/PhantomReference",
+        "java/lang/ref/Reference",
         "java/lang/ref/Cleaner");
     add(Rule.COLLECTOR, "gc\\(.*", "java/lang/System", "java/lang/Runtime");
     add(Rule.EXIT, "exit\\(.*", "java/lang/System");
@@ -304,10 +387,23 @@ final class RuleTable {
         "(forName|newInstance|get(Declared)?(Method|Methods|Field|Fields|Constructor|Constructors|Classes"
             + "|RecordComponents)|getRecordComponents|getAnnotations|getClassLoader)\\(.*",
         "java/lang/Class");
-    add(Rule.REFLECTION, ".*", "java/lang/reflect/Method", "java/lang/reflect/Constructor",
-        "java/lang/reflect/Field", "java/lang/reflect/Proxy", "java/lang/StackWalker", "sun/misc/Unsafe");
-    add(Rule.REFLECTION, "(lookup|privateLookupIn|publicLookup)\\(.*", "java/lang/invoke/MethodHandles");
-    add(Rule.REFLECTION, "(invoke|invokeExact|invokeWithArguments)\\(.*", "java/lang/invoke/MethodHandle");
+    add(
+        Rule.REFLECTION,
+        ".*",
+        "java/lang/reflect/Method",
+        "java/lang/reflect/Constructor",
+        "java/lang/reflect/Field",
+        "java/lang/reflect/Proxy",
+        "java/lang/StackWalker",
+        "sun/misc/Unsafe");
+    add(
+        Rule.REFLECTION,
+        "(lookup|privateLookupIn|publicLookup)\\(.*",
+        "java/lang/invoke/MethodHandles");
+    add(
+        Rule.REFLECTION,
+        "(invoke|invokeExact|invokeWithArguments)\\(.*",
+        "java/lang/invoke/MethodHandle");
     add(Rule.REFLECTION, "load\\(.*", "java/util/ServiceLoader");
     add(Rule.REFLECTION, "getStackTrace\\(.*", "java/lang/Thread");
   }

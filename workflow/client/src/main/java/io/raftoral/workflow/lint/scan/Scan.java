@@ -57,6 +57,7 @@ public final class Scan {
    * called.
    */
   private static final int MAX_VISITS_WITH_FUNCTIONS = 200;
+
   static final int MAX_DEPTH = 80;
 
   /**
@@ -64,7 +65,8 @@ public final class Scan {
    * excluded.
    */
   private static final Pattern COMPUTES =
-      Pattern.compile("io/raftoral/workflow/WorkflowCode|java/util/function/.*(Function|Predicate|Operator)|java/util/Comparator");
+      Pattern.compile(
+          "io/raftoral/workflow/WorkflowCode|java/util/function/.*(Function|Predicate|Operator)|java/util/Comparator");
 
   private static final int MAX_ROUNDS = 6;
 
@@ -104,7 +106,8 @@ public final class Scan {
       @Nullable Nondeterminism each,
       @Nullable String level) {}
 
-  private Scan(ClassIndex index, String workflow, Predicate<String> isApplication, KnownCalls calls) {
+  private Scan(
+      ClassIndex index, String workflow, Predicate<String> isApplication, KnownCalls calls) {
     this.index = index;
     this.workflow = workflow;
     this.calls = calls;
@@ -123,6 +126,7 @@ public final class Scan {
 
   /**
    * The findings for a workflow class.
+   *
    * @param findings nondeterministic code
    * @param catches caught exceptions that cannot be rebuilt
    */
@@ -148,9 +152,16 @@ public final class Scan {
     }
     // LLM tools and the key methods of side effects are workflow code too.
     for (ClassModel each : index.lineage(workflow)) {
-      each.methods().stream().filter(Annotated::isTool).forEach(method -> entries.add(new Declared(each, method)));
+      each.methods().stream()
+          .filter(Annotated::isTool)
+          .forEach(method -> entries.add(new Declared(each, method)));
       for (MethodModel key : ShapeReader.limitKeys(each)) {
-        scan.enter(entries, new WorkflowShape.Method(ClassIndex.name(each), key.methodName().stringValue(), key.methodType().stringValue()));
+        scan.enter(
+            entries,
+            new WorkflowShape.Method(
+                ClassIndex.name(each),
+                key.methodName().stringValue(),
+                key.methodType().stringValue()));
       }
     }
     scan.instantiated.add(ClassIndex.name(workflow));
@@ -160,12 +171,13 @@ public final class Scan {
   }
 
   /**
-   * Scans the code of plain workflows. Objects that it was given when its type was made were constructed outside of workflows,
-   * and are shared by all runs.
+   * Scans the code of plain workflows. Objects that it was given when its type was made were
+   * constructed outside of workflows, and are shared by all runs.
    *
    * @param isApplication whether a class (with slashes) is the application's own
    */
-  public static List<Finding> of(ClassIndex index, PlainCode code, Predicate<String> isApplication, KnownCalls calls) {
+  public static List<Finding> of(
+      ClassIndex index, PlainCode code, Predicate<String> isApplication, KnownCalls calls) {
     Declared method = code.method();
     boolean hasReceiver = !ClassIndex.isStatic(method.method()) && !code.captured().isEmpty();
     String own = hasReceiver ? code.captured().getFirst() : "";
@@ -173,14 +185,19 @@ public final class Scan {
     List<Begin> begins = new ArrayList<>();
     ClassModel around = own.isEmpty() ? null : index.find(own);
     if (around != null) {
-      scan.constructors(around).forEach(each -> begins.add(new Begin(each, scan.arguments(each), true)));
+      scan.constructors(around)
+          .forEach(each -> begins.add(new Begin(each, scan.arguments(each), true)));
       scan.instantiated.add(own);
     }
     List<Value> arguments = new ArrayList<>();
     for (String type : code.captured()) {
-      Value given = type.length() == 1 ? Value.known(type.equals("J") || type.equals("D")) : scan.services.parameter(type, "");
+      Value given =
+          type.length() == 1
+              ? Value.known(type.equals("J") || type.equals("D"))
+              : scan.services.parameter(type, "");
       // The receiver and captured functions are part of the workflow's code.
-      arguments.add(type.equals(own) || COMPUTES.matcher(type).matches() ? given.given(null) : given);
+      arguments.add(
+          type.equals(own) || COMPUTES.matcher(type).matches() ? given.given(null) : given);
     }
     begins.add(new Begin(method, arguments, false));
     return scan.run(begins);
@@ -198,7 +215,10 @@ public final class Scan {
     return found;
   }
 
-  /** Scans all methods of some classes as if workflows called them: to see how the rules do on ordinary code. */
+  /**
+   * Scans all methods of some classes as if workflows called them: to see how the rules do on
+   * ordinary code.
+   */
   static List<Finding> ofAll(ClassIndex index, Collection<String> classes) {
     Scan scan = new Scan(index, "", Set.copyOf(classes)::contains, KnownCalls.SHIPPED);
     List<Declared> entries = new ArrayList<>();
@@ -212,11 +232,13 @@ public final class Scan {
         }
       }
     }
-    return scan.run(entries.stream().map(each -> new Begin(each, scan.arguments(each), false)).toList());
+    return scan.run(
+        entries.stream().map(each -> new Begin(each, scan.arguments(each), false)).toList());
   }
 
   private void enter(List<Declared> entries, WorkflowShape.@Nullable Method method) {
-    Declared found = method == null ? null : index.resolve(workflow, method.name(), method.descriptor());
+    Declared found =
+        method == null ? null : index.resolve(workflow, method.name(), method.descriptor());
     if (found != null) {
       entries.add(found);
     }
@@ -224,6 +246,7 @@ public final class Scan {
 
   /**
    * An entry point of the scan.
+   *
    * @param quiet whether it is initialization code, as opposed to workflow code
    */
   private record Begin(Declared in, List<Value> arguments, boolean quiet) {}
@@ -254,7 +277,10 @@ public final class Scan {
 
   private List<Finding> sorted() {
     return findings.values().stream()
-        .sorted(Comparator.comparing(Finding::owner).thenComparingInt(Finding::line).thenComparing(Finding::what))
+        .sorted(
+            Comparator.comparing(Finding::owner)
+                .thenComparingInt(Finding::line)
+                .thenComparing(Finding::what))
         .toList();
   }
 
@@ -268,9 +294,11 @@ public final class Scan {
       arguments.add(Value.ANY.typed(ClassIndex.name(entry.owner())));
     }
     boolean isGiven =
-        entry.method().methodName().equalsString("<init>") && ClassIndex.name(entry.owner()).equals(workflow);
+        entry.method().methodName().equalsString("<init>")
+            && ClassIndex.name(entry.owner()).equals(workflow);
     String signature =
-        entry.method()
+        entry
+            .method()
             .findAttribute(Attributes.signature())
             .map(each -> each.signature().stringValue())
             .orElse("");
@@ -284,12 +312,15 @@ public final class Scan {
   }
 
   static String key(Declared declared) {
-    return ClassIndex.name(declared.owner()) + "." + declared.method().methodName()
+    return ClassIndex.name(declared.owner())
+        + "."
+        + declared.method().methodName()
         + declared.method().methodType().stringValue();
   }
 
   List<CodeElement> code(Declared declared) {
-    return codes.computeIfAbsent(key(declared), key -> declared.method().code().orElseThrow().elementList());
+    return codes.computeIfAbsent(
+        key(declared), key -> declared.method().code().orElseThrow().elementList());
   }
 
   ClassIndex index() {
@@ -334,14 +365,17 @@ public final class Scan {
     if (value.lambda() != null) {
       return new Identity("a function", "a function");
     }
-    String hash = value.identity().hash().isEmpty() ? identities.hash(value.type()) : value.identity().hash();
-    String text = value.identity().text().isEmpty() ? identities.text(value.type()) : value.identity().text();
+    String hash =
+        value.identity().hash().isEmpty() ? identities.hash(value.type()) : value.identity().hash();
+    String text =
+        value.identity().text().isEmpty() ? identities.text(value.type()) : value.identity().text();
     return hash.isEmpty() && text.isEmpty() ? Identity.NONE : new Identity(hash, text);
   }
 
   /** Like {@link #identity}, for the components of a new record. */
   Identity identityOfRecord(MethodCall constructor) {
-    return identities.ofRecord(constructor.owner(), constructor.arguments().stream().map(this::identity).toList());
+    return identities.ofRecord(
+        constructor.owner(), constructor.arguments().stream().map(this::identity).toList());
   }
 
   /** Exempts a lambda that is the body of a side effect or computation. */
@@ -362,7 +396,8 @@ public final class Scan {
 
   /** Whether a method is the body of a side effect. */
   boolean isEffect(Declared declared) {
-    return effects.computeIfAbsent(key(declared), key -> Annotated.has(declared.method(), "SideEffect"));
+    return effects.computeIfAbsent(
+        key(declared), key -> Annotated.has(declared.method(), "SideEffect"));
   }
 
   /** Whether a method has code that runs as a part of the workflow. */
@@ -374,24 +409,29 @@ public final class Scan {
   KnownCalls.@Nullable Broken broken(String owner, String name, String descriptor) {
     return broken
         .computeIfAbsent(
-            owner + "." + name + descriptor, key -> Optional.ofNullable(calls.broken(owner, name, descriptor)))
+            owner + "." + name + descriptor,
+            key -> Optional.ofNullable(calls.broken(owner, name, descriptor)))
         .orElse(null);
   }
 
   /** Returns the overrides of a method in the classes instantiated so far. */
   List<Declared> overriding(MethodCall call, Declared found) {
-    return overriding.computeIfAbsent(call.owner() + "." + key(found), key -> findOverriding(call, found));
+    return overriding.computeIfAbsent(
+        call.owner() + "." + key(found), key -> findOverriding(call, found));
   }
 
   private List<Declared> findOverriding(MethodCall call, Declared found) {
     List<Declared> all = new ArrayList<>();
-    if (found.method().flags().has(AccessFlag.PRIVATE) || found.method().flags().has(AccessFlag.FINAL)) {
+    if (found.method().flags().has(AccessFlag.PRIVATE)
+        || found.method().flags().has(AccessFlag.FINAL)) {
       return all;
     }
     for (String each : instantiated) {
       if (!each.equals(call.owner()) && index.isSubtype(each, call.owner())) {
         Declared other = index.resolve(each, call.name(), call.descriptor());
-        if (other != null && !key(other).equals(key(found)) && isApplication.test(ClassIndex.name(other.owner()))) {
+        if (other != null
+            && !key(other).equals(key(found))
+            && isApplication.test(ClassIndex.name(other.owner()))) {
           all.add(other);
         }
       }
@@ -405,7 +445,9 @@ public final class Scan {
       return Outcome.UNKNOWN;
     }
     List<Value> known = arguments.stream().map(this::simplified).toList();
-    Visited key = new Visited(visit.key(), known, visit.quiet(), visit.allowed(), visit.each(), visit.level());
+    Visited key =
+        new Visited(
+            visit.key(), known, visit.quiet(), visit.allowed(), visit.each(), visit.level());
     Outcome before = outcomes.get(key);
     if (before == null) {
       boolean hasFunctions = known.stream().anyMatch(each -> each.lambda() != null);
@@ -436,7 +478,10 @@ public final class Scan {
   private static List<Value> join(List<Value> one, List<Value> other) {
     List<Value> all = new ArrayList<>();
     for (int i = 0; i < Math.max(one.size(), other.size()); i++) {
-      all.add(i >= one.size() ? other.get(i) : i >= other.size() ? one.get(i) : one.get(i).join(other.get(i)));
+      all.add(
+          i >= one.size()
+              ? other.get(i)
+              : i >= other.size() ? one.get(i) : one.get(i).join(other.get(i)));
     }
     return all;
   }
@@ -444,7 +489,9 @@ public final class Scan {
   /** Drops the details of an argument that cannot affect a callee, which improves cache hits. */
   private Value simplified(Value argument) {
     String type = argument.type();
-    return type.startsWith("java/util/") || type.startsWith("[") || isApplication.test(type) ? argument : argument.typed("");
+    return type.startsWith("java/util/") || type.startsWith("[") || isApplication.test(type)
+        ? argument
+        : argument.typed("");
   }
 
   /** Scans a class's initializers to learn its fields' values. */
@@ -454,7 +501,8 @@ public final class Scan {
       return;
     }
     for (MethodModel method : type.methods()) {
-      if (method.methodName().equalsString(isStatic ? "<clinit>" : "<init>") && method.code().isPresent()) {
+      if (method.methodName().equalsString(isStatic ? "<clinit>" : "<init>")
+          && method.code().isPresent()) {
         Declared found = new Declared(type, method);
         visit(new Visit(this, found, found, from, true, Set.of(), null, null, false), List.of());
       }
@@ -463,16 +511,25 @@ public final class Scan {
 
   /**
    * Adds a finding.
+   *
    * @param origin the source of the nondeterminism, if known; only its first consequence is
-   * reported
+   *     reported
    */
   void report(Visit visit, Rule rule, String what, int line, boolean isWarnOnly, String origin) {
     // A suppression cannot suppress a finding about itself.
-    Suppressions.Cover cover = rule == Rule.SUPPRESSION ? Suppressions.Cover.NONE : Suppressions.of(visit, rule);
+    Suppressions.Cover cover =
+        rule == Rule.SUPPRESSION ? Suppressions.Cover.NONE : Suppressions.of(visit, rule);
     if (cover == Suppressions.Cover.FULL) {
       return;
     }
-    Finding found = finding(visit, rule, what, line, visit.path(), isWarnOnly || cover == Suppressions.Cover.FORMER);
+    Finding found =
+        finding(
+            visit,
+            rule,
+            what,
+            line,
+            visit.path(),
+            isWarnOnly || cover == Suppressions.Cover.FORMER);
     Finding first = origin.isEmpty() ? found : consequences.putIfAbsent(rule + origin, found);
     if (first == null || first.place().equals(found.place())) {
       findings.merge(found.place(), found, Scan::firmer);
@@ -498,15 +555,35 @@ public final class Scan {
       boolean warns = isWarnOnly || reader.isWarnOnly() || cover == Suppressions.Cover.FORMER;
       Finding found =
           new Finding(
-              taint.rule(), taint.owner(), taint.method(), taint.file(), taint.line(), what, reader.wholePath(), warns);
+              taint.rule(),
+              taint.owner(),
+              taint.method(),
+              taint.file(),
+              taint.line(),
+              what,
+              reader.wholePath(),
+              warns);
       findings.merge(found.place(), found, Scan::firmer);
     }
   }
 
-  private static Finding finding(Visit visit, Rule rule, String what, int line, String path, boolean isWarnOnly) {
+  private static Finding finding(
+      Visit visit, Rule rule, String what, int line, String path, boolean isWarnOnly) {
     ClassModel owner = visit.in().owner();
-    String file = owner.findAttribute(Attributes.sourceFile()).map(each -> each.sourceFile().stringValue()).orElse("");
-    return new Finding(rule, ClassIndex.name(owner), Suppressions.around(visit.in().method()), file, line, what, path, isWarnOnly);
+    String file =
+        owner
+            .findAttribute(Attributes.sourceFile())
+            .map(each -> each.sourceFile().stringValue())
+            .orElse("");
+    return new Finding(
+        rule,
+        ClassIndex.name(owner),
+        Suppressions.around(visit.in().method()),
+        file,
+        line,
+        what,
+        path,
+        isWarnOnly);
   }
 
   private static Finding firmer(Finding one, Finding other) {

@@ -108,6 +108,7 @@ final class SinkChecks {
 
   /**
    * Checks a side effect or another observable operation.
+   *
    * @param each the enclosing unordered iteration, or null
    */
   void effect(MethodCall call, int line, @Nullable Nondeterminism each) {

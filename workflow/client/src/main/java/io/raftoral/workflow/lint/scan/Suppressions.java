@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** {@code @AllowNondeterminism}, on a method, on the method around a lambda, on a class around either, or on a caller. */
+/**
+ * {@code @AllowNondeterminism}, on a method, on the method around a lambda, on a class around
+ * either, or on a caller.
+ */
 final class Suppressions {
   private static final String ALL = "*";
 
@@ -38,7 +41,8 @@ final class Suppressions {
       return Cover.FULL;
     }
     String name = around(visit.in().method());
-    return owner.methods().stream().anyMatch(each -> each.methodName().equalsString(name) && allows(each, rule))
+    return owner.methods().stream()
+            .anyMatch(each -> each.methodName().equalsString(name) && allows(each, rule))
         ? Cover.FORMER
         : Cover.NONE;
   }
@@ -56,7 +60,8 @@ final class Suppressions {
   /** Whether the method, an overload or an enclosing class suppresses the rule. */
   static boolean allows(ClassIndex index, Declared in, Rule rule) {
     String name = around(in.method());
-    return in.owner().methods().stream().anyMatch(each -> each.methodName().equalsString(name) && allows(each, rule))
+    return in.owner().methods().stream()
+            .anyMatch(each -> each.methodName().equalsString(name) && allows(each, rule))
         || around(in.owner(), index).stream().anyMatch(each -> allows(each, rule));
   }
 

@@ -60,18 +60,25 @@ final class UnorderedLoops {
 
   /**
    * A loop over an unordered collection.
+   *
    * @param end its exclusive end in the code
    * @param carried variables that it assigns and that are read in the next iteration or after the
-   * loop
+   *     loop
    * @param own variables that are local to one iteration
    * @param counters variables that it only increments
    * @param emptied the origin of the collection that it drains; -1 if it only iterates
    */
   private record Loop(
-      int end, Nondeterminism nondeterminism, Set<Integer> carried, Set<Integer> own, Set<Integer> counters, int emptied) {}
+      int end,
+      Nondeterminism nondeterminism,
+      Set<Integer> carried,
+      Set<Integer> own,
+      Set<Integer> counters,
+      int emptied) {}
 
   /**
    * Creates the tracker for one method.
+   *
    * @param around the caller's unordered iteration, or null
    */
   UnorderedLoops(List<CodeElement> code, @Nullable Nondeterminism around) {
@@ -96,7 +103,10 @@ final class UnorderedLoops {
     return !loops.isEmpty();
   }
 
-  /** Enters the loop that javac writes after this call of {@code iterator()}; false if there is none. */
+  /**
+   * Enters the loop that javac writes after this call of {@code iterator()}; false if there is
+   * none.
+   */
   boolean enter(int index, Nondeterminism nondeterminism) {
     int end = end(index);
     if (end <= index) {
@@ -107,16 +117,21 @@ final class UnorderedLoops {
   }
 
   /**
-   * Enters a loop that drains a collection, if this call is its condition: {@code while (!queue.isEmpty())}, or
-   * {@code while ((next = queue.poll()) != null)}.
+   * Enters a loop that drains a collection, if this call is its condition: {@code while
+   * (!queue.isEmpty())}, or {@code while ((next = queue.poll()) != null)}.
    *
    * @param origin of the collection
    */
   void empty(int index, Nondeterminism nondeterminism, int origin) {
     for (int i = index + 1; i < code.size(); i++) {
       switch (code.get(i)) {
-        case LabelTarget _, LineNumber _, StackInstruction _, StoreInstruction _, TypeCheckInstruction _ -> {}
-        case BranchInstruction branch when branch.opcode() == Opcode.IFNE || branch.opcode() == Opcode.IFNULL -> {
+        case LabelTarget _,
+            LineNumber _,
+            StackInstruction _,
+            StoreInstruction _,
+            TypeCheckInstruction _ -> {}
+        case BranchInstruction branch
+            when branch.opcode() == Opcode.IFNE || branch.opcode() == Opcode.IFNULL -> {
           int end = label(branch.target());
           if (end > index && isRepeated(index, end)) {
             enter(index + 1, end, nondeterminism, origin);
@@ -134,7 +149,9 @@ final class UnorderedLoops {
   private boolean isRepeated(int index, int end) {
     for (int i = end - 1; i > index; i--) {
       if (code.get(i) instanceof Instruction last) {
-        return last instanceof BranchInstruction back && back.opcode() == Opcode.GOTO && label(back.target()) <= index;
+        return last instanceof BranchInstruction back
+            && back.opcode() == Opcode.GOTO
+            && label(back.target()) <= index;
       }
     }
     return false;
@@ -163,7 +180,9 @@ final class UnorderedLoops {
     }
     Set<Integer> settled = new HashSet<>();
     for (int i = end; i < code.size() && settled.size() < assigned.size(); i++) {
-      if (code.get(i) instanceof LoadInstruction load && assigned.contains(load.slot()) && settled.add(load.slot())) {
+      if (code.get(i) instanceof LoadInstruction load
+          && assigned.contains(load.slot())
+          && settled.add(load.slot())) {
         carried.add(load.slot());
       } else if (code.get(i) instanceof StoreInstruction store && assigned.contains(store.slot())) {
         settled.add(store.slot());
@@ -183,14 +202,17 @@ final class UnorderedLoops {
       CodeElement each = code.get(i);
       if (slot < 0 && each instanceof StoreInstruction store) {
         slot = store.slot();
-      } else if (slot >= 0 && each instanceof BranchInstruction branch && branch.opcode() == Opcode.IFEQ) {
+      } else if (slot >= 0
+          && each instanceof BranchInstruction branch
+          && branch.opcode() == Opcode.IFEQ) {
         return label(branch.target());
       } else {
         boolean belongs =
             switch (each) {
               case LabelTarget _, LineNumber _ -> true;
               case LoadInstruction load -> load.slot() == slot;
-              case InvokeInstruction call -> call.name().stringValue().matches("hasNext|hasMoreElements");
+              case InvokeInstruction call ->
+                  call.name().stringValue().matches("hasNext|hasMoreElements");
               default -> false;
             };
         if (!belongs) {
@@ -259,6 +281,7 @@ final class UnorderedLoops {
 
   /**
    * Whether an element is stored together with a running count or sum.
+   *
    * @param origin the target collection, whose size is also a running count
    */
   boolean isNumbered(List<Value> stored, int origin) {
@@ -267,7 +290,9 @@ final class UnorderedLoops {
   }
 
   private boolean isNumber(String place, int origin) {
-    return place.endsWith(COUNT) || place.endsWith(COUNT + origin) || isHeld(place) && running.contains(root(place));
+    return place.endsWith(COUNT)
+        || place.endsWith(COUNT + origin)
+        || isHeld(place) && running.contains(root(place));
   }
 
   /** Returns the place of a composite of these values. */
@@ -298,7 +323,8 @@ final class UnorderedLoops {
   @Nullable Nondeterminism rounded(Value one, Value other) {
     Nondeterminism each = each();
     Value element = isHeld(one.place()) ? other : one;
-    boolean isExact = element.known() instanceof Known.Whole || element.known() instanceof Known.Constant;
+    boolean isExact =
+        element.known() instanceof Known.Whole || element.known() instanceof Known.Constant;
     return each == null || isHeld(one.place()) == isHeld(other.place()) || isExact
         ? null
         : each.as(Degree.CHOICE).warnOnly();
@@ -315,7 +341,9 @@ final class UnorderedLoops {
 
   /** Translates a place for another method, in which this method's variables mean nothing. */
   static String outside(String place) {
-    return isHeld(place) ? "" : (isElement(place) ? ELEMENT : "") + (place.endsWith(COUNT) ? COUNT : "");
+    return isHeld(place)
+        ? ""
+        : (isElement(place) ? ELEMENT : "") + (place.endsWith(COUNT) ? COUNT : "");
   }
 
   private static boolean isHeld(String place) {
@@ -337,13 +365,16 @@ final class UnorderedLoops {
     if (!isHeld(one) && !isHeld(other)) {
       String count = one.contains(COUNT) ? one : other;
       int at = count.indexOf(COUNT);
-      return (isElement(one) || isElement(other) ? ELEMENT : "") + (at < 0 ? "" : count.substring(at));
+      return (isElement(one) || isElement(other) ? ELEMENT : "")
+          + (at < 0 ? "" : count.substring(at));
     }
     if (isHeld(one) && isHeld(other)) {
       return one.equals(other) ? one : ELEMENT;
     }
     String held = isHeld(one) ? one : other;
     boolean isFirst = root(held).equals(held);
-    return sign != ' ' && (isFirst || held.charAt(held.length() - 1) == sign) ? root(held) + sign : ELEMENT;
+    return sign != ' ' && (isFirst || held.charAt(held.length() - 1) == sign)
+        ? root(held) + sign
+        : ELEMENT;
   }
 }

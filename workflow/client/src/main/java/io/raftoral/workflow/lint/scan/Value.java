@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * An abstract value: a product of small lattices, one per property. {@link #ANY} is the unknown
  * value.
+ *
  * @param wide whether it is a long or double, which takes two stack slots
  * @param type its internal class name or array descriptor; empty if unknown
  * @param ordered whether it is an ordered collection, regardless of its declared type
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param inner the same for the collections that it contains
  * @param holder the static field that holds it
  * @param given its declared type, if it is a service that was injected into the workflow's
- * constructor
+ *     constructor
  * @param taint the rule violation in a static initializer that produced it
  * @param known the constant, lambda or collector that it is known to be
  * @param identity whether its contents depend on object identity
@@ -50,13 +51,15 @@ record Value(
   /**
    * How a value is nondeterministic. It is reported only when it reaches a result, a side effect or
    * a branch condition.
+   *
    * @param rule the rule to report
    * @param source the cause, such as "HashSet" or "Set.of()"
    * @param origin the cause's method and line, which deduplicates findings; empty if unknown
    * @param isWarnOnly whether it is at most a warning at registration, because release 0.1.0 did
-   * not detect it
+   *     not detect it
    */
-  record Nondeterminism(Rule rule, Degree degree, String source, String origin, boolean isWarnOnly) {
+  record Nondeterminism(
+      Rule rule, Degree degree, String source, String origin, boolean isWarnOnly) {
     Nondeterminism(Degree degree, String source, boolean isWarnOnly) {
       this(Rule.UNORDERED, degree, source, "", isWarnOnly);
     }
@@ -77,7 +80,8 @@ record Value(
       return isWarnOnly ? this : new Nondeterminism(rule, degree, source, origin, true);
     }
 
-    static @Nullable Nondeterminism join(@Nullable Nondeterminism one, @Nullable Nondeterminism other) {
+    static @Nullable Nondeterminism join(
+        @Nullable Nondeterminism one, @Nullable Nondeterminism other) {
       if (one == null || other == null) {
         return one == null ? other : one;
       }
@@ -120,22 +124,30 @@ record Value(
      * @param parameters the types that it is called with
      */
     record Lambda(
-        String site, DirectMethodHandleDesc target, List<Value> captured, String function, List<String> parameters)
+        String site,
+        DirectMethodHandleDesc target,
+        List<Value> captured,
+        String function,
+        List<String> parameters)
         implements Known {}
 
     /**
      * A stream collector.
+     *
      * @param result the nondeterminism of its result
      * @param always whether that also applies to ordered input
      * @param inner the downstream collector, or null
      */
-    record Collects(@Nullable Nondeterminism result, boolean always, @Nullable Collects inner) implements Known {
+    record Collects(@Nullable Nondeterminism result, boolean always, @Nullable Collects inner)
+        implements Known {
       /** Returns the result's nondeterminism, given that of the input. */
       @Nullable Nondeterminism of(@Nullable Nondeterminism elements) {
         if (elements != null && elements.degree() == Degree.CHOICE) {
           return elements;
         }
-        return always || result == null ? result : elements == null ? null : elements.as(result.degree());
+        return always || result == null
+            ? result
+            : elements == null ? null : elements.as(result.degree());
       }
 
       /** Like {@link #of}, for the collections nested in the result. */
@@ -156,7 +168,8 @@ record Value(
 
   static final Value ANY =
       new Value(false, "", false, null, null, null, null, null, null, Identity.NONE, "", false);
-  static final Value WIDE = new Value(true, "", false, null, null, null, null, null, null, Identity.NONE, "", false);
+  static final Value WIDE =
+      new Value(true, "", false, null, null, null, null, null, null, Identity.NONE, "", false);
 
   /** A new object whose constructor has not been called. */
   static final Value FRESH = ANY.typed("new");
@@ -173,17 +186,53 @@ record Value(
   Value typed(String name) {
     return name.equals(type)
         ? this
-        : new Value(wide, name, ordered, nondeterminism, inner, holder, given, taint, known, identity, place, common);
+        : new Value(
+            wide,
+            name,
+            ordered,
+            nondeterminism,
+            inner,
+            holder,
+            given,
+            taint,
+            known,
+            identity,
+            place,
+            common);
   }
 
   Value ordered(boolean is) {
-    return new Value(wide, type, is, is ? null : nondeterminism, inner, holder, given, taint, known, identity, place, common);
+    return new Value(
+        wide,
+        type,
+        is,
+        is ? null : nondeterminism,
+        inner,
+        holder,
+        given,
+        taint,
+        known,
+        identity,
+        place,
+        common);
   }
 
   Value nondeterminism(@Nullable Nondeterminism now) {
     return Objects.equals(now, nondeterminism)
         ? this
-        : new Value(wide, type, ordered && now == null, now, inner, holder, given, taint, known, identity, place, common);
+        : new Value(
+            wide,
+            type,
+            ordered && now == null,
+            now,
+            inner,
+            holder,
+            given,
+            taint,
+            known,
+            identity,
+            place,
+            common);
   }
 
   /** Returns a copy with additional nested nondeterminism. */
@@ -191,41 +240,139 @@ record Value(
     Nondeterminism all = Nondeterminism.join(inner, more);
     return Objects.equals(all, inner)
         ? this
-        : new Value(wide, type, ordered, nondeterminism, all, holder, given, taint, known, identity, place, common);
+        : new Value(
+            wide,
+            type,
+            ordered,
+            nondeterminism,
+            all,
+            holder,
+            given,
+            taint,
+            known,
+            identity,
+            place,
+            common);
   }
 
   Value held(@Nullable String by) {
-    return new Value(wide, type, ordered, nondeterminism, inner, by, given, taint, known, identity, place, common);
+    return new Value(
+        wide,
+        type,
+        ordered,
+        nondeterminism,
+        inner,
+        by,
+        given,
+        taint,
+        known,
+        identity,
+        place,
+        common);
   }
 
   Value given(@Nullable String as) {
-    return new Value(wide, type, ordered, nondeterminism, inner, holder, as, taint, known, identity, place, common);
+    return new Value(
+        wide,
+        type,
+        ordered,
+        nondeterminism,
+        inner,
+        holder,
+        as,
+        taint,
+        known,
+        identity,
+        place,
+        common);
   }
 
   Value tainted(@Nullable Finding by) {
     return Objects.equals(by, taint)
         ? this
-        : new Value(wide, type, ordered, nondeterminism, inner, holder, given, by, known, identity, place, common);
+        : new Value(
+            wide,
+            type,
+            ordered,
+            nondeterminism,
+            inner,
+            holder,
+            given,
+            by,
+            known,
+            identity,
+            place,
+            common);
   }
 
   Value known(@Nullable Known now) {
-    return new Value(wide, type, ordered, nondeterminism, inner, holder, given, taint, now, identity, place, common);
+    return new Value(
+        wide,
+        type,
+        ordered,
+        nondeterminism,
+        inner,
+        holder,
+        given,
+        taint,
+        now,
+        identity,
+        place,
+        common);
   }
 
   Value with(Identity contents) {
     return contents.equals(identity)
         ? this
-        : new Value(wide, type, ordered, nondeterminism, inner, holder, given, taint, known, contents, place, common);
+        : new Value(
+            wide,
+            type,
+            ordered,
+            nondeterminism,
+            inner,
+            holder,
+            given,
+            taint,
+            known,
+            contents,
+            place,
+            common);
   }
 
   Value at(String now) {
     return now.equals(place)
         ? this
-        : new Value(wide, type, ordered, nondeterminism, inner, holder, given, taint, known, identity, now, common);
+        : new Value(
+            wide,
+            type,
+            ordered,
+            nondeterminism,
+            inner,
+            holder,
+            given,
+            taint,
+            known,
+            identity,
+            now,
+            common);
   }
 
   Value shared() {
-    return common ? this : new Value(wide, type, ordered, nondeterminism, inner, holder, given, taint, known, identity, place, true);
+    return common
+        ? this
+        : new Value(
+            wide,
+            type,
+            ordered,
+            nondeterminism,
+            inner,
+            holder,
+            given,
+            taint,
+            known,
+            identity,
+            place,
+            true);
   }
 
   /** Returns a copy whose nondeterminism has this origin, unless it already has one. */
@@ -260,7 +407,9 @@ record Value(
         holder == null ? other.holder : holder,
         given == null ? other.given : given,
         taint == null ? other.taint : taint,
-        known == null || !known.equals(other.known) ? isNull ? other.known : isOtherNull ? known : null : known,
+        known == null || !known.equals(other.known)
+            ? isNull ? other.known : isOtherNull ? known : null
+            : known,
         identity.join(other.identity),
         place.equals(other.place) ? place : "",
         common || other.common);
@@ -273,7 +422,17 @@ record Value(
     return there.equals(place) && !isPlainKnown
         ? this
         : new Value(
-            wide, type, ordered, nondeterminism, inner, holder, given, taint, isPlainKnown ? null : known, identity,
-            there, common);
+            wide,
+            type,
+            ordered,
+            nondeterminism,
+            inner,
+            holder,
+            given,
+            taint,
+            isPlainKnown ? null : known,
+            identity,
+            there,
+            common);
   }
 }

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A method and the context in which the scan reached it.
+ *
  * @param in the method being scanned
  * @param around a lambda's enclosing method; otherwise the method itself
  * @param caller null for the workflow's entry points
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param each the enclosing unordered iteration, or null
  * @param level the log level check that guards the call, or null
  * @param isWarnOnly whether findings are at most warnings at registration, because release 0.1.0
- * did not reach this code
+ *     did not reach this code
  */
 record Visit(
     Scan scan,
@@ -35,7 +36,8 @@ record Visit(
   private static final int SHOWN_CALLERS = 4;
 
   static Visit entry(Scan scan, Declared in, boolean quiet) {
-    return new Visit(scan, in, in, null, quiet, Suppressions.forCallees(in, Set.of()), null, null, false);
+    return new Visit(
+        scan, in, in, null, quiet, Suppressions.forCallees(in, Set.of()), null, null, false);
   }
 
   String key() {
@@ -50,7 +52,10 @@ record Visit(
     return depth;
   }
 
-  /** Returns the call path: {@code Prices.total, called by Checkout.run}; empty if this is the workflow's own entry. */
+  /**
+   * Returns the call path: {@code Prices.total, called by Checkout.run}; empty if this is the
+   * workflow's own entry.
+   */
   String path() {
     List<String> callers = new ArrayList<>();
     String last = name();
@@ -88,7 +93,13 @@ record Visit(
   /** Reports the use of a nondeterministic value. */
   void report(Nondeterminism nondeterminism, String what, int line) {
     if (!quiet) {
-      scan.report(this, nondeterminism.rule(), what, line, nondeterminism.isWarnOnly() || isWarnOnly, nondeterminism.origin());
+      scan.report(
+          this,
+          nondeterminism.rule(),
+          what,
+          line,
+          nondeterminism.isWarnOnly() || isWarnOnly,
+          nondeterminism.origin());
     }
   }
 }
