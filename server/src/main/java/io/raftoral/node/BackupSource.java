@@ -1,5 +1,6 @@
 package io.raftoral.node;
 
+import org.jspecify.annotations.Nullable;
 import io.raftoral.raft.driver.LogStore;
 import io.raftoral.raft.message.HardState;
 import io.raftoral.raft.message.Message;
@@ -48,7 +49,7 @@ public record BackupSource(String id, String origin, long term, long index) {
 
   /** Durably creates an empty log that continues after {@code applied}. */
   public static void createLog(
-      DataDirectory data, LogLayout layout, HardState hardState, SnapshotMetadata applied) {
+      DataDirectory data, @Nullable LogLayout layout, HardState hardState, SnapshotMetadata applied) {
     DiskLogStore store = DiskLogStore.open(data.logPath(), layout);
     try {
       writeLog(store, hardState, applied).join();

@@ -1,5 +1,6 @@
 package io.raftoral.node;
 
+import org.jspecify.annotations.Nullable;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.raft.RaftConfig;
 import io.raftoral.raft.driver.DriverConfig;
@@ -91,7 +92,7 @@ public final class NodeAssembly {
   public NodeAssembly() {}
 
   /** Locks the data directory and opens the Raft log. */
-  public Storage openStorage(Path dataDir, Identity identity, LogLayout layout) {
+  public Storage openStorage(Path dataDir, Identity identity, @Nullable LogLayout layout) {
     DataDirectory directory =
         open("directory", DataDirectory.open(dataDir, identity), DataDirectory::close);
     return new Storage(

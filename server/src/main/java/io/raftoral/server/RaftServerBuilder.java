@@ -39,7 +39,7 @@ public final class RaftServerBuilder {
   private @Nullable Duration bootstrapWait;
   private @Nullable Path dataDir;
   private @Nullable RaftStateMachine stateMachine;
-  private LogStorageType logStore = LogStorageType.ROCKSDB;
+  private @Nullable LogLayout logLayout;
   private @Nullable TlsLoader tls;
   private boolean insecure;
   private Duration electionTimeout = Duration.ofSeconds(1);
@@ -187,9 +187,9 @@ public final class RaftServerBuilder {
     return this;
   }
 
-  /** Sets how the Raft log is stored. The default is {@link LogStorageType#ROCKSDB}. */
+  /** Sets how the Raft log is stored. An existing log is migrated at startup. By default, an existing data directory keeps its store, and a new one uses {@link LogStorageType#ROCKSDB}. */
   public RaftServerBuilder logStore(LogStorageType type) {
-    logStore = Objects.requireNonNull(type);
+    logLayout = LogLayout.valueOf(type.name());
     return this;
   }
 
@@ -362,7 +362,7 @@ public final class RaftServerBuilder {
                 ? BootstrapGuard.Settings.of(bootstrap, bootstrapWait)
                 : BootstrapGuard.Settings.JOINING,
             dataDir,
-            LogLayout.valueOf(logStore.name()),
+            logLayout,
             security(),
             electionTimeout,
             snapshotThresholdBytes,
@@ -412,7 +412,7 @@ public final class RaftServerBuilder {
         backup,
         dataDir,
         NodeIdentity.ofInitialMember(cluster, name, peers).identity(),
-        LogLayout.valueOf(logStore.name()));
+        logLayout);
   }
 
   private Security security() {

@@ -1,5 +1,6 @@
 package io.raftoral.server;
 
+import org.jspecify.annotations.Nullable;
 import io.raftoral.node.BackupSource;
 import io.raftoral.proto.Directories;
 import io.raftoral.proto.v1.ServerProto;
@@ -128,7 +129,7 @@ final class ServerBackup {
   }
 
   /** See {@link RaftServerBuilder#restore}. */
-  static void restore(Path file, Path dataDir, Identity node, LogLayout layout) {
+  static void restore(Path file, Path dataDir, Identity node, @Nullable LogLayout layout) {
     try (SnapshotStore.Blob blob = new ReadOnlyBlob(file)) {
       SnapshotFormat.OpenedSnapshot backup = open(blob);
       SnapshotFormat.Contents contents = forNewCluster(backup.contents(), node);

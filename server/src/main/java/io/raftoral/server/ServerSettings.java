@@ -1,5 +1,6 @@
 package io.raftoral.server;
 
+import org.jspecify.annotations.Nullable;
 import io.raftoral.node.BootstrapGuard;
 import io.raftoral.server.internal.ReplicaOptions;
 import io.raftoral.storage.LogLayout;
@@ -26,7 +27,7 @@ record ServerSettings(
     Map<String, NetworkAddress> addresses,
     BootstrapGuard.Settings bootstrap,
     Path dataDir,
-    LogLayout logLayout,
+    @Nullable LogLayout logLayout,
     Security security,
     Duration electionTimeout,
     long snapshotThresholdBytes,

@@ -8,7 +8,7 @@ package io.raftoral.storage;
 public enum LogLayout {
   /**
    * Stores entries in fixed-size segment files that are reused in rotation. Entries still needed
-   * when their segment is reused move to RocksDB. This is the default: most entries are written
+   * when their segment is reused move to RocksDB. Most entries are written
    * once, and a sync does not wait for the file system's journal.
    */
   SEGMENTS,

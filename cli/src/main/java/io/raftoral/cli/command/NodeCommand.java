@@ -110,8 +110,8 @@ public final class NodeCommand implements Callable<Integer> {
       names = "--log-store",
       paramLabel = "TYPE",
       description =
-          "Raft log storage, segments or rocksdb; see docs/storage.md (default: ${DEFAULT-VALUE}).")
-  private String logStore = "segments";
+          "Raft log storage, segments or rocksdb; see docs/storage.md (default: the existing store, or rocksdb).")
+  private @Nullable String logStore;
 
   @Option(
       names = "--owners",
@@ -244,10 +244,12 @@ public final class NodeCommand implements Callable<Integer> {
             .listen(listen)
             .dataDir(data)
             .cluster(cluster)
-            .logStore(logStore())
             .owners(owners())
             .label(labels.toArray(String[]::new))
             .listener(new LoggingListener(failed));
+if (logStore != null) {
+builder.logStore(logStore(logStore));
+}
     if (peers == null && join == null) {
       throw new UsageException(
           "specify --peers with all nodes of a new cluster, or --join with members of an existing cluster");
@@ -289,9 +291,9 @@ public final class NodeCommand implements Callable<Integer> {
     return builder;
   }
 
-  private LogStoreType logStore() {
+  private static LogStoreType logStore(String name) {
     try {
-      return LogStoreType.named(logStore);
+      return LogStoreType.named(name);
     } catch (IllegalArgumentException e) {
       throw new UsageException("--log-store: " + e.getMessage());
     }

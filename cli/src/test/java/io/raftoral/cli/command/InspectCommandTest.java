@@ -1,5 +1,6 @@
 package io.raftoral.cli.command;
 
+import java.nio.file.Files;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.examples.samples.SampleWorkflows;
@@ -62,12 +63,15 @@ class InspectCommandTest {
   @Test
   void damageEndsWithAnExitCodeThatSaysSo() throws IOException {
     Path data = data();
+    Path wal;
+    try (Stream<Path> files = Files.list(data.resolve("log"))) {
+      wal = files.filter(file -> file.toString().endsWith(".log")).max(Path::compareTo).orElseThrow();
+    }
     // In the first record of the write-ahead log.
-    try (RandomAccessFile file =
-        new RandomAccessFile(data.resolve("log.wal/segment-0").toFile(), "rw")) {
-      file.seek(4_200);
+    try (RandomAccessFile file = new RandomAccessFile(wal.toFile(), "rw")) {
+      file.seek(20);
       int there = file.read();
-      file.seek(4_200);
+      file.seek(20);
       file.write(there ^ 1);
     }
     CommandResult text = inspect("--data", data.toString());

@@ -17,9 +17,8 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 
 /**
- * The RocksDB log layout, simulated by an in-memory table. RocksDB buffers batches in the process
- * until its WAL is flushed, so both a kill and a power cut lose a random suffix of the unsynced
- * batches. The surviving batches are durable after reopening.
+ * A RocksDB log, modelled by a table in memory. The model is stricter than RocksDB: a process crash,
+ * like a power cut, loses any number of the newest unsynced batches.
  */
 final class PlainMedium extends LogMedium {
   private final MemoryDisk disk = new MemoryDisk();

@@ -141,7 +141,7 @@ class SimDiskTest {
 
   @Test
   void deathOfTheProcessKeepsWhatTheMachineHas() {
-    assumeThat(type).as("RocksDB holds batches back in the process").isEqualTo(LogLayout.SEGMENTS);
+    assumeThat(type).as("the RocksDB model treats every crash as a power cut").isEqualTo(LogLayout.SEGMENTS);
     disk.onCrash(() -> disk.crash(false));
     disk.crashAt(DiskPoint.AFTER_WRITE, 1);
     opened(disk).write(List.of(write(1, 1, true), write(2, 1, true)), new Told());

@@ -1,5 +1,6 @@
 package io.raftoral.storage.disk;
 
+import org.jspecify.annotations.Nullable;
 import io.raftoral.raft.driver.DriverThread.LentThread;
 import io.raftoral.raft.driver.LogStore;
 import io.raftoral.raft.driver.LogStore.GroupLog;
@@ -76,10 +77,11 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
    * Opens or creates the store in {@code directory}. A log in the other layout is migrated first,
    * which may take seconds if it is long.
    *
+   * @param type null to keep the layout of an existing log, and to use RocksDB for a new one
    * @throws io.raftoral.storage.StorageException if it is in use, damaged, of a newer format, or
    *     the disk fails
    */
-  public static DiskLogStore open(Path directory, LogLayout type) {
+  public static DiskLogStore open(Path directory, @Nullable LogLayout type) {
     return open(directory, type, LogStoreOptions.DEFAULTS);
   }
 
@@ -87,12 +89,12 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
    * Like {@link #open(Path, LogLayout)}, but never syncs. <b>Only for measuring the cost of
    * syncs</b>: a power loss discards acknowledged writes, including votes.
    */
-  public static DiskLogStore openWithoutSync(Path directory, LogLayout type) {
+  public static DiskLogStore openWithoutSync(Path directory, @Nullable LogLayout type) {
     return open(directory, type, LogStoreOptions.DEFAULTS, UnaryOperator.identity(), false);
   }
 
   /** Opens the store with custom limits, so that tests can reach them. */
-  public static DiskLogStore open(Path directory, LogLayout type, LogStoreOptions options) {
+  public static DiskLogStore open(Path directory, @Nullable LogLayout type, LogStoreOptions options) {
     return open(directory, type, options, UnaryOperator.identity(), true);
   }
 
@@ -102,13 +104,13 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
    * @param disk wraps the backend to inject faults
    */
   public static DiskLogStore open(
-      Path directory, LogLayout type, LogStoreOptions options, UnaryOperator<LogBackend> disk) {
+      Path directory, @Nullable LogLayout type, LogStoreOptions options, UnaryOperator<LogBackend> disk) {
     return open(directory, type, options, disk, true);
   }
 
   private static DiskLogStore open(
       Path directory,
-      LogLayout type,
+      @Nullable LogLayout type,
       LogStoreOptions options,
       UnaryOperator<LogBackend> disk,
       boolean syncing) {

@@ -373,7 +373,10 @@ public final class GroupCommitLog implements LogStore {
     // One batch moves the start and drops the entries. It need not be synced: if it is lost, the
     // log is only longer.
     LogRecords.putStart(batch, compaction.group(), compaction.start(), compaction.startTerm());
-    LogRecords.cut(batch, compaction.group(), compaction.from(), compaction.start() + 1);
+    // Several groups share their files, which therefore never become obsolete as a whole.
+    if (groups.size() > 1 || !backend.reclaimPrefix(compaction.group(), compaction.start())) {
+      LogRecords.cut(batch, compaction.group(), compaction.from(), compaction.start() + 1);
+    }
   }
 
   private synchronized @Nullable Throwable failure() {

@@ -27,6 +27,17 @@ public interface LogBackend extends AutoCloseable {
     return false;
   }
 
+  /**
+   * Offers to remove the entries up to {@code lastIndex} without deletion records. The next batch
+   * moves the log's start there. A backend that accepts must keep the entries until that batch is
+   * durable, and may keep them longer. Called only for a store with a single group.
+   *
+   * @return false if the batch has to delete the entries
+   */
+  default boolean reclaimPrefix(long group, long lastIndex) {
+    return false;
+  }
+
   /** Makes durable what was appended. Blocks. */
   void sync();
 

@@ -118,7 +118,7 @@ public final class LogRecords {
   }
 
   /** Big-endian, so that the order of bytes is the order of (group, index). */
-  static byte[] entryKey(long group, long index) {
+  public static byte[] entryKey(long group, long index) {
     return ByteBuffer.allocate(2 * Long.BYTES).putLong(group).putLong(index).array();
   }
 

@@ -408,7 +408,8 @@ final class StoredGroupLog implements GroupLog {
     if (!entries.isEmpty()) {
       end = entries.getLast().index();
     }
-    long voidFrom = installed != null ? queuedFirst : end + 1;
+    // Entries before the old start may still be stored, and must not follow the new one.
+    long voidFrom = installed != null ? Math.min(first, queuedFirst) : end + 1;
     long voidTo = queuedLast + 1;
     queuedFirst = first;
     queuedLast = end;

@@ -1,5 +1,6 @@
 package io.raftoral.storage.rocksdb;
 
+import org.jspecify.annotations.Nullable;
 import io.raftoral.storage.LogLayout;
 import io.raftoral.storage.StorageException;
 import io.raftoral.storage.log.LogBackend;
@@ -67,13 +68,18 @@ public final class LogBackends {
     new RocksFiles(directory, name).markCreated();
   }
 
-  /** Opens the log in this layout; the caller closes it. */
-  public LogBackend open(LogLayout type) {
+  /**
+   * Opens the log; the caller closes it.
+   *
+   * @param type null to keep the layout of an existing log, and to use RocksDB for a new one
+   */
+  public LogBackend open(@Nullable LogLayout type) {
     RocksLibrary.load();
     NewestWal.require(directory, name);
     return switch (type) {
       case SEGMENTS -> segments();
-      case ROCKSDB -> plain();
+      case ROCKSDB -> plain(false);
+ case null -> plain(created);
     };
   }
 
@@ -94,57 +100,28 @@ public final class LogBackends {
     }
   }
 
-  private LogBackend plain() {
+  /** Opens the RocksDB layout. A log in segments is migrated, unless {@code keepSegments}. */
+private LogBackend plain(boolean keepSegments) {
     NewestWal newest = new NewestWal(directory, name);
     RocksTable rocks =
         open(RocksTuning.forLog(options).writingAhead(newest, options.maxWalBytes()));
     try {
       TableBackend tables = new TableBackend(rocks);
       if (LogFormat.version(tables, name) != LogFormat.PLAIN) {
-        takeOverSegments(tables);
+        if (keepSegments) {
+rocks.close();
+return segments();
+}
+takeOverSegments(tables);
         LogFormat.stamp(tables, LogFormat.PLAIN);
       }
       // Release 0.1.0 looks for segments before checking the version, and would report corruption
       // without them.
       emptySegments();
-      return new PlainBackend(rocks, newest, syncing);
+      return new PlainBackend(rocks, newest, options.writeBufferBytes(), syncing);
     } catch (Throwable e) {
       rocks.close();
       throw e;
-    }
-  }
-
-  /**
-   * Stores logs in plain RocksDB: batches go to its write-ahead log and memtable, then to SST
-   * files.
-   */
-  private static final class PlainBackend extends TableBackend {
-    private final RocksTable rocks;
-    private final NewestWal newest;
-    private final boolean syncing;
-
-    /** The database must have been opened with {@link RocksTuning#writingAhead}. */
-    PlainBackend(RocksTable rocks, NewestWal newest, boolean syncing) {
-      super(rocks);
-      this.rocks = rocks;
-      this.newest = newest;
-      this.syncing = syncing;
-    }
-
-    @Override
-    public void append(RawBatch batch) {
-      rocks.appendAhead(batch);
-    }
-
-    @Override
-    public void sync() {
-      rocks.flushAhead(syncing);
-      newest.synced();
-    }
-
-    @Override
-    public long sizeBytes() {
-      return super.sizeBytes() + rocks.property(Family.LOG, "rocksdb.cur-size-all-mem-tables");
     }
   }
 

@@ -291,7 +291,7 @@ final class RocksTable implements Table {
   }
 
   /**
-   * Writes a batch that is durable after {@link #flushAhead}, long before it is in a table file.
+   * Writes a batch that is durable after {@link #syncAhead}, long before it is in a table file.
    */
   void appendAhead(RawBatch batch) {
     write(batch, logged);
@@ -312,13 +312,17 @@ final class RocksTable implements Table {
     run("cannot be synced", () -> writeTables(handles.values()));
   }
 
+  /** Makes the batches of {@link #appendAhead} durable. */
+  void syncAhead() {
+    run("cannot be synced", db::syncWal);
+  }
+
   /**
-   * Flushes the data buffered by {@link #appendAhead} to the write-ahead log.
-   *
-   * @param sync whether to wait until it is durable
+   * Deletes the SST files whose keys are all in {@code [from, to)}, except in level 0 and during
+   * their compaction. Reads of that range are undefined afterwards.
    */
-  void flushAhead(boolean sync) {
-    run("cannot be synced", () -> db.flushWal(sync));
+  void deleteFilesWithin(Family family, byte[] from, byte[] to) {
+    run("cannot delete obsolete files", () -> db.deleteFilesInRanges(handle(family), List.of(from, to), false));
   }
 
   @Override

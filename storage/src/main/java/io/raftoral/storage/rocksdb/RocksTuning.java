@@ -44,7 +44,7 @@ final class RocksTuning implements AutoCloseable {
   /** Flush and compaction threads per database. */
   private static final int BACKGROUND_JOBS = 2;
 
-  private static final long SMALL_WRITE_BUFFER_BYTES = 1 << 20;
+  static final long SMALL_WRITE_BUFFER_BYTES = 1 << 20;
 
   /** The number of memtables, including the active one. Writes stall when all are full. */
   private static final int LOG_WRITE_BUFFERS = 2;
@@ -151,12 +151,10 @@ final class RocksTuning implements AutoCloseable {
    */
   RocksTuning writingAhead(NewestWal newest, long maxWalBytes) {
     listeners.add(own(newest));
-    options
-        .setListeners(listeners)
-        .setMaxTotalWalSize(maxWalBytes)
-        // Buffer each batch until its sync, which nearly always follows at once, to save system
-        // calls.
-        .setManualWalFlush(true);
+    // No manual WAL flush: an unsynced write, such as a commit index, must survive a process crash.
+    options.setListeners(listeners).setMaxTotalWalSize(maxWalBytes);
+    // Files can only be deleted whole below level 0. They do not overlap, so moving them is free.
+    families.get(Family.LOG.number()).getOptions().setLevel0FileNumCompactionTrigger(1);
     return this;
   }
 

@@ -147,14 +147,17 @@ class DiskLogStoreTest {
   @Test
   void afterAFailedSyncNothingIsEverAcknowledged() {
     DiskLogStore opened = open();
-    GroupLog log = opened.open(GROUP);
-    write(opened, append(GROUP, 1, 1, 1)).await();
-    disk().failingSyncs.set(1);
+    opened.open(GROUP);
+write(opened, append(GROUP, 1, 1, 1)).await();
+disk().failingSyncs.set(1);
     assertThat(write(opened, append(GROUP, 1, 2, 2)).awaitFailure())
         .hasMessageContaining("Input/output error");
     assertThat(write(opened, append(GROUP, 1, 3, 3)).awaitFailure())
         .hasMessageContaining("Input/output error");
-    assertThat(log.lastIndex()).isZero();
+    assertThat(opened.stats().syncs()).as("the failed sync is not retried").isEqualTo(1);
+    opened.abandon();
+    // Entry 2 may have reached the disk. Entry 3 must not have been written.
+    assertThat(open().open(GROUP).lastIndex()).isBetween(1L, 2L);
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.raftoral.storage.rocksdb;
 
+import org.jspecify.annotations.Nullable;
 import static io.raftoral.storage.LogWrites.GROUP;
 import static io.raftoral.storage.LogWrites.append;
 import static io.raftoral.storage.LogWrites.entries;
@@ -39,7 +40,7 @@ class LogBackendsTest {
   }
 
   /** Writes entries {@code from} to {@code to} of a term, voted for and committed, then dies. */
-  private void write(LogLayout type, long term, long from, long to) {
+  private void write(@Nullable LogLayout type, long term, long from, long to) {
     DiskLogStore store = DiskLogStore.open(directory, type, OPTIONS);
     store.open(GROUP);
     for (LogWrite write :
@@ -53,7 +54,7 @@ class LogBackendsTest {
     store.abandon();
   }
 
-  private void assertHolds(LogLayout type, long term, long last) {
+  private void assertHolds(@Nullable LogLayout type, long term, long last) {
     DiskLogStore store = DiskLogStore.open(directory, type, OPTIONS);
     GroupLog log = store.open(GROUP);
     assertThat(log.hardState()).isEqualTo(new HardState(term, 2, last));
@@ -163,4 +164,19 @@ class LogBackendsTest {
     assertThat(stamp()).isEqualTo(LogFormat.SEGMENTS);
     assertHolds(next, 3, 100);
   }
+
+@Test
+void aNewLogUsesRocksDbByDefault() {
+ write(null, 1, 1, 100);
+ assertThat(stamp()).isEqualTo(LogFormat.PLAIN);
+}
+
+@ParameterizedTest
+@EnumSource
+void anExistingLogKeepsItsLayoutByDefault(LogLayout existing) {
+ write(existing, 1, 1, 100);
+ write(null, 2, 101, 200);
+ assertHolds(null, 2, 200);
+ assertThat(stamp() == LogFormat.PLAIN).isEqualTo(existing == LogLayout.ROCKSDB);
+}
 }

@@ -1,5 +1,7 @@
 package io.raftoral.storage.rocksdb;
 
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.raft.ProposalResult.Reason;
@@ -50,8 +52,8 @@ class LoneWriteTest {
     void of(RaftDriver driver, Group group) throws Exception;
   }
 
-  private void withNode(List<Long> members, Use use) throws Exception {
-    try (DiskLogStore log = DiskLogStore.open(directory, LogLayout.SEGMENTS)) {
+  private void withNode(LogLayout layout, List<Long> members, Use use) throws Exception {
+    try (DiskLogStore log = DiskLogStore.open(directory, layout)) {
       log.onSync(nanos -> writers.add(Thread.currentThread().getName()));
       DriverConfig config = DriverConfig.defaults(1);
       DriverThread host = new DriverThread("n1", config, 1, cause -> {});
@@ -78,9 +80,10 @@ class LoneWriteTest {
     }
   }
 
-  @Test
-  void aFollowerWritesAndAcknowledgesOnTheReceivingThread() throws Exception {
-    withNode(
+  @ParameterizedTest
+@EnumSource
+void aFollowerWritesAndAcknowledgesOnTheReceivingThread(LogLayout layout) throws Exception {
+withNode(layout,
         List.of(1L, LEADER, 3L),
         (driver, group) -> {
           long[] index = {0};
@@ -106,8 +109,7 @@ class LoneWriteTest {
 
   @Test
   void aLeaderWritesOnlyOnTheLogThread() throws Exception {
-    withNode(
-        List.of(1L),
+    withNode(LogLayout.ROCKSDB, List.of(1L),
         (driver, group) -> {
           CountDownLatch appended = new CountDownLatch(20);
           await(

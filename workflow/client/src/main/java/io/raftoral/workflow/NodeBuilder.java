@@ -53,7 +53,7 @@ public final class NodeBuilder {
   private int maxClients = 5_000;
   private long logBytes = 64 << 20;
   private long snapshotTransferBytesPerSecond = 64 << 20;
-  private LogStoreType logStore = LogStoreType.SEGMENTS;
+  private @Nullable LogStoreType logStore;
   private @Nullable Duration retention;
   private final List<NodeSettings.RetentionRule> retentionRules = new ArrayList<>();
   private final Map<String, HistoryExporter> exporters = new TreeMap<>();
@@ -399,8 +399,7 @@ public final class NodeBuilder {
 
   /**
    * Sets the storage format of this node's log. An existing log in the other format is migrated at
-   * startup. The nodes of a cluster may use different formats. Default: {@link
-   * LogStoreType#SEGMENTS}.
+   * startup. The nodes of a cluster may use different formats. By default, an existing data directory keeps its format, and a new one uses {@link LogStoreType#ROCKSDB}.
    */
   public NodeBuilder logStore(LogStoreType type) {
     logStore = type;

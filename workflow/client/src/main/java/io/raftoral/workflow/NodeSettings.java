@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param maxClients the maximum number of connected clients
  * @param logBytes see {@code NodeBuilder.logBytes}
  * @param snapshotTransferBytesPerSecond the rate limit for sending snapshots
- * @param logStore the storage format of the log
+ * @param logStore the storage format of the log; null to keep an existing one
  * @param retention how long finished runs are kept; null for forever
  * @param retentionRules exceptions to {@code retention}
  * @param owners which nodes own workflows
@@ -67,7 +67,7 @@ public record NodeSettings(
     int maxClients,
     long logBytes,
     long snapshotTransferBytesPerSecond,
-    LogStoreType logStore,
+    @Nullable LogStoreType logStore,
     @Nullable Duration retention,
     List<RetentionRule> retentionRules,
     Map<String, HistoryExporter> exporters,

@@ -1,5 +1,6 @@
 package io.raftoral.spring.boot;
 
+import io.raftoral.workflow.LogStoreType;
 import io.raftoral.workflow.ClientOptions;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.NodeBuilder;
@@ -78,10 +79,13 @@ final class PropertyMapping {
             .maxConcurrentRequests(properties.limits().concurrentRequests())
             .maxClients(properties.limits().clients())
             .logBytes(properties.logSize().toBytes())
-            .logStore(properties.logStore())
             .owners(properties.owners())
             .label(properties.labels().toArray(String[]::new));
     membership.applyTo(builder);
+LogStoreType logStore = properties.logStore();
+if (logStore != null) {
+builder.logStore(logStore);
+}
     String listen = properties.listen();
     if (membership.kubernetes().managed()) {
       if (properties.peers().isEmpty() || !properties.join().isEmpty()) {

@@ -55,7 +55,7 @@ import org.springframework.util.unit.DataSize;
  * @param retentionRules retention periods of some finished runs, each with a period and a workflow
  *     type, a final status or both
  * @param logStore where the Raft log is stored: segments or rocksdb; a restart with the other value
- *     migrates the log
+ *     migrates the log; by default the existing store, or rocksdb
  * @param replayCheck what a node with a new build does about open runs that it cannot replay: off,
  *     report, or enforce to stay unready
  */
@@ -87,7 +87,7 @@ public record RaftoralProperties(
     @DefaultValue Map<String, Queue> queues,
     @DefaultValue("false") boolean safeMode,
     @DefaultValue List<RetentionRule> retentionRules,
-    @DefaultValue("segments") LogStoreType logStore,
+    @Nullable LogStoreType logStore,
     @DefaultValue("enforce") ReplayCheck replayCheck) {
 
   /** Binds the properties. */
@@ -196,7 +196,7 @@ public record RaftoralProperties(
         queues,
         false,
         List.of(),
-        LogStoreType.SEGMENTS,
+        null,
         ReplayCheck.ENFORCE);
   }
 

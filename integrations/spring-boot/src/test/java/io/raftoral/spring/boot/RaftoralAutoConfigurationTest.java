@@ -123,15 +123,16 @@ class RaftoralAutoConfigurationTest {
     // Only the RocksDB log store keeps this file.
     Path marker = directory.resolve("log.newest");
     application()
-        .withPropertyValues("raftoral.log-store=rocksdb")
         .run(
             context -> {
               // A linearizable read needs a leader, which has synced its log.
               context.getBean(RaftoralClient.class).queues().list();
               assertThat(marker).exists();
             });
-    application().run(context -> assertThat(context).hasNotFailed());
+    application().withPropertyValues("raftoral.log-store=segments").run(context -> assertThat(context).hasNotFailed());
     assertThat(marker).doesNotExist();
+    application().run(context -> assertThat(context.getBean(RaftoralClient.class).queues().list()).isNotNull());
+    assertThat(marker).as("an existing directory keeps its store").doesNotExist();
     application()
         .withPropertyValues("raftoral.log-store=paper")
         .run(

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.node;
 
+import io.raftoral.workflow.LogStoreType;
 import io.raftoral.node.BootstrapGuard;
 import io.raftoral.node.ClusterLocator;
 import io.raftoral.node.MemberChanges;
@@ -113,9 +114,8 @@ final class NodeComponents {
       AccessFile accessFile = openAccessFile(settings);
       NodeIdentity self = MembershipRequests.identity(settings);
       long id = self.identity().nodeId();
-      storage =
-          assembly.openStorage(
-              settings.dataDir(), self.identity(), LogLayout.valueOf(settings.logStore().name()));
+      LogStoreType store = settings.logStore();
+storage = assembly.openStorage(settings.dataDir(), self.identity(), store == null ? null : LogLayout.valueOf(store.name()));
       DataDirectory directory = storage.directory();
       logStore = storage.log();
       stateStore =

@@ -143,7 +143,7 @@ public final class NodeStarter implements NodeProvider {
           owner,
           data -> {
             SnapshotMetadata applied = restoreState(data, file, backup, founding);
-            BackupSource.createLog(data, LogLayout.SEGMENTS, hardState, applied);
+            BackupSource.createLog(data, LogLayout.ROCKSDB, hardState, applied);
           });
     } catch (StorageException e) {
       throw new ConfigurationException(

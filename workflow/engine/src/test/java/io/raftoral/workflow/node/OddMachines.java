@@ -64,7 +64,7 @@ final class OddMachines implements AutoCloseable {
                   10,
                   64 << 20,
                   64 << 20,
-                  LogStoreType.SEGMENTS,
+                  LogStoreType.ROCKSDB,
                   null,
                   List.of(),
                   Map.of(),
