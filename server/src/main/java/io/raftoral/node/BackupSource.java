@@ -1,6 +1,5 @@
 package io.raftoral.node;
 
-import org.jspecify.annotations.Nullable;
 import io.raftoral.raft.driver.LogStore;
 import io.raftoral.raft.message.HardState;
 import io.raftoral.raft.message.Message;
@@ -13,6 +12,7 @@ import io.raftoral.storage.disk.DiskLogStore;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Derives the identity and the Raft log of a node that is restored from a backup.
@@ -49,7 +49,10 @@ public record BackupSource(String id, String origin, long term, long index) {
 
   /** Durably creates an empty log that continues after {@code applied}. */
   public static void createLog(
-      DataDirectory data, @Nullable LogLayout layout, HardState hardState, SnapshotMetadata applied) {
+      DataDirectory data,
+      @Nullable LogLayout layout,
+      HardState hardState,
+      SnapshotMetadata applied) {
     DiskLogStore store = DiskLogStore.open(data.logPath(), layout);
     try {
       writeLog(store, hardState, applied).join();

@@ -1,6 +1,5 @@
 package io.raftoral.node;
 
-import org.jspecify.annotations.Nullable;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.raft.RaftConfig;
 import io.raftoral.raft.driver.DriverConfig;
@@ -30,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**

@@ -187,7 +187,10 @@ public final class RaftServerBuilder {
     return this;
   }
 
-  /** Sets how the Raft log is stored. An existing log is migrated at startup. By default, an existing data directory keeps its store, and a new one uses {@link LogStorageType#ROCKSDB}. */
+  /**
+   * Sets how the Raft log is stored. An existing log is migrated at startup. By default, an
+   * existing data directory keeps its store, and a new one uses {@link LogStorageType#ROCKSDB}.
+   */
   public RaftServerBuilder logStore(LogStorageType type) {
     logLayout = LogLayout.valueOf(type.name());
     return this;
@@ -409,10 +412,7 @@ public final class RaftServerBuilder {
       throw new IllegalArgumentException("restore requires dataDir and peers");
     }
     ServerBackup.restore(
-        backup,
-        dataDir,
-        NodeIdentity.ofInitialMember(cluster, name, peers).identity(),
-        logLayout);
+        backup, dataDir, NodeIdentity.ofInitialMember(cluster, name, peers).identity(), logLayout);
   }
 
   private Security security() {

@@ -1,6 +1,5 @@
 package io.raftoral.server;
 
-import org.jspecify.annotations.Nullable;
 import io.raftoral.node.BackupSource;
 import io.raftoral.proto.Directories;
 import io.raftoral.proto.v1.ServerProto;
@@ -25,6 +24,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes and restores backups. A backup is a complete snapshot, and its ID is a hash of the file.

@@ -1,6 +1,5 @@
 package io.raftoral.server;
 
-import org.jspecify.annotations.Nullable;
 import io.raftoral.node.BootstrapGuard;
 import io.raftoral.server.internal.ReplicaOptions;
 import io.raftoral.storage.LogLayout;
@@ -10,6 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The validated settings of a server.

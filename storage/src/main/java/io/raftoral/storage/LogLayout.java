@@ -8,8 +8,8 @@ package io.raftoral.storage;
 public enum LogLayout {
   /**
    * Stores entries in fixed-size segment files that are reused in rotation. Entries still needed
-   * when their segment is reused move to RocksDB. Most entries are written
-   * once, and a sync does not wait for the file system's journal.
+   * when their segment is reused move to RocksDB. Most entries are written once, and a sync does
+   * not wait for the file system's journal.
    */
   SEGMENTS,
 

@@ -247,9 +247,9 @@ public final class NodeCommand implements Callable<Integer> {
             .owners(owners())
             .label(labels.toArray(String[]::new))
             .listener(new LoggingListener(failed));
-if (logStore != null) {
-builder.logStore(logStore(logStore));
-}
+    if (logStore != null) {
+      builder.logStore(logStore(logStore));
+    }
     if (peers == null && join == null) {
       throw new UsageException(
           "specify --peers with all nodes of a new cluster, or --join with members of an existing cluster");

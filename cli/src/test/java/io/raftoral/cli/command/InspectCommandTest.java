@@ -1,6 +1,5 @@
 package io.raftoral.cli.command;
 
-import java.nio.file.Files;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.examples.samples.SampleWorkflows;
@@ -11,6 +10,7 @@ import io.raftoral.workflow.RaftoralNode;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.net.ServerSocket;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.stream.Stream;
@@ -65,7 +65,8 @@ class InspectCommandTest {
     Path data = data();
     Path wal;
     try (Stream<Path> files = Files.list(data.resolve("log"))) {
-      wal = files.filter(file -> file.toString().endsWith(".log")).max(Path::compareTo).orElseThrow();
+      wal =
+          files.filter(file -> file.toString().endsWith(".log")).max(Path::compareTo).orElseThrow();
     }
     // In the first record of the write-ahead log.
     try (RandomAccessFile file = new RandomAccessFile(wal.toFile(), "rw")) {

@@ -17,8 +17,8 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 
 /**
- * A RocksDB log, modelled by a table in memory. The model is stricter than RocksDB: a process crash,
- * like a power cut, loses any number of the newest unsynced batches.
+ * A RocksDB log, modelled by a table in memory. The model is stricter than RocksDB: a process
+ * crash, like a power cut, loses any number of the newest unsynced batches.
  */
 final class PlainMedium extends LogMedium {
   private final MemoryDisk disk = new MemoryDisk();

@@ -38,7 +38,8 @@ class SimDiskTest {
 
   private static final class QuietObserver implements DiskObserver {
     @Override
-    public void issued(int node, long group, LogWrite write, LogImage issued, boolean overwritten) {}
+    public void issued(
+        int node, long group, LogWrite write, LogImage issued, boolean overwritten) {}
 
     @Override
     public void durable(int node, long group, LogImage media) {}
@@ -76,7 +77,8 @@ class SimDiskTest {
   }
 
   private static LogWrite write(long index, long term, boolean sync) {
-    return new LogWrite(1, new HardState(term, 1, index - 1), null, List.of(Entry.Normal.blank(term, index)), sync);
+    return new LogWrite(
+        1, new HardState(term, 1, index - 1), null, List.of(Entry.Normal.blank(term, index)), sync);
   }
 
   private static SimDisk.Session opened(SimDisk disk) {
@@ -141,7 +143,9 @@ class SimDiskTest {
 
   @Test
   void deathOfTheProcessKeepsWhatTheMachineHas() {
-    assumeThat(type).as("the RocksDB model treats every crash as a power cut").isEqualTo(LogLayout.SEGMENTS);
+    assumeThat(type)
+        .as("the RocksDB model treats every crash as a power cut")
+        .isEqualTo(LogLayout.SEGMENTS);
     disk.onCrash(() -> disk.crash(false));
     disk.crashAt(DiskPoint.AFTER_WRITE, 1);
     opened(disk).write(List.of(write(1, 1, true), write(2, 1, true)), new Told());
@@ -242,11 +246,18 @@ class SimDiskTest {
   void logsAgreeIfAndOnlyIfTheirHashesDo() {
     LogImage one = new LogImage();
     LogImage two = new LogImage();
-    one.write(new LogWrite(1, null, null, List.of(Entry.Normal.blank(1, 1), Entry.Normal.blank(1, 2)), true), i -> i);
-    two.write(new LogWrite(1, null, null, List.of(Entry.Normal.blank(1, 1), Entry.Normal.blank(2, 2)), true), i -> i);
+    one.write(
+        new LogWrite(
+            1, null, null, List.of(Entry.Normal.blank(1, 1), Entry.Normal.blank(1, 2)), true),
+        i -> i);
+    two.write(
+        new LogWrite(
+            1, null, null, List.of(Entry.Normal.blank(1, 1), Entry.Normal.blank(2, 2)), true),
+        i -> i);
     assertThat(one.hashAt(1)).isEqualTo(two.hashAt(1));
     assertThat(one.hashAt(2)).isNotEqualTo(two.hashAt(2));
-    boolean overwritten = two.write(new LogWrite(1, null, null, List.of(Entry.Normal.blank(1, 2)), true), i -> i);
+    boolean overwritten =
+        two.write(new LogWrite(1, null, null, List.of(Entry.Normal.blank(1, 2)), true), i -> i);
     assertThat(overwritten).isTrue();
     assertThat(one.hashAt(2)).isEqualTo(two.hashAt(2));
     one.compact(1);

@@ -1,6 +1,5 @@
 package io.raftoral.storage.disk;
 
-import org.jspecify.annotations.Nullable;
 import io.raftoral.raft.driver.DriverThread.LentThread;
 import io.raftoral.raft.driver.LogStore;
 import io.raftoral.raft.driver.LogStore.GroupLog;
@@ -20,6 +19,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongConsumer;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The on-disk logs of all of a node's groups, in either layout.
@@ -94,7 +94,8 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
   }
 
   /** Opens the store with custom limits, so that tests can reach them. */
-  public static DiskLogStore open(Path directory, @Nullable LogLayout type, LogStoreOptions options) {
+  public static DiskLogStore open(
+      Path directory, @Nullable LogLayout type, LogStoreOptions options) {
     return open(directory, type, options, UnaryOperator.identity(), true);
   }
 
@@ -104,7 +105,10 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
    * @param disk wraps the backend to inject faults
    */
   public static DiskLogStore open(
-      Path directory, @Nullable LogLayout type, LogStoreOptions options, UnaryOperator<LogBackend> disk) {
+      Path directory,
+      @Nullable LogLayout type,
+      LogStoreOptions options,
+      UnaryOperator<LogBackend> disk) {
     return open(directory, type, options, disk, true);
   }
 

@@ -1,6 +1,5 @@
 package io.raftoral.storage.rocksdb;
 
-import org.jspecify.annotations.Nullable;
 import io.raftoral.storage.LogLayout;
 import io.raftoral.storage.StorageException;
 import io.raftoral.storage.log.LogBackend;
@@ -8,13 +7,12 @@ import io.raftoral.storage.log.LogFormat;
 import io.raftoral.storage.log.StoredLogs;
 import io.raftoral.storage.log.TableBackend;
 import io.raftoral.storage.segments.SegmentBackend;
-import io.raftoral.storage.table.RawBatch;
-import io.raftoral.storage.table.RawBatch.Family;
 import io.raftoral.storage.wal.WalDirectory;
 import io.raftoral.storage.wal.WriteAheadLog;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Executors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Opens a log store's backend, first migrating a directory that has the other layout.
@@ -79,7 +77,7 @@ public final class LogBackends {
     return switch (type) {
       case SEGMENTS -> segments();
       case ROCKSDB -> plain(false);
- case null -> plain(created);
+      case null -> plain(created);
     };
   }
 
@@ -101,7 +99,7 @@ public final class LogBackends {
   }
 
   /** Opens the RocksDB layout. A log in segments is migrated, unless {@code keepSegments}. */
-private LogBackend plain(boolean keepSegments) {
+  private LogBackend plain(boolean keepSegments) {
     NewestWal newest = new NewestWal(directory, name);
     RocksTable rocks =
         open(RocksTuning.forLog(options).writingAhead(newest, options.maxWalBytes()));
@@ -109,10 +107,10 @@ private LogBackend plain(boolean keepSegments) {
       TableBackend tables = new TableBackend(rocks);
       if (LogFormat.version(tables, name) != LogFormat.PLAIN) {
         if (keepSegments) {
-rocks.close();
-return segments();
-}
-takeOverSegments(tables);
+          rocks.close();
+          return segments();
+        }
+        takeOverSegments(tables);
         LogFormat.stamp(tables, LogFormat.PLAIN);
       }
       // Release 0.1.0 looks for segments before checking the version, and would report corruption

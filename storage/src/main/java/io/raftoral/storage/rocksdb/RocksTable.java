@@ -290,9 +290,7 @@ final class RocksTable implements Table {
     write(batch, unlogged);
   }
 
-  /**
-   * Writes a batch that is durable after {@link #syncAhead}, long before it is in a table file.
-   */
+  /** Writes a batch that is durable after {@link #syncAhead}, long before it is in a table file. */
   void appendAhead(RawBatch batch) {
     write(batch, logged);
   }
@@ -322,7 +320,9 @@ final class RocksTable implements Table {
    * their compaction. Reads of that range are undefined afterwards.
    */
   void deleteFilesWithin(Family family, byte[] from, byte[] to) {
-    run("cannot delete obsolete files", () -> db.deleteFilesInRanges(handle(family), List.of(from, to), false));
+    run(
+        "cannot delete obsolete files",
+        () -> db.deleteFilesInRanges(handle(family), List.of(from, to), false));
   }
 
   @Override

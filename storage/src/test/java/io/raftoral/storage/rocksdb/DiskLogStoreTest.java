@@ -148,8 +148,8 @@ class DiskLogStoreTest {
   void afterAFailedSyncNothingIsEverAcknowledged() {
     DiskLogStore opened = open();
     opened.open(GROUP);
-write(opened, append(GROUP, 1, 1, 1)).await();
-disk().failingSyncs.set(1);
+    write(opened, append(GROUP, 1, 1, 1)).await();
+    disk().failingSyncs.set(1);
     assertThat(write(opened, append(GROUP, 1, 2, 2)).awaitFailure())
         .hasMessageContaining("Input/output error");
     assertThat(write(opened, append(GROUP, 1, 3, 3)).awaitFailure())

@@ -1,6 +1,5 @@
 package io.raftoral.storage.rocksdb;
 
-import org.jspecify.annotations.Nullable;
 import static io.raftoral.storage.LogWrites.GROUP;
 import static io.raftoral.storage.LogWrites.append;
 import static io.raftoral.storage.LogWrites.entries;
@@ -21,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -165,18 +165,18 @@ class LogBackendsTest {
     assertHolds(next, 3, 100);
   }
 
-@Test
-void aNewLogUsesRocksDbByDefault() {
- write(null, 1, 1, 100);
- assertThat(stamp()).isEqualTo(LogFormat.PLAIN);
-}
+  @Test
+  void aNewLogUsesRocksDbByDefault() {
+    write(null, 1, 1, 100);
+    assertThat(stamp()).isEqualTo(LogFormat.PLAIN);
+  }
 
-@ParameterizedTest
-@EnumSource
-void anExistingLogKeepsItsLayoutByDefault(LogLayout existing) {
- write(existing, 1, 1, 100);
- write(null, 2, 101, 200);
- assertHolds(null, 2, 200);
- assertThat(stamp() == LogFormat.PLAIN).isEqualTo(existing == LogLayout.ROCKSDB);
-}
+  @ParameterizedTest
+  @EnumSource
+  void anExistingLogKeepsItsLayoutByDefault(LogLayout existing) {
+    write(existing, 1, 1, 100);
+    write(null, 2, 101, 200);
+    assertHolds(null, 2, 200);
+    assertThat(stamp() == LogFormat.PLAIN).isEqualTo(existing == LogLayout.ROCKSDB);
+  }
 }

@@ -1,7 +1,5 @@
 package io.raftoral.storage.rocksdb;
 
-import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.raft.ProposalResult.Reason;
@@ -31,6 +29,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests which thread performs a single small write. */
 class LoneWriteTest {
@@ -81,9 +81,10 @@ class LoneWriteTest {
   }
 
   @ParameterizedTest
-@EnumSource
-void aFollowerWritesAndAcknowledgesOnTheReceivingThread(LogLayout layout) throws Exception {
-withNode(layout,
+  @EnumSource
+  void aFollowerWritesAndAcknowledgesOnTheReceivingThread(LogLayout layout) throws Exception {
+    withNode(
+        layout,
         List.of(1L, LEADER, 3L),
         (driver, group) -> {
           long[] index = {0};
@@ -109,7 +110,9 @@ withNode(layout,
 
   @Test
   void aLeaderWritesOnlyOnTheLogThread() throws Exception {
-    withNode(LogLayout.ROCKSDB, List.of(1L),
+    withNode(
+        LogLayout.ROCKSDB,
+        List.of(1L),
         (driver, group) -> {
           CountDownLatch appended = new CountDownLatch(20);
           await(

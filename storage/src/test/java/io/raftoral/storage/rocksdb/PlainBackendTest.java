@@ -37,8 +37,11 @@ import org.rocksdb.TickerType;
 /** How the RocksDB log reclaims space. {@code -Draftoral.storage.scale=1} uses production sizes. */
 @Timeout(120)
 class PlainBackendTest {
-  private static final long MEMTABLE_BYTES = LogStoreOptions.DEFAULTS.writeBufferBytes() / Integer.getInteger("raftoral.storage.scale", 64);
-  private static final LogStoreOptions OPTIONS = LogStoreOptions.DEFAULTS.withWriteBufferBytes(MEMTABLE_BYTES).withTailCacheBytes(0);
+  private static final long MEMTABLE_BYTES =
+      LogStoreOptions.DEFAULTS.writeBufferBytes()
+          / Integer.getInteger("raftoral.storage.scale", 64);
+  private static final LogStoreOptions OPTIONS =
+      LogStoreOptions.DEFAULTS.withWriteBufferBytes(MEMTABLE_BYTES).withTailCacheBytes(0);
 
   private Path directory;
   private Statistics statistics;
@@ -106,7 +109,13 @@ class PlainBackendTest {
     for (long index = 1; index <= 320; index++) {
       byte[] data = new byte[(int) (MEMTABLE_BYTES / 8)];
       random.nextBytes(data);
-      write(new LogWrite(GROUP, new HardState(1, 0, 0), null, List.of(new Entry.Normal(1, index, data)), true));
+      write(
+          new LogWrite(
+              GROUP,
+              new HardState(1, 0, 0),
+              null,
+              List.of(new Entry.Normal(1, index, data)),
+              true));
       if (index % 32 == 0) {
         awaitBackgroundWork();
         store.compact(GROUP, index - 32);
@@ -115,7 +124,6 @@ class PlainBackendTest {
     write(hardState(GROUP, 1, 0, 0));
     assertThat(statistics.getTickerCount(TickerType.COMPACT_WRITE_BYTES))
         .isLessThan(statistics.getTickerCount(TickerType.WAL_FILE_BYTES) / 20);
-System.out.println("RATIO " + statistics.getTickerCount(TickerType.COMPACT_WRITE_BYTES) + " " + statistics.getTickerCount(TickerType.WAL_FILE_BYTES));
     assertThat(rocks.sizeBytes(Family.LOG)).isLessThan(7 * MEMTABLE_BYTES);
     assertThat(log.entries(289, 321, Long.MAX_VALUE)).hasSize(32);
   }
@@ -164,7 +172,10 @@ System.out.println("RATIO " + statistics.getTickerCount(TickerType.COMPACT_WRITE
     assertReopensWith(next, 101, 100);
   }
 
-  /** Appends an entry after reopening, and checks the log after reopening in the same layout and in RocksDB. */
+  /**
+   * Appends an entry after reopening, and checks the log after reopening in the same layout and in
+   * RocksDB.
+   */
   private void assertReopensWith(LogLayout layout, long first, long last) {
     rocks.close();
     try (DiskLogStore reopened = DiskLogStore.open(directory, layout, OPTIONS)) {
@@ -176,7 +187,8 @@ System.out.println("RATIO " + statistics.getTickerCount(TickerType.COMPACT_WRITE
     for (LogLayout each : List.of(layout, LogLayout.ROCKSDB)) {
       try (DiskLogStore reopened = DiskLogStore.open(directory, each, OPTIONS)) {
         GroupLog found = reopened.open(GROUP);
-        assertThat(found.entries(found.firstIndex(), found.lastIndex() + 1, Long.MAX_VALUE)).isEqualTo(entries(2, first, last + 1));
+        assertThat(found.entries(found.firstIndex(), found.lastIndex() + 1, Long.MAX_VALUE))
+            .isEqualTo(entries(2, first, last + 1));
       }
     }
   }
@@ -186,8 +198,14 @@ System.out.println("RATIO " + statistics.getTickerCount(TickerType.COMPACT_WRITE
   void anUnsyncedCommitIndexReachesTheOperatingSystem() {
     write(append(GROUP, 1, 1, 3));
     write(new LogWrite(GROUP, new HardState(1, 0, 3), null, List.of(), false));
-    try (RocksTable files = RocksTable.open(directory, "log", RocksTuning.forLog(OPTIONS).quiet(), RocksTable.Mode.READ_ONLY)) {
-      assertThat(LogReport.read(new TableBackend(files), "log", GROUP, index -> {}).hardState().commit()).isEqualTo(3);
+    try (RocksTable files =
+        RocksTable.open(
+            directory, "log", RocksTuning.forLog(OPTIONS).quiet(), RocksTable.Mode.READ_ONLY)) {
+      assertThat(
+              LogReport.read(new TableBackend(files), "log", GROUP, index -> {})
+                  .hardState()
+                  .commit())
+          .isEqualTo(3);
     }
   }
 }

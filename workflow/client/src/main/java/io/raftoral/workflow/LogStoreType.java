@@ -11,16 +11,16 @@ import java.util.Locale;
  */
 public enum LogStoreType {
   /**
-   * Stores entries in fixed-size segment files that are reused in rotation.
-   * Entries that must be retained longer are moved to RocksDB. Most entries are written only once,
-   * and an fsync does not wait for the file system's journal.
+   * Stores entries in fixed-size segment files that are reused in rotation. Entries that must be
+   * retained longer are moved to RocksDB. Most entries are written only once, and an fsync does not
+   * wait for the file system's journal.
    */
   SEGMENTS,
 
   /**
-   * Stores everything in one RocksDB database with its own write-ahead log; this is the default for new data directories. Entries are written
-   * again when its memtable is flushed, and every fsync changes a file's size. Release 0.1.0 cannot
-   * open such a directory.
+   * Stores everything in one RocksDB database with its own write-ahead log; this is the default for
+   * new data directories. Entries are written again when its memtable is flushed, and every fsync
+   * changes a file's size. Release 0.1.0 cannot open such a directory.
    */
   ROCKSDB;
 

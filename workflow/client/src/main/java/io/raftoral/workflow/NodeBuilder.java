@@ -399,7 +399,8 @@ public final class NodeBuilder {
 
   /**
    * Sets the storage format of this node's log. An existing log in the other format is migrated at
-   * startup. The nodes of a cluster may use different formats. By default, an existing data directory keeps its format, and a new one uses {@link LogStoreType#ROCKSDB}.
+   * startup. The nodes of a cluster may use different formats. By default, an existing data
+   * directory keeps its format, and a new one uses {@link LogStoreType#ROCKSDB}.
    */
   public NodeBuilder logStore(LogStoreType type) {
     logStore = type;

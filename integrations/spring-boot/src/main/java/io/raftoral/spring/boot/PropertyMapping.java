@@ -1,8 +1,8 @@
 package io.raftoral.spring.boot;
 
-import io.raftoral.workflow.LogStoreType;
 import io.raftoral.workflow.ClientOptions;
 import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.LogStoreType;
 import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.TlsSource;
@@ -82,10 +82,10 @@ final class PropertyMapping {
             .owners(properties.owners())
             .label(properties.labels().toArray(String[]::new));
     membership.applyTo(builder);
-LogStoreType logStore = properties.logStore();
-if (logStore != null) {
-builder.logStore(logStore);
-}
+    LogStoreType logStore = properties.logStore();
+    if (logStore != null) {
+      builder.logStore(logStore);
+    }
     String listen = properties.listen();
     if (membership.kubernetes().managed()) {
       if (properties.peers().isEmpty() || !properties.join().isEmpty()) {

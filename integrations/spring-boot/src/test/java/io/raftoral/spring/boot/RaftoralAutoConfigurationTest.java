@@ -119,7 +119,7 @@ class RaftoralAutoConfigurationTest {
   }
 
   @Test
-  void theLogStorePropertySelectsRocksDb() {
+  void theLogStoreIsRocksDbUntilThePropertySelectsAnother() {
     // Only the RocksDB log store keeps this file.
     Path marker = directory.resolve("log.newest");
     application()
@@ -129,9 +129,14 @@ class RaftoralAutoConfigurationTest {
               context.getBean(RaftoralClient.class).queues().list();
               assertThat(marker).exists();
             });
-    application().withPropertyValues("raftoral.log-store=segments").run(context -> assertThat(context).hasNotFailed());
+    application()
+        .withPropertyValues("raftoral.log-store=segments")
+        .run(context -> assertThat(context).hasNotFailed());
     assertThat(marker).doesNotExist();
-    application().run(context -> assertThat(context.getBean(RaftoralClient.class).queues().list()).isNotNull());
+    application()
+        .run(
+            context ->
+                assertThat(context.getBean(RaftoralClient.class).queues().list()).isNotNull());
     assertThat(marker).as("an existing directory keeps its store").doesNotExist();
     application()
         .withPropertyValues("raftoral.log-store=paper")

@@ -1,6 +1,5 @@
 package io.raftoral.workflow.node;
 
-import io.raftoral.workflow.LogStoreType;
 import io.raftoral.node.BootstrapGuard;
 import io.raftoral.node.ClusterLocator;
 import io.raftoral.node.MemberChanges;
@@ -24,6 +23,7 @@ import io.raftoral.transport.RequestChannel;
 import io.raftoral.transport.TransportException;
 import io.raftoral.transport.TransportLimits;
 import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.LogStoreType;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.NodeProblem;
 import io.raftoral.workflow.NodeSettings;
@@ -115,7 +115,11 @@ final class NodeComponents {
       NodeIdentity self = MembershipRequests.identity(settings);
       long id = self.identity().nodeId();
       LogStoreType store = settings.logStore();
-storage = assembly.openStorage(settings.dataDir(), self.identity(), store == null ? null : LogLayout.valueOf(store.name()));
+      storage =
+          assembly.openStorage(
+              settings.dataDir(),
+              self.identity(),
+              store == null ? null : LogLayout.valueOf(store.name()));
       DataDirectory directory = storage.directory();
       logStore = storage.log();
       stateStore =
