@@ -42,6 +42,12 @@
 {{- fail "Set backup.claimName to the volume claim that has the file in restore.from." }}
 {{- end }}
 
+{{- range concat (.Values.nodes.volumes | default list) (.Values.workers.volumes | default list) }}
+{{- if has .name (list "data" "tmp" "tls" "encryption" "backups") }}
+{{- fail (printf "Rename the volume %s: the chart uses this name." .name) }}
+{{- end }}
+{{- end }}
+
 {{- $deployed := include "shop.deployed" . | fromYaml }}
 {{- if and $deployed.replicas (not $deployed.managed) (ne (int $deployed.replicas) (int .Values.nodes.count)) }}
 {{- fail (printf "Upgrade to this version of the chart with nodes.count=%d first, and change the count afterwards." (int $deployed.replicas)) }}

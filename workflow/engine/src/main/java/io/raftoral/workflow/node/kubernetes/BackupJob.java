@@ -8,7 +8,9 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -19,7 +21,7 @@ import java.util.stream.Stream;
  */
 final class BackupJob {
   private static final DateTimeFormatter TIME =
-      DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'").withZone(ZoneOffset.UTC);
+      DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
   private BackupJob() {}
 
@@ -28,7 +30,8 @@ final class BackupJob {
     try (RaftoralClient client = cluster.connect()) {
       String origin = cluster.confirmedMembers(cluster.pods().keySet()).origin();
       String history =
-          "%08x".formatted((client.clusterStatus(false).clusterId() + "/" + origin).hashCode());
+          HexFormat.of()
+              .toHexDigits((client.clusterStatus(false).clusterId() + "/" + origin).hashCode());
       String sameHistory =
           Pattern.quote(cluster.name()) + "-\\d{8}T\\d{6}Z-" + history + "\\.backup";
       for (String abandoned : list(volume, sameHistory + "\\.partial")) {

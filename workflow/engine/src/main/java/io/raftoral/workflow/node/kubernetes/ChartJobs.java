@@ -13,6 +13,7 @@ import java.time.Instant;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.logging.Logger;
 
 /**
  * The entry point of the chart's jobs. They run in the service's image, without starting the
@@ -21,6 +22,11 @@ import java.util.TreeMap;
 public final class ChartJobs {
   /** How long a rejected membership change is retried: a node may be pausing or restarting. */
   private static final Duration RETRY_PERIOD = Duration.ofSeconds(20);
+
+  /**
+   * Unlike the service's logging library, this one needs no configuration to reach the pod's log.
+   */
+  private static final Logger log = Logger.getLogger(ChartJobs.class.getName());
 
   private ChartJobs() {}
 
@@ -36,13 +42,13 @@ public final class ChartJobs {
         default -> throw new ConfigurationException("name one job: members, backup or restore");
       }
     } catch (RaftoralException e) {
-      System.err.println("Error: " + e.getMessage());
+      log.severe(e.getMessage());
       System.exit(1);
     }
   }
 
   private static void changeMembers() throws InterruptedException {
-    MemberJob job = new MemberJob(cluster(), System.out::println);
+    MemberJob job = new MemberJob(cluster(), log::info);
     Deadline deadline = Deadline.after(RETRY_PERIOD);
     while (true) {
       try {
@@ -64,21 +70,20 @@ public final class ChartJobs {
             Path.of(required("BACKUP_DIR")),
             Integer.parseInt(required("BACKUP_KEEP")),
             Instant.now());
-    System.out.println("Wrote " + file.getFileName());
+    log.info("Wrote " + file.getFileName());
   }
 
   private static void requestRestore() throws IOException {
     String file = required("RESTORE_FROM");
     // Tools that render the chart without access to the cluster run this job on every deployment.
     if (file.equals(optional("DEPLOYED_RESTORE_FROM"))) {
-      System.out.println("restore.from has not changed");
+      log.info("restore.from has not changed");
       return;
     }
     var backup =
         RestoreRequest.create(
             Path.of(required("RESTORE_REQUEST")), file, cluster().pods().keySet());
-    System.out.println(
-        "The nodes will restore the state of " + backup.takenAt() + " when they next start");
+    log.info("The nodes will restore the state of " + backup.takenAt() + " when they next start");
   }
 
   private static ManagedCluster cluster() {
