@@ -222,6 +222,9 @@ class ModuleDirectionTest {
         .doNotHaveSimpleName("Router")
         .and()
         .doNotHaveSimpleName("BatchRoutes")
+        .and()
+        // Must not drop entries, and blocks only its own thread: see NodeAccessTest.
+        .doNotHaveSimpleName("NodeAudit")
         .should()
         .dependOnClassesThat()
         .areAssignableTo(LoggerFactory.class)

@@ -50,12 +50,12 @@ final class JournalRoutes {
             "limit",
             "pageToken",
             "values",
-            "valueChars"),
-        Route.get("/runs/{id}/timeline", this::timeline, "run", "limit", "find"),
+"valueChars").asBulkRead(),
+        Route.get("/runs/{id}/timeline", this::timeline, "run", "limit", "find").asBulkRead(),
         Route.get(
-            "/runs/{id}/conversation", this::conversation, "run", "limit", "before", "textChars"),
+            "/runs/{id}/conversation", this::conversation, "run", "limit", "before", "textChars").asBulkRead(),
         Route.get(
-            "/runs/{id}/variables/{name}", this::variable, "run", "limit", "values", "valueChars"));
+            "/runs/{id}/variables/{name}", this::variable, "run", "limit", "values", "valueChars").asBulkRead());
   }
 
   private HttpAnswer journal(Call call) {

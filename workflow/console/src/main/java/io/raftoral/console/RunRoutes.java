@@ -53,11 +53,11 @@ final class RunRoutes {
             Stream.concat(
                     Filters.PARAMETERS.stream(),
                     Stream.of("dueBefore", "groupBy", "sort", "limit", "pageToken"))
-                .toArray(String[]::new)),
+                .toArray(String[]::new)).asBulkRead(),
         Route.get("/runs/{id}", this::describe, "run", "values", "valueChars"),
         Route.get(
             "/runs/{id}/result", waits.around(this::result), "waitSeconds", "values", "valueChars"),
-        Route.get("/runs/{id}/earlier", this::earlier),
+        Route.get("/runs/{id}/earlier", this::earlier).asBulkRead(),
         Route.get("/runs/{id}/replicas", this::replicas));
   }
 

@@ -1,5 +1,10 @@
 package io.raftoral.console;
 
+import io.raftoral.workflow.wire.CompletionToken;
+import org.junit.jupiter.api.parallel.Isolated;
+import java.util.UUID;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -42,6 +47,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks every route against every role. A new route needs a row in {@link #ALLOWED}. */
+@Isolated
 class RouteAccessTest {
   /** "service" is a starter and a reader. */
   private static final String ALLOWED =
@@ -268,6 +274,44 @@ class RouteAccessTest {
     assertThat(received).hasSize(1);
     assertThat(session(bearer("reader"))).contains("UNAUTHENTICATED");
     assertThat(session(bearer("rotated"))).contains("\"wall\"");
+  }
+
+  @Test
+  void everyChangeAndBulkReadIsAudited() {
+    for (Route route : routes) {
+      boolean expected =
+          route.method().equals("GET")
+              ? route.parameters().contains("pageToken")
+                  || route.template().matches(".*/(timeline|conversation|earlier|variables/.*)")
+              : route.permission() != Permission.WORK;
+      String log = logOf(route.method(), route.template().replaceAll("\\{\\w+}", "x"), "operator");
+      assertThat(log.contains("mia at ")).as("%s %s", route.method(), route.template()).isEqualTo(expected);
+    }
+  }
+
+  @Test
+  void theAuditLogHasNoCompletionTokensOrExecutionIds() {
+    String token = new CompletionToken("order-1", "approval", new UUID(1, 2)).encode();
+    for (String caller : List.of("starter", "reader", "unlisted")) {
+      assertThat(logOf("POST", "/completions/" + token, caller))
+          .contains("/completions/{approval of order-1}")
+          .doesNotContain(token);
+    }
+    assertThat(logOf("POST", "/completions/" + token + "%20", "starter")).doesNotContain(token);
+    assertThat(logOf("POST", "/tasks/n1.abc.1/result", "unlisted")).contains("/tasks/{execution}/result");
+    assertThat(logOf("POST", "/runs/tasks/cancel", "operator")).contains("/runs/tasks/cancel");
+  }
+
+  private String logOf(String method, String path, String caller) {
+    PrintStream err = System.err;
+    ByteArrayOutputStream log = new ByteArrayOutputStream();
+    System.setErr(new PrintStream(log, true, UTF_8));
+    try {
+      send(method, path, "", bearer(caller));
+    } finally {
+      System.setErr(err);
+    }
+    return log.toString(UTF_8);
   }
 
   private static String bearer(String caller) {

@@ -31,6 +31,9 @@ public record ConsoleAccess(
     @Nullable AccessFile tokens,
     @Nullable AccessFile file) {
 
+  /** The credential of callers on a console without authentication. */
+  static final String UNAUTHENTICATED = "unauthenticated";
+
   /** Returns the caller. A token takes precedence over a certificate, which may be a proxy's. */
   Caller caller(HttpRequest request) {
     AccessPolicy policy = file == null ? null : file.policy();
@@ -50,7 +53,7 @@ public record ConsoleAccess(
       return ofCertificate(identity(request.certificate()), policy, request);
     }
     if (!tls && tokens == null && file == null) {
-      return new Caller("loopback", "unauthenticated", Set.of(AccessRole.OPERATOR), null);
+      return new Caller("loopback", UNAUTHENTICATED, Set.of(AccessRole.OPERATOR), null);
     }
     throw unauthenticated(
         "authentication is required: use a token (Authorization: Bearer …) or a client certificate");

@@ -30,6 +30,8 @@ public record Route(
   public enum Traffic {
     /** Changes are written to the audit log. */
     AUDITED,
+    /** Reads of lists and journals. They are logged too, because paging through them is an export. */
+    BULK_READ,
     /**
      * Routine requests of workers, which would flood the audit log. Rejected callers are still
      * logged.
@@ -69,6 +71,11 @@ public record Route(
   /** Returns a route of the worker protocol, which has no dry run. */
   public static Route worker(String template, Action action) {
     return new Route("POST", template, Permission.WORK, action, Set.of(), Traffic.ROUTINE);
+  }
+
+  /** Returns a copy that is a {@link Traffic#BULK_READ}. */
+  public Route asBulkRead() {
+    return new Route(method, template, permission, action, parameters, Traffic.BULK_READ);
   }
 
   /** Returns a copy that is a long poll. */

@@ -1,5 +1,9 @@
 package io.raftoral.console.web;
 
+import io.raftoral.workflow.wire.CompletionToken;
+import io.raftoral.workflow.RefusedException;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import io.raftoral.console.web.Problem.ProblemException;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.transport.http.HttpAnswer;
@@ -22,6 +26,12 @@ public final class Router implements HttpServer.Handler {
   private static final Logger LOG = QueuedLog.of(Router.class);
 
   private static final Logger AUDIT = LoggerFactory.getLogger("io.raftoral.console.audit");
+
+  /** Has its own level, because an open page repeats these reads. */
+  private static final Logger ROUTINE = LoggerFactory.getLogger(AUDIT.getName() + ".routine");
+
+  /** Completion tokens and execution IDs authorize a response, so they must not be logged. */
+  private static final Pattern SECRET_SEGMENT = Pattern.compile("/(completions|tasks)/(?!take$)([^/]+)");
 
   private static final int RETRY_AFTER_SECONDS = 1;
 
@@ -82,7 +92,7 @@ public final class Router implements HttpServer.Handler {
     } catch (RaftoralException said) {
       answer = answer(Problem.of(said).withIdempotencyKey(keyOf(said, call[0])));
     } catch (RuntimeException e) {
-      LOG.error("{} {} has failed", request.method(), request.path(), e);
+      LOG.error("{} {} has failed", request.method(), loggedPath(request), e);
       answer = answer(Problem.defect());
     }
     audit(request, caller[0], call[0], answer);
@@ -130,7 +140,9 @@ public final class Router implements HttpServer.Handler {
         throw new ProblemException(403, "FORBIDDEN", known.denial(route.permission()));
       }
       checkParameters(route, query);
-      call[0] = route.traffic() == Route.Traffic.AUDITED && !route.isDryRun(found) ? found : null;
+      boolean audited = route.traffic() == Route.Traffic.BULK_READ
+          || route.traffic() == Route.Traffic.AUDITED && !method.equals("GET") && !route.isDryRun(found);
+      call[0] = audited ? found : null;
       return whileAuthorized(request, known, route.action().answer(found));
     }
     if (others.isEmpty()) {
@@ -200,19 +212,20 @@ public final class Router implements HttpServer.Handler {
   }
 
   /** Logs changes, exports and denied requests. */
-  private static void audit(
+  private void audit(
       HttpRequest request, @Nullable Caller caller, @Nullable Call call, HttpAnswer answer) {
     int status = answer.status();
     boolean changes = !request.method().equals("GET") && !request.method().equals("HEAD");
-    boolean exports =
-        answer.body() instanceof HttpAnswer.Streamed
-            && !"text/event-stream".equals(answer.headers().get("Content-Type"));
     if (status == 401 || status == 403 || status == 421) {
       AUDIT.warn("{} was refused with {}", describe(request, caller), status);
-    } else if (call != null && (changes || exports)) {
+    } else if (call != null) {
+      Logger log = changes || answer.body() instanceof HttpAnswer.Streamed ? AUDIT : ROUTINE;
+      if (log.equals(ROUTINE) && call.caller().credential().equals(ConsoleAccess.UNAUTHENTICATED)) {
+        return;
+      }
       // The path of a start or a new batch does not name what it creates.
       String created = answer.headers().get("Location");
-      AUDIT.info(
+      log.info(
           "{} {} ({}){}{}",
           describe(request, caller),
           status,
@@ -222,7 +235,7 @@ public final class Router implements HttpServer.Handler {
     }
   }
 
-  private static String describe(HttpRequest request, @Nullable Caller caller) {
+  private String describe(HttpRequest request, @Nullable Caller caller) {
     return AuditText.line(
         (caller == null ? "somebody" : caller.user())
             + " at "
@@ -230,6 +243,25 @@ public final class Router implements HttpServer.Handler {
             + " "
             + request.method()
             + " "
-            + request.path());
+            + loggedPath(request));
+  }
+
+  private String loggedPath(HttpRequest request) {
+    String path = request.path();
+    Matcher secret = SECRET_SEGMENT.matcher(path).region(base.length(), path.length());
+    if (!secret.lookingAt()) {
+      return path;
+    }
+    String target = secret.group(1).equals("tasks") ? "execution" : completion(secret.group(2));
+    return path.substring(0, secret.start(2)) + "{" + target + "}" + path.substring(secret.end());
+  }
+
+  private static String completion(String text) {
+    try {
+      CompletionToken token = CompletionToken.parse(text);
+      return token.name() + " of " + Uris.segment(token.workflowId());
+    } catch (RefusedException malformed) {
+      return "malformed";
+    }
   }
 }
