@@ -8,9 +8,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The recorded form of an exception thrown on a node: its class name, message, application stack frames, cause and
- * suppressed exceptions. It prints like the original, and is the cause of the exceptions that clients and workflows
- * receive. Long stack traces and strings are truncated.
+ * The recorded form of an exception thrown on a node: its class name, message, application stack
+ * frames, cause and suppressed exceptions. It prints like the original, and is the cause of the
+ * exceptions that clients and workflows receive. Long stack traces and strings are truncated.
  */
 public final class RecordedException extends Exception {
   private static final long serialVersionUID = 1L;
@@ -53,7 +53,8 @@ public final class RecordedException extends Exception {
   }
 
   /**
-   * Returns the original exception's fields as JSON, by field name. The map is empty if they could not be serialized.
+   * Returns the original exception's fields as JSON, by field name. A field that is too large or
+   * not serializable has the value {@code {"raftoral.omitted":true}}, or the map is empty.
    */
   public Map<String, String> fields() {
     return Collections.unmodifiableMap(fields);
@@ -70,7 +71,9 @@ public final class RecordedException extends Exception {
   }
 
   @Override
-  @SuppressWarnings("OverrideThrowableToString") // it stands for an exception of another class, and prints like that
+  @SuppressWarnings(
+      "OverrideThrowableToString") // it stands for an exception of another class, and prints like
+  // that
   public String toString() {
     String message = getMessage();
     return message == null || message.isEmpty() ? type : type + ": " + message;

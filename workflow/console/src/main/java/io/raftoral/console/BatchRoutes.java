@@ -54,7 +54,8 @@ final class BatchRoutes {
         Route.get("/batches/{batch}", call -> Json.ok(batches.find(call.path("batch")).view())),
         new Route("DELETE", "/batches/{batch}", Permission.OPERATE, this::stop, Set.of()),
         Route.post("/batches/{batch}/continue", this::goOn),
-        Route.get("/batches/{batch}/outcomes", this::outcomes, "outcome", "limit", "pageToken").asBulkRead());
+        Route.get("/batches/{batch}/outcomes", this::outcomes, "outcome", "limit", "pageToken")
+            .asBulkRead());
   }
 
   private record Start(

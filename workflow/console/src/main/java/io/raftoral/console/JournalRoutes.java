@@ -44,18 +44,31 @@ final class JournalRoutes {
   List<Route> routes() {
     return List.of(
         Route.get(
-            "/runs/{id}/journal",
-            this::journal,
-            "run",
-            "limit",
-            "pageToken",
-            "values",
-"valueChars").asBulkRead(),
+                "/runs/{id}/journal",
+                this::journal,
+                "run",
+                "limit",
+                "pageToken",
+                "values",
+                "valueChars")
+            .asBulkRead(),
         Route.get("/runs/{id}/timeline", this::timeline, "run", "limit", "find").asBulkRead(),
         Route.get(
-            "/runs/{id}/conversation", this::conversation, "run", "limit", "before", "textChars").asBulkRead(),
+                "/runs/{id}/conversation",
+                this::conversation,
+                "run",
+                "limit",
+                "before",
+                "textChars")
+            .asBulkRead(),
         Route.get(
-            "/runs/{id}/variables/{name}", this::variable, "run", "limit", "values", "valueChars").asBulkRead());
+                "/runs/{id}/variables/{name}",
+                this::variable,
+                "run",
+                "limit",
+                "values",
+                "valueChars")
+            .asBulkRead());
   }
 
   private HttpAnswer journal(Call call) {

@@ -48,12 +48,13 @@ final class RunRoutes {
     WaitLimit waits = new WaitLimit(WaitLimit.MAX_RESULTS, "waits for results");
     return List.of(
         Route.get(
-            "/runs",
-            this::list,
-            Stream.concat(
-                    Filters.PARAMETERS.stream(),
-                    Stream.of("dueBefore", "groupBy", "sort", "limit", "pageToken"))
-                .toArray(String[]::new)).asBulkRead(),
+                "/runs",
+                this::list,
+                Stream.concat(
+                        Filters.PARAMETERS.stream(),
+                        Stream.of("dueBefore", "groupBy", "sort", "limit", "pageToken"))
+                    .toArray(String[]::new))
+            .asBulkRead(),
         Route.get("/runs/{id}", this::describe, "run", "values", "valueChars"),
         Route.get(
             "/runs/{id}/result", waits.around(this::result), "waitSeconds", "values", "valueChars"),

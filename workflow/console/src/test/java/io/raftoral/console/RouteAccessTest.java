@@ -1,10 +1,5 @@
 package io.raftoral.console;
 
-import io.raftoral.workflow.wire.CompletionToken;
-import org.junit.jupiter.api.parallel.Isolated;
-import java.util.UUID;
-import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -27,8 +22,11 @@ import io.raftoral.workflow.client.ProtocolClient;
 import io.raftoral.workflow.client.Requester;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.CompletionToken;
 import io.raftoral.workflow.wire.Request;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -40,11 +38,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Checks every route against every role. A new route needs a row in {@link #ALLOWED}. */
 @Isolated
@@ -285,7 +285,9 @@ class RouteAccessTest {
                   || route.template().matches(".*/(timeline|conversation|earlier|variables/.*)")
               : route.permission() != Permission.WORK;
       String log = logOf(route.method(), route.template().replaceAll("\\{\\w+}", "x"), "operator");
-      assertThat(log.contains("mia at ")).as("%s %s", route.method(), route.template()).isEqualTo(expected);
+      assertThat(log.contains("mia at "))
+          .as("%s %s", route.method(), route.template())
+          .isEqualTo(expected);
     }
   }
 
@@ -298,7 +300,8 @@ class RouteAccessTest {
           .doesNotContain(token);
     }
     assertThat(logOf("POST", "/completions/" + token + "%20", "starter")).doesNotContain(token);
-    assertThat(logOf("POST", "/tasks/n1.abc.1/result", "unlisted")).contains("/tasks/{execution}/result");
+    assertThat(logOf("POST", "/tasks/n1.abc.1/result", "unlisted"))
+        .contains("/tasks/{execution}/result");
     assertThat(logOf("POST", "/runs/tasks/cancel", "operator")).contains("/runs/tasks/cancel");
   }
 

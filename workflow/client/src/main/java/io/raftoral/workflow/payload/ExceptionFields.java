@@ -10,6 +10,8 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.nio.charset.StandardCharsets;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.SortedMap;
@@ -29,26 +31,57 @@ public final class ExceptionFields {
   private static final String SQL_STATE = "SQLState";
   private static final String SQL_CODE = "errorCode";
 
+  /** Recorded instead of a value that is too large or not serializable. */
+  private static final String OMITTED = "{\"raftoral.omitted\":true}";
+
   private ExceptionFields() {}
 
-  /** The fields by name; none if there are none, or if one of them cannot be written. */
+  /** Returns the fields by name. Those that cannot be stored are marked as omitted. */
   public static SortedMap<String, String> of(Throwable thrown) {
     SortedMap<String, String> json = new TreeMap<>();
     try {
-      int chars = 0;
-      for (Map.Entry<String, Field> each : fields(thrown.getClass()).entrySet()) {
-        Field field = each.getValue();
-        json.put(each.getKey(), text(field.getGenericType(), field.get(thrown)));
-        chars += json.get(each.getKey()).length();
-      }
+      fields(thrown.getClass()).forEach((name, field) -> json.put(name, encode(field, thrown)));
+      int chars = json.values().stream().mapToInt(String::length).sum();
       if (isSql(thrown.getClass())) {
         json.put(SQL_STATE, text(String.class, get(thrown, "getSQLState")));
         json.put(SQL_CODE, text(int.class, get(thrown, "getErrorCode")));
       }
-      return chars <= MAX_CHARS ? json : new TreeMap<>();
+      return shrink(json, chars - MAX_CHARS);
     } catch (ReflectiveOperationException | RuntimeException | Error closed) {
       return new TreeMap<>();
     }
+  }
+
+  private static String encode(Field field, Throwable thrown) {
+    try {
+      return isStorable(field) ? text(field.getGenericType(), field.get(thrown)) : OMITTED;
+    } catch (IllegalAccessException | RuntimeException | Error notSerializable) {
+      return OMITTED;
+    }
+  }
+
+  /**
+   * Omits the largest values to save {@code excess} characters, or all fields if that is too
+   * little.
+   */
+  public static SortedMap<String, String> shrink(SortedMap<String, String> json, int excess) {
+    SortedMap<String, String> kept = new TreeMap<>(json);
+    int saved = 0;
+    while (saved < excess && !kept.isEmpty()) {
+      Map.Entry<String, String> largest =
+          Collections.max(
+              kept.entrySet(), Comparator.comparingInt(each -> each.getValue().length()));
+      if (largest.getValue().length() <= OMITTED.length()) {
+        return new TreeMap<>();
+      }
+      saved += largest.setValue(OMITTED).length() - OMITTED.length();
+    }
+    return kept;
+  }
+
+  /** Returns whether a field is marked as omitted. */
+  public static boolean isPartial(Map<String, String> json) {
+    return json.containsValue(OMITTED);
   }
 
   /** This JVM forbids rebuilding an exception that another replica's JVM may rebuild. */
@@ -74,7 +107,7 @@ public final class ExceptionFields {
       while (!isPlatform(platform)) {
         platform = platform.getSuperclass();
       }
-      boolean lost = json.isEmpty() && !fields.isEmpty();
+      boolean lost = json.isEmpty() && !fields.isEmpty() || isPartial(json) || !areStorable(fields);
       if (lost || platform == type && !isSql(type)) {
         return null;
       }
@@ -125,7 +158,9 @@ public final class ExceptionFields {
     for (Map.Entry<String, String> recorded : json.entrySet()) {
       Field field = fields.get(recorded.getKey());
       try {
-        if (field != null) {
+        if (recorded.getValue().equals(OMITTED) || field != null && !isStorable(field)) {
+          complete = false;
+        } else if (field != null) {
           assign(made, field, value(field.getGenericType(), recorded.getValue()));
         }
       } catch (PayloadException unreadable) {
@@ -153,15 +188,21 @@ public final class ExceptionFields {
     } catch (RuntimeException | LinkageError noLongerSerializable) {
       return true;
     }
+    if (!isPartial(json) && !areStorable(fields)) {
+      return true;
+    }
     boolean hasNewField = !json.keySet().containsAll(fields.keySet());
     for (Map.Entry<String, String> recorded : json.entrySet()) {
       String name = recorded.getKey();
       if (recorded.getValue().equals("null")
+          || recorded.getValue().equals(OMITTED)
           || isSql(type) && (name.equals(SQL_STATE) || name.equals(SQL_CODE))) {
         continue;
       }
       Field field = fields.get(name);
-      if (field == null ? hasNewField : misreads(field, recorded.getValue(), strict)) {
+      if (field == null
+          ? hasNewField
+          : !isStorable(field) || misreads(field, recorded.getValue(), strict)) {
         return true;
       }
     }
@@ -239,16 +280,25 @@ public final class ExceptionFields {
         if (!Modifier.isStatic(field.getModifiers())
             && !Modifier.isTransient(field.getModifiers())
             && !field.isSynthetic()) {
-          if (!isValue(field.getType())) {
-            throw new IllegalArgumentException(field + " holds what is no value");
-          }
-          field.setAccessible(true);
           String name = field.getName();
           fields.put(fields.containsKey(name) ? each.getSimpleName() + "." + name : name, field);
         }
       }
     }
     return fields;
+  }
+
+  private static boolean areStorable(Map<String, Field> fields) {
+    return fields.values().stream().allMatch(ExceptionFields::isStorable);
+  }
+
+  /** Returns whether the journal can store a field, and if so makes it accessible. */
+  private static boolean isStorable(Field field) {
+    try {
+      return isValue(field.getType()) && field.trySetAccessible();
+    } catch (RuntimeException | LinkageError notSerializable) {
+      return false;
+    }
   }
 
   /** Excludes types that hold system resources, such as threads and connections. */

@@ -199,7 +199,7 @@ final class Rebuilder {
           && isFirstWarning(name)) {
         LOG.warn(
             "{} reaches workflow code without some of its field values: a field is not serializable, the fields exceed 64 KiB, or its module is not open."
-                + " Do not read its fields there, or throw your own exception with serializable fields from the side effect",
+                + " Do not read those fields there, or throw your own exception with serializable fields from the side effect",
             name);
       }
       if (made != null && made.getCause() == null && cause != null) {

@@ -2,6 +2,7 @@ package io.raftoral.workflow.wire;
 
 import com.google.protobuf.UnsafeByteOperations;
 import io.raftoral.proto.v1.WorkflowProto;
+import io.raftoral.workflow.payload.ExceptionFields;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -62,7 +63,22 @@ public sealed interface Result {
 
     /** Returns the parts of this failure that a run of the given format records. */
     public Failure keptIn(int format) {
-      return format == Format.FIRST ? new Failure(type, message, supertypes) : this;
+      if (format == Format.FIRST) {
+        return new Failure(type, message, supertypes);
+      }
+      if (format >= Format.FIFTH) {
+        return this;
+      }
+      // Replicas of release 0.4.0 would ignore a partial set of fields, and take other branches.
+      return new Failure(
+          type,
+          message,
+          supertypes,
+          new Origin(
+              origin.lines,
+              origin.cause == null ? null : origin.cause.keptIn(format),
+              origin.suppressed,
+              ExceptionFields.isPartial(origin.fields) ? new TreeMap<>() : origin.fields));
     }
 
     /** Type and message. */

@@ -175,17 +175,17 @@ final class Thrown {
                 : withSuppressed ? affordable(fields(thrown)) : Collections.emptySortedMap()));
   }
 
-  /** Returns a cause's fields, if they fit the budget. */
+  /** Returns the fields of a cause that fit in the remaining space. */
   private SortedMap<String, String> affordable(SortedMap<String, String> fields) {
-    int chars =
-        fields.entrySet().stream()
-            .mapToInt(each -> each.getKey().length() + each.getValue().length())
-            .sum();
-    if (chars > left) {
-      return Collections.emptySortedMap();
-    }
-    left -= chars;
-    return fields;
+    SortedMap<String, String> kept = ExceptionFields.shrink(fields, chars(fields) - left);
+    left -= chars(kept);
+    return kept;
+  }
+
+  private static int chars(SortedMap<String, String> fields) {
+    return fields.entrySet().stream()
+        .mapToInt(each -> each.getKey().length() + each.getValue().length())
+        .sum();
   }
 
   private static SortedMap<String, String> fields(Throwable thrown) {

@@ -30,7 +30,9 @@ public record Route(
   public enum Traffic {
     /** Changes are written to the audit log. */
     AUDITED,
-    /** Reads of lists and journals. They are logged too, because paging through them is an export. */
+    /**
+     * Reads of lists and journals. They are logged too, because paging through them is an export.
+     */
     BULK_READ,
     /**
      * Routine requests of workers, which would flood the audit log. Rejected callers are still

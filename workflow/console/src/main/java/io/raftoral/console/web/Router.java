@@ -1,22 +1,22 @@
 package io.raftoral.console.web;
 
-import io.raftoral.workflow.wire.CompletionToken;
-import io.raftoral.workflow.RefusedException;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import io.raftoral.console.web.Problem.ProblemException;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.transport.http.HttpAnswer;
 import io.raftoral.transport.http.HttpRequest;
 import io.raftoral.transport.http.HttpServer;
 import io.raftoral.workflow.RaftoralException;
+import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.access.AuditText;
 import io.raftoral.workflow.access.Caller;
+import io.raftoral.workflow.wire.CompletionToken;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,7 +31,8 @@ public final class Router implements HttpServer.Handler {
   private static final Logger ROUTINE = LoggerFactory.getLogger(AUDIT.getName() + ".routine");
 
   /** Completion tokens and execution IDs authorize a response, so they must not be logged. */
-  private static final Pattern SECRET_SEGMENT = Pattern.compile("/(completions|tasks)/(?!take$)([^/]+)");
+  private static final Pattern SECRET_SEGMENT =
+      Pattern.compile("/(completions|tasks)/(?!take$)([^/]+)");
 
   private static final int RETRY_AFTER_SECONDS = 1;
 
@@ -140,8 +141,11 @@ public final class Router implements HttpServer.Handler {
         throw new ProblemException(403, "FORBIDDEN", known.denial(route.permission()));
       }
       checkParameters(route, query);
-      boolean audited = route.traffic() == Route.Traffic.BULK_READ
-          || route.traffic() == Route.Traffic.AUDITED && !method.equals("GET") && !route.isDryRun(found);
+      boolean audited =
+          route.traffic() == Route.Traffic.BULK_READ
+              || route.traffic() == Route.Traffic.AUDITED
+                  && !method.equals("GET")
+                  && !route.isDryRun(found);
       call[0] = audited ? found : null;
       return whileAuthorized(request, known, route.action().answer(found));
     }

@@ -9,6 +9,8 @@ import io.raftoral.workflow.annotated.Registration;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.lint.LintPolicy;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Result;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.sql.SQLIntegrityConstraintViolationException;
@@ -82,6 +84,36 @@ class CaughtExceptionsTest {
     }
   }
 
+  static class Rejected extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+    final int status;
+    final String body;
+
+    Rejected(String message) {
+      this(0, 0);
+    }
+
+    Rejected(int status, int bodyChars) {
+      this.status = status;
+      this.body = "x".repeat(bodyChars);
+    }
+  }
+
+  static final class Disconnected extends Rejected {
+    private static final long serialVersionUID = 1L;
+
+    @SuppressWarnings("serial") // as in libraries
+    final Thread thread = Thread.currentThread();
+
+    Disconnected(String message) {
+      super(message);
+    }
+
+    Disconnected(int status) {
+      super(status, 2);
+    }
+  }
+
   /** Fails in the way that its input names. */
   @DistributedWorkflow
   public static class Shop {
@@ -111,6 +143,9 @@ class CaughtExceptionsTest {
         return taken.getMessage() + ", " + taken.getSQLState() + " " + taken.getErrorCode();
       } catch (Malformed malformed) {
         return "code " + malformed.code;
+      } catch (Rejected rejected) {
+        Rejected root = rejected.getCause() instanceof Rejected cause ? cause : rejected;
+        return root.status + root.body;
       } catch (Broken broken) {
         return "not to be had";
       } catch (SideEffectFailedException failed) {
@@ -134,6 +169,10 @@ class CaughtExceptionsTest {
         case "lost" -> throw new NoSuchElementException("lost", new ConnectException("refused"));
         case "taken" -> throw new SQLIntegrityConstraintViolationException("taken", "23505", 7);
         case "malformed" -> throw new Malformed("malformed", 51);
+        case "large" -> throw new Rejected(429, 70_000);
+        case "large cause" ->
+            throw (Rejected) new Rejected(1, 1).initCause(new Rejected(502, 40_000));
+        case "disconnected" -> throw new Disconnected(503);
         default -> throw new Broken(3);
       }
     }
@@ -166,6 +205,23 @@ class CaughtExceptionsTest {
   @Test
   void anExceptionThatNeedsItsOwnConstructorStillGetsItsFields() {
     assertThat(result("malformed")).isEqualTo("\"code 51\"");
+  }
+
+  @Test
+  void aFieldThatCannotBeStoredDoesNotAffectTheOthers() {
+    assertThat(result("disconnected")).isEqualTo("\"503xx\"");
+    assertThat(result("large")).isEqualTo("\"429\"");
+    assertThat(result("large cause")).isEqualTo("\"502\"");
+  }
+
+  @Test
+  void olderFormatsStoreAllFieldsOfAnExceptionOrNone() {
+    Result.Origin kept =
+        Result.Failure.of(new Rejected(1, 1).initCause(new Disconnected(503)))
+            .keptIn(Format.FOURTH)
+            .origin();
+    assertThat(kept.fields()).containsOnlyKeys("status", "body");
+    assertThat(Objects.requireNonNull(kept.cause()).origin().fields()).isEmpty();
   }
 
   @Test
