@@ -147,7 +147,7 @@ function Shell({ session }: { session: Session }): JSX.Element {
   );
 }
 
-/** What a view cannot show must not leave half of it there, as if that were all. */
+/** An error boundary, so that a partly rendered view does not look complete. */
 function Guarded({ children }: { children: ComponentChildren }): JSX.Element {
   const [error, retry] = useErrorBoundary(thrown => console.error(thrown));
   return error === undefined ? (
@@ -164,7 +164,7 @@ function Guarded({ children }: { children: ComponentChildren }): JSX.Element {
   );
 }
 
-/** The address belongs to the view, so this link moves the keyboard alone. */
+/** Moves only the focus, because the router owns the URL fragment. */
 function skip(event: Event): void {
   event.preventDefault();
   document.getElementById('content')?.focus();
@@ -194,7 +194,7 @@ function useShortcuts(find: { current: HTMLInputElement | null }): void {
   }, [zone]);
 }
 
-/** Moves the keyboard to the next or previous entry of a list; Enter opens it. */
+/** Moves the focus to the next or previous entry of a list; Enter opens it. */
 function step(by: 1 | -1): void {
   const links = [...document.querySelectorAll<HTMLElement>('main td.id a')];
   const at = links.findIndex(link => link.closest('tr') === document.activeElement?.closest('tr'));
@@ -203,7 +203,7 @@ function step(by: 1 | -1): void {
   next?.scrollIntoView({ block: 'nearest' });
 }
 
-/** A batch goes on wherever the reader is; this leads back to it. */
+/** Links to a running batch from every view. */
 function RunningBatch(): JSX.Element | null {
   const [batch, setBatch] = useState<Batch | null>(null);
   useEvent('batch', setBatch);
@@ -257,10 +257,10 @@ function Liveness(): JSX.Element {
   );
 }
 
-/** A connection that is made anew at once is no news. */
+/** Shorter disconnections are not shown. */
 const NEWS_MS = 1_500;
 
-/** The console is there, and this page does not hear what happens. */
+/** The notice for a console that has no capacity for another event stream. */
 function Full(): JSX.Element | null {
   return useConnection() !== 'full' ? null : (
     <p class="notice lost" role="status">
@@ -270,10 +270,10 @@ function Full(): JSX.Element | null {
   );
 }
 
-/** What is on the page is old then. If the node is gone, the others go on, and so do their consoles. */
+/** Warns that the page is stale, and links to the other nodes' consoles. */
 function Lost({ session }: { session: Session }): JSX.Element | null {
   const lost = useConnection() === 'lost';
-  // Asked for while it can be.
+  // Loaded in advance, while the console is still reachable.
   const cluster = useLoad('consoles', signal => get<Cluster>(['cluster'], {}, signal));
   const [since, setSince] = useState<number | null>(null);
   useEffect(() => {

@@ -1,8 +1,8 @@
 import { useEffect, useState } from 'preact/hooks';
 
 /**
- * Where the reader is. It is all in the address, behind the #, so that a link shows somebody else the same, and the server serves
- * one page.
+ * The current view. Its whole state is in the URL fragment, so links can be shared and the server
+ * needs only one page.
  */
 export interface Route {
   path: string[];
@@ -42,7 +42,7 @@ export function address(path: string[], query: Record<string, string | string[] 
   return '#/' + path.map(encodeURIComponent).join('/') + (text === '' ? '' : '?' + text);
 }
 
-/** Goes there; `replace` leaves no step to go back to. */
+/** Navigates to an address. `replace` adds no history entry. */
 export function go(to: string, replace = false): void {
   if (replace) {
     history.replaceState(null, '', to);
@@ -52,7 +52,7 @@ export function go(to: string, replace = false): void {
   }
 }
 
-/** Where the reader is now, which a view that waits for something may have missed. */
+/** Returns the current route, which may have changed during an asynchronous operation. */
 export function present(): Route {
   return parse(location.hash);
 }

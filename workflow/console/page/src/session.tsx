@@ -8,7 +8,7 @@ import type { Cluster, Run, Schedule, Session, TypeList, WorkflowType } from './
 const Known = createContext<Session | null>(null);
 const Types = createContext<Loaded<TypeList>>({ data: null, problem: null, reload: () => undefined });
 
-/** Who the reader is, and what can be sent to whom: known to the whole page. */
+/** Provides the user's session and the workflow types to all views. */
 export function SessionProvider({ session, children }: { session: Session; children: ComponentChildren }): JSX.Element {
   const types = useLoad('types', signal => get<TypeList>(['types'], {}, signal));
   return (
@@ -18,40 +18,43 @@ export function SessionProvider({ session, children }: { session: Session; child
   );
 }
 
-/** Whether the reader may change anything. */
+/** Whether the user may change anything. */
 export function useMayAct(): boolean {
   return useContext(Known)?.role === 'operator';
 }
 
-/** The node that serves this page; undefined if the console stands by itself. */
+/** The node that serves this page; undefined if the console is standalone. */
 export function useOwnNode(): string | undefined {
   return useContext(Known)?.node ?? undefined;
 }
 
-/** What tells the commands which cluster to ask; undefined if the console does not say. */
+/** Returns the peer list for CLI commands, if the console provides one. */
 export function usePeers(): string | undefined {
   return useContext(Known)?.peers;
 }
 
-/** The first format in which a request can name what it is meant for. */
+/** The first format in which a request can specify a run number or revision. */
 const NAMES_WHAT_IS_MEANT = 3;
 
-/** The revision of a schedule that a change of it has to name, so that it undoes nobody else's. */
+/** Provides a schedule's expected revision, so that a change cannot overwrite a concurrent one. */
 export function useSeen(): (schedule: Schedule) => string | undefined {
   const named = useNamed();
   return schedule => (named ? schedule.revision : undefined);
 }
 
-/** Gives the number that an action on a run has to name, so that it does nothing to one that has taken its place meanwhile. */
+/**
+ * Provides the run number for an action, so that it cannot affect a later run with the same ID.
+ */
 export function useMeant(): (run: Run) => number | undefined {
   const named = useNamed();
   return run => (named ? run.run : undefined);
 }
 
-/** Whether actions may name what they are meant for: members of older releases would refuse them. */
+/** Whether actions may specify a run number or revision, which older members reject. */
 function useNamed(): boolean {
   const followed = useTopic('cluster');
-  // What pages share may be from before the cluster knew that format, and two people would act on one run.
+  // The shared status may predate the format upgrade, which would leave concurrent actions
+  // unguarded.
   const asked = useLoad('format', signal => get<Cluster>(['cluster'], {}, signal)).data;
   return asked === null || [asked, followed].some(cluster => cluster?.nodes.some(node => (node.format ?? 0) >= NAMES_WHAT_IS_MEANT));
 }
@@ -60,7 +63,7 @@ export function useTypes(): WorkflowType[] {
   return useContext(Types).data?.types ?? [];
 }
 
-/** Holds back a form whose fields begin with what the types say, until the console has answered for them. */
+/** Delays a form until the workflow types, which supply its initial values, have loaded. */
 export function AfterTypes({ children }: { children: JSX.Element }): JSX.Element | null {
   const { data, problem } = useContext(Types);
   return data === null && problem === null ? null : children;
@@ -68,7 +71,10 @@ export function AfterTypes({ children }: { children: JSX.Element }): JSX.Element
 
 const TYPES_AGAIN_MS = 5_000;
 
-/** Asks for the types again as long as one lacks something that a run waits for: some name it only while they run. */
+/**
+ * Reloads the types while an awaited handler is missing, because some handlers are registered only
+ * at run time.
+ */
 export function useMoreOfTypes(lacks: boolean): void {
   const { reload } = useContext(Types);
   useEffect(() => {

@@ -1,11 +1,11 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { Zone } from './model/time';
 
-/** What the reader has chosen. It stays in this browser. */
+/** The user's preferences, which are stored in the browser. */
 export interface Settings {
   zone: Zone;
   theme: 'system' | 'light' | 'dark';
-  /** Lists of runs, by the names that he has given them. */
+  /** The user's saved filters. */
   views: { name: string; address: string }[];
 }
 
@@ -26,7 +26,7 @@ function read(): Settings {
         : DEFAULTS.views,
     };
   } catch {
-    // A browser may refuse storage, or hold something else there.
+    // Storage may be disabled or contain invalid data.
     return DEFAULTS;
   }
 }
@@ -49,7 +49,7 @@ export function change(changed: Partial<Settings>): void {
   try {
     localStorage.setItem(KEY, JSON.stringify(current));
   } catch {
-    // Then it holds until the page is closed.
+    // Without storage, the setting lasts until the page is closed.
   }
   show();
   listeners.forEach(listener => listener());

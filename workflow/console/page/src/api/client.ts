@@ -1,12 +1,12 @@
 import { parseExactly } from '../model/json';
 import type { ProblemBody } from './types';
 
-/** Requests to the console that served this page. Nothing else is ever asked. */
+/** All requests go to the console that served this page. */
 
 const BASE = new URL('api/v1/', document.baseURI);
 const TOKEN = 'raftoral.token';
 
-/** A request that was not answered as it should be. */
+/** A failed request. */
 export class Problem extends Error {
   constructor(
     readonly code: string,
@@ -17,14 +17,14 @@ export class Problem extends Error {
     super(detail);
   }
 
-  /** Whether it may have been carried out; the same key finds out. */
+  /** Whether the request may have been executed. A retry with the same key is safe. */
   get unsure(): boolean {
-    // A proxy that has lost the console says so with a status alone.
+    // A proxy that cannot reach the console reports only an HTTP status.
     return this.code === 'OUTCOME_UNKNOWN' || this.code === 'UNREACHABLE' || this.code.startsWith('HTTP_5');
   }
 }
 
-/** What an exception says to the reader. */
+/** Converts any exception to a problem for display. */
 export function problemOf(thrown: unknown): Problem {
   if (thrown instanceof Problem) {
     return thrown;
@@ -36,7 +36,7 @@ export type Query = Record<string, string | number | boolean | string[] | null |
 
 const refusals = new Set<() => void>();
 
-/** Hears when the console wants to know who asks. */
+/** Calls the listener when the console requires authentication. */
 export function onUnauthenticated(listener: () => void): () => void {
   refusals.add(listener);
   return () => refusals.delete(listener);
@@ -65,7 +65,10 @@ export function urlOf(path: string[], query: Query = {}): URL {
   return url;
 }
 
-/** A browser takes "." and ".." out of addresses, even where they are encoded: the request would be about something else. */
+/**
+ * Browsers remove "." and ".." from paths even if they are encoded, which would change the
+ * request's target.
+ */
 function segment(part: string): string {
   if (part === '.' || part === '..') {
     throw new Problem('BAD_REQUEST', 'A browser cannot use "' + part + '" in a URL path. Use the raftoral CLI instead.', 0, false);
@@ -73,13 +76,13 @@ function segment(part: string): string {
   return encodeURIComponent(part);
 }
 
-/** An answer that is not JSON but a problem: throws it. */
+/** Throws the problem of an error response. */
 export async function refused(response: Response): Promise<never> {
   let body: Partial<ProblemBody> = {};
   try {
     body = (await response.json()) as Partial<ProblemBody>;
   } catch {
-    // Something between here and the console has answered; its status has to do.
+    // The response came from a proxy, so only its status is available.
   }
   if (response.status === 401) {
     refusals.forEach(listener => listener());
@@ -106,10 +109,9 @@ export function get<T>(path: string[], query: Query = {}, signal?: AbortSignal):
 }
 
 /**
- * Asks for a change.
- *
- * @param json the body, as text, so that numbers keep their digits
- * @param key the same one for each try of the same intention
+ * Sends a mutating request.
+ * @param json the body as a string, which preserves numeric precision
+ * @param key the idempotency key, which is the same for all retries
  */
 export function send<T>(
   method: 'POST' | 'PUT' | 'DELETE',
@@ -138,7 +140,7 @@ export function jsonObject(fields: Record<string, string | undefined>): string {
   return '{' + written.map(([name, json]) => JSON.stringify(name) + ':' + json).join(',') + '}';
 }
 
-/** A new key for a request that is carried out once. */
+/** Returns a new idempotency key. */
 export function newKey(): string {
   // randomUUID is missing where a page came without TLS from another machine.
   const random = crypto.getRandomValues(new Uint8Array(16));

@@ -6,7 +6,7 @@ import type { Run } from './types';
 export interface Found {
   runs: Run[];
   busy: boolean;
-  /** Whether all were looked through. */
+  /** Whether the search is complete. */
   over: boolean;
   problem: Problem | null;
   more: () => void;
@@ -16,10 +16,9 @@ const NOTHING: Omit<Found, 'more'> = { runs: [], busy: true, over: false, proble
 const SHOW_EVERY_MS = 100;
 
 /**
- * Conditions on variables look through many runs, so what is found is shown at once. The stream is read only as far as somebody
- * wants to see: the console waits meanwhile.
- *
- * @param key says what is looked for; null for nothing
+ * Streams the matches of a slow search, such as one on variables. The stream is read only as far as
+ * the user has requested, which applies backpressure.
+ * @param key identifies the search; null for none
  */
 export function useFound(key: string | null, parameters: () => Query, page: number): Found {
   const [state, set] = useState(NOTHING);
@@ -82,7 +81,9 @@ class Search {
     return response.body.pipeThrough(new TextDecoderStream()).getReader();
   }
 
-  /** Takes what has arrived, which may end within a line. Returns whether it was the last of it. */
+  /**
+   * Reads a chunk, which may end in the middle of a line. Returns whether the stream has ended.
+   */
   private async read(reader: ReadableStreamDefaultReader<string>): Promise<boolean> {
     const { done, value } = await reader.read();
     const lines = (this.rest + (value ?? '')).split('\n');

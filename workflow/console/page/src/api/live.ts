@@ -4,8 +4,8 @@ import { EventParser } from './events';
 import type { Activity, Batch, Cluster, RunChange, Statistics } from './types';
 
 /**
- * What happens in the cluster, as it happens. All parts of the page share one connection, since a browser has six for all its tabs;
- * a tab that nobody sees has none.
+ * The live event topics. All views share one connection, because a browser allows only six per host
+ * across its tabs. Hidden tabs disconnect.
  */
 
 interface Topics {
@@ -16,14 +16,14 @@ interface Topics {
   run: RunChange;
 }
 
-/** `full`: the console answers, and has no place for one more page that follows. */
+/** `full` means that the console has reached its limit of event streams. */
 export type Connection = 'connecting' | 'live' | 'lost' | 'full' | 'paused';
 
 /** How long a hidden tab keeps its connection: long enough to look something up elsewhere. */
 const HIDDEN_MS = 15_000;
 const FIRST_PAUSE_MS = 500;
 const LONGEST_PAUSE_MS = 5_000;
-/** The console sends something every few seconds; after so long without anything it is gone, or the network is. */
+/** The connection counts as lost after this long without an event or keep-alive. */
 const SILENCE_MS = 15_000;
 
 type Listener = (data: never) => void;
@@ -60,7 +60,10 @@ function show(state: Connection): void {
   }
 }
 
-/** Connects anew if something else is wanted than before. Views come and go together, so it waits until all have said so. */
+/**
+ * Reconnects if the subscriptions have changed. Debounced, because views mount and unmount
+ * together.
+ */
 function refresh(delayMs = 20): void {
   clearTimeout(timer);
   timer = setTimeout(() => {
@@ -84,7 +87,7 @@ async function connect(url: URL | null): Promise<void> {
   try {
     await listen(url, mine);
   } catch (thrown) {
-    // Whatever it was, a new connection begins with the present state.
+    // No recovery is needed, because a new connection starts with the current state.
     ended = problemOf(thrown).status === 429 ? 'full' : 'lost';
   }
   if (current !== mine) {
@@ -176,12 +179,12 @@ export function useTopic<Name extends 'cluster' | 'statistics'>(name: Name): Top
   return data;
 }
 
-/** Whether the page shows what is. */
+/** Returns the state of the event connection. */
 export function useConnection(): Connection {
   return useShown(() => connection);
 }
 
-/** Changes when a connection that was lost is back: then everything has to be loaded again. */
+/** Returns a counter that changes after each reconnect, when all data must be reloaded. */
 export function useReturns(): number {
   return useShown(() => returns);
 }

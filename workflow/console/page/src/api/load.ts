@@ -3,7 +3,7 @@ import { type Problem, problemOf } from './client';
 import { useReturns } from './live';
 
 export interface Loaded<T> {
-  /** Stays while it is loaded again. */
+  /** The previous data is kept during a reload. */
   data: T | null;
   problem: Problem | null;
   reload: () => void;
@@ -11,15 +11,14 @@ export interface Loaded<T> {
 
 const SOONEST_MS = 500;
 const RETRY_MS = 2_000;
-/** Between two loads it waits so many times as long as one takes. */
+/** The pause between loads, as a multiple of a load's duration. */
 const SHARE = 10;
 
 /**
- * Loads what a view shows, and loads it again when `version` changes or the connection is back: never two at a time, and the
- * more seldom the longer it takes, so that a page that is open costs the node little.
- *
- * @param key says what is loaded; another one begins with nothing
- * @param soonestMs the least time between two loads
+ * Loads a view's data, and reloads it when `version` changes or after a reconnect. Loads never
+ * overlap, and slow ones are repeated less often to limit the load on the node.
+ * @param key identifies the data; changing it clears the state
+ * @param soonestMs the minimum interval between loads
  */
 export function useLoad<T>(
   key: string,
@@ -64,11 +63,11 @@ export function useLoad<T>(
   }, [version, returns]);
 
   const reload = useCallback(() => turn.current?.ask(true), []);
-  // The state of another key is not this one's, not even for a moment.
+  // Never return the previous key's data, even for one render.
   return state.key === key ? { data: state.data, problem: state.problem, reload } : { data: null, problem: null, reload };
 }
 
-/** Loads one after the other. */
+/** Serializes and throttles loads. */
 class Turn {
   private readonly abort = new AbortController();
   private busy = false;
@@ -82,7 +81,7 @@ class Turn {
     private readonly soonestMs: number,
   ) {}
 
-  /** `atOnce` is for somebody who has done something and waits to see it. */
+  /** Requests a load. `atOnce` skips the throttle, for use after a user's action. */
   ask(atOnce = false): void {
     if (atOnce) {
       this.notBefore = 0;

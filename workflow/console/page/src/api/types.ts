@@ -1,4 +1,4 @@
-/** The interface's data, as its OpenAPI document has them: `build/contract.d.ts` is generated from it. */
+/** The API's types. `build/contract.d.ts` is generated from the OpenAPI document. */
 import type { components } from '../../build/contract';
 
 type Schemas = components['schemas'];

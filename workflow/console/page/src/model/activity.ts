@@ -2,7 +2,7 @@ import type { Activity } from '../api/types';
 
 const COUNTS = ['starts', 'ends', 'failures', 'effects'] as const;
 
-/** The last hour, with what one more second has brought. Seconds add up in the step that they belong to. */
+/** Adds one second of activity to its bucket in the last hour. */
 export function withSecond(hour: Activity, second: Activity): Activity {
   const stepMs = hour.stepSeconds * 1_000;
   const from = Date.parse(hour.from);

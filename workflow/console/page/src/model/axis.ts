@@ -6,13 +6,13 @@ export interface Range {
 }
 
 /**
- * Time as a place between 0 and 1. A workflow works for milliseconds and sleeps for days: so that its work can be seen, long
- * times in which nothing but waiting happens can be squeezed.
+ * Maps time to a position between 0 and 1. A workflow may work for milliseconds and sleep for days,
+ * so long waits can be compressed.
  */
 export class Axis {
-  /** Times and their places, both ascending. */
+  /** Times and their positions, both ascending. */
   private readonly points: { at: number; x: number }[] = [];
-  /** Times that are squeezed. */
+  /** The compressed ranges. */
   readonly gaps: Range[];
 
   constructor(
@@ -41,7 +41,7 @@ export class Axis {
     this.points.push({ at: end, x: 1 });
   }
 
-  /** The place of a time; times outside are at the edges. */
+  /** Returns the position of a time, clamped to the axis. */
   x(at: number): number {
     if (at <= this.from) {
       return 0;
@@ -56,7 +56,7 @@ export class Axis {
     return 1;
   }
 
-  /** The time at a place. */
+  /** Returns the time at a position. */
   at(x: number): number {
     for (let i = 1; i < this.points.length; i++) {
       const right = this.points[i]!;
@@ -69,9 +69,8 @@ export class Axis {
   }
 
   /**
-   * Round times to be written at the axis, counted from `origin`.
-   *
-   * @param most how many there is room for
+   * Returns round tick times, relative to `origin`.
+   * @param most the maximum number of ticks
    */
   ticks(origin: number, most: number): number[] {
     const found: number[] = [];
@@ -100,7 +99,7 @@ function roundStep(ms: number): number {
   return STEPS.find(step => step >= ms) ?? Math.ceil(ms / 86_400_000) * 86_400_000;
 }
 
-/** Long times in which nothing works, to be squeezed. */
+/** Returns the long idle ranges to compress. */
 export function quietTimes(rows: Row[], from: number, to: number): Range[] {
   const busy = rows
     .filter(row => !waits(row) && row.bar.kind !== 'branch' && row.bar.kind !== 'child')
@@ -121,7 +120,7 @@ export function quietTimes(rows: Row[], from: number, to: number): Range[] {
     end = Math.max(end, row.to);
   }
   add(to);
-  // It has to be worth it: a time line that is true to scale is easier to read.
+  // Compress only if it saves enough space, because a linear axis is easier to read.
   const quiet = gaps.reduce((sum, gap) => sum + gap.to - gap.from, 0);
   return busy.length === 0 || quiet < (to - from) * 0.6 ? [] : gaps;
 }

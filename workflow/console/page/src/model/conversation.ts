@@ -1,10 +1,10 @@
 import type { Bar, Conversation } from '../api/types';
 import { count } from './text';
 
-/** What the engine's agents call the side effect that asks a model. */
+/** The name of the side effect that calls a model. */
 const MODEL = 'model';
 
-/** Whether a time line has calls of models. */
+/** Whether a timeline contains model calls. */
 export function talks(bars: Bar[]): boolean {
   return bars.some(bar => bar.kind === 'effect' && bar.name === MODEL);
 }
@@ -20,7 +20,7 @@ export function money({ amount, currency }: NonNullable<Conversation['cost']>): 
   try {
     return new Intl.NumberFormat('en', { style: 'currency', currency, ...digits, minimumFractionDigits: amount >= 1 ? 2 : 0 }).format(amount);
   } catch {
-    // Prices may be configured in something that no country pays with.
+    // The configured currency may not be an ISO code.
     return new Intl.NumberFormat('en', digits).format(amount) + ' ' + currency;
   }
 }

@@ -1,14 +1,16 @@
 import type { Query } from '../api/client';
 import type { BatchStart, Status } from '../api/types';
 
-/** Which runs a list shows: all of it is in the address. Names are those of the interface, but for `since`. */
+/**
+ * The filter of the run list, which is stored in the URL. All names except `since` match the API's.
+ */
 export interface Filter {
   type: string;
   status: Status[];
   idPrefix: string;
   text: string;
   failure: string;
-  /** How far back, such as "1h", counted from the moment of asking. */
+  /** A period that ends at the time of the request, such as "1h". */
   since: string;
   startedFrom: string;
   startedBefore: string;
@@ -18,13 +20,15 @@ export interface Filter {
   stuckSeconds: string;
   /** "true" or empty. */
   diverged: string;
-  /** "true" for runs that others have followed too; empty for workflows as they stand now. */
+  /** "true" to include superseded runs; empty for the latest run of each workflow. */
   earlier: string;
   where: string[];
-  /** Ids of places `changed("…")` in the code: open runs that have taken the new way there, and those that still need the old one. */
+  /**
+   * Change IDs from `changed("…")`, which select the open runs on the new or the old code path.
+   */
   changed: string;
   unchanged: string;
-  /** Of the service whose code has ended them. */
+  /** The application release that ended the run. */
   release: string;
   /** By what the runs are counted: "release", "version", or a searchable value. */
   groupBy: string;
@@ -80,13 +84,13 @@ function startedFrom(filter: Filter, now: number): string {
   return ms === null ? filter.startedFrom : new Date(now - ms).toISOString();
 }
 
-/** As parameters of the interface. */
+/** Converts a filter to API query parameters. */
 export function toParameters(filter: Filter, now: number): Query {
   const { since: _, earlier, ...rest } = filter;
   return { ...rest, newest: earlier === '' ? 'true' : '', startedFrom: startedFrom(filter, now) };
 }
 
-/** As the filter of a batch, in which only what is given may stand. It is about newest runs alone, and says how many others match. */
+/** Converts a filter for a batch, omitting empty fields. A batch affects only the latest runs. */
 export function toBatchFilter(filter: Filter, now: number): NonNullable<BatchStart['filter']> {
   const given: Record<string, unknown> = {};
   for (const [name, value] of Object.entries(toParameters(filter, now))) {
@@ -97,7 +101,10 @@ export function toBatchFilter(filter: Filter, now: number): NonNullable<BatchSta
   return given;
 }
 
-/** A condition on a searchable value or variable, as people write it: quotes only where a text would be taken for something else. */
+/**
+ * Formats a condition on a searchable value or variable. Strings are quoted only if they are
+ * ambiguous.
+ */
 export function conditionOf(name: string, value: unknown): string {
   if (typeof value !== 'string') {
     return name + '=' + JSON.stringify(value);
@@ -110,12 +117,12 @@ export function conditionOf(name: string, value: unknown): string {
   return name + '=' + JSON.stringify(value);
 }
 
-/** What a condition is about. */
+/** Returns the name that a condition tests. */
 export function subjectOf(condition: string): string {
   return (/^[^=!<>]+/.exec(condition)?.[0] ?? '').trim();
 }
 
-/** Whether it leaves out anything. */
+/** Whether the filter has any condition. */
 export function narrows(filter: Filter): boolean {
   return Object.keys(toBatchFilter(filter, 0)).length > 0;
 }

@@ -14,7 +14,10 @@ export function unservedTasks(list: TaskList | null): Task[] {
   return (list?.tasks ?? []).filter(task => lacksWorker(task) && task.oldestAgeMs >= STARTUP_MS);
 }
 
-/** Whether somebody has to do something. Nobody may read that all is well before the runs were looked at. */
+/**
+ * Returns whether the cluster needs attention. It is never reported as healthy before the
+ * statistics have loaded.
+ */
 export function healthOf(cluster: Cluster, statistics: Statistics | null, tasks: TaskList | null = null): 'fine' | 'looking' | 'bad' {
   const nodes = cluster.nodes.some(node => !node.reachable || node.warnings.length > 0 || node.blockedRuns > 0);
   const runs = (statistics?.failedLately ?? 0) > 0 || (statistics?.oldestStuck ?? null) !== null;

@@ -91,14 +91,14 @@ interface ExactJson {
   parse: (text: string, reviver: (key: string, value: unknown, context?: { source?: string }) => unknown) => unknown;
 }
 
-/** The digits of a number that say how much it is, without those that only say where the point is. */
+/** Returns a number's significant digits. */
 function digits(number: string): string {
   return number.replace(/e.*$/i, '').replace(/[-.]/g, '').replace(/^0+|0+$/g, '');
 }
 
 /**
- * Parses JSON so that `JSON.stringify` gives back the digits that were there, where the browser can do that. Numbers that stay what they
- * are, such as 1.0 and 2.5E-4, are numbers; others are objects, with which nobody can count.
+ * Parses JSON without losing numeric precision, if the browser supports that. Numbers that
+ * JavaScript cannot represent become raw JSON objects.
  */
 export function parseExactly(text: string): unknown {
   const json = JSON as unknown as ExactJson;

@@ -1,6 +1,6 @@
 import type { Bar, Doing } from '../api/types';
 
-/** What can be a bar; code that runs, and waiting for branches, is seen in other bars. */
+/** The activities that get their own bars. */
 const KINDS: Record<string, Bar['kind']> = { effect: 'effect', signal: 'signal', condition: 'signal', compute: 'other' };
 
 function opened(doing: Doing, kind: Bar['kind']): Bar {
@@ -18,8 +18,8 @@ function opened(doing: Doing, kind: Bar['kind']): Bar {
 }
 
 /**
- * Bars with what the run does now. They are made from its journal, which has an outcome when there is one: an effect that runs is
- * not in it, and of a signal that is awaited it has the timer alone.
+ * Adds the run's current activities. The journal has no entry for a running side effect, and only
+ * the timer of an awaited signal.
  */
 export function withPresent(bars: Bar[], doing: Doing[]): Bar[] {
   let all = bars;

@@ -23,7 +23,7 @@ export type Sample = Pick<Queue, 'waiting' | 'running' | 'begunPerSecond'>;
 
 const MOST_SAMPLES = 180;
 
-/** What is remembered of a queue while somebody looks at it. */
+/** Appends a sample to the history that is kept while a queue is displayed. */
 export function remembered(samples: Sample[], { waiting, running, begunPerSecond }: Queue): Sample[] {
   return [...samples.slice(1 - MOST_SAMPLES), { waiting, running, begunPerSecond }];
 }

@@ -5,7 +5,7 @@ export interface Row {
   key: string;
   bar: Bar;
   from: number;
-  /** Of an open one: the present. */
+  /** The current time, for an open bar. */
   to: number;
   /** How many forks are above it. */
   depth: number;
@@ -24,7 +24,7 @@ function depthOf(branch: string): number {
 function rowOf(bar: Bar, index: number, now: number): Row {
   const from = Date.parse(bar.from);
   const to = bar.to === null ? Math.max(now, from) : Date.parse(bar.to);
-  // The bar of a branch as a whole stands above what the branch did.
+  // A branch's own bar is one level above its operations.
   const depth = depthOf(bar.branch) - (bar.kind === 'branch' ? 1 : 0);
   return { key: String(index), bar, from, to, depth, attempts: [] };
 }
@@ -87,7 +87,7 @@ export function rowsOf(bars: Bar[], now: number): Row[] {
       number: Number(/(\d+)\.$/.exec(child)?.[1] ?? 0),
       add: () => add(child),
     }));
-    // Branches of one fork stand by their numbers, whichever of them did something first.
+    // Sort the branches of a fork by number, not by their first activity.
     const forks = new Map<number, number>();
     forked.forEach(one => forks.set(one.position, Math.min(one.at, forks.get(one.position) ?? Infinity)));
     forked.forEach(one => (one.at = forks.get(one.position)!));
@@ -102,12 +102,12 @@ function beginOf(branch: string, branches: Map<string, Row[]>, children: Map<str
   return (children.get(branch) ?? []).reduce((first, child) => Math.min(first, beginOf(child, branches, children)), own);
 }
 
-/** Waiting is no work: what takes long here is no reason to worry. */
+/** Whether a row is a wait, for which a long duration is normal. */
 export function waits(row: Row): boolean {
   return row.bar.kind === 'timer' || row.bar.kind === 'signal';
 }
 
-/** What an operator looks for: what failed, what goes on, then what took longest; waiting comes after working. */
+/** Sorts failed rows first, then open ones, then by duration. Waits come after work. */
 export function worstFirst(rows: Row[]): Row[] {
   const rank = (row: Row): number => {
     if (row.bar.state === 'failed') {
@@ -119,7 +119,7 @@ export function worstFirst(rows: Row[]): Row[] {
   return [...rows].sort((a, b) => rank(a) - rank(b) || b.to - b.from - (a.to - a.from));
 }
 
-/** A name for people: "charge", "3 attempts", "signal decision". */
+/** Returns a label: "charge", "3 attempts", "signal decision". */
 export function labelOf(row: Row): string {
   const { kind, name } = row.bar;
   if (kind === 'effect' || kind === 'attempt') {

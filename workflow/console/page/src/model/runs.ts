@@ -11,7 +11,7 @@ export function isLatest(run: RunDetail): boolean {
   return (run.successor === null || run.successor === undefined) && run.status !== 'CONTINUED_AS_NEW';
 }
 
-/** A value that came whole; undefined if only its beginning did. */
+/** Parses a value; undefined if it was truncated. */
 function whole(value: ValueText | undefined): unknown {
   return value === undefined || value.text.length < value.length ? undefined : parseExactly(value.text);
 }
@@ -29,7 +29,9 @@ export function searchableOf(run: RunDetail, names: string[]): [name: string, va
     .filter(([, value]) => value !== undefined && value !== null);
 }
 
-/** The one run that a part of an id stands for: an order's number may be in the amounts of others too. */
+/**
+ * Returns the one run whose ID matches. The search may also have matched the values of other runs.
+ */
 export function runMeant(found: RunPage, part: string): Run | undefined {
   const named = found.runs.filter(run => run.workflow.toLowerCase().includes(part.toLowerCase()));
   const all = named.length > 0 ? named : found.runs;

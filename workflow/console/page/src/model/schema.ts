@@ -30,17 +30,17 @@ export interface Shape {
   kind: Kind;
   schema: Schema;
   nullable: boolean;
-  /** Of a variant: what it can be. */
+  /** The alternatives of a variant. */
   variants: Schema[];
 }
 
 /**
- * Null stands for null, and for a field that is left out; one that is typed is left out as long as it is empty. What has to be chosen
- * begins empty too: nobody approves or refuses something by leaving a form as it was.
+ * A form's state. Null means JSON null or an omitted field, and empty text inputs are omitted too.
+ * Choices start empty, so that an untouched form cannot approve or reject anything.
  */
 export type Draft = string | boolean | null | Draft[] | { [field: string]: Draft };
 
-/** A field whose text is no value of its type. */
+/** Thrown for a field whose input is invalid for its type. */
 export class FieldProblem extends Error {
   constructor(
     readonly path: string,
@@ -113,12 +113,12 @@ export function shape(given: Schema, root: Schema): Shape {
   }
 }
 
-/** Whether a field needs a line at most, so that it can be shown though it may be left out. */
+/** Whether a field is a single-line input, which is shown even if it is optional. */
 export function isTyped(schema: Schema, root: Schema): boolean {
   return ['text', 'number', 'integer', 'flag', 'choice'].includes(shape(schema, root).kind);
 }
 
-/** What a form begins with. */
+/** Returns a form's initial state. */
 export function emptyDraft(schema: Schema, root: Schema): Draft {
   const { kind, schema: known, nullable } = shape(schema, root);
   if (nullable) {
@@ -130,7 +130,7 @@ export function emptyDraft(schema: Schema, root: Schema): Draft {
     case 'object': {
       const fields: { [field: string]: Draft } = {};
       for (const [name, field] of Object.entries(known.properties ?? {})) {
-        // A class may hold itself, so what may be left out is not made before somebody wants it.
+        // Types can be recursive, so optional fields are created on demand.
         fields[name] = known.required?.includes(name) === true ? emptyDraft(field, root) : isTyped(field, root) ? '' : null;
       }
       return fields;
@@ -246,7 +246,7 @@ export function variantName(given: Schema, root: Schema, number: number): string
   return typeof schema.type === 'string' ? schema.type : 'variant ' + (number + 1);
 }
 
-/** Values that can be given by one click, and what is typed beside it. */
+/** The values that one click can send, and any accompanying text input. */
 export interface Answers {
   choices: { label: string; draft: (fields: Record<string, string>) => Draft }[];
   fields: { name: string; required: boolean }[];

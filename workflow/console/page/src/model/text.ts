@@ -1,6 +1,6 @@
 /**
- * Characters that show nothing, or turn the direction of what follows: an id could pass for another one with them. Joiners
- * are not among them, since emoji and some scripts need them.
+ * Invisible and bidirectional control characters, with which one ID could impersonate another.
+ * Joiners are excluded, because emoji and some scripts need them.
  */
 const HIDDEN = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u00ad\u061c\u200b\u200e\u200f\u2028-\u202e\u2060-\u206f\ufeff\ufff9-\ufffb]/;
 
@@ -55,7 +55,7 @@ export function counted(number: number, one: string, many = one + 's'): string {
   return count(number) + ' ' + (number === 1 ? one : many);
 }
 
-/** A rate a second, with the digits that matter. */
+/** Formats a rate per second. */
 export function rate(number: number): string {
   if (number === 0) {
     return '0';
@@ -65,7 +65,7 @@ export function rate(number: number): string {
 
 const UNITS = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB'];
 
-/** A size for people: 1.5 MiB. */
+/** Formats a size, such as 1.5 MiB. */
 export function bytes(size: number): string {
   let unit = 0;
   let amount = size;
@@ -76,12 +76,14 @@ export function bytes(size: number): string {
   return (unit === 0 || amount >= 100 ? Math.round(amount) : amount.toFixed(1)) + ' ' + UNITS[unit];
 }
 
-/** Classes without their packages and outer classes, and of an effect that failed what it failed with: the message says more. */
+/**
+ * Shortens an error by removing packages, outer classes and the wrapper of a side effect's failure.
+ */
 export function briefError(error: string): string {
   return error.replace(/(?<![\w$.])(?:[a-z_][\w$]*\.)*(?:[A-Z]\w*\$)*(?=[A-Z]\w*(?::|$))/g, '').replace(/^SideEffectFailedException: effect (.+?) failed: /, '$1: ');
 }
 
-/** The last part of a class's name: what people call it. */
+/** Returns a class's simple name. */
 export function simpleName(className: string): string {
   return className.slice(Math.max(className.lastIndexOf('.'), className.lastIndexOf('$')) + 1);
 }

@@ -6,41 +6,40 @@ import { Command } from './copy';
 import { Dialog } from './dialog';
 import { ProblemNotice } from './notice';
 
-/** How long the form has to rest before the console is asked what it would do. */
+/** The debounce delay before a dry run. */
 const REST_MS = 250;
 
-/** One try of an action; all tries of one dialog have the same key, so it is carried out once. */
+/** One attempt of an action. All attempts of a dialog share an idempotency key. */
 export interface Try {
   dryRun: boolean;
-  /** None for a dry run, which has nothing to be carried out once. */
+  /** Absent for a dry run. */
   key?: string;
 }
 
 interface Props<T> {
   title: ComponentChildren;
-  /** What the button says: what will happen. */
+  /** The label of the confirmation button. */
   confirm: string;
   danger?: boolean;
   wide?: boolean;
-  /** Readers may do it too: it changes nothing. */
+  /** Whether the action is read-only, and so allowed for readers. */
   harmless?: boolean;
-  /** The content of the form. When it changes, the console is asked anew what it would do. */
+  /** The form's content. A change triggers another dry run. */
   form: string;
   /** Why the form cannot be sent yet; empty if it can. */
   missing?: string;
   send: (attempt: Try) => Promise<T>;
-  /** Hears what would be done. */
+  /** Receives the result of the dry run. */
   onPlan?: (plan: T) => void;
   onDone: (answer: T) => void;
   onClose: () => void;
-  /** Shown if the run that was meant is over, or another one has its place. */
+  /** Shown if the target run has finished or been superseded. */
   meanwhile?: ComponentChildren;
   children?: ComponentChildren;
 }
 
 /**
- * Something that is done after it was confirmed. The console says beforehand whether it would refuse, and the command that does
- * the same.
+ * A confirmation dialog. A dry run shows in advance any rejection, and the equivalent CLI command.
  */
 export function ActionDialog<T extends { command: string }>(props: Props<T>): JSX.Element {
   const mayAct = useMayAct() || props.harmless === true;
@@ -85,7 +84,7 @@ export function ActionDialog<T extends { command: string }>(props: Props<T>): JS
     setProblem(null);
     try {
       props.onDone(await props.send({ dryRun: false, key: key.current }));
-      // The dialog may stay to show an answer: to send once more is another intention.
+      // The dialog may stay open to show the result. Sending again is a new action.
       key.current = newKey();
       setDone(true);
       setBusy(false);

@@ -5,12 +5,12 @@ const SHOWN_MS = 5_000;
 
 let show: (text: string) => void = () => undefined;
 
-/** Tells the reader that something was done. */
+/** Shows a notification. */
 export function announce(text: string): void {
   show(text);
 }
 
-/** Where it is told; screen readers say it too. */
+/** The live region for notifications, which screen readers announce. */
 export function Announcements(): JSX.Element {
   const [text, set] = useState('');
   useEffect(() => {

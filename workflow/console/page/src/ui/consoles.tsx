@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import type { Node } from '../api/types';
 import { Text } from './text';
 
-/** Where a node's console shows what this one shows now; null if it has none that can be reached from here. */
+/** Returns the current view's URL on another node's console; null if it has no reachable one. */
 function sameView(node: Node): string | null {
   const console = node.console ?? '';
   return /^https?:\/\//.test(console) ? console.replace(/\/$/, '') + '/' + location.hash : null;

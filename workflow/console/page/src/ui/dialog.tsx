@@ -1,7 +1,7 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useId, useRef } from 'preact/hooks';
 
-/** Something to be answered before the page goes on. The browser keeps the keyboard inside, and Escape closes it. */
+/** A modal dialog. The browser traps the focus, and Escape closes it. */
 export function Dialog(props: { title: ComponentChildren; wide?: boolean; onClose: () => void; children: ComponentChildren }): JSX.Element {
   const element = useRef<HTMLDialogElement>(null);
   const title = useId();
@@ -9,13 +9,13 @@ export function Dialog(props: { title: ComponentChildren; wide?: boolean; onClos
     const dialog = element.current!;
     const before = document.activeElement;
     dialog.showModal();
-    // Not the button that closes it, which comes first.
+    // Skip the close button, which comes first.
     (
       dialog.querySelector<HTMLElement>('.dialog-body :is(input, select, textarea)') ?? dialog.querySelector<HTMLElement>('footer button')
     )?.focus();
     return () => {
       dialog.close();
-      // The browser would do it, had the dialog not gone already.
+      // Restore the focus. The browser cannot, because the dialog has been removed.
       setTimeout(() => before instanceof HTMLElement && before.isConnected && before.focus());
     };
   }, []);

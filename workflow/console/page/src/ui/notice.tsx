@@ -2,7 +2,7 @@ import type { ComponentChildren, JSX } from 'preact';
 import type { Problem } from '../api/client';
 import { Text } from './text';
 
-/** What went wrong, in the console's words. */
+/** Shows an error from the console. */
 export function ProblemNotice({ problem, onRetry }: { problem: Problem | null; onRetry?: () => void }): JSX.Element | null {
   if (problem === null) {
     return null;
@@ -21,12 +21,12 @@ export function ProblemNotice({ problem, onRetry }: { problem: Problem | null; o
   );
 }
 
-/** What a list says that has nothing to show. */
+/** The placeholder for an empty list. */
 export function Empty({ children }: { children: ComponentChildren }): JSX.Element {
   return <p class="empty">{children}</p>;
 }
 
-/** Stands where something is being loaded. */
+/** A loading indicator. */
 export function Loading({ lines = 3 }: { lines?: number }): JSX.Element {
   return (
     <div class="loading" role="status" aria-label="Loading">

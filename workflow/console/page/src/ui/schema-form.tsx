@@ -97,7 +97,7 @@ function Choice(props: { name: string; label: string; checked: boolean; onChoose
   );
 }
 
-/** A value for what was left out until now. */
+/** Creates the initial value of an optional field. */
 function made({ schema, root }: Pick<Props, 'schema' | 'root'>): Draft {
   const known = shape(schema, root);
   return emptyDraft({ ...known.schema, nullable: false, ...(known.kind === 'variant' && { oneOf: known.variants }) }, root) ?? '';
@@ -223,7 +223,7 @@ function Nested({ known, root, draft, onChange }: Props & { known: Shape }): JSX
   return <Fields schema={known.schema} root={root} draft={draft} onChange={onChange} />;
 }
 
-/** What has to be there, and what somebody has added. */
+/** Renders the required fields, and the optional ones that the user has added. */
 function Fields({ schema, root, draft, onChange }: Props): JSX.Element {
   const fields = draft as Record<string, Draft>;
   const all = Object.entries(schema.properties ?? {}).filter(([, field]) => field.const === undefined);

@@ -6,11 +6,10 @@ const WIDTH = 300;
 const HEIGHT = 48;
 
 /**
- * One quantity over time, with its number: the present one, or where the reader points.
- *
- * @param points a second unless `unit` says something else, oldest first
- * @param unit of each point; empty for numbers that stand for a moment
- * @param at the index the reader points at in any of the charts, null if nowhere
+ * A sparkline, with the latest or hovered value.
+ * @param points oldest first; rates per second unless `unit` is given
+ * @param unit empty for a gauge
+ * @param at the index that is hovered in any of the charts, or null
  */
 export function Spark(props: {
   label: string;
@@ -23,7 +22,7 @@ export function Spark(props: {
 }): JSX.Element {
   const { at, unit = 'per second' } = props;
   const inDigits = unit === '' ? count : rate;
-  // One moment is a line, too.
+  // Draw a single point as a flat line.
   const points = props.points.length === 1 ? [props.points[0]!, props.points[0]!] : props.points;
   const peak = Math.max(...points, 0);
   const step = WIDTH / Math.max(1, points.length - 1);

@@ -2,8 +2,8 @@ import type { JSX } from 'preact';
 import { cut, pieces } from '../model/text';
 
 /**
- * A text that somebody else wrote, such as an id or a name: always as text, apart from what surrounds it whatever direction it
- * has, and with names for characters that would not be seen.
+ * Renders untrusted text, such as an ID: never as markup, with its direction isolated, and with
+ * invisible characters named.
  */
 export function Text({ value, max = 300 }: { value: string; max?: number }): JSX.Element {
   const shown = cut(value, max);

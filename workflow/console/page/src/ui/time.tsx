@@ -3,11 +3,11 @@ import { useEffect, useState } from 'preact/hooks';
 import { clock, distance, duration, exact } from '../model/time';
 import { change, useSettings } from '../settings';
 
-/** All that counts time on the page does so together. */
+/** All clocks on the page share one timer. */
 const counting = new Set<(now: number) => void>();
 let ticks: ReturnType<typeof setInterval> | undefined;
 
-/** The present, and again each second; `off` for what does not change any more. */
+/** Returns the current time, which updates every second unless `off` is set. */
 export function useNow(off = false): number {
   const [now, set] = useState(Date.now());
   useEffect(() => {
@@ -27,7 +27,7 @@ export function useNow(off = false): number {
   return now;
 }
 
-/** A time in the reader's zone, or the exact instant if that was chosen. Pointing at it shows the other one. */
+/** Shows a time in the user's zone or as an exact instant, with the other form as a tooltip. */
 export function Time({ at, withDistance = false }: { at: string | number | null | undefined; withDistance?: boolean }): JSX.Element {
   const { zone } = useSettings();
   if (at === null || at === undefined) {
@@ -58,7 +58,7 @@ function Since({ from }: { from: string }): JSX.Element {
   return <span>{duration(took < 10_000 ? Math.floor(took / 100) * 100 : Math.floor(took / 1_000) * 1_000)}</span>;
 }
 
-/** Switches all times of the page between the reader's zone and exact instants. */
+/** Switches all times of the page between the user's zone and exact instants. */
 export function ZoneSwitch(): JSX.Element {
   const { zone } = useSettings();
   return (

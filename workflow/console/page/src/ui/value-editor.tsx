@@ -5,18 +5,17 @@ import { type Draft, draftJson, emptyDraft, type Schema } from '../model/schema'
 import { SchemaField } from './schema-form';
 
 export interface Edited {
-  /** Null as long as it is no value. */
+  /** Null while the input is invalid. */
   json: string | null;
   problem: string;
 }
 
-/** Nothing is sent that nobody has written: a run might take it for an answer. */
+/** There is no default value, because a run could mistake it for the user's response. */
 const NOTHING: Edited = { json: null, problem: 'Enter a JSON value, or null for none' };
 
 /**
- * What an editor begins with.
- *
- * @param optional whether no value is one, where the shape is not known
+ * Returns an editor's initial state.
+ * @param optional whether the value may be empty if there is no schema
  */
 export function editedBegin(schema: Schema | null, optional = false): Edited {
   return schema !== null ? edited(schema, emptyDraft(schema, schema)) : optional ? { json: 'null', problem: '' } : NOTHING;
@@ -30,7 +29,7 @@ function edited(schema: Schema, draft: Draft): Edited {
   }
 }
 
-/** A value to be sent: a form if its shape is known, and JSON for those who have it at hand. */
+/** Edits a value as JSON or, if its schema is known, in a form. */
 export function ValueEditor({
   schema,
   value,

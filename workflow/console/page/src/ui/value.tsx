@@ -6,7 +6,7 @@ import { pretty } from '../model/json';
 import { bytes, cut, pieces } from '../model/text';
 import { Copy } from './copy';
 
-/** How much of a value is drawn before somebody asks for more. */
+/** The number of characters shown until the value is expanded. */
 const SHOWN = 4_000;
 
 /** Text with line breaks is read as such; all else is JSON. */
@@ -15,7 +15,7 @@ function readable(json: string): string {
     try {
       return String(JSON.parse(json));
     } catch {
-      // Cut within the text.
+      // The string was truncated.
     }
   }
   return pretty(json);
@@ -63,7 +63,7 @@ export function Value({ value, whole }: { value: ValueText; whole?: () => Promis
   );
 }
 
-/** The beginning of a value, on one line; of a stack trace that says most. */
+/** Shows the start of a value on one line. */
 export function ShortValue({ value, max = 120 }: { value: ValueText; max?: number }): JSX.Element {
   const line = cut(value.text.split('\n', 1)[0]!, max);
   return (

@@ -7,7 +7,9 @@ import { useTypes } from '../session';
 import { Text } from '../ui/text';
 import { ShortValue } from '../ui/value';
 
-/** Whom or what a run is about, each with a link to the runs that have the same, and what came of it. */
+/**
+ * Shows a run's outcome and its searchable values, which link to other runs with the same value.
+ */
 export function About({ run }: { run: RunDetail }): JSX.Element | null {
   const names = useTypes().find(type => type.type === run.type)?.searchable ?? [];
   const values = searchableOf(run, names);

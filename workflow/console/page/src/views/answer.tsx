@@ -10,18 +10,18 @@ import { Text } from '../ui/text';
 import { Meanwhile } from './meanwhile';
 import { schemaOf } from './run-actions';
 
-/** A button that appears under somebody's pointer must not take a click that was meant for what was there before, nor the second of a double one. */
+/** New buttons ignore clicks for this long, to prevent accidental and double clicks. */
 const SETTLES_MS = 300;
 
 /**
- * What a run waits for, to be given where it says so: a button for each choice. Nothing else is asked, so each says what it sends.
- *
- * @param onOther opens the form, for whatever else can be sent
+ * Shows a button for each possible value of the awaited signal. There is no confirmation, so each
+ * label states what is sent.
+ * @param onOther opens the form for other values
  */
 export function Answer({ run, onOther, onDone }: { run: RunDetail; onOther: () => void; onDone: () => void }): JSX.Element | null {
   const signals = useTypes().find(type => type.type === run.type)?.signals ?? [];
   const doing = run.doing.find(one => one.kind === 'signal') ?? run.doing.find(one => one.kind === 'condition');
-  // Code that waits for a condition does not say what would make it true; the one signal of its type is the best guess.
+  // A condition does not reveal which signal it awaits, so assume the type's only signal.
   const name = doing?.kind === 'signal' ? doing.name : doing !== undefined && signals.length === 1 ? signals[0]!.name : undefined;
   const signal = signals.find(one => one.name === name);
   const schema = schemaOf(signal);
@@ -77,7 +77,7 @@ function Choices({
       const found = problemOf(thrown);
       setProblem(found);
       if (found.code === 'RUN_ENDED') {
-        // These buttons go with the run, and what they say with them.
+        // These buttons disappear when the run finishes, so use a notification.
         announce('Not sent because the run has finished: ' + name);
       }
       if (!found.unsure) {

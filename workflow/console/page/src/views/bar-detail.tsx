@@ -16,7 +16,7 @@ interface Props {
   onClose: () => void;
 }
 
-/** The last position that a run keeps which is to do this step again, with all its attempts. */
+/** Returns the restart position that repeats this step with all its attempts. */
 function before(row: Row): number {
   const positions = [row, ...row.attempts].map(one => one.bar.position ?? Infinity);
   const first = Math.min(...positions);
@@ -24,7 +24,7 @@ function before(row: Row): number {
   return Math.max(0, first - (row.bar.kind === 'timer' ? 2 : 1));
 }
 
-/** What is known of one step, and what can be done from there. */
+/** Shows a step's details and actions. */
 export function BarDetail({ row, run, onRestart, onClose }: Props): JSX.Element {
   const mayAct = useMayAct();
   const { bar } = row;

@@ -30,7 +30,7 @@ interface Props {
   onClear: () => void;
 }
 
-/** What can be done with the runs that are chosen. */
+/** The actions for the selected runs. */
 export function BatchBar({ chosen, filter, total, onClear }: Props): JSX.Element | null {
   const [action, setAction] = useState<Action | null>(null);
   const number = chosen === 'matching' ? total : chosen.size;
@@ -69,7 +69,7 @@ function BatchDialog({
   onClose: () => void;
 }): JSX.Element {
   const known = ACTIONS.find(one => one.action === action)!;
-  // "The last hour" is the one before this was opened.
+  // Relative times are fixed when the dialog opens.
   const matching = useMemo(() => toBatchFilter(filter, Date.now()), []);
   const handlers = useTypes().find(type => type.type === filter.type)?.signals ?? [];
   const [reason, setReason] = useState('');

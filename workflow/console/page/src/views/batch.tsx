@@ -34,7 +34,7 @@ export function batchTitle(batch: Batch): string {
   return ACTIONS[batch.action] + ' ' + count(batch.total) + (batch.total === 1 ? ' run' : ' runs');
 }
 
-/** The latest ones that this console was asked for. */
+/** Lists this console's recent batches. */
 export function Batches(): JSX.Element {
   const [changes, setChanges] = useState(0);
   useEvent('batch', () => setChanges(before => before + 1));
@@ -76,7 +76,7 @@ export function Batches(): JSX.Element {
   );
 }
 
-/** One action on many runs: how far it is, and what became of each. */
+/** Shows a batch's progress and the outcome for each run. */
 export function BatchView({ route }: { route: Route }): JSX.Element {
   const id = route.path[1] ?? '';
   const [news, setNews] = useState<Batch | null>(null);

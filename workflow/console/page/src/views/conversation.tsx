@@ -14,7 +14,7 @@ import { Time, Took } from '../ui/time';
 type Turn = Conversation['turns'][number];
 
 const PAGE = 50;
-/** A longer text is folded until somebody wants to read it. */
+/** Longer text is collapsed by default. */
 const LONG_CHARS = 600;
 
 const ROLES: Record<string, string> = { system: 'System', user: 'User', tool: 'Tool' };
@@ -34,10 +34,10 @@ export function ConversationView({ run, version }: { run: RunDetail; version: nu
   if (total === 0) {
     return <Empty>This run has made no model calls.</Empty>;
   }
-  // The newest page moves on while the run does, so both may have the same ones.
+  // The latest page shifts as the run proceeds, so the pages may overlap.
   const all = new Map([...earlier, ...newest].map(turn => [turn.number, turn]));
   const turns = [...all.values()].sort((a, b) => a.number - b.number);
-  // What lies between has to be asked for, if many were added since.
+  // Many new calls can leave a gap between the pages, which must be fetched.
   const gap = turns.findLast((turn, i) => turn.number > (turns[i - 1]?.number ?? 0) + 1);
   const more = async (before: number): Promise<void> => {
     setBusy(true);

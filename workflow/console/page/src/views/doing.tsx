@@ -5,7 +5,7 @@ import { address } from '../router';
 import { Text } from '../ui/text';
 import { Time } from '../ui/time';
 
-/** In words: what somebody who looks at a run wants to know first. */
+/** The labels of the activity kinds. */
 const WORDS: Record<string, string> = {
   effect: 'executing side effect',
   retry: 'retrying',
@@ -25,7 +25,7 @@ const WORDS: Record<string, string> = {
 
 const MOST = 20;
 
-/** What a run does, as a reason to end it that is written already. */
+/** Describes an activity, as the default reason for ending a run. */
 export function inWords(doing: Doing): string {
   const error = doing.lastError ?? '';
   return error !== '' ? briefError(error) : 'while ' + (WORDS[doing.kind] ?? doing.kind) + (doing.name === '' ? '' : ' ' + doing.name);
@@ -46,7 +46,7 @@ export function DoingText({ doing }: { doing: Doing }): JSX.Element {
   );
 }
 
-/** The same for a list: until when it waits, and why it has to try again. */
+/** The short form for lists, with the wake-up time and the reason for a retry. */
 export function DoingBrief({ doing }: { doing: Doing }): JSX.Element {
   const error = doing.lastError ?? '';
   const until = doing.until ?? null;

@@ -24,7 +24,7 @@ interface Props {
 export function FilterBar(props: Props): JSX.Element {
   const { filter, onChange } = props;
   const [rarer, setRarer] = useState(isRare(filter));
-  // Where there is little room, most conditions wait behind a button.
+  // On narrow screens, most conditions are collapsed.
   const [shown, setShown] = useState(false);
   return (
     <div class="filters" role="search" aria-label="Filter runs">
@@ -114,7 +114,7 @@ export function FilterBar(props: Props): JSX.Element {
   );
 }
 
-/** Whether it has a condition that few need. */
+/** Whether the filter uses an advanced condition. */
 function isRare(filter: Filter): boolean {
   return filter.stuckSeconds + filter.diverged + filter.earlier + filter.changed + filter.unchanged !== '';
 }
@@ -144,7 +144,7 @@ function Removable({ onRemove, children }: { onRemove: () => void; children: pre
   );
 }
 
-/** Looks once the reader pauses. */
+/** An input that searches when the user pauses typing. */
 function Typed({ filter, onChange, name, label }: Props & { name: 'text' | 'failure'; label: string }): JSX.Element {
   const present = filter[name];
   const [text, setText] = useState(present);
@@ -167,7 +167,7 @@ function Typed({ filter, onChange, name, label }: Props & { name: 'text' | 'fail
   );
 }
 
-/** Looks once it is written, since a part of it would find nothing or be refused. */
+/** An input that searches only when it is committed, because a partial value would not match. */
 function Exact({ filter, onChange, name, label, title }: Props & { name: 'changed' | 'unchanged'; label: string; title: string }): JSX.Element {
   const present = filter[name];
   const [text, setText] = useState(present);
@@ -219,7 +219,7 @@ function TypeChoice({ filter, onChange }: Props): JSX.Element {
   );
 }
 
-/** From when to when something happened. "The last hour" becomes the moment when it began, so that a link means the same for ever. */
+/** A time range. "The last hour" is converted to an absolute time, so that links stay stable. */
 function Range({
   filter,
   onChange,
@@ -262,7 +262,7 @@ function Range({
   );
 }
 
-/** A time in the reader's zone; the address has the instant. */
+/** A time input in the user's zone. The URL stores the instant. */
 export function Moment({ label, at, onChange }: { label: string; at: string; onChange: (at: string) => void }): JSX.Element {
   const time = Date.parse(at);
   const local = Number.isNaN(time) ? '' : new Date(time - new Date(time).getTimezoneOffset() * 60_000).toISOString().slice(0, 16);

@@ -13,9 +13,9 @@ const TYPING_MS = 150;
 const SHORTEST = 2;
 
 /**
- * Goes to the run of an id, or of a part of it; of several to all of them. How each stands is seen while somebody types.
- *
- * @param input where the keyboard goes for it
+ * A search box with live suggestions. It opens the run with a full or partial ID, or the list if
+ * several match.
+ * @param input the element that the keyboard shortcut focuses
  */
 export function FindRun({ input }: { input: { current: HTMLInputElement | null } }): JSX.Element {
   const [text, setText] = useState('');
@@ -35,7 +35,7 @@ export function FindRun({ input }: { input: { current: HTMLInputElement | null }
       try {
         setMatches((await get<RunPage>(['runs'], { text: part, newest: true, limit: SHOWN }, abort.signal)).runs);
       } catch {
-        // Enter finds it as well, and says what is wrong.
+        // Submitting repeats the search and reports the error.
       }
     }, TYPING_MS);
     return () => {
@@ -47,7 +47,7 @@ export function FindRun({ input }: { input: { current: HTMLInputElement | null }
   const leave = (to: string): void => {
     go(to);
     setText('');
-    // Keys mean the page again.
+    // Re-enable the keyboard shortcuts.
     input.current?.blur();
   };
   const submit = async (event: Event): Promise<void> => {
@@ -99,7 +99,7 @@ export function FindRun({ input }: { input: { current: HTMLInputElement | null }
               id={id + i}
               role="option"
               aria-selected={i === chosen}
-              // The field keeps the keyboard, so that the list is still there when the click ends.
+              // Keep the focus in the input, so that the list stays open until the click completes.
               onMouseDown={event => event.preventDefault()}
               onClick={() => leave(address(['run', run.workflow]))}
             >

@@ -14,7 +14,7 @@ interface Props {
 
 const SHARE = new Intl.NumberFormat('en', { style: 'percent', maximumFractionDigits: 1 });
 
-/** What the runs of a list have in common: which customers are hit, or what has changed with a version. */
+/** Groups the listed runs, for example by customer or version. */
 export function Groups({ groups, filter, onChange }: Props): JSX.Element | null {
   const by = filter.groupBy;
   if (by === '' || groups.length === 0) {

@@ -8,7 +8,7 @@ import { ActionLine } from './notes';
 
 const MOST = 3;
 
-/** Who has acted on a run before the reader could, and how it stands now. */
+/** Shows who acted on a run before the user did, and its current status. */
 export function Meanwhile({ run, onClose }: { run: Run; onClose: () => void }): JSX.Element | null {
   const { data } = useLoad('meanwhile ' + run.workflow, signal => get<RunDetail>(['runs', run.workflow], { values: 'text', valueChars: 0 }, signal));
   return data === null ? null : (

@@ -19,7 +19,7 @@ export function failedSince(since: string): { status: string[]; endedFrom: strin
   return { status: ['FAILED', 'TIMED_OUT'], endedFrom: since, sort: '-ended' };
 }
 
-/** The runs that somebody most likely comes for, with what can be done about them. */
+/** Lists the runs that need attention, with their actions. */
 export function Needed({ statistics, since }: { statistics: Statistics; since: string }): JSX.Element | null {
   const stuck = statistics.oldestStuck?.workflow;
   const failed = statistics.failedLately ?? 0;
@@ -78,7 +78,7 @@ export function Needed({ statistics, since }: { statistics: Statistics; since: s
   );
 }
 
-/** It may have ended and be kept no more, while the statistics still name it. */
+/** Ignores a run that was deleted after the statistics were computed. */
 function gone(thrown: unknown): null {
   const problem: Problem = problemOf(thrown);
   if (problem.status === 404) {

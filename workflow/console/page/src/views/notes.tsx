@@ -14,7 +14,7 @@ const DONE: Record<string, string> = {
   restart: 'restarted the workflow, which created this run',
 };
 
-/** Somebody has done something to a run. */
+/** Shows an operator's action on a run. */
 export function ActionLine({ action }: { action: NonNullable<RunDetail['actions']>[number] }): JSX.Element {
   return (
     <>
@@ -33,7 +33,7 @@ export function ActionLine({ action }: { action: NonNullable<RunDetail['actions'
   );
 }
 
-/** What is odd about a run, beside what it does: code that differs from what was recorded, what people did, and signals that nobody received. */
+/** Shows a run's divergences, operator actions and unreceived signals. */
 export function RunNotes({ run, blockage }: { run: RunDetail; blockage: Blockage | null }): JSX.Element {
   // The notice above shows the error of the nodes that are still blocked.
   const divergences = (run.divergences ?? []).filter(one => !blockage?.nodes.includes(one.node) && one.message !== blockage?.message);
@@ -82,7 +82,7 @@ export function RunNotes({ run, blockage }: { run: RunDetail; blockage: Blockage
   );
 }
 
-/** What a run was started with beside its input. */
+/** Shows a run's headers. */
 export function HeaderList({ run }: { run: RunDetail }): JSX.Element | null {
   const headers = Object.entries(run.headers ?? {});
   return headers.length === 0 ? null : (

@@ -30,7 +30,7 @@ const LITTLE_DISK = 2 * 1024 ** 3;
 export function Overview(): JSX.Element {
   const cluster = useTopic('cluster');
   const statistics = useTopic('statistics');
-  // Events begin with the present state; these are for the reason if there are none.
+  // The event stream supplies the state. These requests supply the error if it fails.
   const first = useLoad('cluster', signal => get<Cluster>(['cluster'], {}, signal));
   const shown = cluster ?? first.data;
   const peers = usePeers();
@@ -61,7 +61,7 @@ export function Overview(): JSX.Element {
   );
 }
 
-/** First of all: whether somebody has to do something. */
+/** Shows whether the cluster needs attention. */
 function Health({ cluster, statistics }: { cluster: Cluster; statistics: Statistics | null }): JSX.Element {
   const away = cluster.nodes.filter(node => !node.reachable);
   const warnings = cluster.nodes.flatMap(node => node.warnings.map(text => ({ node: node.node, text })));
@@ -155,9 +155,9 @@ function Health({ cluster, statistics }: { cluster: Cluster; statistics: Statist
 
 const QUEUES_SOONEST_MS = 5_000;
 
-/** Somebody may have paused a queue and forgotten it: then runs wait, and nothing is wrong with them. */
+/** Points out queues that an operator may have paused and forgotten. */
 function HeldQueues({ started }: { started: number }): JSX.Element | null {
-  // Clusters of older releases have none, and say so.
+  // Older clusters have no queues, and reject this request.
   const loaded = useLoad('held queues', signal => get<QueueList>(['queues'], {}, signal), started, QUEUES_SOONEST_MS);
   const held = (loaded.data?.queues ?? []).filter(queue => queue.paused && queue.waiting > 0);
   return held.length === 0 ? null : (
@@ -182,7 +182,7 @@ function HeldQueues({ started }: { started: number }): JSX.Element | null {
 
 const SHOWN_ERRORS = 3;
 
-/** A node that does not answer: what that means now, and what to do about it. */
+/** Explains the impact of an unreachable node, and the remedy. */
 function Away({ node, cluster }: { node: Node; cluster: Cluster }): JSX.Element {
   const present = cluster.nodes.filter(one => one.reachable);
   return (
@@ -210,7 +210,7 @@ function anHourAgo(): string {
 /** How many steps a chart has. */
 const STEPS = 180;
 
-/** The last hour, or the time since the node began to count: a chart of nothing says little. */
+/** Loads the last hour, or less if the node started more recently. */
 async function lastHour(signal: AbortSignal): Promise<Activity> {
   const hour = await get<Activity>(['activity'], { stepSeconds: 3_600 / STEPS }, signal);
   const end = Date.parse(hour.from) + hour.starts.length * hour.stepSeconds * 1_000;

@@ -16,13 +16,13 @@ import { type QueueChange, QueueDialog, LimitsDialog } from './queue-actions';
 
 const FOLLOW_MS = 2_000;
 
-/** Queues change all the time, so they are asked for again as long as somebody looks. */
+/** Polls data that changes constantly, while it is displayed. */
 export function useFollowed<T>(key: string, load: (signal: AbortSignal) => Promise<T>, intervalMs = FOLLOW_MS): Loaded<T> {
   const now = useNow(useConnection() !== 'live');
   return useLoad(key, load, now, intervalMs);
 }
 
-/** What the page has seen of a queue. */
+/** Collects samples of a queue while it is displayed. */
 function useSamples(queue: Queue | null): Sample[] {
   const seen = useRef<{ last: Queue | null; samples: Sample[] }>({ last: null, samples: [] });
   const { last, samples } = seen.current;
@@ -100,14 +100,14 @@ export function Queues(): JSX.Element {
   );
 }
 
-/** What people have done to it. */
+/** Shows whether a queue is paused or draining. */
 function State({ queue }: { queue: Queue }): JSX.Element | null {
   return !queue.paused && !queue.draining ? null : (
     <span class="warn-text">{[queue.paused && 'paused', queue.draining && 'draining'].filter(Boolean).join(', ')}</span>
   );
 }
 
-/** How many have a place, of as many as may. */
+/** Shows the permits in use, and the limit. */
 function Places({ queue }: { queue: Queue }): JSX.Element {
   const most = queue.limits.running ?? 0;
   return (

@@ -22,7 +22,7 @@ const STATES: Record<Replica['state'], { label: string; explained: string }> = {
   UNREACHABLE: { label: 'Unreachable', explained: 'The node catches up when it reconnects.' },
 };
 
-/** The replicas of a run beside each other, small: a glance says whether they agree. */
+/** A compact comparison of a run's replicas. */
 export function ReplicaStrip({ run, replicas, to }: { run: RunDetail; replicas: Replica[]; to: string }): JSX.Element {
   return (
     <a class="replica-strip" href={to}>
@@ -43,7 +43,7 @@ function Position({ replica, run }: { replica: Replica; run: RunDetail }): JSX.E
   return typeof replica.position === 'number' && run.endedAt === null ? <span class="muted"> at {count(replica.position)}</span> : null;
 }
 
-/** Offered where a run is seen first: most people come for it. */
+/** The button that retries a run's blocked replicas. */
 export function RetryBlocked({ run, node, onDone }: { run: RunDetail; node: string | undefined; onDone: () => void }): JSX.Element | null {
   const [open, setOpen] = useState(false);
   const mayAct = useMayAct();
@@ -70,7 +70,7 @@ export function RetryBlocked({ run, node, onDone }: { run: RunDetail; node: stri
   );
 }
 
-/** Side by side: where each replica is, what keeps it from going on, and how to help it. */
+/** Shows each replica's position, problem and remedies. */
 export function ReplicasView(props: { run: RunDetail; loaded: Loaded<ReplicaList>; shownError: string | undefined }): JSX.Element {
   const { run, loaded, shownError } = props;
   const [open, setOpen] = useState<{ how: 'retry' | 'skip'; node: string } | null>(null);

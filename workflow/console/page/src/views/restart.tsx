@@ -12,7 +12,7 @@ import { Loading } from '../ui/notice';
 import { Text } from '../ui/text';
 import { Meanwhile } from './meanwhile';
 
-/** Steps of the main branch that have an end: each can be the last one that is kept. */
+/** Returns the main branch's finished steps, which are the possible restart points. */
 function stepsOf(timeline: Timeline): Row[] {
   return rowsOf(timeline.bars, 0)
     .filter(row => row.bar.branch === '' && typeof row.bar.position === 'number' && row.bar.position > 0)
@@ -39,9 +39,9 @@ function places(steps: Row[], kept: number | null): Shown[] {
 }
 
 /**
- * Continues a run from a position: what is above the line stays, what is below is done again.
- *
- * @param position the last one that is kept, until another one is chosen; null for the one before what has failed last
+ * Restarts a run. Steps above the divider are kept, and those below it are repeated.
+ * @param position the initial choice of the last position to keep; null for the one before the last
+ * failure
  */
 export function RestartDialog({ run, position, onClose }: { run: Run; position: number | null; onClose: () => void }): JSX.Element {
   const [chosen, setKept] = useState(position);

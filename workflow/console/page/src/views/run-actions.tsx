@@ -40,7 +40,7 @@ export function MessageDialog({ run, message, onClose }: { run: Run; message: Me
     useTypes().find(type => type.type === run.type),
     message,
   );
-  // What the run waits for is what it most likely shall get.
+  // Preselect the message that the run is waiting for.
   const doing = 'doing' in run ? (run as RunDetail).doing : [run.activity];
   const awaited = message === 'signal' ? doing.find(one => one?.kind === 'signal')?.name : undefined;
   const [name, setName] = useState(awaited ?? onlyName(known));
@@ -93,7 +93,7 @@ export function MessageDialog({ run, message, onClose }: { run: Run; message: Me
   );
 }
 
-/** The name that is meant if there is but one; of several somebody has to choose. */
+/** Returns the handler's name if there is exactly one. */
 export function onlyName(known: Handler[]): string {
   return known.length === 1 ? known[0]!.name : '';
 }
@@ -143,7 +143,7 @@ export function NameField({
   );
 }
 
-/** Ends a run, with or without its code. What it was doing stands there as the reason, until somebody knows a better one. */
+/** Cancels or terminates a run. The reason defaults to its current activity. */
 export function EndDialog({ run, how, onClose }: { run: Run; how: 'cancel' | 'terminate'; onClose: () => void }): JSX.Element {
   const [reason, setReason] = useState(() => (run.activity === null || run.activity === undefined ? '' : cut(inWords(run.activity), REASON_CHARS)));
   const meant = useMeant();

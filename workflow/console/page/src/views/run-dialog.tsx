@@ -6,7 +6,7 @@ import { DeleteDialog, EndDialog, type Message, MessageDialog } from './run-acti
 
 export type Open = { kind: Message | 'cancel' | 'terminate' | 'delete' } | { kind: 'restart'; position: number | null };
 
-/** A dialog, and the run as it was when somebody opened it: what he confirms is meant for that one. */
+/** An open dialog, and the run as it was at that time, to which the action applies. */
 export type Opened = Open & { run: Run };
 
 export function RunDialog({ open, onClose }: { open: Opened; onClose: () => void }): JSX.Element {
@@ -28,7 +28,7 @@ export function RunDialog({ open, onClose }: { open: Opened; onClose: () => void
   }
 }
 
-/** What is done most to a run in a list, without a way to its page. */
+/** The most common actions, available directly in the list. */
 export function RowActions({ run, onOpen }: { run: Run; onOpen: (open: Opened) => void }): JSX.Element | null {
   if (!useMayAct()) {
     return null;

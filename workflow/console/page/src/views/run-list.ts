@@ -8,7 +8,7 @@ import { type Filter, subjectOf, toParameters } from '../model/filter';
 import { useTypes } from '../session';
 
 const PAGE = 100;
-/** How often the list follows the cluster at most. */
+/** The minimum refresh interval. */
 const FOLLOW_MS = 2_000;
 
 export interface RunList {
@@ -20,11 +20,11 @@ export interface RunList {
   command: string | undefined;
   /** How many of those that match ended with each error. */
   failures: { failure: string; runs: number }[];
-  /** The same by what was asked for. */
+  /** The counts for the requested grouping. */
   groups: NonNullable<RunPage['groups']>;
   /** Whether the counts by error or by group omit matching runs. */
   truncated: boolean;
-  /** How many runs the list knows so far, as long as it does not know all. */
+  /** The number of runs indexed so far, while the index is being built. */
   indexed: number | null;
   /** Runs that the search index leaves out, all of which started before `since`. */
   omitted: { runs: number; since: string | null } | null;
@@ -34,7 +34,7 @@ export interface RunList {
   reload: () => void;
 }
 
-/** The runs that match a filter: in pages that follow the cluster, or as they are found if each has to be looked at. */
+/** Loads the matching runs as refreshing pages, or as a stream if each run must be examined. */
 export function useRuns(key: string, filter: Filter): RunList {
   const types = useTypes();
   const searchable = new Set(types.flatMap(type => type.searchable ?? []));
@@ -54,9 +54,8 @@ export function useRuns(key: string, filter: Filter): RunList {
 }
 
 /**
- * The first page is as it is in the cluster; pages that were added below it stay as they were read.
- *
- * @param off asks for nothing
+ * Refreshes only the first page. Later pages stay as they were loaded.
+ * @param off disables loading
  */
 function usePages(key: string, filter: Filter, off: boolean): RunList {
   const statistics = useTopic('statistics');

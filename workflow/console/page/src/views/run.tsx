@@ -35,7 +35,7 @@ const VALUE_CHARS = 20_000;
 const TABS = ['timeline', 'conversation', 'variables', 'values', 'replicas', 'journal', 'related'] as const;
 type Tab = (typeof TABS)[number];
 
-/** Types whose runs ask models. */
+/** The types whose runs call models. */
 const TALKING = new Set<string>();
 
 export function RunView({ route }: { route: Route }): JSX.Element {
@@ -53,7 +53,7 @@ export function RunView({ route }: { route: Route }): JSX.Element {
   // An earlier run has no replicas any more; the newest one has.
   const replicas = useLoad('replicas ' + id, signal => get<ReplicaList>(['runs', id, 'replicas'], {}, signal), version);
   const [opened, setOpened] = useState<Opened | null>(null);
-  // Most runs ask no model. Once one of a type has, the others of its type will.
+  // Once one run has called a model, assume that all runs of its type do.
   const [, setTalking] = useState(false);
   const close = (): void => {
     setOpened(null);
@@ -176,7 +176,7 @@ export function RunView({ route }: { route: Route }): JSX.Element {
   );
 }
 
-/** What was looked for may be kept no longer, or have another id. */
+/** The page for a run that was deleted or never existed. */
 function Gone({ id, number }: { id: string; number: string }): JSX.Element {
   const alike = useLoad('like ' + id, signal => get<RunPage>(['runs'], { text: id, newest: true, limit: 5 }, signal));
   const runs = alike.data?.runs ?? [];
@@ -211,7 +211,7 @@ function Gone({ id, number }: { id: string; number: string }): JSX.Element {
   );
 }
 
-/** Changes when the run has: the stream begins with the present state, which is no change. */
+/** Returns a counter that changes with the run. The stream's initial event does not count. */
 function useVersion(id: string): number {
   const [version, setVersion] = useState(0);
   const last = useRef('');
@@ -334,7 +334,7 @@ function TimelineTab({
   run: RunDetail;
   version: number;
   onRestart: (position: number) => void;
-  /** Hears that the run asks models. */
+  /** Called when the run is found to call models. */
   onTalk: () => void;
 }): JSX.Element {
   const timeline = useLoad(

@@ -116,7 +116,7 @@ export function Runs({ route }: { route: Route }): JSX.Element {
 
 const SHOWN_ERRORS = 5;
 
-/** What went wrong, and how often: each leads to the runs that it has hit. */
+/** Lists errors by frequency, with links to the affected runs. */
 function Errors({ failures, filter, onChoose }: { failures: RunList['failures']; filter: Filter; onChoose: (failure: string) => void }): JSX.Element | null {
   const [all, setAll] = useState(false);
   if (failures.length === 0 || (failures.length === 1 && filter.failure !== '')) {
@@ -227,14 +227,14 @@ function RunTable({ runs, filter, chosen, total, onChoose, onSort, onValue, onOp
 
 interface RowProps extends Pick<TableProps, 'onValue' | 'onOpen'> {
   run: Run;
-  /** Of the values that have columns. */
+  /** The searchable values that have columns. */
   names: string[];
   chosen: boolean;
   onToggle: () => void;
 }
 
 function RunRow({ run, names, chosen, onToggle, onValue, onOpen }: RowProps): JSX.Element {
-  // Most lines are only read, and there are many of them.
+  // Rendered lazily, because there are many rows and most are never used.
   const [reached, setReached] = useState(false);
   const reach = (): void => setReached(true);
   return (
@@ -271,7 +271,7 @@ function RunRow({ run, names, chosen, onToggle, onValue, onOpen }: RowProps): JS
   );
 }
 
-/** What the application has made searchable: a click shows the runs that have the same. */
+/** A searchable value. Clicking it filters by that value. */
 function ValueCell({ name, value, onValue }: { name: string; value: unknown; onValue: (condition: string) => void }): JSX.Element {
   if (value === undefined) {
     return <td class="found none" />;
@@ -293,7 +293,7 @@ function isNewest(run: Run): boolean {
 function Sorted(props: { name: string; label: string; title?: string; sort: string; onSort: (sort: string) => void }): JSX.Element {
   const sort = props.sort === '' ? '-started' : props.sort;
   const order = sort === props.name ? 'ascending' : sort === '-' + props.name ? 'descending' : 'none';
-  // Times begin with the newest, names with A.
+  // Times sort descending by default, and names ascending.
   const first = props.name === 'started' || props.name === 'ended' ? '-' + props.name : props.name;
   const other = first === props.name ? '-' + props.name : props.name;
   return (
@@ -312,8 +312,8 @@ function Sorted(props: { name: string; label: string; title?: string; sort: stri
 }
 
 /**
- * Rows stay where they are while somebody points at them, so that nobody hits the wrong one. What is known of each run is always the
- * newest.
+ * Freezes the row order while the pointer is over the list, to prevent misclicks. The rows'
+ * contents still update.
  */
 function useHeld(runs: Run[], key: string): { runs: Run[]; waiting: number; hold: () => void; release: () => void; show: () => void } {
   const [held, setHeld] = useState<{ key: string; order: number[] } | null>(null);

@@ -5,7 +5,7 @@ import { address } from '../router';
 import { change, useSettings } from '../settings';
 import { Text } from '../ui/text';
 
-/** Filters that the reader has given a name. They stay in his browser; their addresses are links for others. */
+/** The user's saved filters, which are stored in the browser and can be shared as links. */
 export function Views({ filter }: { filter: Filter }): JSX.Element | null {
   const { views } = useSettings();
   const [name, setName] = useState<string | null>(null);

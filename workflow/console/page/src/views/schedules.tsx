@@ -19,7 +19,7 @@ export function timing(schedule: Schedule): string {
   return schedule.cron !== undefined ? schedule.cron + ' ' + (schedule.zone ?? 'UTC') : 'every ' + duration(schedule.everyMs ?? 0);
 }
 
-/** Changes when something was started or has ended, and so perhaps by a schedule. */
+/** Returns a number that changes when any run starts or ends. */
 function useStarts(): number {
   return useTopic('statistics')?.total ?? 0;
 }
@@ -107,7 +107,7 @@ export function Schedules(): JSX.Element {
 
 const HOUR_MS = 3_600_000;
 
-/** What happens by itself within the hour: schedules that start runs, and runs that wait for a time. */
+/** Lists the schedules and timers that are due within an hour. */
 function NextHour({ schedules }: { schedules: ScheduleList['schedules'] }): JSX.Element | null {
   const runs = useLoad('due', signal =>
     get<RunPage>(['runs'], { dueBefore: new Date(Date.now() + HOUR_MS).toISOString(), limit: 50 }, signal),
@@ -177,7 +177,7 @@ export function ScheduleView({ route }: { route: Route }): JSX.Element {
   if (schedule === null) {
     return <main>{loaded.problem === null ? <Loading /> : <ProblemNotice problem={loaded.problem} onRetry={loaded.reload} />}</main>;
   }
-  // What he confirms is meant for the schedule that he has seen.
+  // The action applies to the revision that the user has seen.
   const act = (change: Change): void => setOpen({ change, schedule: schedule as Schedule });
   return (
     <main class="schedule">

@@ -109,12 +109,12 @@ export function Lines({ rows, axis, origin, chosen, onChoose, onZoomBy }: Props)
   );
 }
 
-/** Rows grow with the reader's size of text. */
+/** Rows scale with the user's font size. */
 function rem(): number {
   return parseFloat(getComputedStyle(document.documentElement).fontSize) / 16;
 }
 
-/** Of the room for bars, which begins to the right of the names. */
+/** Positions a bar within the track, to the right of the names. */
 function placed(axis: Axis, from: number, to: number): CSSProperties {
   const left = axis.x(from);
   return {
@@ -203,7 +203,10 @@ function Line({ row, top, axis, chosen, size, index, onChoose }: LineProps): JSX
   );
 }
 
-/** How long it took stands after the bar, else before it; null if there is no room, since a text on the bar reads like a pause. */
+/**
+ * Places the duration label after the bar, or else before it. Null if neither fits, because a label
+ * on the bar would look like a gap.
+ */
 function tookPlace(from: number, to: number): { side: string; style: CSSProperties } | null {
   if (to < 0.8) {
     return { side: 'after', style: { left: (to * 100).toFixed(3) + '%' } };

@@ -6,7 +6,7 @@ import { type Row, waits } from '../model/rows';
 const HEIGHT = 40;
 const SMALLEST = 0.005;
 
-/** The whole run in one strip: where its work is, what of it is shown below. Dragging over it chooses a part. */
+/** A minimap of the whole run, which marks the visible range. Dragging selects a range. */
 export function Strip({
   rows,
   axis,
@@ -37,7 +37,7 @@ export function Strip({
   rows.forEach((row, i) => {
     const x = axis.x(row.from) * 1_000;
     const y = (i / rows.length) * (HEIGHT - height);
-    // What failed has to be seen among hundreds.
+    // Failures must stay visible among hundreds of bars.
     const failed = row.bar.state === 'failed';
     const width = Math.max(failed ? 4 : 1.5, axis.x(row.to) * 1_000 - x).toFixed(1);
     const tall = failed ? Math.max(6, height) : height;

@@ -16,13 +16,13 @@ import { BarDetail } from './bar-detail';
 import { Lines } from './timeline-lines';
 import { Strip } from './timeline-strip';
 
-/** How much one step of the zoom shows of what is there. */
+/** The scale factor of one zoom step. */
 const ZOOM = 0.5;
 const SHORTEST_MS = 2;
 
 /**
- * What a run did when: bars over time in the order of its code, and beside them a table that begins with what failed or was slow.
- * Both show the same selection, and the part of the time that was zoomed to.
+ * A run's timeline, and a table that lists failed and slow steps first. Both share the selection
+ * and the zoom range.
  */
 export function TimelineView({
   run,
@@ -128,7 +128,9 @@ export function TimelineView({
   );
 }
 
-/** Of a run with very many steps only the most important are loaded; what somebody looks for is looked for in all of them. */
+/**
+ * Searches steps on the server, because only the most important steps of a large run are loaded.
+ */
 function useFoundSteps(run: RunDetail, loaded: Timeline, wanted: string): Timeline {
   const [settled, setSettled] = useState(wanted);
   useEffect(() => {

@@ -9,7 +9,7 @@ import { Text } from '../ui/text';
 import { Time } from '../ui/time';
 import { ShortValue, Value } from '../ui/value';
 
-/** Replicated variables; each opens to show what it was before. */
+/** Lists the replicated variables, each of which expands to its history. */
 export function Variables({ run, whole }: { run: RunDetail; whole: (name: string) => () => Promise<ValueText> }): JSX.Element {
   const [open, setOpen] = useState<string | null>(null);
   if (run.variables.length === 0) {
