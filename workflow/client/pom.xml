@@ -53,7 +53,7 @@
                 <exclude>io/raftoral/workflow/weave/Bridges.java</exclude>
                 <exclude>io/raftoral/workflow/weave/CatchBlocks.java</exclude>
                 <exclude>io/raftoral/workflow/weave/ClassWeaver.java</exclude>
-                <exclude>io/raftoral/workflow/weave/Company.java</exclude>
+                <exclude>io/raftoral/workflow/weave/WeavingGroup.java</exclude>
                 <exclude>io/raftoral/workflow/weave/EffectChecks.java</exclude>
                 <exclude>io/raftoral/workflow/weave/EffectSite.java</exclude>
                 <exclude>io/raftoral/workflow/weave/FieldChecks.java</exclude>

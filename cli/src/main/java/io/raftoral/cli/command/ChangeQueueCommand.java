@@ -12,7 +12,7 @@ import picocli.CommandLine.Parameters;
 abstract class ChangeQueueCommand implements Callable<Integer> {
   private final Screen screen;
   @Mixin private final ConnectionOptions client;
-  @Mixin private final SeenRevision seen = new SeenRevision();
+  @Mixin private final RevisionOption seen = new RevisionOption();
 
   @Parameters(index = "0", paramLabel = "NAME", description = "The queue's name.")
   private String name = "";

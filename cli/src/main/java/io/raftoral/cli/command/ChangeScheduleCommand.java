@@ -19,7 +19,7 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
   @Parameters(index = "0", paramLabel = "ID", description = "The schedule ID.")
   private String id = "";
 
-  @Mixin private final SeenRevision seen = new SeenRevision();
+  @Mixin private final RevisionOption seen = new RevisionOption();
 
   private ChangeScheduleCommand(Screen screen, ConnectionOptions client) {
     this.screen = screen;

@@ -109,7 +109,7 @@ final class CreateScheduleCommand implements Callable<Integer> {
 
   @Mixin private final QueueOptions queue = new QueueOptions();
 
-  @Mixin private final SeenRevision seen = new SeenRevision();
+  @Mixin private final RevisionOption seen = new RevisionOption();
 
   /** Reads {@code buffer-one}, and {@code BUFFER_ONE} as the JSON has it. */
   static final class Policies implements ITypeConverter<OverlapPolicy> {

@@ -73,7 +73,7 @@ final class DescribeCommand implements Callable<Integer> {
   }
 
   private void print(RunDescription found, String scheduler) {
-    Facts facts = new Facts();
+    DetailTable facts = new DetailTable();
     facts.add("workflow", found.summary().workflowId());
     facts.add(
         "run",

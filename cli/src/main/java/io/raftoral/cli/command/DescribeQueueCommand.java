@@ -101,7 +101,7 @@ final class DescribeQueueCommand implements Callable<Integer> {
   }
 
   private void print(QueueDescription queue, Map<String, String> blocked) {
-    Facts facts = new Facts();
+    DetailTable facts = new DetailTable();
     facts.add("queue", queue.name());
     facts.add("limits", QueueRows.limits(queue.limits()));
     if (queue.limits().rate() > 0) {

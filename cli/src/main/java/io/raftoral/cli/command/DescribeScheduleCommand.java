@@ -98,7 +98,7 @@ final class DescribeScheduleCommand implements Callable<Integer> {
       @Nullable RunDescription last,
       List<Instant> upcoming,
       boolean queueMissing) {
-    Facts facts = new Facts();
+    DetailTable facts = new DetailTable();
     facts.add("schedule", schedule.id());
     facts.add("type", schedule.type());
     facts.add("input", schedule.input());

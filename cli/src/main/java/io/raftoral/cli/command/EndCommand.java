@@ -22,7 +22,7 @@ abstract class EndCommand implements Callable<Integer> {
       description = "The reason to record with the run (default: \"${DEFAULT-VALUE}\").")
   private String reason = "an operator asked for it";
 
-  @Mixin private final MeantRun run = new MeantRun();
+  @Mixin private final TargetRunOptions run = new TargetRunOptions();
 
   private EndCommand(Screen screen, ConnectionOptions client) {
     this.screen = screen;

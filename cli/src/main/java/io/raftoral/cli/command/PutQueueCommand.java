@@ -31,7 +31,7 @@ final class PutQueueCommand implements Callable<Integer> {
 
   private final Screen screen;
   @Mixin private final ConnectionOptions client;
-  @Mixin private final SeenRevision seen = new SeenRevision();
+  @Mixin private final RevisionOption seen = new RevisionOption();
 
   @Parameters(index = "0", paramLabel = "NAME", description = "The queue's name.")
   private String name = "";

@@ -42,7 +42,7 @@ final class RestartCommand implements Callable<Integer> {
           "Do not redeliver signals and updates that the run received after the position.")
   private boolean dropSignals;
 
-  @Mixin private final MeantRun run = new MeantRun();
+  @Mixin private final TargetRunOptions run = new TargetRunOptions();
 
   RestartCommand(Screen screen, ConnectionOptions client) {
     this.screen = screen;

@@ -27,7 +27,7 @@ abstract class SendCommand implements Callable<Integer> {
       description = "The value to send (default: ${DEFAULT-VALUE}); " + Json.SOURCES)
   private String value = "null";
 
-  @Mixin private final MeantRun run = new MeantRun();
+  @Mixin private final TargetRunOptions run = new TargetRunOptions();
 
   private SendCommand(Screen screen, ConnectionOptions client) {
     this.screen = screen;

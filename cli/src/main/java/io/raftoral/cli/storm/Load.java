@@ -29,7 +29,7 @@ final class Load {
   private final int strikes;
   private final AtomicInteger started = new AtomicInteger();
   private final AtomicInteger finished = new AtomicInteger();
-  private final Insistence insistence = new Insistence();
+  private final RequestRetries insistence = new RequestRetries();
 
   /**
    * Creates the workload.

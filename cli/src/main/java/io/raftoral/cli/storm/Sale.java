@@ -54,7 +54,7 @@ final class Sale {
   private final Plan plan;
   private final Path directory;
   private final EventLog timeline;
-  private final Insistence insistence = new Insistence();
+  private final RequestRetries insistence = new RequestRetries();
   private volatile boolean over;
 
   /**
@@ -197,7 +197,7 @@ final class Sale {
       try {
         for (Future<Integer> customer : customers) {
           while (!customer.isDone()) {
-            checkGoesOn(killer);
+            checkKillerRunning(killer);
             Thread.sleep(POLL_MS);
           }
           end(customer);
@@ -209,7 +209,7 @@ final class Sale {
   }
 
   /** Fails if the killer has stopped, because the sale would then prove nothing. */
-  private static void checkGoesOn(Future<SaleKills> killer) throws InterruptedException {
+  private static void checkKillerRunning(Future<SaleKills> killer) throws InterruptedException {
     if (killer.isDone()) {
       end(killer);
     }
@@ -218,7 +218,7 @@ final class Sale {
   private void awaitEnd(RaftoralClient client, PaymentService service, Future<SaleKills> killer)
       throws InterruptedException {
     while (true) {
-      checkGoesOn(killer);
+      checkKillerRunning(killer);
       QueueDescription orders = queue(client, ORDERS);
       if (orders.waiting() + orders.running() == 0) {
         return;

@@ -56,8 +56,8 @@ record SaleAudit(
     List<Payment> payments =
         log.stream().sorted(Comparator.comparingLong(Payment::beganNanos)).toList();
     List<String> faults = new ArrayList<>();
-    int most = atATime(payments, Long.MIN_VALUE, Long.MAX_VALUE);
-    int mostLowered = atATime(payments, lowered.fromNanos(), lowered.toNanos());
+    int most = peakConcurrency(payments, Long.MIN_VALUE, Long.MAX_VALUE);
+    int mostLowered = peakConcurrency(payments, lowered.fromNanos(), lowered.toNanos());
     if (limits.running() > 0 && most > limits.running()) {
       faults.add(most + " concurrent payments exceed the limit of " + limits.running());
     }
@@ -71,7 +71,7 @@ record SaleAudit(
               + lowered.running()
               + ", so the limit was not tested; if no orders were left, raise --orders");
     }
-    int mostAfterwards = atATime(payments, lowered.toNanos(), Long.MAX_VALUE);
+    int mostAfterwards = peakConcurrency(payments, lowered.toNanos(), Long.MAX_VALUE);
     if (lowered.running() < limits.running() && mostAfterwards <= lowered.running()) {
       faults.add(
           "at most "
@@ -121,7 +121,7 @@ record SaleAudit(
   }
 
   /** Returns the peak concurrency in an interval. */
-  private static int atATime(List<Payment> payments, long fromNanos, long toNanos) {
+  private static int peakConcurrency(List<Payment> payments, long fromNanos, long toNanos) {
     long[] ends = payments.stream().mapToLong(Payment::endedNanos).sorted().toArray();
     int ended = 0;
     int most = 0;

@@ -40,7 +40,7 @@ public final class AnswerStream {
   private long run;
 
   /** The journal position of the last response emitted. */
-  private long told;
+  private long lastPosition;
 
   /** The ID of the call being streamed; empty if there is none. */
   private String call = "";
@@ -105,7 +105,7 @@ public final class AnswerStream {
       newest = client.describe(id);
       if (run != 0 && run != newest.summary().run()) {
         recorded(client.describe(id, run));
-        told = 0;
+        lastPosition = 0;
       }
     } catch (RefusedException refused) {
       if (refused.retryable()) {
@@ -122,7 +122,7 @@ public final class AnswerStream {
           && doing.name().equals(ModelCalls.EFFECT)
           && part != null
           && part.has("call")) {
-        hear(
+        onProgress(
             part.path("call").asString(""),
             part.path("from").asInt(0),
             part.path("text").asString(""));
@@ -132,7 +132,7 @@ public final class AnswerStream {
 
   private void recorded(RunDescription of) {
     for (RunDescription.Checkpoint each : of.journal()) {
-      if (each.position() > told
+      if (each.position() > lastPosition
           && each.kind().equals("effect")
           && each.name().equals(ModelCalls.EFFECT)) {
         // Skip failures, which are not JSON. They are retried or thrown to the workflow.
@@ -142,7 +142,7 @@ public final class AnswerStream {
         } else if (each.value().startsWith("\"")) {
           answeredByReference(each.value());
         }
-        told = each.position();
+        lastPosition = each.position();
       }
     }
   }
@@ -151,7 +151,7 @@ public final class AnswerStream {
    * Emits more of a streaming response. After a gap, the rest is emitted when the response is
    * recorded.
    */
-  private void hear(String now, int from, String text) {
+  private void onProgress(String now, int from, String text) {
     begin(now);
     int known = heard.length() - from;
     if (known >= 0 && known < text.length()) {

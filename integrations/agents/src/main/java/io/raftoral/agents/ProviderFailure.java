@@ -24,7 +24,7 @@ record ProviderFailure(int status, @Nullable Duration delay) {
   static final Duration MAX_DELAY = Duration.ofDays(1);
 
   /** Retryable client errors: request timeout, conflict, too early, too many requests. */
-  private static final Set<Integer> PASSING = Set.of(408, 409, 425, 429);
+  private static final Set<Integer> RETRYABLE = Set.of(408, 409, 425, 429);
 
   private static final int MAX_CAUSES = 16;
 
@@ -60,7 +60,7 @@ record ProviderFailure(int status, @Nullable Duration delay) {
 
   /** Returns the exception that tells the engine whether and when to retry. */
   Exception told(Exception thrown) {
-    if (status >= 400 && status < 500 && !PASSING.contains(status)) {
+    if (status >= 400 && status < 500 && !RETRYABLE.contains(status)) {
       return new ModelRefusedException(status, thrown);
     }
     return delay == null

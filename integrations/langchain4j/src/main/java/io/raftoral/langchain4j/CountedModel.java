@@ -89,7 +89,7 @@ final class CountedModel implements InvocationHandler {
         };
     if (arguments[arguments.length - 1] instanceof StreamingChatResponseHandler handler) {
       arguments[arguments.length - 1] =
-          overheard(StreamingChatResponseHandler.class, handler, answered);
+          observing(StreamingChatResponseHandler.class, handler, answered);
     }
     Object result = ModelCalls.countedByCaller(() -> call(plain, method, arguments));
     answered.accept(result);
@@ -97,7 +97,7 @@ final class CountedModel implements InvocationHandler {
       case CompletableFuture<?> later ->
           later.whenComplete((response, failed) -> answered.accept(response));
       case Flow.Publisher<?> events ->
-          (Flow.Publisher<Object>) subscriber -> events.subscribe(overheard(subscriber, answered));
+          (Flow.Publisher<Object>) subscriber -> events.subscribe(observing(subscriber, answered));
       case null, default -> result;
     };
   }
@@ -113,13 +113,13 @@ final class CountedModel implements InvocationHandler {
   }
 
   @SuppressWarnings("unchecked") // the wrapper has the same element type
-  private static Flow.Subscriber<Object> overheard(
+  private static Flow.Subscriber<Object> observing(
       Flow.Subscriber<Object> subscriber, Consumer<@Nullable Object> answered) {
-    return overheard(Flow.Subscriber.class, subscriber, answered);
+    return observing(Flow.Subscriber.class, subscriber, answered);
   }
 
   /** Wraps a listener to observe its events. */
-  private static <T> T overheard(Class<T> kind, T listener, Consumer<@Nullable Object> answered) {
+  private static <T> T observing(Class<T> kind, T listener, Consumer<@Nullable Object> answered) {
     return proxy(
         kind,
         (any, told, parts) -> {

@@ -121,8 +121,8 @@ public record DurableServices(ModelCalls models, ToolCalls tools) {
   public ChatModel model(StreamingChatModel plain) {
     StreamingChatModel model = CountedModel.plain(StreamingChatModel.class, plain);
     return new RecordedModel(
-        new SpokenModel(model),
-        new SpokenModel(
+        new StreamingModelAdapter(model),
+        new StreamingModelAdapter(
             RecordedModel.RETRIES.off(StreamingChatModel.class, model, models.timeout())),
         models);
   }

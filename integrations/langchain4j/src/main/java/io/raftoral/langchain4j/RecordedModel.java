@@ -75,7 +75,7 @@ final class RecordedModel implements ChatModel {
   public ChatResponse doChat(ChatRequest request) {
     if (ModelCalls.areRecorded()) {
       ServiceTool.check(request.toolSpecifications());
-      return read(calls.askAloud(news(request), said -> ask(restored(request), said)));
+      return read(calls.askAloud(newMessages(request), said -> ask(restored(request), said)));
     }
     if (Workflow.isEffect()) {
       return CountedModel.of(ChatModel.class, model, calls).chat(restored(request));
@@ -93,27 +93,28 @@ final class RecordedModel implements ChatModel {
 
   private ModelAnswer ask(ChatRequest request, Consumer<String> said) throws Exception {
     ChatResponse response =
-        once instanceof SpokenModel spoken
+        once instanceof StreamingModelAdapter spoken
             ? spoken.chat(request, said)
             : ModelCalls.countedByCaller(() -> once.chat(request));
     return UnusableAnswerException.requireComplete(
-        write(response, request.modelName()), once instanceof SpokenModel);
+        write(response, request.modelName()), once instanceof StreamingModelAdapter);
   }
 
   /** Returns the messages since the model's last response, for display. */
-  private static List<ModelInput> news(ChatRequest request) {
-    List<ModelInput> news = new ArrayList<>();
+  private static List<ModelInput> newMessages(ChatRequest request) {
+    List<ModelInput> newMessages = new ArrayList<>();
     for (ChatMessage each : request.messages()) {
       switch (each) {
-        case AiMessage said -> news.clear();
-        case SystemMessage system -> news.add(ModelInput.of("system", system.text()));
-        case UserMessage user -> news.add(ModelInput.of("user", text(user.contents())));
+        case AiMessage said -> newMessages.clear();
+        case SystemMessage system -> newMessages.add(ModelInput.of("system", system.text()));
+        case UserMessage user -> newMessages.add(ModelInput.of("user", text(user.contents())));
         case ToolExecutionResultMessage tool ->
-            news.add(ModelInput.ofTool(tool.toolName(), text(tool.id()), text(tool.contents())));
-        default -> news.add(ModelInput.of("user", each.toString()));
+            newMessages.add(
+                ModelInput.ofTool(tool.toolName(), text(tool.id()), text(tool.contents())));
+        default -> newMessages.add(ModelInput.of("user", each.toString()));
       }
     }
-    return news;
+    return newMessages;
   }
 
   private static String text(List<Content> contents) {

@@ -6,8 +6,9 @@ import java.time.Duration;
 import java.util.function.Supplier;
 
 /**
- * Waits out codec outages for one step, outside of any transaction, so that an outage holds no locks or connections. As in the engine, the
- * wait has no limit of its own: the side effect's timeout, a cancellation or a failover ends it by interrupting the thread.
+ * Waits out codec outages for one step, outside of any transaction, so that an outage holds no
+ * locks or connections. As in the engine, the wait has no limit of its own: the side effect's
+ * timeout, a cancellation or a failover ends it by interrupting the thread.
  */
 final class CodecWait {
   private static final Duration UNLIMITED = Duration.ofDays(36_500);
@@ -22,7 +23,9 @@ final class CodecWait {
     this.step = step;
   }
 
-  /** Whether an exception, or one of its causes, reports that the codec could not encrypt a value. */
+  /**
+   * Whether an exception, or one of its causes, reports that the codec could not encrypt a value.
+   */
   static boolean isEncryptionFailure(Exception failure) {
     Throwable cause = failure;
     for (int depth = 0; cause != null && depth < MAX_CAUSES; depth++, cause = cause.getCause()) {
@@ -36,20 +39,24 @@ final class CodecWait {
   /** Returns when the codec encrypts; true if it had to wait for that. */
   boolean awaitEncryption() {
     int[] tries = {0};
-    retry(() -> {
-      tries[0]++;
-      return envelopes.seal(PROBE);
-    });
+    retry(
+        () -> {
+          tries[0]++;
+          return envelopes.seal(PROBE);
+        });
     return tries[0] > 1;
   }
 
-  /** Decrypts a recorded outcome. Its step has committed, so a missing key must not be reported as a failed step. */
+  /**
+   * Decrypts a recorded outcome. Its step has committed, so a missing key must not be reported as a
+   * failed step.
+   */
   byte[] decrypt(String what, byte[] stored) {
     return retry(() -> envelopes.open(what, stored));
   }
 
   private <T> T retry(Supplier<T> work) {
-    Patience patience = new Patience(UNLIMITED);
+    RetryWindow patience = new RetryWindow(UNLIMITED);
     for (boolean first = true; ; first = false) {
       try {
         return work.get();
@@ -59,7 +66,8 @@ final class CodecWait {
           throw failure;
         }
         if (first) {
-          Transactions.LOG.warn("the transaction of {} waits for the value codec: {}", step, failure.getMessage());
+          Transactions.LOG.warn(
+              "the transaction of {} waits for the value codec: {}", step, failure.getMessage());
         }
         if (!patience.pause()) {
           throw failure;

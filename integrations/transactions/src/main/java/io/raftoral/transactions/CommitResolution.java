@@ -7,8 +7,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds out whether a step has committed after its commit threw an exception.
  *
- * <p>A query cannot tell, because the database may still be committing. Inserting the step's key waits for that transaction: the insert
- * fails if the transaction committed and succeeds if it did not. The insert is always rolled back.
+ * <p>A query cannot tell, because the database may still be committing. Inserting the step's key
+ * waits for that transaction: the insert fails if the transaction committed and succeeds if it did
+ * not. The insert is always rolled back.
  */
 final class CommitResolution {
   private CommitResolution() {}
@@ -33,15 +34,20 @@ final class CommitResolution {
     }
   }
 
-  /** Returns the committed step, or null if its transaction was rolled back. Throws {@link InDoubt} after {@code timeout}. */
+  /**
+   * Returns the committed step, or null if its transaction was rolled back. Throws {@link InDoubt}
+   * after {@code timeout}.
+   */
   static StepTable.@Nullable Step resolve(TransactionScope scope, String key, Duration timeout) {
     // The interrupt that broke the commit would also close the next connection of a virtual thread.
     boolean interrupted = Thread.interrupted();
-    Patience retries = new Patience(timeout);
+    RetryWindow retries = new RetryWindow(timeout);
     try {
       while (true) {
         try {
-          return isFree(scope, key) ? null : scope.inTransaction(connection -> StepTable.find(connection, key));
+          return isFree(scope, key)
+              ? null
+              : scope.inTransaction(connection -> StepTable.find(connection, key));
         } catch (SQLException | RuntimeException failed) {
           if (!retries.pause()) {
             throw new InDoubt(failed);

@@ -20,14 +20,14 @@ final class SqlFailures {
    * The SQL state classes for connection failures, and for rollbacks after deadlocks or
    * serialization failures.
    */
-  private static final Set<String> PASSING_CLASSES = Set.of("08", "40");
+  private static final Set<String> TRANSIENT_CLASSES = Set.of("08", "40");
 
   /**
    * Transient SQL states. PostgreSQL: lock timeout, statement timeout, too many connections, and a
    * server that is stopping, crashed or starting. JDBC: timeout. MySQL and MariaDB: killed
    * connection. H2: broken connection or closed database.
    */
-  private static final Set<String> PASSING_STATES =
+  private static final Set<String> TRANSIENT_STATES =
       Set.of(
           "55P03", "57014", "53300", "57P01", "57P02", "57P03", "HYT00", "HYT01", "70100", "90067",
           "90098", "90121");
@@ -35,7 +35,7 @@ final class SqlFailures {
   /**
    * The MySQL and MariaDB codes for a lock timeout and a write conflict, which have no SQL state.
    */
-  private static final Set<Integer> PASSING_WITHOUT_STATE = Set.of(1205, 1020);
+  private static final Set<Integer> TRANSIENT_CODES = Set.of(1205, 1020);
 
   /** The SQL states of lock and statement timeouts in PostgreSQL, H2 and JDBC. */
   private static final Set<String> TIMEOUT_STATES = Set.of("55P03", "57014", "HYT00");
@@ -60,9 +60,9 @@ final class SqlFailures {
     String state = String.valueOf(sql.getSQLState());
     return sql instanceof SQLTransientException && !isUnclassifiedServerError(sql)
         || sql instanceof SQLRecoverableException
-        || PASSING_STATES.contains(state)
-        || state.length() == 5 && PASSING_CLASSES.contains(state.substring(0, 2))
-        || state.equals("HY000") && PASSING_WITHOUT_STATE.contains(sql.getErrorCode());
+        || TRANSIENT_STATES.contains(state)
+        || state.length() == 5 && TRANSIENT_CLASSES.contains(state.substring(0, 2))
+        || state.equals("HY000") && TRANSIENT_CODES.contains(sql.getErrorCode());
   }
 
   /**

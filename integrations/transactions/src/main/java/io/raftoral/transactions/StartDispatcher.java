@@ -52,7 +52,7 @@ public final class StartDispatcher implements AutoCloseable {
   private final RaftoralClient client;
   private final StartOutbox outbox;
   private final ClusterLookup lookup;
-  private final Bell bell;
+  private final DispatchSignal bell;
   private final Thread thread = new Thread(this::run, "raftoral-starts");
   private final ExecutorService senders = Executors.newVirtualThreadPerTaskExecutor();
 
@@ -64,7 +64,7 @@ public final class StartDispatcher implements AutoCloseable {
   private List<ClusterIdentity> neglected = List.of();
 
   /** The outcome of sending a start. {@code problem} is null if the cluster accepted it. */
-  private record Answer(StartTable.Row row, @Nullable String problem, boolean forGood) {}
+  private record Answer(StartTable.Row row, @Nullable String problem, boolean permanent) {}
 
   StartDispatcher(DataSource database, RaftoralClient client, StartOutbox outbox) {
     // At a higher level, the gap locks of MySQL and MariaDB would block inserts.
@@ -162,7 +162,7 @@ public final class StartDispatcher implements AutoCloseable {
       Answer answer = answer(each);
       if (answer.problem() == null) {
         started.add(answer.row());
-      } else if (answer.forGood()) {
+      } else if (answer.permanent()) {
         Transactions.LOG.warn(
             "workflow \"{}\" was started in a transaction, but the cluster rejected it: {}",
             answer.row().workflowId(),

@@ -7,8 +7,8 @@ import java.sql.SQLException;
 import java.util.List;
 
 /**
- * The state that the writers and dispatchers of one {@link Transactions} object share: the cluster that new starts belong to, and
- * whether the table can record it. See decision 0038.
+ * The state that the writers and dispatchers of one {@link Transactions} object share: the cluster
+ * that new starts belong to, and whether the table can record it. See decision 0038.
  */
 final class StartOutbox {
   /** A SQL condition on {@code raftoral_starts} with its parameters. */
@@ -23,7 +23,7 @@ final class StartOutbox {
     }
   }
 
-  private final Bell bell = new Bell();
+  private final DispatchSignal bell = new DispatchSignal();
   private final Runnable wakeUp = bell::ring;
   private final ClusterIdentity configured;
   private volatile ClusterIdentity cluster;
@@ -35,11 +35,14 @@ final class StartOutbox {
   }
 
   /** Wakes dispatchers after a commit. */
-  Bell bell() {
+  DispatchSignal bell() {
     return bell;
   }
 
-  /** Rings the bell. Always the same object, so that a scope can run it once for a transaction with many starts. */
+  /**
+   * Rings the bell. Always the same object, so that a scope can run it once for a transaction with
+   * many starts.
+   */
   Runnable wakeUp() {
     return wakeUp;
   }
@@ -54,9 +57,14 @@ final class StartOutbox {
     return cluster;
   }
 
-  /** Assigns new starts to the cluster that a dispatcher has reached, and returns its identity. A configured name takes precedence. */
+  /**
+   * Assigns new starts to the cluster that a dispatcher has reached, and returns its identity. A
+   * configured name takes precedence.
+   */
   synchronized ClusterIdentity bind(ClusterStatus status) {
-    ClusterIdentity found = new ClusterIdentity(configured.name().isEmpty() ? status.cluster() : configured.name(), status.clusterId());
+    ClusterIdentity found =
+        new ClusterIdentity(
+            configured.name().isEmpty() ? status.cluster() : configured.name(), status.clusterId());
     if (!cluster.name().isEmpty() && !cluster.name().equals(found.name())) {
       Transactions.LOG.warn(
           "new workflow starts now go to cluster {} instead of {}: use a separate Transactions.withCluster(…) for each cluster",
@@ -67,7 +75,10 @@ final class StartOutbox {
     return found;
   }
 
-  /** Whether the table has the cluster columns. Checks again while they are missing, so that the migration needs no restart. */
+  /**
+   * Whether the table has the cluster columns. Checks again while they are missing, so that the
+   * migration needs no restart.
+   */
   boolean isMigrated(Connection connection) throws SQLException {
     if (!migrated && Tables.hasClusterColumns(connection)) {
       migrated = true;
@@ -75,11 +86,14 @@ final class StartOutbox {
     return migrated;
   }
 
-  /** The rows that certainly may be sent to {@code target}: its own, and those without a cluster. */
+  /**
+   * The rows that certainly may be sent to {@code target}: its own, and those without a cluster.
+   */
   Filter dispatchable(Connection connection, ClusterIdentity target) throws SQLException {
     return isMigrated(connection)
         ? new Filter(
-            "(cluster_name IS NULL OR cluster_name = ? AND (cluster_id IS NULL OR cluster_id = ?))", List.of(target.name(), target.id()))
+            "(cluster_name IS NULL OR cluster_name = ? AND (cluster_id IS NULL OR cluster_id = ?))",
+            List.of(target.name(), target.id()))
         : Filter.ALL;
   }
 

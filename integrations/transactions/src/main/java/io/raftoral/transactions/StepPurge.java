@@ -25,7 +25,7 @@ final class StepPurge {
   private static final int PAGE = 1_000;
 
   /** How long a partitioned node may still attempt a step of a finished run. */
-  private static final Duration LATECOMERS = Duration.ofHours(1);
+  private static final Duration LATE_STEP_GRACE = Duration.ofHours(1);
 
   private final TransactionScope scope;
   private final RaftoralClient client;
@@ -51,7 +51,8 @@ final class StepPurge {
           cluster.name());
     }
     beforeMs =
-        Math.min(oldestBackup.toEpochMilli(), System.currentTimeMillis() - LATECOMERS.toMillis());
+        Math.min(
+            oldestBackup.toEpochMilli(), System.currentTimeMillis() - LATE_STEP_GRACE.toMillis());
   }
 
   /** Goes through all steps; returns how many it has deleted. */

@@ -51,7 +51,7 @@ final class Tables {
       try (Statement create = connection.createStatement()) {
         create.execute(statement);
       } catch (SQLException failed) {
-        Patience patience = new Patience(OTHERS_TIME);
+        RetryWindow patience = new RetryWindow(OTHERS_TIME);
         while (!exist(connection)) {
           if (!patience.pause()) {
             throw failed;

@@ -240,7 +240,7 @@ public final class Transactions extends WorkflowStarts {
     String key = StepKey.of(effect.operationKey());
     CodecWait codec = new CodecWait(envelopes, name);
     codec.awaitEncryption();
-    Patience again = new Patience(patience);
+    RetryWindow again = new RetryWindow(patience);
     // A framework may flush writes at commit, so its transaction cannot be committed here.
     boolean claims = effect.mayHaveBegun() || !(scope instanceof DataSourceScope);
     while (true) {
@@ -264,7 +264,7 @@ public final class Transactions extends WorkflowStarts {
         }
       } catch (KeyInUse waited) {
         // Waiting for another node's transaction is not a failure, so restart the retry deadline.
-        again = new Patience(patience);
+        again = new RetryWindow(patience);
         if (!again.pause()) {
           throw explained("the transaction of " + name, waited.timeout);
         }
@@ -274,7 +274,7 @@ public final class Transactions extends WorkflowStarts {
         }
       } catch (Exception failed) {
         if (CodecWait.isEncryptionFailure(failed) && codec.awaitEncryption()) {
-          again = new Patience(patience);
+          again = new RetryWindow(patience);
         } else if (isFinal(failed, again) && (claiming || !isRecorded(key))) {
           throw failed;
         }
@@ -324,7 +324,7 @@ public final class Transactions extends WorkflowStarts {
     }
   }
 
-  private boolean isFinal(Exception failed, Patience again) {
+  private boolean isFinal(Exception failed, RetryWindow again) {
     return !mayPass(failed) || !again.pause();
   }
 
@@ -414,7 +414,7 @@ public final class Transactions extends WorkflowStarts {
   }
 
   /** The step that has committed with a key; null if the row is gone by now. */
-  private StepTable.@Nullable Step find(String key, String name, Patience again) {
+  private StepTable.@Nullable Step find(String key, String name, RetryWindow again) {
     while (true) {
       try {
         return scope.inTransaction(connection -> StepTable.find(connection, key));

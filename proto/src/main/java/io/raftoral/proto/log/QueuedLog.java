@@ -48,7 +48,7 @@ public final class QueuedLog extends org.slf4j.helpers.MarkerIgnoringBase {
   private static volatile long writingSinceNs;
 
   /** How many dropped lines have been reported. Confined to the writer thread. */
-  private static long told;
+  private static long reportedDrops;
 
   /** Whether lines are written synchronously, on the calling thread. */
   private static volatile boolean unqueued;
@@ -171,11 +171,11 @@ public final class QueuedLog extends org.slf4j.helpers.MarkerIgnoringBase {
       long droppedBefore) {
     writingSinceNs = System.nanoTime();
     try {
-      if (droppedBefore > told) {
+      if (droppedBefore > reportedDrops) {
         target.warn(
             "{} log lines were dropped because the logging backend was too slow",
-            droppedBefore - told);
-        told = droppedBefore;
+            droppedBefore - reportedDrops);
+        reportedDrops = droppedBefore;
       }
       if (context != null) {
         MDC.setContextMap(context);

@@ -138,12 +138,12 @@ final class ActionRoutes {
   }
 
   /** Returns the target run's number; 0 for the workflow's current run. */
-  private static long meant(Call call) {
+  private static long target(Call call) {
     return call.number("run", 1L, Long.MAX_VALUE, 0);
   }
 
   private RaftoralClient clientFor(Call call) {
-    long run = meant(call);
+    long run = target(call);
     RaftoralClient acting = client.actingFor(call.caller().user());
     return run == 0 ? acting : acting.forRun(run);
   }
@@ -151,7 +151,7 @@ final class ActionRoutes {
   /** Starts a CLI command for the target run. */
   private static Shell command(String words, Call call) {
     Shell shell = Shell.command(words);
-    long run = meant(call);
+    long run = target(call);
     return run == 0 ? shell : shell.option("run", String.valueOf(run));
   }
 
@@ -226,7 +226,7 @@ final class ActionRoutes {
     if (given != null && given < 0) {
       throw ProblemException.badRequest("position must not be negative, and is " + given);
     }
-    long run = meant(call);
+    long run = target(call);
     long position =
         given != null ? given : run == 0 ? client.restartPoint(id) : client.restartPoint(id, run);
     Shell shell = command("workflow restart", call).option("position", String.valueOf(position));
@@ -249,7 +249,7 @@ final class ActionRoutes {
 
   private HttpAnswer delete(Call call) {
     String id = call.path("id");
-    long run = meant(call);
+    long run = target(call);
     return done(
         call,
         command("workflow delete", call).about(id),
@@ -297,8 +297,9 @@ final class ActionRoutes {
     }
     List<RunReplica> replicas = client.replicas(id);
     for (RunReplica replica : call.dryRun() ? List.<RunReplica>of() : replicas) {
-      boolean meant = node == null ? !active.contains(replica.node()) : node.equals(replica.node());
-      if (meant && replica.state() == RunReplica.State.BLOCKED) {
+      boolean target =
+          node == null ? !active.contains(replica.node()) : node.equals(replica.node());
+      if (target && replica.state() == RunReplica.State.BLOCKED) {
         replicas = client.skip(id, replica.node());
       }
     }

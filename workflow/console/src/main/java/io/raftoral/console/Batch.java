@@ -151,9 +151,9 @@ final class Batch {
   /**
    * Records an outcome. A temporary refusal is not persisted, so the run stays pending in the file.
    */
-  private synchronized void record(BatchFile.Line line, boolean forTheMoment) {
+  private synchronized void record(BatchFile.Line line, boolean temporary) {
     note(line);
-    if (forTheMoment) {
+    if (temporary) {
       leave(line.at(), true);
     } else if (file != null) {
       file.add(line);

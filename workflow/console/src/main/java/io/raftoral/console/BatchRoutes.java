@@ -53,7 +53,7 @@ final class BatchRoutes {
         Route.post("/batches", this::start),
         Route.get("/batches/{batch}", call -> Json.ok(batches.find(call.path("batch")).view())),
         new Route("DELETE", "/batches/{batch}", Permission.OPERATE, this::stop, Set.of()),
-        Route.post("/batches/{batch}/continue", this::goOn),
+        Route.post("/batches/{batch}/continue", this::resume),
         Route.get("/batches/{batch}/outcomes", this::outcomes, "outcome", "limit", "pageToken")
             .asBulkRead());
   }
@@ -82,8 +82,8 @@ final class BatchRoutes {
     String user = call.caller().user();
     Instant asOf = start.asOf() == null ? Instant.now() : start.asOf();
     if (call.dryRun()) {
-      Meant meant = meant(start, asOf);
-      int total = meant.workflows().size();
+      Targets targets = targets(start, asOf);
+      int total = targets.workflows().size();
       return Json.ok(
           new BatchView(
               null,
@@ -94,7 +94,7 @@ final class BatchRoutes {
               0,
               0,
               total,
-              meant.leftOut(),
+              targets.leftOut(),
               asOf,
               null,
               null,
@@ -106,16 +106,16 @@ final class BatchRoutes {
         batches.begin(
             key,
             () -> {
-              Meant meant = meant(start, asOf);
+              Targets targets = targets(start, asOf);
               // A retry applies to any run, and older members support neither queues nor run
               // numbers.
               boolean byNumbers = action != BatchAction.RETRY && namesRuns();
               EndingOrder order =
                   task.ends() && byNumbers
-                      ? EndingOrder.of(client, meant.workflows(), meant.found())
-                      : new EndingOrder(meant.workflows(), List.of());
+                      ? EndingOrder.of(client, targets.workflows(), targets.found())
+                      : new EndingOrder(targets.workflows(), List.of());
               List<String> workflows = order.workflows();
-              List<Long> runs = byNumbers ? meant.runsOf(workflows) : null;
+              List<Long> runs = byNumbers ? targets.runsOf(workflows) : null;
               List<Integer> stages = order.stages().isEmpty() ? null : order.stages();
               String id = BatchFile.Head.nameOf(key);
               AUDIT.info(
@@ -131,7 +131,7 @@ final class BatchRoutes {
                   workflows,
                   runs,
                   stages,
-                  meant.leftOut(),
+                  targets.leftOut(),
                   asOf,
                   Instant.now(),
                   user,
@@ -154,12 +154,12 @@ final class BatchRoutes {
         .withHeaders(Map.of("Location", ConsoleServer.BASE + "/batches/" + batch.id()));
   }
 
-  private HttpAnswer goOn(Call call) {
+  private HttpAnswer resume(Call call) {
     Batch batch = batches.find(call.path("batch"));
     if (call.dryRun()) {
       return Json.ok(batch.view());
     }
-    batches.goOn(batch);
+    batches.resume(batch);
     return under(batch);
   }
 
@@ -176,15 +176,15 @@ final class BatchRoutes {
    * @param leftOut the workflows that were excluded because their matching runs have been
    *     superseded
    */
-  private record Meant(
+  private record Targets(
       List<String> workflows,
       @Nullable Map<String, Long> runs,
       Map<String, RunSummary> found,
       int leftOut) {
-    static Meant of(Map<String, RunSummary> found, int leftOut) {
+    static Targets of(Map<String, RunSummary> found, int leftOut) {
       Map<String, Long> runs = new HashMap<>();
       found.forEach((workflow, run) -> runs.put(workflow, run.run()));
-      return new Meant(List.copyOf(found.keySet()), runs, found, leftOut);
+      return new Targets(List.copyOf(found.keySet()), runs, found, leftOut);
     }
 
     @Nullable List<Long> runsOf(List<String> ordered) {
@@ -195,25 +195,25 @@ final class BatchRoutes {
     }
   }
 
-  private static Meant chosen(List<String> ids, @Nullable List<Long> runs) {
+  private static Targets chosen(List<String> ids, @Nullable List<Long> runs) {
     if (ids.size() > MAX_IDS) {
       throw ProblemException.badRequest("at most " + MAX_IDS + " ids; give a filter for more");
     }
     if (runs == null) {
-      return new Meant(List.copyOf(new LinkedHashSet<>(ids)), null, Map.of(), 0);
+      return new Targets(List.copyOf(new LinkedHashSet<>(ids)), null, Map.of(), 0);
     }
     if (runs.size() != ids.size() || runs.stream().anyMatch(run -> run == null || run < 1)) {
       throw ProblemException.badRequest(
           "\"runs\" needs a number for each of the " + ids.size() + " ids, or has to be left out");
     }
-    Map<String, Long> meant = new LinkedHashMap<>();
+    Map<String, Long> targets = new LinkedHashMap<>();
     for (int i = 0; i < ids.size(); i++) {
-      meant.merge(ids.get(i), runs.get(i), Math::max);
+      targets.merge(ids.get(i), runs.get(i), Math::max);
     }
-    return new Meant(List.copyOf(meant.keySet()), meant, Map.of(), 0);
+    return new Targets(List.copyOf(targets.keySet()), targets, Map.of(), 0);
   }
 
-  private Meant meant(Start start, Instant asOf) {
+  private Targets targets(Start start, Instant asOf) {
     if (start.ids() != null) {
       return chosen(start.ids(), start.runs());
     }
@@ -248,7 +248,7 @@ final class BatchRoutes {
       }
       if (page.nextPageToken().isEmpty()) {
         earlier.removeAll(found.keySet());
-        return Meant.of(found, earlier.size());
+        return Targets.of(found, earlier.size());
       }
     }
   }

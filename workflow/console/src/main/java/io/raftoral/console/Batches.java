@@ -67,7 +67,7 @@ final class Batches {
   }
 
   /** Resumes a batch. */
-  synchronized void goOn(Batch batch) {
+  synchronized void resume(Batch batch) {
     if (batch.isOver()) {
       checkRoom();
     }

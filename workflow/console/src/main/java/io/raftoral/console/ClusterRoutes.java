@@ -58,7 +58,7 @@ final class ClusterRoutes {
   private static final int MAX_ERRORS = 5;
 
   /** How long a failure counts as recent. */
-  private static final Duration LATELY = Duration.ofHours(1);
+  private static final Duration RECENT = Duration.ofHours(1);
 
   private final RaftoralClient client;
   private final ConsoleProvider.Home home;
@@ -86,7 +86,7 @@ final class ClusterRoutes {
         RunSearch.ALL
             .withFilter(RunFilter.ALL.withPageSize(1).withNewest())
             .withStatuses(Set.of(RunStatus.FAILED, RunStatus.TIMED_OUT))
-            .withEnded(Instant.now().minus(LATELY), null);
+            .withEnded(Instant.now().minus(RECENT), null);
     try {
       RunMatches found = client.search(lately);
       return new Failed(found.total(), found.failures().stream().limit(MAX_ERRORS).toList());

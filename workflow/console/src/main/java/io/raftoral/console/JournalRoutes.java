@@ -33,7 +33,7 @@ final class JournalRoutes {
   private static final int MAX_RESTARTS = 10;
 
   /** In a page token, precedes the last position that was returned from a partial page. */
-  private static final char TOLD = '~';
+  private static final char POSITION_SEPARATOR = '~';
 
   private final RaftoralClient client;
 
@@ -112,7 +112,7 @@ final class JournalRoutes {
    * of a partial page includes the last position returned.
    */
   private JournalView page(String id, String token, int limit, Values values) {
-    int told = token.indexOf(TOLD);
+    int told = token.indexOf(POSITION_SEPARATOR);
     String of = told < 0 ? token : token.substring(0, told);
     String last = told < 0 ? "" : token.substring(told + 1);
     HistoryDetails details =
@@ -132,7 +132,7 @@ final class JournalRoutes {
     String next =
         to == page.entries().size()
             ? page.nextPageToken()
-            : of + TOLD + place(page.entries().get(to - 1));
+            : of + POSITION_SEPARATOR + place(page.entries().get(to - 1));
     return JournalView.of(new HistoryPage(page.entries().subList(from, to), next), details, values);
   }
 

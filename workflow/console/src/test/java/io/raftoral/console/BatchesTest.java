@@ -66,7 +66,9 @@ class BatchesTest {
                 throw lost;
               }
               String before = ended.putIfAbsent(workflow, (String) arguments[2]);
-              assertThat(before).as("the key of the first try for %s", workflow).isIn(null, arguments[2]);
+              assertThat(before)
+                  .as("the key of the first try for %s", workflow)
+                  .isIn(null, arguments[2]);
               return null;
             });
   }
@@ -99,7 +101,9 @@ class BatchesTest {
   @ValueSource(booleans = {false, true})
   void theNextConsoleGoesOnWithWhatIsLeft(boolean encrypted) throws IOException {
     Envelopes envelopes =
-        encrypted ? Envelopes.of(AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[16]))) : Envelopes.NONE;
+        encrypted
+            ? Envelopes.of(AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[16])))
+            : Envelopes.NONE;
     AtomicInteger calls = new AtomicInteger();
     Batches first =
         new Batches(
@@ -119,23 +123,33 @@ class BatchesTest {
       // A crash may cut the last line short.
       Path file = files.findFirst().orElseThrow();
       assertThat(Files.readString(file).contains("\"mia\"")).isEqualTo(!encrypted);
-      Files.writeString(file, encrypted ? "encrypted(k1:AAA" : "{\"at\": 99, \"outc", StandardOpenOption.APPEND);
+      Files.writeString(
+          file, encrypted ? "encrypted(k1:AAA" : "{\"at\": 99, \"outc", StandardOpenOption.APPEND);
     }
 
     Batches next = new Batches(cluster(workflow -> {}), directory, envelopes);
-    assertThat(next.latest()).singleElement().satisfies(
-        kept -> {
-          assertThat(kept.state()).isEqualTo(State.STOPPED);
-          assertThat(kept.done()).isEqualTo(30);
-          assertThat(kept.left()).isEqualTo(RUNS - 30);
-          assertThat(kept.by()).isEqualTo("mia");
-        });
-    assertThat(next.begin("key", BatchesTest::head).view().state()).as("the request is known").isEqualTo(State.STOPPED);
-    next.goOn(next.find("1"));
+    assertThat(next.latest())
+        .singleElement()
+        .satisfies(
+            kept -> {
+              assertThat(kept.state()).isEqualTo(State.STOPPED);
+              assertThat(kept.done()).isEqualTo(30);
+              assertThat(kept.left()).isEqualTo(RUNS - 30);
+              assertThat(kept.by()).isEqualTo("mia");
+            });
+    assertThat(next.begin("key", BatchesTest::head).view().state())
+        .as("the request is known")
+        .isEqualTo(State.STOPPED);
+    next.resume(next.find("1"));
     assertThat(over(next).state()).isEqualTo(State.FINISHED);
     assertThat(over(next).done()).isEqualTo(RUNS);
-    assertThat(ended).as("with keys as release 0.2.0 gives them").hasSize(RUNS).containsEntry("run-99", "1-99");
-    assertThat(new Batches(cluster(workflow -> {}), directory, envelopes).latest()).extracting(BatchView::done).containsExactly(RUNS);
+    assertThat(ended)
+        .as("with keys as release 0.2.0 gives them")
+        .hasSize(RUNS)
+        .containsEntry("run-99", "1-99");
+    assertThat(new Batches(cluster(workflow -> {}), directory, envelopes).latest())
+        .extracting(BatchView::done)
+        .containsExactly(RUNS);
   }
 
   @Test
@@ -160,7 +174,7 @@ class BatchesTest {
           endedBefore.put(workflow, ended.size());
         };
     Batches next = new Batches(cluster(slowAtTheEndOfAStage), directory, Envelopes.NONE);
-    next.goOn(next.find("1"));
+    next.resume(next.find("1"));
     assertThat(over(next).done()).isEqualTo(RUNS);
     assertThat(endedBefore).containsEntry("run-0", 0).containsEntry("run-39", 39);
   }
@@ -182,8 +196,9 @@ class BatchesTest {
             Envelopes.NONE);
     Batch batch = batches.begin("key", BatchesTest::head);
     BatchView first = over(batches);
-    assertThat(List.of(first.state(), first.done(), first.unknown(), first.left())).isEqualTo(List.of(State.FINISHED, 90, 10, 10));
-    batches.goOn(batch);
+    assertThat(List.of(first.state(), first.done(), first.unknown(), first.left()))
+        .isEqualTo(List.of(State.FINISHED, 90, 10, 10));
+    batches.resume(batch);
     assertThat(over(batches).done()).isEqualTo(RUNS);
     assertThat(batch.outcomes(Result.UNKNOWN, 0, RUNS).outcomes()).isEmpty();
     assertThat(calls).containsEntry("run-7", 2).containsEntry("run-8", 1);

@@ -129,7 +129,7 @@ public final class ScriptedProvider implements AutoCloseable {
       }
       boolean aloud = reply.status() == 200 && request.body().path("stream").asBoolean(false);
       if (aloud) {
-        speak(
+        streamEvents(
             exchange,
             isAnthropic
                 ? anthropic.streamed(request, reply)
@@ -156,7 +156,7 @@ public final class ScriptedProvider implements AutoCloseable {
   }
 
   /** Sends the events, spread over {@code time}. */
-  private static void speak(HttpExchange exchange, List<String> events, Duration time)
+  private static void streamEvents(HttpExchange exchange, List<String> events, Duration time)
       throws IOException, InterruptedException {
     exchange.getResponseHeaders().add("Content-Type", "text/event-stream");
     exchange.sendResponseHeaders(200, 0);

@@ -41,7 +41,7 @@ final class DurableModel implements ChatModel {
     if (ModelCalls.areRecorded()) {
       return RecordedResponses.read(
           calls.ask(
-              ModelStep.news(prompt),
+              ModelStep.newMessages(prompt),
               () ->
                   RecordedResponses.writeComplete(
                       model.call(restored(prompt)), withModelName(prompt), false)));
@@ -59,7 +59,7 @@ final class DurableModel implements ChatModel {
             return Flux.just(
                 RecordedResponses.read(
                     calls.askAloud(
-                        ModelStep.news(prompt),
+                        ModelStep.newMessages(prompt),
                         said ->
                             RecordedResponses.writeComplete(
                                 ModelStep.whole(model.stream(restored(prompt)), said),

@@ -75,7 +75,7 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
             : said ->
                 RecordedResponses.writeComplete(
                     answered(chain.copy(this).nextCall(restored(request))), prompt, false);
-    ChatResponse response = RecordedResponses.read(calls.askAloud(news(prompt), call));
+    ChatResponse response = RecordedResponses.read(calls.askAloud(newMessages(prompt), call));
     for (Generation each : response.getResults()) {
       each.getOutput().getToolCalls().forEach(wanted -> WorkflowTool.check(wanted.name(), offered));
     }
@@ -171,26 +171,26 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
   }
 
   /** Returns the messages since the model's last response, for display. */
-  static List<ModelInput> news(Prompt prompt) {
-    List<ModelInput> news = new ArrayList<>();
+  static List<ModelInput> newMessages(Prompt prompt) {
+    List<ModelInput> newMessages = new ArrayList<>();
     for (Message each : prompt.getInstructions()) {
       if (each.getMessageType() == MessageType.ASSISTANT) {
-        news.clear();
+        newMessages.clear();
       } else if (each instanceof ToolResponseMessage tools) {
         tools
             .getResponses()
             .forEach(
                 response ->
-                    news.add(
+                    newMessages.add(
                         ModelInput.ofTool(
                             response.name(), response.id(), response.responseData())));
       } else {
-        news.add(
+        newMessages.add(
             ModelInput.of(
                 each.getMessageType().getValue(), Objects.requireNonNullElse(each.getText(), "")));
       }
     }
-    return news;
+    return newMessages;
   }
 
   @Override

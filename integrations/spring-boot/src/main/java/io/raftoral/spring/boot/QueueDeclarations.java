@@ -53,7 +53,7 @@ final class QueueDeclarations implements SmartLifecycle {
     if (queues.isEmpty()) {
       return client.schedules();
     }
-    return Later.of(
+    return LazyProxy.of(
         Schedules.class,
         () -> {
           if (!stopped) {

@@ -164,7 +164,7 @@ public final class RaftoralAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
     RaftoralNode raftoralNode(NodeLifecycle lifecycle) {
-      return Later.of(RaftoralNode.class, lifecycle::node);
+      return LazyProxy.of(RaftoralNode.class, lifecycle::node);
     }
 
     /** Does not depend on a running node, so that the dependencies of workflows can inject it. */

@@ -37,7 +37,7 @@ final class PlainValues {
   private static final Logger LOG = LoggerFactory.getLogger(PlainValues.class);
 
   /** Deduplicates warnings, because workflows can share a class and nodes can share a process. */
-  private static final Set<String> SAID = ConcurrentHashMap.newKeySet();
+  private static final Set<String> LOGGED = ConcurrentHashMap.newKeySet();
 
   private static final int MAX_SAID = 1_000;
 
@@ -74,7 +74,7 @@ final class PlainValues {
       LostValues.in(index, model).forEach(each -> lost.add(each.message()));
     }
     String workflow = "workflow type " + type.name() + " version " + type.version();
-    say(workflow, lost, policy);
+    report(workflow, lost, policy);
     Class<?> codeClass = type.code().getClass();
     if (model != null) {
       StateLint state =
@@ -109,8 +109,8 @@ final class PlainValues {
       if (severity == Severity.ERROR) {
         errors.add(each.plainMessage());
       } else if (severity == Severity.WARNING
-          && SAID.size() < MAX_SAID
-          && SAID.add(each.plainMessage())) {
+          && LOGGED.size() < MAX_SAID
+          && LOGGED.add(each.plainMessage())) {
         LintWarnings.warn(LOG, workflow + ": " + each.plainMessage());
       }
     }
@@ -123,7 +123,7 @@ final class PlainValues {
   }
 
   /** Logs each problem once, or rejects the workflow if the policy requires that. */
-  static void say(String workflow, List<String> lost, LintPolicy policy) {
+  static void report(String workflow, List<String> lost, LintPolicy policy) {
     if (!lost.isEmpty() && policy.equals(LintPolicy.DEFAULT.withAll(Severity.ERROR))) {
       throw new ConfigurationException(
           workflow
@@ -134,7 +134,7 @@ final class PlainValues {
                   .collect(Collectors.joining("\n")));
     }
     for (String each : lost) {
-      if (SAID.size() < MAX_SAID && SAID.add(each)) {
+      if (LOGGED.size() < MAX_SAID && LOGGED.add(each)) {
         LintWarnings.warn(LOG, workflow + ": " + each);
       }
     }

@@ -88,7 +88,7 @@ final class AsyncCalls {
     Supplier<CompletableFuture<T>> next =
         () -> {
           R built = request.get();
-          MissingText.check(built);
+          RequestNullCheck.check(built);
           CompletableFuture<T> attempt = execute(call, built, () -> exchange.apply(built));
           // An interceptor may return a dependent future, which would not pass a cancellation on.
           Futures.whenEnded(result, () -> attempt.cancel(false));

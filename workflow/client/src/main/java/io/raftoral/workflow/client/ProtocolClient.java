@@ -808,7 +808,7 @@ public final class ProtocolClient implements RaftoralClient {
 
   private <O extends @Nullable Object> O result(
       Request.AwaitEnd request, Duration wait, Function<byte[], O> decoder) {
-    MissingText.check(request);
+    RequestNullCheck.check(request);
     String id = request.workflowId();
     return switch (requester.ask(request, Deadline.after(wait))) {
       case Answer.Completed completed -> {
@@ -910,7 +910,7 @@ public final class ProtocolClient implements RaftoralClient {
   }
 
   private Answer send(Request request) {
-    MissingText.check(request);
+    RequestNullCheck.check(request);
     return requester.ask(
         strict && request.holdsJson() ? new Request.Strict(request) : request,
         Deadline.after(timeout));

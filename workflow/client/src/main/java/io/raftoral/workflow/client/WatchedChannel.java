@@ -24,40 +24,40 @@ public final class WatchedChannel implements RequestChannel {
   /**
    * The probe timing, in milliseconds.
    *
-   * @param silence the time without a response before the first probe
-   * @param pulse the probe's timeout
-   * @param again the interval between probes while requests remain pending
+   * @param idleMs the time without a response before the first probe
+   * @param probeTimeoutMs the probe's timeout
+   * @param probeIntervalMs the interval between probes while requests remain pending
    */
-  record Patience(long silence, long pulse, long again) {
-    static final Patience USUAL = new Patience(300, 700, 5_000);
+  record ProbeTiming(long idleMs, long probeTimeoutMs, long probeIntervalMs) {
+    static final ProbeTiming DEFAULT = new ProbeTiming(300, 700, 5_000);
   }
 
   /** The probe. A node serves it on its I/O thread, even without a leader. */
-  private static final byte[] PULSE =
+  private static final byte[] PROBE =
       ClientCodec.encode(new ClientCodec.Call(new Request.AskMembers(false), true));
 
   private static final long NEVER = 0;
 
   private final RequestChannel channel;
-  private final Patience patience;
+  private final ProbeTiming timing;
   private final AtomicLong numbers = new AtomicLong();
 
   /** The pending requests, by number. */
-  private final Map<Long, CompletableFuture<byte[]>> asked = new ConcurrentHashMap<>();
+  private final Map<Long, CompletableFuture<byte[]>> pending = new ConcurrentHashMap<>();
 
   /** The time of the next check, on the monotonic clock; {@link #NEVER} if none is scheduled. */
-  private final AtomicLong nextLookNanos = new AtomicLong(NEVER);
+  private final AtomicLong nextCheckNanos = new AtomicLong(NEVER);
 
-  private volatile long heardNanos = System.nanoTime();
+  private volatile long lastResponseNanos = System.nanoTime();
 
   /** Watches {@code channel}, which it closes when it is closed. */
   public WatchedChannel(RequestChannel channel) {
-    this(channel, Patience.USUAL);
+    this(channel, ProbeTiming.DEFAULT);
   }
 
-  WatchedChannel(RequestChannel channel, Patience patience) {
+  WatchedChannel(RequestChannel channel, ProbeTiming timing) {
     this.channel = channel;
-    this.patience = patience;
+    this.timing = timing;
   }
 
   /** Whether this is the channel that is watched. */
@@ -67,77 +67,77 @@ public final class WatchedChannel implements RequestChannel {
 
   @Override
   public CompletableFuture<byte[]> request(byte[] body, Duration timeout) {
-    if (asked.isEmpty()) {
+    if (pending.isEmpty()) {
       // Time without pending requests does not count as unresponsiveness.
-      heardNanos = System.nanoTime();
+      lastResponseNanos = System.nanoTime();
     }
-    CompletableFuture<byte[]> told = new CompletableFuture<>();
+    CompletableFuture<byte[]> result = new CompletableFuture<>();
     long number = numbers.incrementAndGet();
-    asked.put(number, told);
+    pending.put(number, result);
     Futures.whenDone(
         channel.request(body, timeout),
         answer -> {
-          heardNanos = System.nanoTime();
-          asked.remove(number);
-          told.complete(answer);
+          lastResponseNanos = System.nanoTime();
+          pending.remove(number);
+          result.complete(answer);
         },
         failure -> {
-          asked.remove(number);
-          told.completeExceptionally(failure);
+          pending.remove(number);
+          result.completeExceptionally(failure);
         });
-    lookWithin(patience.silence());
-    return told;
+    scheduleCheck(timing.idleMs());
+    return result;
   }
 
   /** Schedules a check, unless an earlier one is scheduled. */
-  private void lookWithin(long delayMs) {
+  private void scheduleCheck(long delayMs) {
     long dueNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(delayMs);
-    long next = nextLookNanos.get();
-    if ((next == NEVER || dueNanos - next < 0) && nextLookNanos.compareAndSet(next, dueNanos)) {
+    long next = nextCheckNanos.get();
+    if ((next == NEVER || dueNanos - next < 0) && nextCheckNanos.compareAndSet(next, dueNanos)) {
       CompletableFuture.delayedExecutor(delayMs, TimeUnit.MILLISECONDS, Runnable::run)
           .execute(
               () -> {
                 // Skip this check if an earlier one has replaced it.
-                if (nextLookNanos.compareAndSet(dueNanos, NEVER)) {
-                  look();
+                if (nextCheckNanos.compareAndSet(dueNanos, NEVER)) {
+                  checkLiveness();
                 }
               });
     }
   }
 
-  private void look() {
-    if (asked.isEmpty()) {
+  private void checkLiveness() {
+    if (pending.isEmpty()) {
       return;
     }
     long begunNanos = System.nanoTime();
-    long silentMs = TimeUnit.NANOSECONDS.toMillis(begunNanos - heardNanos);
-    if (silentMs < patience.silence()) {
-      lookWithin(patience.silence() - silentMs);
+    long silentMs = TimeUnit.NANOSECONDS.toMillis(begunNanos - lastResponseNanos);
+    if (silentMs < timing.idleMs()) {
+      scheduleCheck(timing.idleMs() - silentMs);
       return;
     }
-    Map<Long, CompletableFuture<byte[]>> waiting = Map.copyOf(asked);
+    Map<Long, CompletableFuture<byte[]>> waiting = Map.copyOf(pending);
     Futures.whenDone(
-        channel.request(PULSE, Duration.ofMillis(patience.pulse())),
+        channel.request(PROBE, Duration.ofMillis(timing.probeTimeoutMs())),
         answer -> {
-          heardNanos = System.nanoTime();
-          lookWithin(patience.again());
+          lastResponseNanos = System.nanoTime();
+          scheduleCheck(timing.probeIntervalMs());
         },
         failure -> {
           boolean silent =
               failure instanceof RequestFailedException failed
                   && failed.reason() == RequestFailedException.Reason.TIMED_OUT
-                  && heardNanos - begunNanos < 0;
+                  && lastResponseNanos - begunNanos < 0;
           if (silent) {
-            waiting.forEach(this::hangs);
+            waiting.forEach(this::failAsHung);
           }
-          lookWithin(patience.again());
+          scheduleCheck(timing.probeIntervalMs());
         });
   }
 
   /** Fails a request as possibly executed, because the node may resume. */
-  private void hangs(long number, CompletableFuture<byte[]> told) {
-    asked.remove(number);
-    told.completeExceptionally(
+  private void failAsHung(long number, CompletableFuture<byte[]> result) {
+    pending.remove(number);
+    result.completeExceptionally(
         new RequestFailedException(
             RequestFailedException.Reason.TIMED_OUT,
             "the port is open but does not respond: the node is hung, or the port belongs to another service, such as a console",

@@ -308,7 +308,7 @@ public final class Payloads {
   }
 
   private Optional<String> whyUnreadable(Type type) {
-    String noValue = NoValues.problem(type);
+    String noValue = NonDataTypes.problem(type);
     if (noValue != null) {
       return Optional.of(noValue);
     }
@@ -523,21 +523,21 @@ public final class Payloads {
 
   private static boolean isPlain(byte[] latin, int from, int to) {
     int at = from;
-    long odd = 0;
+    long specialByteMask = 0;
     for (; at <= to - Long.BYTES; at += Long.BYTES) {
-      odd |= odd((long) EIGHT_BYTES.get(latin, at));
+      specialByteMask |= specialByteMask((long) EIGHT_BYTES.get(latin, at));
     }
     for (; at < to; at++) {
-      odd |= odd(ONES * (latin[at] & 0xff));
+      specialByteMask |= specialByteMask(ONES * (latin[at] & 0xff));
     }
-    return odd == 0;
+    return specialByteMask == 0;
   }
 
   /**
    * Not zero if one of eight bytes is not ASCII, or a control character, a quote, a backslash or a
    * question mark. Encoding replaces characters outside Latin-1 with question marks.
    */
-  private static long odd(long eight) {
+  private static long specialByteMask(long eight) {
     return (eight
             | below(eight, ' ')
             | below(eight ^ ONES * '"', 1)

@@ -118,14 +118,14 @@ final class RoundTripCheck {
                 each ->
                     each.isAnnotationPresent(JsonKey.class)
                         || each.isAnnotationPresent(JsonValue.class))
-        || saysWhatItIs(type);
+        || declaresToString(type);
   }
 
   /**
    * Whether the class declares {@code toString}. A record's generated one is recognized by being
    * final.
    */
-  private static boolean saysWhatItIs(Class<?> type) {
+  private static boolean declaresToString(Class<?> type) {
     try {
       Method text = type.getMethod("toString");
       return text.getDeclaringClass() != Object.class

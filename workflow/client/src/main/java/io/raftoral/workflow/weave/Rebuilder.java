@@ -25,7 +25,7 @@ final class Rebuilder {
   private static final Logger LOG = LoggerFactory.getLogger(Rebuilder.class);
 
   /** The exception classes for which a warning has been logged. */
-  private static final Set<String> SAID = ConcurrentHashMap.newKeySet();
+  private static final Set<String> LOGGED = ConcurrentHashMap.newKeySet();
 
   private static final int MAX_SAID = 1_000;
 
@@ -122,7 +122,7 @@ final class Rebuilder {
   }
 
   private static boolean isFirstWarning(String type) {
-    return SAID.size() < MAX_SAID && SAID.add(type);
+    return LOGGED.size() < MAX_SAID && LOGGED.add(type);
   }
 
   private void complain(String type) {

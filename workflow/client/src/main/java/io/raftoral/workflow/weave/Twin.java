@@ -85,14 +85,15 @@ public final class Twin {
   }
 
   private String suffix(String original) {
-    return Company.model(index, original).methods().stream().anyMatch(SpanAnnotations::isPresent)
+    return WeavingGroup.model(index, original).methods().stream()
+            .anyMatch(SpanAnnotations::isPresent)
         ? ApplicationFrames.TRACED_TWIN
         : SUFFIX;
   }
 
   private Class<?> define() {
     try {
-      Company.of(index, type.getName().replace('.', '/'))
+      WeavingGroup.of(index, type.getName().replace('.', '/'))
           .forEach(each -> names.put(each, each + suffix(each)));
       Map<String, byte[]> built = build();
       Class<?> result = type;
@@ -176,7 +177,7 @@ public final class Twin {
     if (!names.containsKey(name) || ordered.contains(name)) {
       return;
     }
-    ClassModel model = Company.model(index, name);
+    ClassModel model = WeavingGroup.model(index, name);
     String superName = ClassIndex.superName(model);
     if (superName != null) {
       addInOrder(superName, ordered);

@@ -13,10 +13,12 @@ import org.junit.jupiter.api.Test;
 
 /** A node that hangs is told from one that takes its time. */
 class WatchedChannelTest {
-  private static final WatchedChannel.Patience LITTLE = new WatchedChannel.Patience(1, 50, 1);
+  private static final WatchedChannel.ProbeTiming LITTLE = new WatchedChannel.ProbeTiming(1, 50, 1);
   private static final Duration LONG = Duration.ofMinutes(10);
-  private static final byte[] QUESTION = ClientCodec.encode(new ClientCodec.Call(new Request.AwaitEnd("id"), false));
-  private static final byte[] ANSWER = ClientCodec.encode(new ClientCodec.Reply(new Answer.Accepted(), ""));
+  private static final byte[] QUESTION =
+      ClientCodec.encode(new ClientCodec.Call(new Request.AwaitEnd("id"), false));
+  private static final byte[] ANSWER =
+      ClientCodec.encode(new ClientCodec.Reply(new Answer.Accepted(), ""));
 
   @Test
   void whatANodeWasAskedThatHangsFailsLongBeforeItsTimeIsOver() {

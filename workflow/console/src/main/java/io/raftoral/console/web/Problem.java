@@ -64,9 +64,9 @@ public record Problem(
   }
 
   /** Converts an exception from the client. */
-  public static Problem of(RaftoralException said) {
-    String detail = String.valueOf(said.getMessage());
-    return switch (said) {
+  public static Problem of(RaftoralException thrown) {
+    String detail = String.valueOf(thrown.getMessage());
+    return switch (thrown) {
       case RefusedException refused ->
           of(status(refused.code()), refused.code().name(), detail, refused.retryable());
       case UpdateFailedException _ -> of(422, "UPDATE_REFUSED", detail, false);

@@ -90,8 +90,8 @@ public final class Router implements HttpServer.Handler {
       answer = route(request, caller, call);
     } catch (ProblemException refused) {
       answer = answer(Problem.of(refused));
-    } catch (RaftoralException said) {
-      answer = answer(Problem.of(said).withIdempotencyKey(keyOf(said, call[0])));
+    } catch (RaftoralException thrown) {
+      answer = answer(Problem.of(thrown).withIdempotencyKey(keyOf(thrown, call[0])));
     } catch (RuntimeException e) {
       LOG.error("{} {} has failed", request.method(), loggedPath(request), e);
       answer = answer(Problem.defect());
@@ -106,8 +106,8 @@ public final class Router implements HttpServer.Handler {
     return request.method().equals("GET") || longPolls.contains(request.path());
   }
 
-  private static @Nullable String keyOf(RaftoralException said, @Nullable Call call) {
-    return call == null || Problem.of(said).status() != 504 ? null : call.usedKey();
+  private static @Nullable String keyOf(RaftoralException thrown, @Nullable Call call) {
+    return call == null || Problem.of(thrown).status() != 504 ? null : call.usedKey();
   }
 
   private HttpAnswer route(HttpRequest request, @Nullable Caller[] caller, @Nullable Call[] call) {

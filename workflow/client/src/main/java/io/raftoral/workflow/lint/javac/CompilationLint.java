@@ -100,27 +100,27 @@ final class CompilationLint implements TaskListener {
   private void check() {
     ClassIndex index = new ClassIndex(classes);
     KnownCalls rules = classes.rules();
-    SourcePlaces places = new SourcePlaces(environment, classes);
+    SourceDiagnostics places = new SourceDiagnostics(environment, classes);
     Map<String, String> types = new TreeMap<>();
-    Set<String> said = new HashSet<>();
+    Set<String> reported = new HashSet<>();
     List<String> refused = new ArrayList<>();
     for (String name : classes.workflows()) {
       ClassModel model = index.find(name);
       if (model != null && ShapeReader.isWorkflow(model)) {
-        if (check(index, model, rules, places, types, said)) {
+        if (check(index, model, rules, places, types, reported)) {
           refused.add(name);
         }
       }
     }
     for (String name : classes.users()) {
       ClassModel model = index.find(name);
-      if (model != null && say(LostValues.in(index, model), places, said)) {
+      if (model != null && report(LostValues.in(index, model), places, reported)) {
         refused.add(name);
       }
     }
     for (String name : classes.plainWorkflows()) {
       ClassModel model = index.find(name);
-      if (model != null && checkPlain(index, model, rules, places, said)) {
+      if (model != null && checkPlain(index, model, rules, places, reported)) {
         refused.add(name);
       }
     }
@@ -129,37 +129,43 @@ final class CompilationLint implements TaskListener {
 
   /** Checks the plain API workflows in a class. */
   private boolean checkPlain(
-      ClassIndex index, ClassModel model, KnownCalls rules, SourcePlaces places, Set<String> said) {
+      ClassIndex index,
+      ClassModel model,
+      KnownCalls rules,
+      SourceDiagnostics places,
+      Set<String> reported) {
     boolean isRefused = false;
     for (PlainCode code : PlainCode.in(index, model)) {
       Predicate<String> application = Application.of(ClassIndex.name(model), classes::isOwn);
       StateLint state = StateLint.of(index, List.of(code), declaredScheduling(model), application);
-      isRefused |= advise(state, places, said);
+      isRefused |= advise(state, places, reported);
       for (Finding finding : state.withoutSafeSharing(Scan.of(index, code, application, rules))) {
-        isRefused |= say(finding, finding.plainMessage(), places, said);
+        isRefused |= report(finding, finding.plainMessage(), places, reported);
       }
     }
     return isRefused;
   }
 
   /** Reports a finding unless it is a duplicate, and returns whether it is an error. */
-  private boolean say(Finding finding, String message, SourcePlaces places, Set<String> said) {
+  private boolean report(
+      Finding finding, String message, SourceDiagnostics places, Set<String> reported) {
     Severity severity = policy.severity(finding.rule());
-    if (severity != Severity.OFF && said.add(finding.owner() + finding.line() + finding.what())) {
-      places.say(severity, finding.owner(), finding.line(), finding.member(), message);
+    if (severity != Severity.OFF
+        && reported.add(finding.owner() + finding.line() + finding.what())) {
+      places.report(severity, finding.owner(), finding.line(), finding.member(), message);
     }
     return severity == Severity.ERROR;
   }
 
   /** Reports API misuse, and returns whether there is an error. */
-  private boolean say(List<Misuse> found, SourcePlaces places, Set<String> said) {
+  private boolean report(List<Misuse> found, SourceDiagnostics places, Set<String> reported) {
     Severity severity = severityOfErrors();
     if (severity == Severity.OFF) {
       return false;
     }
     for (Misuse each : found) {
-      if (said.add(each.message())) {
-        places.say(severity, each.owner(), each.line(), each.member(), each.message());
+      if (reported.add(each.message())) {
+        places.report(severity, each.owner(), each.line(), each.member(), each.message());
       }
     }
     return severity == Severity.ERROR && !found.isEmpty();
@@ -177,20 +183,20 @@ final class CompilationLint implements TaskListener {
       ClassIndex index,
       ClassModel model,
       KnownCalls rules,
-      SourcePlaces places,
+      SourceDiagnostics places,
       Map<String, String> types,
-      Set<String> said) {
+      Set<String> reported) {
     String name = ClassIndex.name(model);
     WorkflowShape shape = ShapeReader.read(index, model);
     List<WorkflowShape.Problem> problems = new ArrayList<>(shape.problems());
     problems.addAll(PayloadTypes.of(index, model));
     problems.forEach(
-        each -> places.say(Severity.ERROR, each.owner(), 0, each.member(), each.message()));
+        each -> places.report(Severity.ERROR, each.owner(), 0, each.member(), each.message()));
     boolean isRefused = !problems.isEmpty();
     String other = types.putIfAbsent(shape.name() + " version " + shape.version(), name);
     if (other != null) {
       isRefused = true;
-      places.say(
+      places.report(
           Severity.ERROR,
           name,
           0,
@@ -205,20 +211,20 @@ final class CompilationLint implements TaskListener {
     }
     Scan.Result scanned = Scan.of(index, model, Application.of(name, classes::isOwn), rules);
     StateLint state = StateLint.of(index, model, Application.of(name, classes::isOwn));
-    isRefused |= advise(state, places, said);
+    isRefused |= advise(state, places, reported);
     for (Finding finding : state.withoutSafeSharing(scanned.findings())) {
-      isRefused |= say(finding, finding.message(), places, said);
+      isRefused |= report(finding, finding.message(), places, reported);
     }
-    return say(scanned.catches(), places, said) || isRefused;
+    return report(scanned.catches(), places, reported) || isRefused;
   }
 
   /** Reports findings about shared state, and returns whether one is an error. */
-  private boolean advise(StateLint state, SourcePlaces places, Set<String> said) {
+  private boolean advise(StateLint state, SourceDiagnostics places, Set<String> reported) {
     boolean hasError = false;
     for (StateLint.Advisory each : state.advisories()) {
       Severity severity = each.severity(policy);
-      if (severity != Severity.OFF && said.add(each.message())) {
-        places.say(severity, each.owner(), each.line(), "", each.message());
+      if (severity != Severity.OFF && reported.add(each.message())) {
+        places.report(severity, each.owner(), each.line(), "", each.message());
       }
       hasError |= severity == Severity.ERROR;
     }

@@ -44,7 +44,7 @@ final class CallScan {
   private final ReturnedValues results;
   private final Map<String, List<Integer>> captured = new HashMap<>();
   private final Set<String> done = new HashSet<>();
-  private final Map<Integer, Nondeterminism> spoiled = new HashMap<>();
+  private final Map<Integer, Nondeterminism> unorderedArguments = new HashMap<>();
   private final Map<String, Map<Integer, Nondeterminism>> left = new HashMap<>();
   private final Map<Integer, Integer> parameters;
 
@@ -82,11 +82,14 @@ final class CallScan {
    * Returns the arguments that the method has filled in a nondeterministic order, by parameter
    * index.
    */
-  Map<Integer, Nondeterminism> spoiled() {
-    return spoiled;
+  Map<Integer, Nondeterminism> unorderedArguments() {
+    return unorderedArguments;
   }
 
-  /** Like {@link #spoiled()}, for the captured values of lambdas that are declared elsewhere. */
+  /**
+   * Like {@link #unorderedArguments()}, for the captured values of lambdas that are declared
+   * elsewhere.
+   */
   Map<String, Map<Integer, Nondeterminism>> left() {
     return left;
   }
@@ -142,13 +145,13 @@ final class CallScan {
     }
     Outcome called = isEffect ? null : callFunction(call, found, each);
     if (called != null) {
-      spoil(called, List.of(), at);
+      markUnordered(called, List.of(), at);
       return results.ofApplication(call, result, called.result());
     }
     Nondeterminism random = apply(call, origins, at, line, each);
     Outcome outcome = found == null || isEffect ? null : follow(call, opcode, found, line, each);
     if (outcome != null) {
-      spoil(outcome, origins, at);
+      markUnordered(outcome, origins, at);
       return results.ofApplication(call, result, outcome.result());
     }
     if (!ClassIndex.isPlatform(call.owner())) {
@@ -159,7 +162,7 @@ final class CallScan {
       scan.fields().settle(origins.getFirst());
     }
     fill(call, origins, at, each);
-    stain(call, origins, at);
+    markTainted(call, origins, at);
     Value known = isEffect ? result : count(call, origins, results.ofPlatform(call, result), each);
     return random == null
         ? known
@@ -238,7 +241,9 @@ final class CallScan {
           outcome == null
               ? more
               : new Outcome(
-                  outcome.result().join(more.result()), outcome.spoiled(), outcome.left());
+                  outcome.result().join(more.result()),
+                  outcome.unorderedArguments(),
+                  outcome.left());
     }
     return outcome == null ? Outcome.UNKNOWN : outcome;
   }
@@ -268,33 +273,34 @@ final class CallScan {
         : null;
   }
 
-  private void spoil(Outcome outcome, List<Integer> origins, Frame at) {
+  private void markUnordered(Outcome outcome, List<Integer> origins, Frame at) {
     outcome
-        .spoiled()
+        .unorderedArguments()
         .forEach(
             (index, nondeterminism) -> {
               if (index < origins.size()) {
-                spoil(origins.get(index), nondeterminism.warnOnly(), at);
+                markUnordered(origins.get(index), nondeterminism.warnOnly(), at);
               }
             });
     outcome
         .left()
         .forEach(
             (site, all) ->
-                all.forEach((index, nondeterminism) -> spoil(site, index, nondeterminism, at)));
+                all.forEach(
+                    (index, nondeterminism) -> markUnordered(site, index, nondeterminism, at)));
   }
 
   /** Records that a lambda has filled a captured collection in a nondeterministic order. */
-  private void spoil(String site, int index, Nondeterminism nondeterminism, Frame at) {
+  private void markUnordered(String site, int index, Nondeterminism nondeterminism, Frame at) {
     List<Integer> from = captured.get(site);
     if (from == null) {
       left.computeIfAbsent(site, any -> new HashMap<>()).put(index, nondeterminism);
     } else if (index < from.size()) {
-      spoil(from.get(index), nondeterminism.warnOnly(), at);
+      markUnordered(from.get(index), nondeterminism.warnOnly(), at);
     }
   }
 
-  private void spoil(int origin, Nondeterminism nondeterminism, Frame at) {
+  private void markUnordered(int origin, Nondeterminism nondeterminism, Frame at) {
     if (origin >= 0) {
       at.change(
           origin,
@@ -302,7 +308,7 @@ final class CallScan {
               known.nondeterminism(Nondeterminism.join(known.nondeterminism(), nondeterminism)));
       Integer parameter = parameters.get(origin);
       if (parameter != null) {
-        spoiled.put(parameter, nondeterminism);
+        unorderedArguments.put(parameter, nondeterminism);
       }
     }
   }
@@ -343,8 +349,10 @@ final class CallScan {
         if (isForOne && !origins.isEmpty()) {
           contain(origins.getFirst(), Nested.put(outcome.result()), at);
         }
-        outcome.spoiled().forEach((index, lastly) -> spoil(lambda.site(), index, lastly, at));
-        spoil(new Outcome(Value.ANY, Map.of(), outcome.left()), List.of(), at);
+        outcome
+            .unorderedArguments()
+            .forEach((index, lastly) -> markUnordered(lambda.site(), index, lastly, at));
+        markUnordered(new Outcome(Value.ANY, Map.of(), outcome.left()), List.of(), at);
         random =
             outcome.result().isChosen()
                 ? Nondeterminism.join(random, outcome.result().nondeterminism())
@@ -377,7 +385,7 @@ final class CallScan {
     }
     Outcome outcome = scan.functions().call(lambda, call.arguments(), visit, each);
     Map<String, Map<Integer, Nondeterminism>> all = new HashMap<>(outcome.left());
-    all.put(lambda.site(), outcome.spoiled());
+    all.put(lambda.site(), outcome.unorderedArguments());
     return new Outcome(outcome.result(), Map.of(), all);
   }
 
@@ -468,7 +476,7 @@ final class CallScan {
   }
 
   /** Taints an object that a static initializer mutates depending on a rule violation. */
-  private void stain(MethodCall call, List<Integer> origins, Frame at) {
+  private void markTainted(MethodCall call, List<Integer> origins, Frame at) {
     Value receiver = call.receiver();
     if (!visit.quiet()
         || receiver == null
@@ -486,7 +494,7 @@ final class CallScan {
             origins.getFirst(),
             known -> known.tainted(Finding.join(known.taint(), found.warnOnly())));
       } else if (receiver.place().startsWith("f")) {
-        scan.fields().stain(receiver.place().substring(1), found.warnOnly());
+        scan.fields().markTainted(receiver.place().substring(1), found.warnOnly());
       }
     }
   }
@@ -574,9 +582,9 @@ final class CallScan {
     contain(origin, isText ? null : inside, at);
     contain(around, nondeterminism, at);
     if (nondeterminism != null) {
-      spoil(origin, nondeterminism, at);
+      markUnordered(origin, nondeterminism, at);
       if (origin < 0 && receiver.place().startsWith("f")) {
-        scan.fields().spoil(receiver.place().substring(1), nondeterminism);
+        scan.fields().markUnordered(receiver.place().substring(1), nondeterminism);
       }
     }
   }

@@ -270,7 +270,7 @@ final class Fields {
   }
 
   /** Taints a field whose content was mutated depending on a rule violation. */
-  void stain(String place, Finding taint) {
+  void markTainted(String place, Finding taint) {
     int dot = place.lastIndexOf('.');
     FieldModel field = index.field(place.substring(0, dot), place.substring(dot + 1));
     if (field != null) {
@@ -285,7 +285,7 @@ final class Fields {
    *
    * @param place the class and the field's name
    */
-  void spoil(String place, Nondeterminism nondeterminism) {
+  void markUnordered(String place, Nondeterminism nondeterminism) {
     int dot = place.lastIndexOf('.');
     FieldModel field = index.field(place.substring(0, dot), place.substring(dot + 1));
     if (field != null) {

@@ -129,8 +129,8 @@ final class Functions {
     CallScan calls = new CallScan(there, new UnorderedLoops(List.of(), each), indexes);
     calls.captured(function, List.copyOf(indexes.keySet()));
     Outcome outcome = calls.perform(function, known, place.line, each, held);
-    return outcome.spoiled().isEmpty()
-        ? new Outcome(outcome.result(), calls.spoiled(), calls.left())
+    return outcome.unorderedArguments().isEmpty()
+        ? new Outcome(outcome.result(), calls.unorderedArguments(), calls.left())
         : outcome;
   }
 }

@@ -95,13 +95,14 @@ final class MethodScan {
    * The result of scanning a method.
    *
    * @param result the return value
-   * @param spoiled the arguments that it filled in a nondeterministic order, by parameter index
+   * @param unorderedArguments the arguments that it filled in a nondeterministic order, by
+   *     parameter index
    * @param left the same for the captured values of lambdas that are declared elsewhere, by
    *     declaration site
    */
   record Outcome(
       Value result,
-      Map<Integer, Nondeterminism> spoiled,
+      Map<Integer, Nondeterminism> unorderedArguments,
       Map<String, Map<Integer, Nondeterminism>> left) {
     static final Outcome UNKNOWN = of(Value.ANY);
 
@@ -144,7 +145,8 @@ final class MethodScan {
     for (int i = 0; i < lambdas.size(); i++) {
       calls.body(lambdas.get(i), lambdaLines.get(i));
     }
-    return new Outcome(returned == null ? Value.ANY : returned, calls.spoiled(), calls.left());
+    return new Outcome(
+        returned == null ? Value.ANY : returned, calls.unorderedArguments(), calls.left());
   }
 
   private void pass(Frame entry, Map<Integer, Integer> slots) {

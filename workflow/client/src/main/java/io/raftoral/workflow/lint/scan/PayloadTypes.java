@@ -3,7 +3,7 @@ package io.raftoral.workflow.lint.scan;
 import io.raftoral.workflow.bytecode.Annotated;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
-import io.raftoral.workflow.payload.NoValues;
+import io.raftoral.workflow.payload.NonDataTypes;
 import io.raftoral.workflow.weave.HandlerMethod;
 import io.raftoral.workflow.weave.ShapeReader;
 import io.raftoral.workflow.weave.WorkflowShape;
@@ -131,7 +131,7 @@ public final class PayloadTypes {
 
   /** Returns the problem with a future-like class; empty for any other class. */
   static String promise(String name) {
-    return NoValues.promise(name)
+    return NonDataTypes.promise(name)
         ? "a "
             + MethodCall.shown(name)
             + " is asynchronous and cannot be serialized: wait for its result, and return that"
@@ -155,7 +155,7 @@ public final class PayloadTypes {
     Matcher names = CLASS_NAME.matcher(signature);
     while (names.find()) {
       String name = names.group(1);
-      if (NoValues.doSomething(name)) {
+      if (NonDataTypes.isBehavior(name)) {
         return "a " + MethodCall.shown(name) + " is not serializable";
       }
       // A list of the same class is a tree, but a direct reference to an enclosing class is a

@@ -78,7 +78,7 @@ public final class Scan {
   private final Identities identities;
   private final Fields fields;
   private final Functions functions = new Functions(this);
-  private final EffectsOfOthers effectsOfOthers;
+  private final EffectVisibility effectsOfOthers;
   private final Catches catches;
   private final Map<String, List<CodeElement>> codes = new HashMap<>();
   private final Set<String> instantiated = new LinkedHashSet<>();
@@ -120,7 +120,7 @@ public final class Scan {
     fields = new Fields(this, index);
     ClassModel model = workflow.isEmpty() ? null : index.find(workflow);
     boolean isWoven = model != null && ShapeReader.isWorkflow(model);
-    effectsOfOthers = new EffectsOfOthers(index, isWoven ? workflow : "");
+    effectsOfOthers = new EffectVisibility(index, isWoven ? workflow : "");
     catches = new Catches(this);
   }
 
@@ -339,7 +339,7 @@ public final class Scan {
     return fields;
   }
 
-  EffectsOfOthers effectsOfOthers() {
+  EffectVisibility effectsOfOthers() {
     return effectsOfOthers;
   }
 

@@ -1,7 +1,7 @@
 package io.raftoral.workflow.lint.scan;
 
 import io.raftoral.workflow.bytecode.ClassIndex;
-import io.raftoral.workflow.payload.NoValues;
+import io.raftoral.workflow.payload.NonDataTypes;
 import java.lang.classfile.AttributedElement;
 import java.lang.classfile.Attributes;
 import java.lang.classfile.ClassModel;
@@ -61,7 +61,7 @@ final class ValueTypes {
   }
 
   private @Nullable String ofPlatform(String name, List<Signature> arguments) {
-    if (NoValues.doSomething(name)) {
+    if (NonDataTypes.isBehavior(name)) {
       return simple(name) + " is not serializable";
     }
     if (name.equals("java/util/Calendar") || name.equals("java/util/GregorianCalendar")) {

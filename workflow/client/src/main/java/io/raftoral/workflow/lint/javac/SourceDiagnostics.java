@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * Reports diagnostics at source lines. javac has discarded its syntax trees by this time, so the
  * affected files are parsed again.
  */
-final class SourcePlaces {
+final class SourceDiagnostics {
   private final Trees trees;
   private final Messager messager;
   private final CompiledClasses classes;
@@ -40,7 +40,7 @@ final class SourcePlaces {
   /** A source file's tree, and where in the file its parts are. */
   private record Parsed(CompilationUnitTree unit, SourcePositions positions) {}
 
-  SourcePlaces(ProcessingEnvironment environment, CompiledClasses classes) {
+  SourceDiagnostics(ProcessingEnvironment environment, CompiledClasses classes) {
     trees = Trees.instance(environment);
     messager = environment.getMessager();
     this.classes = classes;
@@ -53,12 +53,14 @@ final class SourcePlaces {
    * @param line 0 for the declaration of the member, or of the class if there is none
    * @param member what is called, or declared; may be empty
    */
-  void say(Severity severity, String owner, int line, String member, String message) {
+  void report(Severity severity, String owner, int line, String member, String message) {
     Diagnostic.Kind kind =
         severity == Severity.ERROR ? Diagnostic.Kind.ERROR : Diagnostic.Kind.WARNING;
     JavaFileObject source = classes.source(owner);
     Parsed file =
-        source == null ? null : parsed.computeIfAbsent(source, SourcePlaces::parse).orElse(null);
+        source == null
+            ? null
+            : parsed.computeIfAbsent(source, SourceDiagnostics::parse).orElse(null);
     Tree place = file == null ? null : place(file, owner, line, member);
     if (file == null || place == null) {
       messager.printMessage(kind, message);

@@ -5,7 +5,7 @@ import io.raftoral.workflow.Schedules;
 import picocli.CommandLine.Option;
 
 /** The option that makes a change conditional on a revision. */
-final class SeenRevision {
+final class RevisionOption {
   @Option(
       names = "--revision",
       paramLabel = "REV",

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options for an action's target run, caller identity and request ID. */
-final class MeantRun {
+final class TargetRunOptions {
   @Option(
       names = "--run",
       paramLabel = "N",

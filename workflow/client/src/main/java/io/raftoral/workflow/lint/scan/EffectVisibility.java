@@ -3,7 +3,7 @@ package io.raftoral.workflow.lint.scan;
 import io.raftoral.workflow.bytecode.Annotated;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
-import io.raftoral.workflow.weave.Company;
+import io.raftoral.workflow.weave.WeavingGroup;
 import java.lang.classfile.ClassModel;
 import java.lang.classfile.FieldModel;
 import java.lang.classfile.MethodModel;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * every node. In a woven class, its assignments to plain fields are visible only on the node that
  * executes it.
  */
-final class EffectsOfOthers {
+final class EffectVisibility {
   private final ClassIndex index;
   private final String workflow;
   private @Nullable Set<String> woven;
@@ -44,18 +44,18 @@ final class EffectsOfOthers {
    *
    * @param workflow its class, empty for code of the plain API, where nothing is woven
    */
-  EffectsOfOthers(ClassIndex index, String workflow) {
+  EffectVisibility(ClassIndex index, String workflow) {
     this.index = index;
     this.workflow = workflow;
   }
 
   /** Whether the side effect's class is woven, without which the annotation has no effect. */
   boolean isWoven(Declared effect) {
-    if (Company.isWoven(effect.owner())) {
+    if (WeavingGroup.isWoven(effect.owner())) {
       return true;
     }
     if (woven == null) {
-      woven = workflow.isEmpty() ? Set.of() : Company.of(index, workflow);
+      woven = workflow.isEmpty() ? Set.of() : WeavingGroup.of(index, workflow);
     }
     return woven.contains(ClassIndex.name(effect.owner()));
   }

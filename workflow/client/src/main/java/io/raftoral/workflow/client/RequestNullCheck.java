@@ -10,7 +10,7 @@ import java.util.List;
  * Rejects null strings in a request, such as a missing ID, on the caller's thread. A later failure
  * on a node would not show the caller's stack.
  */
-final class MissingText {
+final class RequestNullCheck {
   private static final ClassValue<List<RecordComponent>> TEXTS =
       new ClassValue<>() {
         @Override
@@ -21,7 +21,7 @@ final class MissingText {
         }
       };
 
-  private MissingText() {}
+  private RequestNullCheck() {}
 
   /**
    * Validates a request.

@@ -9,7 +9,7 @@ import java.util.function.Supplier;
  * Retries requests with the same IDs after retryable refusals and unknown outcomes, as a correct
  * client does.
  */
-final class Insistence {
+final class RequestRetries {
   private final AtomicInteger repeats = new AtomicInteger();
 
   /** Retries until there is a final response. */

@@ -4,14 +4,14 @@ import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
 
 /** The deadline and growing backoff for retrying a transaction after transient failures. */
-final class Patience {
+final class RetryWindow {
   private static final long FIRST_PAUSE_MS = 4;
   private static final long LONGEST_PAUSE_MS = 1_000;
 
   private final long endNanos;
   private long pauseMs = FIRST_PAUSE_MS;
 
-  Patience(Duration longest) {
+  RetryWindow(Duration longest) {
     endNanos = System.nanoTime() + longest.toNanos();
   }
 

@@ -7,7 +7,7 @@ import io.raftoral.cli.text.ScreenTable.Column;
 import java.util.List;
 
 /** Prints one name and value per line. Values are not truncated to the screen width. */
-final class Facts {
+final class DetailTable {
   /** The maximum number of characters shown per value. */
   private static final int MAX_SHOWN = 2_000;
 

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Recognizes types that are not data, such as streams, functions and futures, which JSON cannot
  * represent.
  */
-public final class NoValues {
+public final class NonDataTypes {
   private static final Pattern DOES_SOMETHING =
       Pattern.compile(
           "java/util/(stream|function)/.*|java/lang/(Thread.*|Runnable|Process.*|ClassLoader)"
@@ -34,14 +34,14 @@ public final class NoValues {
               + "|org/reactivestreams|kotlinx/coroutines|scala/concurrent)/.*|(io/vertx/core|io/netty/util/concurrent"
               + "|com/google/common/util/concurrent)/.*(Future|Promise)");
 
-  private NoValues() {}
+  private NonDataTypes() {}
 
   /**
    * Whether a class represents behavior or a resource instead of data.
    *
    * @param name its internal name
    */
-  public static boolean doSomething(String name) {
+  public static boolean isBehavior(String name) {
     return DOES_SOMETHING.matcher(name).matches();
   }
 
@@ -67,7 +67,7 @@ public final class NoValues {
           return plain.getSimpleName()
               + " is asynchronous and cannot be serialized: wait for its result inside the side effect, and return that";
         }
-        if (doSomething(name)) {
+        if (isBehavior(name)) {
           return plain.getSimpleName() + " is not serializable";
         }
         if (plain.isArray()) {
@@ -106,6 +106,6 @@ public final class NoValues {
     return type != null
         && (promise(type.getName().replace('.', '/'))
             || promises(type.getSuperclass())
-            || Arrays.stream(type.getInterfaces()).anyMatch(NoValues::promises));
+            || Arrays.stream(type.getInterfaces()).anyMatch(NonDataTypes::promises));
   }
 }

@@ -1,7 +1,7 @@
 package io.raftoral.transactions;
 
 /** Wakes dispatchers when there may be new starts. */
-final class Bell {
+final class DispatchSignal {
   private long rings;
 
   synchronized void ring() {

@@ -16,10 +16,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 
 /** Adapts a streaming model to the blocking interface. */
-final class SpokenModel implements ChatModel {
+final class StreamingModelAdapter implements ChatModel {
   private final StreamingChatModel model;
 
-  SpokenModel(StreamingChatModel model) {
+  StreamingModelAdapter(StreamingChatModel model) {
     this.model = model;
   }
 

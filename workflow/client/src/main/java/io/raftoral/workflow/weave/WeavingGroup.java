@@ -16,11 +16,11 @@ import java.util.Set;
  * Finds the classes that must be woven together with a workflow class. Annotations in other classes
  * have no effect.
  */
-public final class Company {
+public final class WeavingGroup {
   private final ClassIndex index;
   private final Map<String, String> names = new LinkedHashMap<>();
 
-  private Company(ClassIndex index) {
+  private WeavingGroup(ClassIndex index) {
     this.index = index;
   }
 
@@ -29,7 +29,7 @@ public final class Company {
    * receive their instances.
    */
   public static Set<String> of(ClassIndex index, String workflow) {
-    Company company = new Company(index);
+    WeavingGroup company = new WeavingGroup(index);
     company.collect(workflow);
     return company.names.keySet();
   }

@@ -8,8 +8,8 @@ import java.util.function.Supplier;
  * Creates proxies for objects that are created later or replaced. The node starts after all beans
  * exist, and can be restarted.
  */
-final class Later {
-  private Later() {}
+final class LazyProxy {
+  private LazyProxy() {}
 
   /** Returns a proxy that delegates each call to the current target, and ignores {@code close}. */
   @SuppressWarnings("ReferenceEquality") // proxies are compared by identity
