@@ -109,16 +109,18 @@ public final class AesGcm implements ValueCodec {
 
   @Override
   public Encoded encode(byte[] value) {
+    return encode(
+        value, compresses && value.length >= MIN_TO_COMPRESS && value.length <= MAX_VALUE_BYTES);
+  }
+
+  Encoded encode(byte[] value, boolean compress) {
     EncryptionKeys present = keys.get();
     String id = present.encrypting();
     byte[] key = id == null ? null : present.key(id);
     if (id == null || key == null) {
       throw new PayloadException("there is no key to encrypt with, only " + present);
     }
-    byte[] deflated =
-        compresses && value.length >= MIN_TO_COMPRESS && value.length <= MAX_VALUE_BYTES
-            ? deflate(value)
-            : null;
+    byte[] deflated = compress ? deflate(value) : null;
     byte[] content = deflated == null ? value : deflated;
     byte[] head = new byte[HEAD_BYTES];
     RANDOM.nextBytes(head);

@@ -93,7 +93,9 @@ class AesGcmTest {
     assertThat(encoded.bytes()).hasSizeLessThan(text.length / 10);
     assertThat(AesGcm.of(first).decode(encoded)).isEqualTo(text);
     assertThat(codec.decode(codec.encode(VALUE))).isEqualTo(VALUE);
-    Encoded bomb = codec.encode(new byte[AesGcm.MAX_VALUE_BYTES + 1]);
+    byte[] large = new byte[AesGcm.MAX_VALUE_BYTES + 1];
+    assertThat(codec.decode(codec.encode(large))).isEqualTo(large);
+    Encoded bomb = codec.encode(large, true);
     assertThat(bomb.bytes()).hasSizeLessThan(100_000);
     assertThatThrownBy(() -> codec.decode(bomb))
         .hasMessageContaining("exceeds the limit of " + AesGcm.MAX_VALUE_BYTES);
