@@ -4,6 +4,7 @@ import asyncio
 import logging
 import sys
 import threading
+import time
 import unittest
 from collections.abc import Callable, Iterator
 from typing import Any
@@ -69,6 +70,19 @@ class WorkerTest(unittest.TestCase):
         self.start(lambda task: 1)
         for console in (self.console, self.other, self.console):
             self.assertEqual(console.next("result").body, {"value": 1})
+
+    def test_a_large_result_is_resent_for_as_long_as_heartbeats_succeed(self) -> None:
+        def pass_a_lease(seconds: float) -> None:
+            clock.monotonic.return_value += 600
+
+        for console in (self.console, self.other):
+            console.script("result", *[problem(503, "UNAVAILABLE")] * 3)
+        with patch("raftoral._lease.time") as clock:
+            clock.monotonic.return_value = time.monotonic()
+            clock.sleep = pass_a_lease
+            self.start(lambda task: "x" * 1_100_000)
+            for console in (self.console, self.other) * 3 + (self.console,):
+                self.assertEqual(len(console.next("result").body["value"]), 1_100_000)
 
     def test_a_stop_request_cancels_the_handler_and_the_lease_covers_its_cleanup(self) -> None:
         async def handler(task: Task) -> None:

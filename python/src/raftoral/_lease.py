@@ -20,6 +20,7 @@ _MAX_HEARTBEAT_SECONDS = 2
 _MAX_REQUEST_SECONDS = 10
 _PROGRESS_SECONDS = 0.1
 _MAX_PROGRESS_BYTES = 1 << 20
+_LARGE_RESULT_BYTES = 1 << 20  # A console never uploads a smaller result to the payload store.
 
 
 class Lease:
@@ -128,7 +129,8 @@ class Lease:
 
     def deliver(self, action: str, body: bytes) -> Rejected | None:
         """Repeats the last report until it has a verdict. Returns the rejection if another body may be sent."""
-        deadline = time.monotonic() + max(2 * self._seconds, _MAX_REQUEST_SECONDS)
+        patience = max(2 * self._seconds, _MAX_REQUEST_SECONDS)
+        started_at = time.monotonic()
         timeout = self._timeout
         while True:
             sent_at = time.monotonic()
@@ -140,7 +142,10 @@ class Lease:
                     log.warning("The %s of task %s was rejected: %s", action, self.task, error)
                 return error if error.status in (400, 413) and error.code != "RESULT_TOO_LARGE" else None
             except Unavailable as error:
-                if time.monotonic() > deadline:
+                waited = time.monotonic() - max(started_at, self._renewed_at)
+                if len(body) > _LARGE_RESULT_BYTES and patience / 2 < waited and not self._lost:
+                    self._heartbeat()  # It succeeds if only the payload store is down.
+                if time.monotonic() > max(started_at, self._renewed_at) + patience:
                     log.warning("The %s of task %s was not confirmed: %s", action, self.task, error)
                     return None
                 if time.monotonic() - sent_at >= timeout:

@@ -318,4 +318,26 @@ class LargeValuesTest {
           .isEqualTo(cluster.client().restartPoint("small"));
     }
   }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"leader", "every-node"})
+  void aTaskThatIsAdoptedDuringAnOutageDeliversItsResultAfterItsTimeout(String owners) {
+    WorkflowType<String, String> type =
+        type("w", (context, input) -> context.task(RENDER, input).withTimeout(Duration.ofSeconds(12)).call());
+    try (VirtualCluster cluster = cluster(type).owners(Owners.of(owners))
+            .worker(worker -> worker.handle(RENDER, (input, _) -> {
+                          executed.add("render");
+                          store.writesFail = true;
+                          return input + "!";
+                        }))
+            .open()) {
+      SimulatedRun<String> run = cluster.start(type, "w", LARGE);
+      cluster.session().runFor(Duration.ofSeconds(3), () -> false);
+      cluster.killOwner("w");
+      cluster.session().runFor(Duration.ofSeconds(15), () -> false);
+      store.writesFail = false;
+      assertThat(run.result()).isEqualTo(LARGE + "!");
+      assertThat(executed).containsExactly("render");
+    }
+  }
 }

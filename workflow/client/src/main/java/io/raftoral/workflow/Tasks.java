@@ -116,7 +116,10 @@ public interface Tasks {
    */
   Receipt heartbeat(String execution, @Nullable String progressJson);
 
-  /** Ends an execution with a result. */
+  /**
+   * Ends an execution with a result. If the result needs the payload store during an outage, each
+   * call renews the lease and throws a retryable exception, and the attempt does not time out.
+   */
   Receipt complete(String execution, String resultJson);
 
   /** Ends an execution with a failure. */

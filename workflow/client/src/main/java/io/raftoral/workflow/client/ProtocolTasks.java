@@ -1,5 +1,7 @@
 package io.raftoral.workflow.client;
 
+import io.raftoral.workflow.RaftoralException;
+import io.raftoral.workflow.payload.LargeValues;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.EffectCounts;
 import io.raftoral.workflow.EffectProgress;
@@ -60,6 +62,9 @@ final class ProtocolTasks implements Tasks {
    * others.
    */
   private static final long HEDGE_MS = 250;
+
+  /** The heartbeat interval during an upload: a quarter of the shortest lease. */
+  private static final long UPLOAD_HEARTBEAT_MS = 250;
 
   private static final Receipt ACCEPTED = new Receipt(Verdict.ACCEPTED, "");
 
@@ -350,9 +355,13 @@ final class ProtocolTasks implements Tasks {
   public Receipt complete(String execution, String resultJson) {
     byte[] json = ProtocolClient.bytes(resultJson);
     byte[] sealed =
-        envelopes.seal(json.length <= envelopes.maxValueBytes(0) ? envelopes.offload(json) : json);
+json.length <= TaskProtocol.MAX_BATCH_BYTES ? envelopes.seal(json) : json;
+    // The owner stores a large result itself, and keeps it through an outage of the store.
     if (sealed.length <= TaskProtocol.MAX_BATCH_BYTES) {
       return report(TaskReport.of(execution, new Result.Value(sealed)));
+    }
+    if (envelopes.isLarge(json) && json.length <= envelopes.maxValueBytes(0)) {
+      return uploadAndReport(execution, json);
     }
     String message =
         "the result has " + json.length + " bytes as JSON, more than any payload may have";
@@ -363,6 +372,38 @@ final class ProtocolTasks implements Tasks {
     return receipt.verdict() == Verdict.ACCEPTED
         ? new Receipt(Verdict.TOO_LARGE, failure.message())
         : receipt;
+  }
+
+  /** Suspends the attempt's timeouts, and renews its lease for as long as the upload takes. */
+  private Receipt uploadAndReport(String execution, byte[] json) {
+    TaskReport uploading = TaskReport.heartbeat(execution, TaskProtocol.uploadingResult());
+    Receipt receipt = report(uploading);
+    if (receipt.verdict() == Verdict.GONE && !receipt.equals(STOP_REQUESTED)) {
+      return receipt;
+    }
+    CompletableFuture<Boolean> ended = new CompletableFuture<>();
+    if (!requester.needsCallerThread()) {
+      Thread.ofVirtual().name("raftoral-upload-heartbeat").start(() -> repeat(uploading, ended));
+    }
+    try {
+      return report(TaskReport.of(execution, new Result.Value(envelopes.offload(json))));
+    } catch (PayloadException failed) {
+      throw LargeValues.isOutage(failed)
+          ? new RefusedException(RefusedException.Code.UNAVAILABLE, failed.getMessage() + "; the lease was renewed, so send the result again")
+          : failed;
+    } finally {
+      ended.complete(true);
+    }
+  }
+
+  private void repeat(TaskReport heartbeat, CompletableFuture<Boolean> until) {
+    while (await(until, UPLOAD_HEARTBEAT_MS) == null && !requester.isClosed()) {
+      try {
+        var ignored = report(heartbeat);
+      } catch (RaftoralException unconfirmed) {
+        // The next heartbeat may reach a new owner.
+      }
+    }
   }
 
   @Override

@@ -28,6 +28,7 @@ public record LargeValues(
 
   private static final String CANNOT_WRITE = " cannot be written to the payload store";
   private static final String CANNOT_READ = " cannot be read from the payload store";
+  private static final String UNAVAILABLE = " is unavailable: ";
 
   /** The cause of every exception that is due to the payload store. */
   private static final class StoreFailure extends Exception {
@@ -67,7 +68,7 @@ public record LargeValues(
     } catch (IOException | RuntimeException outage) {
       throw failure(
           "a value of " + jsonBytes + " bytes" + CANNOT_WRITE,
-          store.objects() + " is unavailable: " + outage,
+          store.objects() + UNAVAILABLE + outage,
           outage);
     }
   }
@@ -78,7 +79,7 @@ public record LargeValues(
     try {
       content = store.objects().get(reference.name());
     } catch (IOException | RuntimeException outage) {
-      throw failure(what + CANNOT_READ, object + " is unavailable: " + outage, outage);
+      throw failure(what + CANNOT_READ, object + UNAVAILABLE + outage, outage);
     }
     if (content.isEmpty()) {
       throw failure(
@@ -126,7 +127,12 @@ public record LargeValues(
     return message.contains(CANNOT_WRITE) || message.contains(CANNOT_READ);
   }
 
-  private static String sha256(byte[] content) {
+  /** Like {@link #isOutage}, for a message. */
+  public static boolean reportsOutage(String message) {
+    return reportsFailure(message) && message.contains(UNAVAILABLE);
+  }
+
+  static String sha256(byte[] content) {
     try {
       return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(content));
     } catch (NoSuchAlgorithmException impossible) {

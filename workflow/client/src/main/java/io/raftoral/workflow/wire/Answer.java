@@ -367,7 +367,7 @@ public sealed interface Answer {
 
   /**
    * Answers {@link Request.ReplayRuns} with run numbers. A run in neither list must be requested
-   * again.
+   * again. If it has a frontier nevertheless, its replay waits for the payload store.
    *
    * @param gated whether the responding node takes no work; it then replays nothing
    * @param accepted whether an operator has accepted its build

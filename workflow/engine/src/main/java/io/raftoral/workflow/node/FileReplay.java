@@ -250,6 +250,8 @@ final class FileReplay {
       case ReplayResult.Blocked(RunProblem problem) -> fail(replay.run(), problem);
       case ReplayResult.Inconclusive(String reason) ->
           fail(replay.run(), RunProblem.of(RunProblem.Kind.STUCK, reason));
+      case ReplayResult.Postponed(String reason) ->
+          fail(replay.run(), RunProblem.of(RunProblem.Kind.ENGINE_FAILURE, reason));
       case ReplayResult.Skipped _ -> {
         if (required) {
           fail(

@@ -1,5 +1,13 @@
 package io.raftoral.workflow.engine;
 
+import org.junit.jupiter.params.provider.CsvSource;
+import java.util.Optional;
+import java.util.HashMap;
+import java.util.Map;
+import java.io.IOException;
+import io.raftoral.workflow.ObjectStore;
+import io.raftoral.workflow.PayloadStore;
+import io.raftoral.workflow.payload.Envelopes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.raft.membership.ConfState;
@@ -508,5 +516,101 @@ class ReplayGateTest {
     assertThat(isReady(3)).isFalse();
     assertThat(cluster.engine(3).replayGate().problem())
         .contains("the result of child", renamed ? "cents" : "boolean");
+  }
+
+  private final class FaultyStore implements ObjectStore {
+    final Map<String, byte[]> objects = new HashMap<>();
+    String fault = "";
+
+    Envelopes envelopes() {
+      return Envelopes.NONE.withStore(PayloadStore.of(this).withThresholdBytes(1024));
+    }
+
+    @Override
+    public void put(String name, byte[] content) {
+      objects.put(name, content);
+    }
+
+    @Override
+    public Optional<byte[]> get(String name) throws IOException {
+      if (fault.equals("fails")) {
+        throw new IOException("the bucket is down");
+      }
+      while (fault.equals("hangs")) {
+        cluster.runtime.park();
+      }
+      return Optional.ofNullable(objects.get(name));
+    }
+
+    @Override
+    public List<String> list(String prefix, String after, int limit) {
+      return List.of();
+    }
+
+    @Override
+    public void delete(String name) {
+      objects.remove(name);
+    }
+  }
+
+  private FaultyStore startWithALargeOrder() {
+    FaultyStore store = new FaultyStore();
+    IntStream.rangeClosed(1, 3).forEach(node -> cluster.node(node).envelopes = store.envelopes());
+    startWithSleepingOrders(false);
+    IntStream.range(0, RUNS).forEach(i -> pay("order-" + i));
+    cluster.submit("order", "large", "\"" + "x".repeat(2_000) + "\"");
+    cluster.advance(30_000);
+    return store;
+  }
+
+  private void assertWaitsForTheStore() {
+    cluster.advance(65_000);
+    assertThat(build(3).replayCheck()).isEqualTo(BuildStatus.CHECKING);
+    assertThat(isReady(3)).isFalse();
+    assertThat(cluster.engine(3).replayGate().problem()).contains("waits for the payload store");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"compatible", "incompatible", "without the type"})
+  void theCheckOutlastsAnOutageOfThePayloadStore(String build) {
+    FaultyStore store = startWithALargeOrder();
+    store.fault = "fails";
+    switch (build) {
+      case "compatible" -> deploy(3, compatible);
+      case "incompatible" -> deploy(3, incompatible);
+      // Only the witnesses need the store.
+      default -> deploy(3, ReplayCheck.ENFORCE);
+    }
+    assertWaitsForTheStore();
+
+    store.fault = "";
+    cluster.advance(WITNESS_LOST_MS);
+    boolean passes = build.equals("compatible");
+    assertThat(build(3).replayCheck()).isEqualTo(passes ? BuildStatus.PASSED : BuildStatus.FAILED);
+    assertThat(build(3).inconclusiveRuns()).isZero();
+    assertThat(isReady(3)).isEqualTo(passes);
+  }
+
+  @Test
+  void aPayloadStoreThatHangsKeepsTheGateClosedUntilTheBuildIsAccepted() {
+    startWithALargeOrder().fault = "hangs";
+    deploy(3, compatible);
+    assertWaitsForTheStore();
+
+    cluster.engine(3).replayGate().accept();
+    cluster.advance(100);
+    assertOpen(3);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aMissingOrWrongPayloadStoreIsARegression(boolean hasStore) {
+    var _ = startWithALargeOrder();
+    cluster.node(3).envelopes = hasStore ? new FaultyStore().envelopes() : Envelopes.NONE;
+
+    deploy(3, compatible);
+
+    assertThat(build(3).regressions()).isOne();
+    assertThat(isReady(3)).isFalse();
   }
 }

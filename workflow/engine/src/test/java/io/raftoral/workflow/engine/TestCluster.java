@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine;
 
+import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.raft.ProposalResult;
 import io.raftoral.raft.RoleName;
 import io.raftoral.raft.Status;
@@ -103,6 +104,9 @@ final class TestCluster {
     /** Null for a node that neither records crashes nor waits for recovery. */
     @Nullable CrashStore crashes;
 
+    /** Replaces the configured codec and payload store at the next start. */
+    @Nullable Envelopes envelopes;
+
     boolean safeMode;
     ReplayCheck replayCheck = ReplayCheck.OFF;
 
@@ -136,6 +140,9 @@ final class TestCluster {
               .withNode("n" + id)
               .withFormat(format)
               .withSharing(new EngineConfig.Sharing(false, new Holder(id, 1), ELECTION_MS, labels));
+      if (envelopes != null) {
+        config = config.withEnvelopes(envelopes);
+      }
       if (shared) {
         config =
             config.withSharing(

@@ -1,5 +1,13 @@
 package io.raftoral.workflow.node;
 
+import io.raftoral.workflow.StillRunningException;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import io.raftoral.workflow.ClientOptions;
+import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.Tasks;
+import io.raftoral.workflow.TaskType;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -176,6 +184,46 @@ class PayloadStoreIT {
       assertThat(client.handle("w", String.class).result().equals(LARGE + "b!")).isTrue();
       assertThat(client.describe("w").input()).endsWith(":k2)");
       assertThat(client.history("w").toList().toString()).contains(":k2)").doesNotContain(":k1)");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2_000_000, 3_500_000})
+  void anOutageThatOutlastsTheTimeoutAndLeaseDoesNotLoseAGatewaysResult(int chars) throws IOException {
+    TaskType<String, String> render = TaskType.<String, String>of("render", String.class, String.class).withRetry(RetryPolicy.NONE);
+    Duration limit = Duration.ofSeconds(5);
+    WorkflowType<String, Integer> type =
+        WorkflowType.of("task", 1, String.class, Integer.class, (context, input) -> context.task(render, input).withTimeout(limit).call().length());
+    try (RaftoralNode node = node(objects()).register(type).start()) {
+      Files.delete(directory.resolve("objects"));
+      WorkflowHandle<Integer> run = node.client().start(type, "t", "");
+      Tasks tasks = node.client().tasks();
+      String json = "\"" + "x".repeat(chars) + "\"";
+      String id = tasks.take("w", List.of("render"), 1, limit, PATIENCE, () -> true).getFirst().id();
+      CompletableFuture<Tasks.Receipt> receipt =
+          CompletableFuture.supplyAsync(() -> await().atMost(PATIENCE).pollInterval(Duration.ofMillis(250))
+                      .ignoreExceptionsMatching(failed -> failed instanceof RefusedException refused && refused.retryable())
+                      .until(() -> tasks.complete(id, json), _ -> true), Thread::startVirtualThread);
+      assertThatThrownBy(() -> run.result(limit.plusSeconds(2))).isInstanceOf(StillRunningException.class);
+
+      Files.createDirectory(directory.resolve("objects"));
+      assertThat(run.result()).isEqualTo(chars);
+      assertThat(receipt).succeedsWithin(PATIENCE);
+    }
+  }
+
+  @Test
+  void waitsThatShareASessionGetTheirLargeResults() throws IOException {
+    PayloadStore store = PayloadStore.of(objects()).withThresholdBytes(1024);
+    String input = "x".repeat(2_000);
+    try (RaftoralNode node = node(objects()).payloadStore(store).start();
+        RaftoralClient client = RaftoralClient.connect(ClientOptions.of(List.of(node.address())).withTimeout(PATIENCE), store)) {
+      WorkflowHandle<String> first = client.start(TYPE, "first", input);
+      // Only 256 waits get requests of their own.
+      var waits = IntStream.range(0, 400).mapToObj(_ -> first.resultAsync(PATIENCE)).toList();
+      assertThat(finish(client.start(TYPE, "second", input + "2"))).isEqualTo(input + "2b!");
+      first.signal("go", "?");
+      assertThat(waits).allSatisfy(wait -> assertThat(wait.join()).isEqualTo(input + "b?"));
     }
   }
 }

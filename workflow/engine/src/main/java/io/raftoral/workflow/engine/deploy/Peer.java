@@ -65,7 +65,7 @@ final class Peer {
       onResponse(request.join());
     }
     results.keySet().removeIf(run -> !blocked.contains(run));
-    frontiers.keySet().retainAll(results.keySet());
+    frontiers.keySet().removeIf(run -> !blocked.contains(run));
     List<Request.ReplayRuns.Run> runs =
         blocked.entries().stream()
             .filter(entry -> !results.containsKey(entry.run))
@@ -110,6 +110,11 @@ final class Peer {
             || theirs != null
                 && theirs.positions() == entry.frontier.positions()
                 && theirs.rank() < entry.frontier.kind().rank());
+  }
+
+  /** Whether the peer cannot report on a run until the payload store is available. */
+  boolean awaitsStore() {
+    return isWitness() && !results.keySet().containsAll(frontiers.keySet());
   }
 
   /** Whether the peer is ungated, or may still turn out to be. */

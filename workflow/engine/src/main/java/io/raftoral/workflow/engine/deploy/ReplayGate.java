@@ -49,7 +49,7 @@ import org.slf4j.Logger;
  *   <li>A run that is broken everywhere has no witness, so a fix passes.
  *   <li>A build that was recently deployed on all members is not gated by other builds, so a
  *       rollback passes.
- *   <li>The initial check has a time limit.
+ *   <li>The initial check has a time limit, which pauses while the payload store is unavailable.
  * </ul>
  *
  * <p>A witness is given up only after it has been unresponsive for a while <em>with a leader
@@ -71,6 +71,7 @@ public final class ReplayGate {
 
   private static final long INITIAL_STEP_MS = 20;
   private static final long BACKGROUND_STEP_MS = 200;
+  private static final long STORE_RETRY_MS = 2_000;
   private static final int MAX_SAMPLE_REPLAYS = 256;
 
   /**
@@ -144,6 +145,12 @@ public final class ReplayGate {
    * they finish.
    */
   private final Set<Long> stuck = new HashSet<>();
+
+  /** The store's error for each pending replay that is being repeated because of an outage. */
+  private final SortedMap<Long, String> postponed = new TreeMap<>();
+
+  /** For how long the check has run, without the time that it waited for the payload store. */
+  private long usedMs;
 
   private @Nullable OpenRunScan scan;
   private long startedMs;
@@ -296,7 +303,7 @@ public final class ReplayGate {
     }
     return status.gated() || node.isSafeMode()
         ? new Answer.Replayed(true, false, List.of(), List.of(), List.of())
-        : witness.serve(request, accepted);
+        : witness.serve(request, accepted, replays.hasSlowDownload());
   }
 
   // The following methods implement the steps.
@@ -342,6 +349,7 @@ public final class ReplayGate {
     // A long gap between steps is this node's own pause, and says nothing about its peers.
     long elapsedMs =
         node.leader() == Message.NOBODY ? 0 : Math.min(nowMs - lastStepMs, 2 * BACKGROUND_STEP_MS);
+    usedMs += storeOutage() == null ? nowMs - lastStepMs : 0;
     lastStepMs = nowMs;
     collectResults(nowMs);
     pollPeers(elapsedMs);
@@ -351,7 +359,7 @@ public final class ReplayGate {
         (scan.isDone() || !sampling && isRestart())
             && pending.values().stream().noneMatch(Pending::fromScan);
     decide(scanned, nowMs);
-    return initialCheck || !scanned || !blocked.entries().isEmpty() || hasMixedBuilds();
+    return initialCheck || !postponed.isEmpty() || !scanned || !blocked.entries().isEmpty() || hasMixedBuilds();
   }
 
   private void collectResults(long nowMs) {
@@ -362,6 +370,11 @@ public final class ReplayGate {
       }
       pending.remove(run);
       ReplayResult result = replay.result().join();
+      if (result instanceof ReplayResult.Postponed(String reason)) {
+        postpone(replay, reason);
+        continue;
+      }
+      postponed.remove(run);
       if (replay.fromScan()) {
         checkedRuns++;
         inconclusiveRuns += result instanceof ReplayResult.Inconclusive ? 1 : 0;
@@ -383,6 +396,28 @@ public final class ReplayGate {
         }
       }
     }
+  }
+
+  private void postpone(Pending replay, String reason) {
+    if (postponed.isEmpty()) {
+      LOG.warn("Node {}: the replay check waits for the payload store: {}", config.node(), reason);
+    }
+    Request.ReplayRuns.Run target = replay.target();
+    postponed.put(target.number(), reason);
+    CompletableFuture<Request.ReplayRuns.Run> due = new CompletableFuture<>();
+    pending.put(target.number(), new Pending(target, replay.name(), replay.fromScan(), due.thenCompose(this::check)));
+    runtime.schedulePoll(STORE_RETRY_MS, () -> due.complete(target));
+  }
+
+  /** Returns why the check waits for the payload store, or null if it does not. */
+  private @Nullable String storeOutage() {
+    if (!postponed.isEmpty()) {
+      return postponed.get(postponed.firstKey());
+    }
+    if (replays.hasSlowDownload()) {
+      return "a download is slow, or waits for memory";
+    }
+    return peers.values().stream().anyMatch(Peer::awaitsStore) ? "a peer cannot reach it" : null;
   }
 
   /** Whether the running build may do less at the end of this journal. */
@@ -414,7 +449,7 @@ public final class ReplayGate {
                           each.fromScan()
                               || !each.target().subject().isEmpty()
                                   && !blocked.contains(each.target().number()));
-      sampling = (inFlight || !openRuns.hasReturnedSample()) && nowMs - startedMs < SAMPLE_MS;
+      sampling = (inFlight || !openRuns.hasReturnedSample()) && usedMs < SAMPLE_MS;
     }
     if (blocked.makeSpace(this::mayBeRegression)) {
       while (!subjects.isEmpty() && pending.size() < MAX_SAMPLE_REPLAYS) {
@@ -484,7 +519,7 @@ public final class ReplayGate {
     boolean wasInitialCheck = initialCheck;
     if (initialCheck && !sampling) {
       initialCheck =
-          nowMs - startedMs < INITIAL_CHECK_MS
+          usedMs < INITIAL_CHECK_MS
               && blocked.entries().stream().anyMatch(this::isUndecided);
     }
     totalRuns = scanned ? checkedRuns : Math.max(totalRuns, checkedRuns);
@@ -559,7 +594,8 @@ public final class ReplayGate {
                 .min((one, other) -> Long.compare(one.run, other.run))
                 .orElse(null);
     if (example == null || regressions.isEmpty() && initialCheck) {
-      return null;
+      String outage = initialCheck || !postponed.isEmpty() ? storeOutage() : null;
+      return outage == null ? null : "the replay check waits for the payload store: " + outage;
     }
     String found =
         regressions.isEmpty()

@@ -40,18 +40,22 @@ final class ReplayWitness {
     this.replays = replays;
   }
 
-  Answer.Replayed serve(Request.ReplayRuns request, boolean accepted) {
+  Answer.Replayed serve(Request.ReplayRuns request, boolean accepted, boolean storeHangs) {
     List<Long> replayed = new ArrayList<>();
     List<Long> failed = new ArrayList<>();
     List<Answer.Replayed.Frontier> frontiers = new ArrayList<>();
     for (Request.ReplayRuns.Run run : request.runs()) {
       Key key = new Key(request.holder().node(), run);
       CompletableFuture<ReplayResult> result = results.get(key);
+      ReplayResult found = result == null ? null : result.getNow(null);
       if (result == null && results.size() < MAX_REPLAYS) {
         start(key);
-      } else if (result != null && result.isDone()) {
+      } else if (found == null ? storeHangs : found instanceof ReplayResult.Postponed) {
+        // A postponed replay is repeated when its result expires.
+        frontiers.add(new Answer.Replayed.Frontier(run.number(), 0, 0));
+      } else if (found != null) {
         results.remove(key);
-        if (result.join() instanceof ReplayResult.Replayed(ReplayGuard.Frontier frontier)
+        if (found instanceof ReplayResult.Replayed(ReplayGuard.Frontier frontier)
             && frontier.kind() != ReplayGuard.Frontier.Kind.SUSPENDS) {
           replayed.add(run.number());
           frontiers.add(

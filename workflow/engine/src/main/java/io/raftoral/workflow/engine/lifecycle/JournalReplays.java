@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.lifecycle;
 
+import java.util.Set;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.engine.operation.RunCode;
 import io.raftoral.workflow.engine.replica.Incarnation;
@@ -44,6 +45,7 @@ public final class JournalReplays {
 
   private static final long TIMEOUT_MEMORY_MS = TimeUnit.MINUTES.toMillis(10);
   private static final long MAX_POLL_MS = 50;
+  private static final long SLOW_DOWNLOAD_MS = 5_000;
 
   private final RunServices services;
   private final SleepingRuns sleeping;
@@ -53,6 +55,7 @@ public final class JournalReplays {
   private final AtomicLong sequence = new AtomicLong();
   private final Map<Long, RunHost> running = new ConcurrentSkipListMap<>();
   private final Map<TypeVersion, Integer> recentTimeouts = new ConcurrentHashMap<>();
+  private final Set<Long> slowDownloads = ConcurrentHashMap.newKeySet();
   private volatile boolean stopped;
 
   JournalReplays(RunServices services, SleepingRuns sleeping) {
@@ -72,6 +75,11 @@ public final class JournalReplays {
     queued.add(replay);
     startQueued();
     return replay.result;
+  }
+
+  /** Whether a replay has waited for one download for so long that the store may hang. */
+  public boolean hasSlowDownload() {
+    return !slowDownloads.isEmpty();
   }
 
   private void startQueued() {
@@ -100,6 +108,7 @@ public final class JournalReplays {
     // Confined to the polls, which do not overlap.
     private long lastPositions;
     private long stalledMs;
+    private long downloadMs;
 
     private final CompletableFuture<ReplayResult> result = new CompletableFuture<>();
 
@@ -166,6 +175,12 @@ public final class JournalReplays {
       // Summing the delays leaves out pauses of the whole process.
       stalledMs =
           positions == lastPositions && !host.isTransferring() ? stalledMs + lastDelayMs : 0;
+      downloadMs = positions == lastPositions && host.isTransferring() ? downloadMs + lastDelayMs : 0;
+      if (found == null && downloadMs > SLOW_DOWNLOAD_MS) {
+        slowDownloads.add(id);
+      } else {
+        slowDownloads.remove(id);
+      }
       lastPositions = positions;
       if (found == null && stalledMs > timeoutMs) {
         countTimeout(typeOf(host.info()));

@@ -17,6 +17,9 @@ public sealed interface ReplayResult {
   /** The replay was not allowed to start, which proves nothing about the code. */
   record Inconclusive(String reason) implements ReplayResult {}
 
+  /** The payload store is unavailable, so the replay must be repeated. */
+  record Postponed(String reason) implements ReplayResult {}
+
   /** There is nothing to replay: the run was deleted, or its type runs only on other nodes. */
   record Skipped() implements ReplayResult {}
 
@@ -35,8 +38,8 @@ public sealed interface ReplayResult {
       RunProblem problem = host.blockage().problem();
       if (problem != null) {
         return problem.kind() == RunProblem.Kind.ENGINE_FAILURE
-                && LargeValues.reportsFailure(problem.message())
-            ? new Inconclusive(problem.message())
+                && LargeValues.reportsOutage(problem.message())
+            ? new Postponed(problem.message())
             : new Blocked(problem);
       }
       return host.isClosed()
