@@ -1,5 +1,9 @@
 package io.raftoral.workflow.payload;
 
+import tools.jackson.databind.JsonNode;
+import java.util.regex.Pattern;
+import io.raftoral.workflow.VariableCondition.Comparison;
+import io.raftoral.workflow.VariableCondition;
 import io.raftoral.workflow.base.Texts;
 import java.util.Collection;
 import java.util.HashMap;
@@ -14,6 +18,8 @@ import tools.jackson.databind.json.JsonMapper;
 /** Normalizes JSON strings, numbers and booleans for the search index, and limits their length. */
 public final class SearchValues {
   private static final int MAX_CHARS = 200;
+  private static final int DIGEST_CHARS = 32;
+  private static final Pattern SHORTENED = Pattern.compile("(?s).{" + MAX_CHARS + "}…[0-9a-f]{" + DIGEST_CHARS + "}");
   private static final JsonMapper MAPPER = JsonMapper.builder().build();
   private static final ObjectReader READER = MAPPER.reader();
 
@@ -29,9 +35,44 @@ public final class SearchValues {
     }
   }
 
-  /** Returns the normalized form of a string. */
+  /** Returns a string as JSON. A long one is shortened to its start and a digest, so that different strings stay different. Shortening it again changes nothing. */
   public static String ofText(String text) {
-    return MAPPER.writeValueAsString(Texts.start(text, MAX_CHARS));
+    if (!isLong(text) || SHORTENED.matcher(text).matches()) {
+      return MAPPER.writeValueAsString(text);
+    }
+    String digest = LargeValues.sha256(Payloads.bytes(text)).substring(0, DIGEST_CHARS);
+    return MAPPER.writeValueAsString(start(text) + "…" + digest);
+  }
+
+  private static boolean isLong(String text) {
+    return text.codePointCount(0, text.length()) > MAX_CHARS;
+  }
+
+  private static String start(String text) {
+    return isLong(text) ? text.substring(0, text.offsetByCodePoints(0, MAX_CHARS)) : text;
+  }
+
+  /** Returns what a text search sees of a value: no quotes, escapes or digest. */
+  public static String plainText(String json) {
+    return json.startsWith("\"") ? start(text(json)) : json;
+  }
+
+  /**
+   * Returns a condition that applies to shortened strings too.
+   *
+   * @throws IllegalArgumentException if it is malformed, or orders by more than the start of a string
+   */
+  public static JsonMatch matching(VariableCondition condition) {
+    Comparison comparison = condition.comparison();
+    JsonMatch match = JsonMatch.of(comparison, condition.json());
+    JsonNode wanted = READER.readTree(condition.json());
+    if (!wanted.isString() || !isLong(wanted.asString())) {
+      return match;
+    }
+    if (comparison != Comparison.EQUAL && comparison != Comparison.NOT_EQUAL) {
+      throw new IllegalArgumentException("searchable strings are ordered by their first " + MAX_CHARS + " characters; use a shorter bound");
+    }
+    return JsonMatch.of(comparison, ofText(wanted.asString()));
   }
 
   /** The text that {@link #ofText} has written. */

@@ -1,5 +1,9 @@
 package io.raftoral.workflow.engine;
 
+import java.util.Set;
+import java.util.stream.Stream;
+import java.util.Locale;
+import io.raftoral.workflow.payload.SearchValues;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunDescription;
@@ -79,7 +83,7 @@ final class RunFinder {
         id != null && filter.pageToken().isEmpty()
             ? new Cursor(KeyLayout.slot(id), 0)
             : Cursor.parse(filter.pageToken());
-    List<VariableMatcher> matchers = filter.variables().stream().map(VariableMatcher::of).toList();
+    List<VariableMatcher> matchers = filter.variables().stream().map(each -> VariableMatcher.of(each, searchable)).toList();
     List<RunSummary> found = new ArrayList<>();
     ChangeIdFilter change = new ChangeIdFilter(filter, runs.get());
     Instant now = Instant.ofEpochMilli(clock.nowMs());
@@ -117,14 +121,14 @@ final class RunFinder {
   /** Returns a page of runs from the search index, each with its current state. */
   RunMatches search(RunSearch search) {
     RunFilter filter = search.filter();
-    List<VariableMatcher> matchers = filter.variables().stream().map(VariableMatcher::of).toList();
+    List<VariableMatcher> matchers = filter.variables().stream().map(each -> VariableMatcher.of(each, searchable)).toList();
     ChangeIdFilter change = new ChangeIdFilter(filter, runs.get());
     Instant now = Instant.ofEpochMilli(clock.nowMs());
     Instant dueBefore = search.dueBefore();
     if (dueBefore != null) {
-      List<RunMatches.Match> due = findDueBefore(dueBefore, filter, matchers, change);
+      RunMatches due = findDueBefore(dueBefore, search, matchers, change);
       change.finishPage();
-      return new RunMatches(due, "", RunMatches.UNKNOWN, due.size(), index.state());
+      return due;
     }
     QueueDiagnosis diagnosis = newDiagnosis();
     RunMatches found =
@@ -168,22 +172,25 @@ final class RunFinder {
    * Returns the open runs that wait for a deadline, earliest first. The state indexes sleeping runs
    * by deadline within each slot.
    */
-  private List<RunMatches.Match> findDueBefore(
-      Instant before, RunFilter filter, List<VariableMatcher> matchers, ChangeIdFilter change) {
+  private RunMatches findDueBefore(
+      Instant before, RunSearch search, List<VariableMatcher> matchers, ChangeIdFilter change) {
+    RunFilter filter = search.filter();
     List<RunInfo> waiting = new ArrayList<>();
-    for (DueIndex.SleepingRun sleeping :
-        reader.dueIndex().runsToWake(before.toEpochMilli(), MAX_EXAMINED)) {
+    List<DueIndex.SleepingRun> asleep = reader.dueIndex().runsToWake(before.toEpochMilli(), MAX_EXAMINED);
+    for (DueIndex.SleepingRun sleeping : asleep) {
       RunInfo info = reader.info(sleeping.slot(), sleeping.run());
       if (info != null) {
         waiting.add(info.withoutLargeInput());
       }
     }
-    reader.awakeRuns().keySet().stream().limit(MAX_EXAMINED).forEach(waiting::add);
+    Set<RunInfo> awake = reader.awakeRuns().keySet();
+    awake.stream().limit(MAX_EXAMINED).forEach(waiting::add);
     List<RunMatches.Match> due = new ArrayList<>();
     for (RunInfo info : waiting) {
       RunHead head = reader.headOrNull(info.slot(), info.run());
       if (head == null
           || head.status().ended()
+          || !matchesOpenRun(search, info, head)
           || !matchesFilter(filter, matchers, info, head)
           || !change.evaluate(info)) {
         continue;
@@ -208,7 +215,22 @@ final class RunFinder {
         Comparator.comparing(
             match ->
                 Objects.requireNonNull(Objects.requireNonNull(match.run().activity()).until())));
-    return due.subList(0, Math.min(filter.pageSize(), due.size()));
+    boolean counted = asleep.size() < MAX_EXAMINED && awake.size() <= MAX_EXAMINED && search.groupBy().isEmpty();
+    return new RunMatches(due.subList(0, Math.min(filter.pageSize(), due.size())), "", counted ? due.size() : RunMatches.UNKNOWN, waiting.size(), index.state());
+  }
+
+  /** Evaluates the conditions that are otherwise left to the index. */
+  private boolean matchesOpenRun(RunSearch search, RunInfo info, RunHead head) {
+    String text = search.text().toLowerCase(Locale.ROOT);
+    return search.failure().isEmpty()
+        && search.endedFrom() == null
+        && search.endedBefore() == null
+        && (search.statuses().isEmpty() || search.statuses().contains(head.status()))
+        && info.workflowId().startsWith(search.idPrefix())
+        && (search.parent().isEmpty() || search.parent().equals(parentWorkflowId(info)))
+        && (text.isEmpty()
+            || Stream.concat(Stream.of(info.workflowId()), searchable.values(info).values().stream().map(SearchValues::plainText))
+                .anyMatch(value -> value.toLowerCase(Locale.ROOT).contains(text)));
   }
 
   private boolean matchesFilter(
@@ -358,10 +380,10 @@ final class RunFinder {
 
   /** A parsed condition on a variable's value. */
   private record VariableMatcher(String variable, JsonMatch match) {
-    static VariableMatcher of(VariableCondition condition) {
+    static VariableMatcher of(VariableCondition condition, SearchableFields searchable) {
       try {
         return new VariableMatcher(
-            condition.variable(), JsonMatch.of(condition.comparison(), condition.json()));
+            condition.variable(), searchable.isSearchable(condition.variable()) ? SearchValues.matching(condition) : JsonMatch.of(condition.comparison(), condition.json()));
       } catch (IllegalArgumentException malformed) {
         throw new RefusedException(
             RefusedException.Code.BAD_REQUEST,

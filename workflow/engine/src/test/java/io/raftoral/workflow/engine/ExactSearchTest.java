@@ -1,5 +1,9 @@
 package io.raftoral.workflow.engine;
 
+import java.time.Instant;
+import java.time.Duration;
+import io.raftoral.workflow.VariableCondition.Comparison;
+import io.raftoral.workflow.RunFilter;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -22,10 +26,11 @@ class ExactSearchTest {
               1,
               Order.class,
               String.class,
-              (_, order) -> {
+              (context, order) -> {
+if (order.error().equals("later")) { context.sleep(Duration.ofHours(1)); }
                 throw new IllegalStateException(order.error());
               })
-          .withSearchable("day");
+          .withSearchable("day", "error");
 
   private final TestCluster one = TestCluster.of(1, ORDER);
 
@@ -103,5 +108,51 @@ class ExactSearchTest {
                 SearchConditions.check(
                     RunSearch.ALL.withFailure("HTTP 402"), SearchConditions.THIRD))
         .hasMessageContaining("ignores numbers");
+  }
+
+  private List<String> ids(RunSearch search) {
+    return search(search).matches().stream().map(match -> match.run().workflowId()).toList();
+  }
+
+  private List<String> idsWhere(Comparison comparison, String json) {
+    return ids(RunSearch.ALL.withFilter(RunFilter.ALL.where("error", comparison, json)));
+  }
+
+  @Test
+  void longStringsThatDifferOnlyAtTheirEndsAreDifferent() {
+    String start = "x".repeat(200);
+    fail(0, 3, day -> start + "y".repeat(day));
+
+    assertThat(idsWhere(Comparison.EQUAL, '"' + start + '"')).containsExactly("0");
+    assertThat(idsWhere(Comparison.GREATER, '"' + start + '"')).containsExactly("2", "1");
+    String longer = '"' + start + "y\"";
+    assertThat(idsWhere(Comparison.EQUAL, longer)).containsExactly("1");
+    assertThat(idsWhere(Comparison.NOT_EQUAL, longer)).containsExactly("2", "0");
+    assertThatThrownBy(() -> idsWhere(Comparison.LESS, longer)).hasMessageContaining("shorter bound");
+    assertThat(search(RunSearch.ALL.withGroupBy("error")).groups())
+        .hasSize(3)
+        .allSatisfy(group -> assertThat(idsWhere(Comparison.EQUAL, group.value())).hasSize(1));
+    assertThat(ids(RunSearch.ALL.withText("a"))).as("matches in digests").isEmpty();
+  }
+
+  @Test
+  void textIsMatchedWithoutJsonEscapes() {
+    fail(0, 2, List.of("corp\\\\nina", "corp\\nina")::get);
+    assertThat(ids(RunSearch.ALL.withText("corp\\nina"))).containsExactly("0");
+  }
+
+  @Test
+  void aSearchForDueRunsAppliesItsOtherConditions() {
+    fail(0, 2, _ -> "later");
+    RunSearch due = RunSearch.ALL.withDueBefore(Instant.parse("2200-01-01T00:00:00Z"));
+
+    RunMatches truncated = search(due.withFilter(RunFilter.ALL.withPageSize(1)));
+    assertThat(truncated.matches()).hasSize(1);
+    assertThat(truncated.total()).isEqualTo(2);
+    assertThat(ids(due.withText("LATER"))).hasSize(2);
+    assertThat(ids(due.withIdPrefix("1"))).containsExactly("1");
+    assertThat(ids(due.withText("never"))).isEmpty();
+    assertThat(ids(due.withParent("0"))).isEmpty();
+    assertThat(ids(due.withFailure("later"))).isEmpty();
   }
 }

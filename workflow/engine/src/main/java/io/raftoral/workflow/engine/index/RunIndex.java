@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.index;
 
+import io.raftoral.workflow.payload.SearchValues;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.RunMatches;
 import io.raftoral.workflow.RunMatches.IndexState;
@@ -553,7 +554,7 @@ public final class RunIndex {
     List<Map.Entry<String, JsonMatch>> conditions =
         search.filter().variables().stream()
             .filter(each -> searchable.isSearchable(each.variable()))
-            .map(each -> Map.entry(each.variable(), JsonMatch.of(each.comparison(), each.json())))
+            .map(each -> Map.entry(each.variable(), SearchValues.matching(each)))
             .toList();
     Supplier<RunScan> scan =
         () -> new RunScan(table, search, parent == null ? 0 : parent.family(), conditions);

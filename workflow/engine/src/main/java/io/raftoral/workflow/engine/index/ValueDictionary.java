@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.index;
 
+import io.raftoral.workflow.payload.SearchValues;
 import io.raftoral.workflow.payload.JsonMatch;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -12,6 +13,8 @@ import java.util.function.IntPredicate;
 final class ValueDictionary {
   /** The number for runs without a value. */
   static final int NONE = 0;
+
+  private static final byte ELLIPSIS_FIRST_BYTE = (byte) 0xE2;
 
   private byte[] bytes = new byte[1024];
 
@@ -115,6 +118,13 @@ final class ValueDictionary {
    * quotes.
    */
   private boolean contains(int number, byte[] part) {
+    for (int i = ends[number - 1]; i < ends[number]; i++) {
+      // Only a string with an escape or a digest needs decoding. The digest follows an ellipsis.
+      if (bytes[i] == '\\' || bytes[i] == ELLIPSIS_FIRST_BYTE) {
+        byte[] plain = SearchValues.plainText(text(number)).getBytes(StandardCharsets.UTF_8);
+        return RunTable.containsIgnoreCase(plain, 0, plain.length, part);
+      }
+    }
     int quote = bytes[ends[number - 1]] == '"' ? 1 : 0;
     return RunTable.containsIgnoreCase(bytes, ends[number - 1] + quote, ends[number] - quote, part);
   }
