@@ -72,15 +72,22 @@ class WorkerTest(unittest.TestCase):
             self.assertEqual(console.next("result").body, {"value": 1})
 
     def test_a_large_result_is_resent_for_as_long_as_heartbeats_succeed(self) -> None:
+        tasks: list[Task] = []
+
+        def handler(task: Task) -> str:
+            tasks.append(task)
+            return "x" * 1_100_000
+
         def pass_a_lease(seconds: float) -> None:
             clock.monotonic.return_value += 600
+            self.assertTrue(tasks[0].cancelled)  # The worker does not know that its results renew the lease.
 
         for console in (self.console, self.other):
             console.script("result", *[problem(503, "UNAVAILABLE")] * 3)
         with patch("raftoral._lease.time") as clock:
             clock.monotonic.return_value = time.monotonic()
             clock.sleep = pass_a_lease
-            self.start(lambda task: "x" * 1_100_000)
+            self.start(handler)
             for console in (self.console, self.other) * 3 + (self.console,):
                 self.assertEqual(len(console.next("result").body["value"]), 1_100_000)
 

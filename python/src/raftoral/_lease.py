@@ -38,6 +38,7 @@ class Lease:
         self._sent_at = requested_at
         self._confirmed = False
         self._lost = False
+        self._given_up = False
         self._failing = False
         self._reported: bytes | None = None
         self._delivered: bytes | None = None
@@ -50,6 +51,7 @@ class Lease:
         return self._lost
 
     def give_up(self) -> None:
+        self._given_up = True
         self._lost = True
         self._changed.set()
 
@@ -143,7 +145,7 @@ class Lease:
                 return error if error.status in (400, 413) and error.code != "RESULT_TOO_LARGE" else None
             except Unavailable as error:
                 waited = time.monotonic() - max(started_at, self._renewed_at)
-                if len(body) > _LARGE_RESULT_BYTES and patience / 2 < waited and not self._lost:
+                if len(body) > _LARGE_RESULT_BYTES and patience / 2 < waited and not self._given_up:
                     self._heartbeat()  # It succeeds if only the payload store is down.
                 if time.monotonic() > max(started_at, self._renewed_at) + patience:
                     log.warning("The %s of task %s was not confirmed: %s", action, self.task, error)

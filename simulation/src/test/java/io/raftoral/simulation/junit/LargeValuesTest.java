@@ -323,9 +323,18 @@ class LargeValuesTest {
   @ValueSource(strings = {"leader", "every-node"})
   void aTaskThatIsAdoptedDuringAnOutageDeliversItsResultAfterItsTimeout(String owners) {
     WorkflowType<String, String> type =
-        type("w", (context, input) -> context.task(RENDER, input).withTimeout(Duration.ofSeconds(12)).call());
-    try (VirtualCluster cluster = cluster(type).owners(Owners.of(owners))
-            .worker(worker -> worker.handle(RENDER, (input, _) -> {
+        type(
+            "w",
+            (context, input) ->
+                context.task(RENDER, input).withTimeout(Duration.ofSeconds(12)).call());
+    try (VirtualCluster cluster =
+        cluster(type)
+            .owners(Owners.of(owners))
+            .worker(
+                worker ->
+                    worker.handle(
+                        RENDER,
+                        (input, _) -> {
                           executed.add("render");
                           store.writesFail = true;
                           return input + "!";

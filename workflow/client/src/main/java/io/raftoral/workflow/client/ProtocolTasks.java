@@ -1,13 +1,12 @@
 package io.raftoral.workflow.client;
 
-import io.raftoral.workflow.RaftoralException;
-import io.raftoral.workflow.payload.LargeValues;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.EffectCounts;
 import io.raftoral.workflow.EffectProgress;
 import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.Names;
 import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.TaskStatus;
 import io.raftoral.workflow.Tasks;
@@ -16,6 +15,7 @@ import io.raftoral.workflow.access.Caller;
 import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.payload.LargeValues;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.GatewayFailures;
@@ -354,8 +354,7 @@ final class ProtocolTasks implements Tasks {
   @Override
   public Receipt complete(String execution, String resultJson) {
     byte[] json = ProtocolClient.bytes(resultJson);
-    byte[] sealed =
-json.length <= TaskProtocol.MAX_BATCH_BYTES ? envelopes.seal(json) : json;
+    byte[] sealed = json.length <= TaskProtocol.MAX_BATCH_BYTES ? envelopes.seal(json) : json;
     // The owner stores a large result itself, and keeps it through an outage of the store.
     if (sealed.length <= TaskProtocol.MAX_BATCH_BYTES) {
       return report(TaskReport.of(execution, new Result.Value(sealed)));
@@ -389,7 +388,9 @@ json.length <= TaskProtocol.MAX_BATCH_BYTES ? envelopes.seal(json) : json;
       return report(TaskReport.of(execution, new Result.Value(envelopes.offload(json))));
     } catch (PayloadException failed) {
       throw LargeValues.isOutage(failed)
-          ? new RefusedException(RefusedException.Code.UNAVAILABLE, failed.getMessage() + "; the lease was renewed, so send the result again")
+          ? new RefusedException(
+              RefusedException.Code.UNAVAILABLE,
+              failed.getMessage() + "; the lease was renewed, so send the result again")
           : failed;
     } finally {
       ended.complete(true);

@@ -1,17 +1,16 @@
 package io.raftoral.workflow.payload;
 
-import tools.jackson.databind.JsonNode;
-import java.util.regex.Pattern;
-import io.raftoral.workflow.VariableCondition.Comparison;
 import io.raftoral.workflow.VariableCondition;
-import io.raftoral.workflow.base.Texts;
+import io.raftoral.workflow.VariableCondition.Comparison;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -19,7 +18,8 @@ import tools.jackson.databind.json.JsonMapper;
 public final class SearchValues {
   private static final int MAX_CHARS = 200;
   private static final int DIGEST_CHARS = 32;
-  private static final Pattern SHORTENED = Pattern.compile("(?s).{" + MAX_CHARS + "}…[0-9a-f]{" + DIGEST_CHARS + "}");
+  private static final Pattern SHORTENED =
+      Pattern.compile("(?s).{" + MAX_CHARS + "}…[0-9a-f]{" + DIGEST_CHARS + "}");
   private static final JsonMapper MAPPER = JsonMapper.builder().build();
   private static final ObjectReader READER = MAPPER.reader();
 
@@ -35,7 +35,10 @@ public final class SearchValues {
     }
   }
 
-  /** Returns a string as JSON. A long one is shortened to its start and a digest, so that different strings stay different. Shortening it again changes nothing. */
+  /**
+   * Returns a string as JSON. A long one is shortened to its start and a digest, so that different
+   * strings stay different. Shortening it again changes nothing.
+   */
   public static String ofText(String text) {
     if (!isLong(text) || SHORTENED.matcher(text).matches()) {
       return MAPPER.writeValueAsString(text);
@@ -60,7 +63,8 @@ public final class SearchValues {
   /**
    * Returns a condition that applies to shortened strings too.
    *
-   * @throws IllegalArgumentException if it is malformed, or orders by more than the start of a string
+   * @throws IllegalArgumentException if it is malformed, or orders by more than the start of a
+   *     string
    */
   public static JsonMatch matching(VariableCondition condition) {
     Comparison comparison = condition.comparison();
@@ -70,7 +74,10 @@ public final class SearchValues {
       return match;
     }
     if (comparison != Comparison.EQUAL && comparison != Comparison.NOT_EQUAL) {
-      throw new IllegalArgumentException("searchable strings are ordered by their first " + MAX_CHARS + " characters; use a shorter bound");
+      throw new IllegalArgumentException(
+          "searchable strings are ordered by their first "
+              + MAX_CHARS
+              + " characters; use a shorter bound");
     }
     return JsonMatch.of(comparison, ofText(wanted.asString()));
   }

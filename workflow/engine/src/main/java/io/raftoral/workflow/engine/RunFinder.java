@@ -1,9 +1,5 @@
 package io.raftoral.workflow.engine;
 
-import java.util.Set;
-import java.util.stream.Stream;
-import java.util.Locale;
-import io.raftoral.workflow.payload.SearchValues;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunDescription;
@@ -29,6 +25,7 @@ import io.raftoral.workflow.engine.state.store.DueIndex;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.JsonMatch;
+import io.raftoral.workflow.payload.SearchValues;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.SearchConditions;
 import java.nio.charset.StandardCharsets;
@@ -37,8 +34,11 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Lists and searches runs, and builds their summaries. May be called on any thread. */
@@ -83,7 +83,8 @@ final class RunFinder {
         id != null && filter.pageToken().isEmpty()
             ? new Cursor(KeyLayout.slot(id), 0)
             : Cursor.parse(filter.pageToken());
-    List<VariableMatcher> matchers = filter.variables().stream().map(each -> VariableMatcher.of(each, searchable)).toList();
+    List<VariableMatcher> matchers =
+        filter.variables().stream().map(each -> VariableMatcher.of(each, searchable)).toList();
     List<RunSummary> found = new ArrayList<>();
     ChangeIdFilter change = new ChangeIdFilter(filter, runs.get());
     Instant now = Instant.ofEpochMilli(clock.nowMs());
@@ -121,7 +122,8 @@ final class RunFinder {
   /** Returns a page of runs from the search index, each with its current state. */
   RunMatches search(RunSearch search) {
     RunFilter filter = search.filter();
-    List<VariableMatcher> matchers = filter.variables().stream().map(each -> VariableMatcher.of(each, searchable)).toList();
+    List<VariableMatcher> matchers =
+        filter.variables().stream().map(each -> VariableMatcher.of(each, searchable)).toList();
     ChangeIdFilter change = new ChangeIdFilter(filter, runs.get());
     Instant now = Instant.ofEpochMilli(clock.nowMs());
     Instant dueBefore = search.dueBefore();
@@ -176,7 +178,8 @@ final class RunFinder {
       Instant before, RunSearch search, List<VariableMatcher> matchers, ChangeIdFilter change) {
     RunFilter filter = search.filter();
     List<RunInfo> waiting = new ArrayList<>();
-    List<DueIndex.SleepingRun> asleep = reader.dueIndex().runsToWake(before.toEpochMilli(), MAX_EXAMINED);
+    List<DueIndex.SleepingRun> asleep =
+        reader.dueIndex().runsToWake(before.toEpochMilli(), MAX_EXAMINED);
     for (DueIndex.SleepingRun sleeping : asleep) {
       RunInfo info = reader.info(sleeping.slot(), sleeping.run());
       if (info != null) {
@@ -215,8 +218,14 @@ final class RunFinder {
         Comparator.comparing(
             match ->
                 Objects.requireNonNull(Objects.requireNonNull(match.run().activity()).until())));
-    boolean counted = asleep.size() < MAX_EXAMINED && awake.size() <= MAX_EXAMINED && search.groupBy().isEmpty();
-    return new RunMatches(due.subList(0, Math.min(filter.pageSize(), due.size())), "", counted ? due.size() : RunMatches.UNKNOWN, waiting.size(), index.state());
+    boolean counted =
+        asleep.size() < MAX_EXAMINED && awake.size() <= MAX_EXAMINED && search.groupBy().isEmpty();
+    return new RunMatches(
+        due.subList(0, Math.min(filter.pageSize(), due.size())),
+        "",
+        counted ? due.size() : RunMatches.UNKNOWN,
+        waiting.size(),
+        index.state());
   }
 
   /** Evaluates the conditions that are otherwise left to the index. */
@@ -229,7 +238,9 @@ final class RunFinder {
         && info.workflowId().startsWith(search.idPrefix())
         && (search.parent().isEmpty() || search.parent().equals(parentWorkflowId(info)))
         && (text.isEmpty()
-            || Stream.concat(Stream.of(info.workflowId()), searchable.values(info).values().stream().map(SearchValues::plainText))
+            || Stream.concat(
+                    Stream.of(info.workflowId()),
+                    searchable.values(info).values().stream().map(SearchValues::plainText))
                 .anyMatch(value -> value.toLowerCase(Locale.ROOT).contains(text)));
   }
 
@@ -383,7 +394,10 @@ final class RunFinder {
     static VariableMatcher of(VariableCondition condition, SearchableFields searchable) {
       try {
         return new VariableMatcher(
-            condition.variable(), searchable.isSearchable(condition.variable()) ? SearchValues.matching(condition) : JsonMatch.of(condition.comparison(), condition.json()));
+            condition.variable(),
+            searchable.isSearchable(condition.variable())
+                ? SearchValues.matching(condition)
+                : JsonMatch.of(condition.comparison(), condition.json()));
       } catch (IllegalArgumentException malformed) {
         throw new RefusedException(
             RefusedException.Code.BAD_REQUEST,

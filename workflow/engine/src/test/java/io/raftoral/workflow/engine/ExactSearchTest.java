@@ -1,18 +1,18 @@
 package io.raftoral.workflow.engine;
 
-import java.time.Instant;
-import java.time.Duration;
-import io.raftoral.workflow.VariableCondition.Comparison;
-import io.raftoral.workflow.RunFilter;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunMatches;
 import io.raftoral.workflow.RunSearch;
+import io.raftoral.workflow.VariableCondition.Comparison;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.SearchConditions;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
@@ -27,7 +27,9 @@ class ExactSearchTest {
               Order.class,
               String.class,
               (context, order) -> {
-if (order.error().equals("later")) { context.sleep(Duration.ofHours(1)); }
+                if (order.error().equals("later")) {
+                  context.sleep(Duration.ofHours(1));
+                }
                 throw new IllegalStateException(order.error());
               })
           .withSearchable("day", "error");
@@ -128,7 +130,8 @@ if (order.error().equals("later")) { context.sleep(Duration.ofHours(1)); }
     String longer = '"' + start + "y\"";
     assertThat(idsWhere(Comparison.EQUAL, longer)).containsExactly("1");
     assertThat(idsWhere(Comparison.NOT_EQUAL, longer)).containsExactly("2", "0");
-    assertThatThrownBy(() -> idsWhere(Comparison.LESS, longer)).hasMessageContaining("shorter bound");
+    assertThatThrownBy(() -> idsWhere(Comparison.LESS, longer))
+        .hasMessageContaining("shorter bound");
     assertThat(search(RunSearch.ALL.withGroupBy("error")).groups())
         .hasSize(3)
         .allSatisfy(group -> assertThat(idsWhere(Comparison.EQUAL, group.value())).hasSize(1));

@@ -1,24 +1,23 @@
 package io.raftoral.workflow.engine;
 
-import org.junit.jupiter.params.provider.CsvSource;
-import java.util.Optional;
-import java.util.HashMap;
-import java.util.Map;
-import java.io.IOException;
-import io.raftoral.workflow.ObjectStore;
-import io.raftoral.workflow.PayloadStore;
-import io.raftoral.workflow.payload.Envelopes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.raft.membership.ConfState;
 import io.raftoral.workflow.BuildStatus;
+import io.raftoral.workflow.ObjectStore;
+import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.ReplayCheck;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.wire.Request;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;

@@ -1,6 +1,5 @@
 package io.raftoral.workflow.engine;
 
-import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.raft.ProposalResult;
 import io.raftoral.raft.RoleName;
 import io.raftoral.raft.Status;
@@ -24,6 +23,7 @@ import io.raftoral.workflow.bytecode.CodePrint;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.owners.PeerConnections;
 import io.raftoral.workflow.engine.quarantine.CrashStore;
+import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Holder;

@@ -1,13 +1,5 @@
 package io.raftoral.workflow.node;
 
-import io.raftoral.workflow.StillRunningException;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import io.raftoral.workflow.ClientOptions;
-import io.raftoral.workflow.RefusedException;
-import io.raftoral.workflow.RetryPolicy;
-import io.raftoral.workflow.Tasks;
-import io.raftoral.workflow.TaskType;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -16,6 +8,7 @@ import io.raftoral.proto.v1.ClientProto;
 import io.raftoral.transport.NettyRequestChannel;
 import io.raftoral.transport.RequestChannel;
 import io.raftoral.workflow.AesGcm;
+import io.raftoral.workflow.ClientOptions;
 import io.raftoral.workflow.EncryptionKeys;
 import io.raftoral.workflow.HostPort;
 import io.raftoral.workflow.NodeBuilder;
@@ -24,7 +17,12 @@ import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.Replayer;
+import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.StillRunningException;
+import io.raftoral.workflow.TaskType;
+import io.raftoral.workflow.Tasks;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.client.Certificates;
@@ -43,6 +41,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Large values on a real node: request threads, older clients, backups and key rotation. */
 class PayloadStoreIT {
@@ -189,22 +189,39 @@ class PayloadStoreIT {
 
   @ParameterizedTest
   @ValueSource(ints = {2_000_000, 3_500_000})
-  void anOutageThatOutlastsTheTimeoutAndLeaseDoesNotLoseAGatewaysResult(int chars) throws IOException {
-    TaskType<String, String> render = TaskType.<String, String>of("render", String.class, String.class).withRetry(RetryPolicy.NONE);
+  void anOutageThatOutlastsTheTimeoutAndLeaseDoesNotLoseAGatewaysResult(int chars)
+      throws IOException {
+    TaskType<String, String> render =
+        TaskType.<String, String>of("render", String.class, String.class)
+            .withRetry(RetryPolicy.NONE);
     Duration limit = Duration.ofSeconds(5);
     WorkflowType<String, Integer> type =
-        WorkflowType.of("task", 1, String.class, Integer.class, (context, input) -> context.task(render, input).withTimeout(limit).call().length());
+        WorkflowType.of(
+            "task",
+            1,
+            String.class,
+            Integer.class,
+            (context, input) -> context.task(render, input).withTimeout(limit).call().length());
     try (RaftoralNode node = node(objects()).register(type).start()) {
       Files.delete(directory.resolve("objects"));
       WorkflowHandle<Integer> run = node.client().start(type, "t", "");
       Tasks tasks = node.client().tasks();
       String json = "\"" + "x".repeat(chars) + "\"";
-      String id = tasks.take("w", List.of("render"), 1, limit, PATIENCE, () -> true).getFirst().id();
+      String id =
+          tasks.take("w", List.of("render"), 1, limit, PATIENCE, () -> true).getFirst().id();
       CompletableFuture<Tasks.Receipt> receipt =
-          CompletableFuture.supplyAsync(() -> await().atMost(PATIENCE).pollInterval(Duration.ofMillis(250))
-                      .ignoreExceptionsMatching(failed -> failed instanceof RefusedException refused && refused.retryable())
-                      .until(() -> tasks.complete(id, json), _ -> true), Thread::startVirtualThread);
-      assertThatThrownBy(() -> run.result(limit.plusSeconds(2))).isInstanceOf(StillRunningException.class);
+          CompletableFuture.supplyAsync(
+              () ->
+                  await()
+                      .atMost(PATIENCE)
+                      .pollInterval(Duration.ofMillis(250))
+                      .ignoreExceptionsMatching(
+                          failed ->
+                              failed instanceof RefusedException refused && refused.retryable())
+                      .until(() -> tasks.complete(id, json), _ -> true),
+              Thread::startVirtualThread);
+      assertThatThrownBy(() -> run.result(limit.plusSeconds(2)))
+          .isInstanceOf(StillRunningException.class);
 
       Files.createDirectory(directory.resolve("objects"));
       assertThat(run.result()).isEqualTo(chars);
@@ -217,7 +234,9 @@ class PayloadStoreIT {
     PayloadStore store = PayloadStore.of(objects()).withThresholdBytes(1024);
     String input = "x".repeat(2_000);
     try (RaftoralNode node = node(objects()).payloadStore(store).start();
-        RaftoralClient client = RaftoralClient.connect(ClientOptions.of(List.of(node.address())).withTimeout(PATIENCE), store)) {
+        RaftoralClient client =
+            RaftoralClient.connect(
+                ClientOptions.of(List.of(node.address())).withTimeout(PATIENCE), store)) {
       WorkflowHandle<String> first = client.start(TYPE, "first", input);
       // Only 256 waits get requests of their own.
       var waits = IntStream.range(0, 400).mapToObj(_ -> first.resultAsync(PATIENCE)).toList();

@@ -359,7 +359,11 @@ public final class ReplayGate {
         (scan.isDone() || !sampling && isRestart())
             && pending.values().stream().noneMatch(Pending::fromScan);
     decide(scanned, nowMs);
-    return initialCheck || !postponed.isEmpty() || !scanned || !blocked.entries().isEmpty() || hasMixedBuilds();
+    return initialCheck
+        || !postponed.isEmpty()
+        || !scanned
+        || !blocked.entries().isEmpty()
+        || hasMixedBuilds();
   }
 
   private void collectResults(long nowMs) {
@@ -405,7 +409,9 @@ public final class ReplayGate {
     Request.ReplayRuns.Run target = replay.target();
     postponed.put(target.number(), reason);
     CompletableFuture<Request.ReplayRuns.Run> due = new CompletableFuture<>();
-    pending.put(target.number(), new Pending(target, replay.name(), replay.fromScan(), due.thenCompose(this::check)));
+    pending.put(
+        target.number(),
+        new Pending(target, replay.name(), replay.fromScan(), due.thenCompose(this::check)));
     runtime.schedulePoll(STORE_RETRY_MS, () -> due.complete(target));
   }
 
@@ -519,8 +525,7 @@ public final class ReplayGate {
     boolean wasInitialCheck = initialCheck;
     if (initialCheck && !sampling) {
       initialCheck =
-          usedMs < INITIAL_CHECK_MS
-              && blocked.entries().stream().anyMatch(this::isUndecided);
+          usedMs < INITIAL_CHECK_MS && blocked.entries().stream().anyMatch(this::isUndecided);
     }
     totalRuns = scanned ? checkedRuns : Math.max(totalRuns, checkedRuns);
     List<BlockedRuns.Entry> regressions =

@@ -1,6 +1,5 @@
 package io.raftoral.workflow.engine.index;
 
-import io.raftoral.workflow.payload.SearchValues;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.RunMatches;
 import io.raftoral.workflow.RunMatches.IndexState;
@@ -16,6 +15,7 @@ import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.JsonMatch;
+import io.raftoral.workflow.payload.SearchValues;
 import io.raftoral.workflow.wire.Result;
 import java.time.Instant;
 import java.util.ArrayList;

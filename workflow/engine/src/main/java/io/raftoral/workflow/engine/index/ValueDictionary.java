@@ -1,7 +1,7 @@
 package io.raftoral.workflow.engine.index;
 
-import io.raftoral.workflow.payload.SearchValues;
 import io.raftoral.workflow.payload.JsonMatch;
+import io.raftoral.workflow.payload.SearchValues;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.function.IntPredicate;

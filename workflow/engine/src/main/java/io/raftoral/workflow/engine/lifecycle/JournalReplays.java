@@ -1,6 +1,5 @@
 package io.raftoral.workflow.engine.lifecycle;
 
-import java.util.Set;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.engine.operation.RunCode;
 import io.raftoral.workflow.engine.replica.Incarnation;
@@ -14,6 +13,7 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -175,7 +175,8 @@ public final class JournalReplays {
       // Summing the delays leaves out pauses of the whole process.
       stalledMs =
           positions == lastPositions && !host.isTransferring() ? stalledMs + lastDelayMs : 0;
-      downloadMs = positions == lastPositions && host.isTransferring() ? downloadMs + lastDelayMs : 0;
+      downloadMs =
+          positions == lastPositions && host.isTransferring() ? downloadMs + lastDelayMs : 0;
       if (found == null && downloadMs > SLOW_DOWNLOAD_MS) {
         slowDownloads.add(id);
       } else {
