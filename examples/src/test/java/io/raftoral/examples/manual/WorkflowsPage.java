@@ -46,7 +46,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.MDC;
 
-/** The examples of docs/workflows.md. */
+/** The examples of docs/workflows.md and its topic pages. */
 interface WorkflowsPage {
   record Order(String id, int cents) {}
 

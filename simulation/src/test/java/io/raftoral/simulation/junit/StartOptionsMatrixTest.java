@@ -26,13 +26,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Every start option against every way to create a run. {@code docs/workflows.md} summarizes the table. */
+/**
+ * Every start option against every way to create a run. {@code docs/client.md} summarizes the
+ * table.
+ */
 class StartOptionsMatrixTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
   private static final Duration DELAY = Duration.ofMinutes(1);
   private static final Duration MOMENT = Duration.ofSeconds(1);
   private static final QueueEntry ENTRY = QueueEntry.in("q").withKey("k");
-  private static final WorkflowType<String, String> PROBE = WorkflowType.of("probe", 1, String.class, String.class, StartOptionsMatrixTest::probe);
+  private static final WorkflowType<String, String> PROBE =
+      WorkflowType.of("probe", 1, String.class, String.class, StartOptionsMatrixTest::probe);
 
   /** Obeys signals until it is ended from outside. */
   private static String probe(WorkflowContext context, String input) {
@@ -41,7 +45,9 @@ class StartOptionsMatrixTest {
         case "continue" -> {
           return context.continueAsNew(input);
         }
-        case "child" -> context.startChild(PROBE, context.workflowId() + "-child", input, ParentClosePolicy.ABANDON);
+        case "child" ->
+            context.startChild(
+                PROBE, context.workflowId() + "-child", input, ParentClosePolicy.ABANDON);
         default -> context.replicated("greeted", Boolean.class, false).set(true);
       }
     }
@@ -82,13 +88,20 @@ class StartOptionsMatrixTest {
 
   @Test
   void theTableCoversEveryOption() {
-    assertThat(Arrays.stream(StartOptions.class.getRecordComponents()).map(RecordComponent::getName))
-        .containsExactlyInAnyOrder("timeout", "queue", "headers", "delay", "signal", "idReuse", "requestId");
-    assertThat(Arrays.stream(ScheduleOptions.class.getRecordComponents()).map(RecordComponent::getName))
+    assertThat(
+            Arrays.stream(StartOptions.class.getRecordComponents()).map(RecordComponent::getName))
+        .containsExactlyInAnyOrder(
+            "timeout", "queue", "headers", "delay", "signal", "idReuse", "requestId");
+    assertThat(
+            Arrays.stream(ScheduleOptions.class.getRecordComponents())
+                .map(RecordComponent::getName))
         .containsExactlyInAnyOrder("overlap", "catchUp", "queue", "headers");
   }
 
-  /** Columns: timeout, timeout in a queue, queue, headers, delay, signal, ID reuse, request ID. A dash means that it cannot be specified. */
+  /**
+   * Columns: timeout, timeout in a queue, queue, headers, delay, signal, ID reuse, request ID. A
+   * dash means that it cannot be specified.
+   */
   @ParameterizedTest
   @CsvSource({
     "START,                 yes yes yes yes yes yes yes yes",
@@ -113,7 +126,9 @@ class StartOptionsMatrixTest {
           StartOptions options = option.add.apply(StartOptions.DEFAULT);
           String id = create(cluster, way, option.name(), options);
           cluster.advance(MOMENT);
-          assertThat(applies(cluster, option, id, options) ? "yes" : "no").as("%s with %s", way, option).isEqualTo(cell);
+          assertThat(applies(cluster, option, id, options) ? "yes" : "no")
+              .as("%s with %s", way, option)
+              .isEqualTo(cell);
         }
       }
     }
@@ -132,7 +147,9 @@ class StartOptionsMatrixTest {
         client.start(PROBE, id, "in", options.withIdReuse(IdReuse.IF_ENDED));
       }
       case SCHEDULE -> {
-        ScheduleOptions each = new ScheduleOptions(ScheduleOptions.DEFAULT.overlap(), TIMEOUT, options.headers(), options.queue());
+        ScheduleOptions each =
+            new ScheduleOptions(
+                ScheduleOptions.DEFAULT.overlap(), TIMEOUT, options.headers(), options.queue());
         client.schedules().create(id, ScheduleTiming.every(DELAY), PROBE, "in", each);
         cluster.advance(DELAY.plus(MOMENT));
         return client.schedules().describe(id).lastWorkflowId();
@@ -168,7 +185,8 @@ class StartOptionsMatrixTest {
     return id;
   }
 
-  private static boolean applies(SimulatedCluster cluster, Option option, String id, StartOptions options) {
+  private static boolean applies(
+      SimulatedCluster cluster, Option option, String id, StartOptions options) {
     RaftoralClient client = cluster.client();
     RunDescription run = client.describe(id);
     long number = run.summary().run();
@@ -178,9 +196,12 @@ class StartOptionsMatrixTest {
         cluster.advance(TIMEOUT.plus(MOMENT));
         yield client.describe(id).summary().status() == RunStatus.TIMED_OUT;
       }
-      case QUEUE -> client.queues().describe(ENTRY.queue()).places().stream().anyMatch(permit -> permit.run() == number && permit.key().equals("k"));
+      case QUEUE ->
+          client.queues().describe(ENTRY.queue()).places().stream()
+              .anyMatch(permit -> permit.run() == number && permit.key().equals("k"));
       case HEADERS -> run.headers().equals(Map.of("tenant", "blue"));
-      case START_DELAY -> run.activities().stream().map(RunActivity::kind).anyMatch("timer"::equals);
+      case START_DELAY ->
+          run.activities().stream().map(RunActivity::kind).anyMatch("timer"::equals);
       case SIGNAL -> run.variables().containsKey("greeted");
       case ID_REUSE, REQUEST_ID -> {
         client.terminate(id, "to be started again");
