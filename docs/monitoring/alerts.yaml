@@ -181,7 +181,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} tasks named {{ $labels.task }} wait in {{ $labels.cluster }}, and no worker is connected"
+          summary: "{{ $value }} tasks named {{ $labels.task }} wait in {{ $labels.cluster }}, and their workers are missing or hung"
           action: "raftoral task list shows the connected workers and their tasks. Start a worker that handles {{ $labels.task }}."
 
       - alert: RaftoralEffectsFail

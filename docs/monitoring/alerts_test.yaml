@@ -330,7 +330,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: c, task: render, severity: warning}
             exp_annotations:
-              summary: "5 tasks named render wait in c, and no worker is connected"
+              summary: "5 tasks named render wait in c, and their workers are missing or hung"
               action: "raftoral task list shows the connected workers and their tasks. Start a worker that handles render."
       - {eval_time: 22m, alertname: RaftoralTasksWithoutWorker, exp_alerts: []}
     promql_expr_test:

@@ -31,6 +31,12 @@ class ClientTest(unittest.TestCase):
         with self.assertRaises(Unavailable):
             Client(self.first.url, timeout_seconds=0.2).signal("a", "paid")
 
+    def test_an_unanswered_update_names_the_request_id_that_repeats_it(self) -> None:
+        self.first.script("add", *[problem(503, "NO_LEADER")] * 9)
+        with self.assertRaises(Unavailable) as raised:
+            Client(self.first.url, timeout_seconds=0.2).update("a", "add", 1)
+        self.assertIn(f"request_id={self.first.next('add').key!r}", str(raised.exception))
+
     def test_result_waits_until_the_run_ends(self) -> None:
         running = (202, {"status": "RUNNING"})
         failed = (200, {"status": "FAILED", "failure": {"type": "Oops", "message": None, "trace": None}})

@@ -125,7 +125,22 @@ class WorkerTest(unittest.TestCase):
         self.start(handler)
         self.addCleanup(released.set)
         self.console.next("take")
-        self.assertEqual(self.console.next("take").body["abandoned"], 1)
+        report = self.console.next("take").body
+        self.assertEqual((report["abandoned"], report["hung"]), (1, True))
+
+    def test_a_clean_cancellation_logs_no_warning(self) -> None:
+        async def handler(task: Task) -> None:
+            task.report(1)
+            await asyncio.Event().wait()
+
+        self.console.script("heartbeat", problem(410, "STOP_REQUESTED"))
+        self.console.script("result", problem(410, "EXECUTION_GONE"))
+        with patch("raftoral._lease.log") as log:
+            self.start(handler)
+            self.console.next("take")
+            self.console.next("take")
+        self.assertIn("result", self.console.order)
+        log.warning.assert_not_called()
 
     def test_an_unserializable_result_is_not_retried(self) -> None:
         self.start(lambda task: object())

@@ -65,7 +65,14 @@ class Client:
 
     def update(self, workflow_id: str, name: str, value: object = None, *, request_id: str | None = None) -> Any:
         """Sends an update, and returns its result."""
-        return self._post(path("runs", workflow_id, "updates", name), value, request_id)["answer"]
+        key = str(uuid.uuid4()) if request_id is None else request_id
+        try:
+            return self._post(path("runs", workflow_id, "updates", name), value, key)["answer"]
+        except Unavailable as error:
+            raise Unavailable(
+                f"update {name} of workflow {workflow_id} has no result yet, and may still run ({error}). "
+                f"Check that the workflow handles it, and repeat the call with request_id={key!r}"
+            ) from error
 
     def query(self, workflow_id: str, name: str, argument: object = None) -> Any:
         """Returns the result of a query, or the value of a replicated variable."""

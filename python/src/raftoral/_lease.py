@@ -140,7 +140,10 @@ class Lease:
                 self._consoles.send(path("tasks", self._id, action), body, timeout)
                 return None
             except Rejected as error:
-                if error.code != "DUPLICATE_RESULT":
+                # A cancelled attempt ends with this report, and records no failure.
+                if self.stop_requested and error.code == "EXECUTION_GONE":
+                    log.info("Task %s has ended: %s", self.task, error)
+                elif error.code != "DUPLICATE_RESULT":
                     log.warning("The %s of task %s was rejected: %s", action, self.task, error)
                 return error if error.status in (400, 413) and error.code != "RESULT_TOO_LARGE" else None
             except Unavailable as error:

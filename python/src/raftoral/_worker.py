@@ -164,7 +164,7 @@ class Worker:
             if hung or reported:
                 # The next report replaces a lost one, and release 0.4.0 rejects all of them.
                 with contextlib.suppress(Rejected, Unavailable):
-                    self._send_take(max=0, abandoned=len(hung))
+                    self._send_take(max=0, abandoned=len(hung), hung=len(hung) >= self._concurrency)
             reported = len(hung)
             time.sleep(_STATUS_SECONDS)
 

@@ -45,10 +45,14 @@ final class ListTasksCommand implements Callable<Integer> {
     printWorkers(status.workers());
     for (TaskStatus.Demand task : status.tasks()) {
       if (task.waiting() > 0 && task.workers() == 0) {
+        boolean hung =
+            status.workers().stream().anyMatch(worker -> worker.tasks().contains(task.name()));
         screen.line(
-            "warning: no worker handles task "
-                + task.name()
-                + ": start one, or check the task's name");
+            hung
+                ? "warning: all workers for task " + task.name() + " hang: restart them"
+                : "warning: no worker handles task "
+                    + task.name()
+                    + ": start one, or check the task's name");
       }
     }
     if (!status.unresponsiveNodes().isEmpty()) {

@@ -11,6 +11,7 @@ import io.raftoral.workflow.Worker;
 import io.raftoral.workflow.WorkflowType;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -57,6 +58,13 @@ class ListTasksCommandTest {
       assertThat(list(node))
           .containsPattern("render +1 +0 +0 .* invoice-1")
           .contains("no worker handles task render");
+      await()
+          .atMost(Duration.ofSeconds(60))
+          .untilAsserted(
+              () -> {
+                node.client().tasks().reportAbandoned("w2", List.of("render"), 8, true);
+                assertThat(list(node)).contains("all workers for task render hang");
+              });
 
       CountDownLatch started = new CountDownLatch(1);
       CountDownLatch mayFinish = new CountDownLatch(1);

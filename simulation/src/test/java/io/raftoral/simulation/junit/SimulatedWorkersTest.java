@@ -109,6 +109,7 @@ class SimulatedWorkersTest {
             .client()
             .worker()
             .name("stuck")
+            .concurrency(1)
             .handle(
                 RENDER,
                 (title, effect) -> {
@@ -132,10 +133,16 @@ class SimulatedWorkersTest {
     assertThat(cluster.client().tasks().status().workers())
         .extracting(TaskStatus.ConnectedWorker::running)
         .containsExactly(1);
+    assertThat(cluster.client().tasks().status().tasks())
+        .extracting(TaskStatus.Demand::workers)
+        .containsExactly(0);
     awaitBegun(2);
     assertThat(cluster.client().tasks().status().workers())
         .extracting(TaskStatus.ConnectedWorker::running)
         .containsExactly(0);
+    assertThat(cluster.client().tasks().status().tasks())
+        .extracting(TaskStatus.Demand::workers)
+        .containsExactly(1);
     HistoryDetails history = cluster.client().historyDetails("w", "", 10);
     assertThat(history.page().entries())
         .map(entry -> history.worker(entry).orElse("none"))

@@ -27,7 +27,8 @@ public record TaskStatus(
    * @param waiting how many wait for a worker; tasks that still wait for a queue permit or a retry
    *     are not counted
    * @param running how many are leased to workers
-   * @param workers how many connected workers handle this task
+   * @param workers how many connected workers handle this task, except those whose capacity is
+   *     filled by handlers that hang after their executions have ended
    * @param oldestAge how long the oldest waiting task has waited; zero if none waits
    * @param oldestWorkflowId the workflow of that task; empty if none waits
    */

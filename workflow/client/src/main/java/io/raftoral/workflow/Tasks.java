@@ -137,8 +137,11 @@ public interface Tasks {
   /**
    * Reports how many of a worker's handlers still run although their executions have ended. {@link
    * #status} counts them as running for the next 15 seconds. Does not wait for the nodes.
+   *
+   * @param hung whether they occupy all of its capacity, so that it does not count as a worker for
+   *     its tasks
    */
-  default void reportAbandoned(String worker, List<String> names, int handlers) {}
+  default void reportAbandoned(String worker, List<String> names, int handlers, boolean hung) {}
 
   /**
    * Returns an execution that was never started. Another worker receives the task, in the same

@@ -140,6 +140,7 @@ final class TaskRoutes {
       @Nullable List<@Nullable String> tasks,
       @Nullable Long max,
       @Nullable Long abandoned,
+      @Nullable Boolean hung,
       @Nullable Long leaseMs,
       @Nullable Long waitMs) {}
 
@@ -164,7 +165,10 @@ final class TaskRoutes {
     int max = (int) inRange("max", body.max(), body.abandoned() == null ? 1 : 0, MAX_EXECUTIONS, 1);
     if (body.abandoned() != null) {
       tasks.reportAbandoned(
-          worker, names, (int) inRange("abandoned", body.abandoned(), 0, Integer.MAX_VALUE, 0));
+          worker,
+          names,
+          (int) inRange("abandoned", body.abandoned(), 0, Integer.MAX_VALUE, 0),
+          Boolean.TRUE.equals(body.hung()));
     }
     if (max == 0) {
       return Json.ok(new TakenView(List.of()));

@@ -1271,6 +1271,7 @@ components:
         tasks: {type: array, minItems: 1, maxItems: 256, items: {type: string}, description: "The names of the tasks that it handles"}
         max: {type: integer, minimum: 0, maximum: 1000, default: 1, description: "The worker's free capacity. 0 needs `abandoned`, and returns immediately"}
         abandoned: {type: integer, minimum: 0, description: "Handlers that still run although their executions have ended. They are listed as running for 15 s"}
+        hung: {type: boolean, default: false, description: "Whether the `abandoned` handlers occupy all capacity. The worker then does not count for its tasks"}
         leaseMs: {type: integer, minimum: 1000, maximum: 600000, default: 10000, description: "How long the node waits for each heartbeat"}
         waitMs: {type: integer, minimum: 0, maximum: 30000, default: 20000, description: "How long to wait for a task"}
 

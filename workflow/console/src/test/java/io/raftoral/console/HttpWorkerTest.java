@@ -412,6 +412,19 @@ class HttpWorkerTest {
   }
 
   @Test
+  void onlyAFullyHungWorkerDoesNotCountForItsTasks() {
+    for (boolean hung : new boolean[] {true, false}) {
+      String report =
+          json(
+              "{'worker': 'full', 'tasks': ['fill'], 'max': 0, 'abandoned': 2, 'hung': "
+                  + hung
+                  + "}");
+      assertThat(console.post("/tasks/take", report, WORKER).status()).isEqualTo(200);
+      await().until(() -> list("fill").at("/tasks/0/workers").asInt(-1) == (hung ? 0 : 1));
+    }
+  }
+
+  @Test
   void aLateResultDoesNotCompleteTheNextAttempt() {
     start("late");
     JsonNode first = take("late", 1_000);

@@ -143,7 +143,7 @@ final class ProtocolTasks implements Tasks {
   }
 
   @Override
-  public void reportAbandoned(String worker, List<String> names, int handlers) {
+  public void reportAbandoned(String worker, List<String> names, int handlers, boolean hung) {
     Names.check("worker", worker);
     List<String> sorted = TaskProtocol.checkNames(names);
     int count = Math.clamp(handlers, 0, TaskProtocol.MAX_CONCURRENCY);
@@ -153,7 +153,7 @@ final class ProtocolTasks implements Tasks {
               var ignored =
                   requester.askNode(
                       address,
-                      new Request.ReportAbandoned(node, worker, sorted, count),
+                      new Request.ReportAbandoned(node, worker, sorted, count, hung),
                       REQUEST_MS);
             });
   }

@@ -41,6 +41,7 @@ final class TaskCodec {
           out.setWorker(report.worker())
               .addAllNames(report.names())
               .setAbandoned(report.handlers())
+              .setHung(report.hung())
               .setExchange(
                   ClientProto.TaskExchange.newBuilder().setLeaseMs(Worker.DEFAULT_LEASE.toMillis()))
               .build();
@@ -109,7 +110,8 @@ final class TaskCodec {
         node,
         Names.check("worker", in.getWorker()),
         TaskProtocol.checkNames(in.getNamesList()),
-        in.getAbandoned());
+        in.getAbandoned(),
+        in.getHung());
   }
 
   private static void checkRange(String what, int value, int max) {

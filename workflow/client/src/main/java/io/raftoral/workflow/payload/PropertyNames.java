@@ -46,10 +46,14 @@ public final class PropertyNames {
    * What a record or bean reads.
    *
    * @param properties by name and by alias
-   * @param open whether it expects names that it does not declare
+   * @param open whether it reads data from names that it does not declare
+   * @param lenient whether it is annotated to drop such names
    */
   private record Declared(
-      Map<String, SettableBeanProperty> properties, Set<String> ignored, boolean open) {}
+      Map<String, SettableBeanProperty> properties,
+      Set<String> ignored,
+      boolean open,
+      boolean lenient) {}
 
   private final DeserializationContext context = Mappers.PRESENT._deserializationContext();
   private final Map<JavaType, Optional<TypeDeserializer>> subtypeReaders = new HashMap<>();
@@ -62,39 +66,37 @@ public final class PropertyNames {
   /**
    * Checks JSON that has been decoded successfully.
    *
+   * @return whether the value is allowed but suspicious, because it sets no declared property
    * @throws PayloadException if an unknown name differs from a missing one only in case and
    *     separators, or if an object has data but none of the declared properties
    */
-  public static void check(String what, Type type, byte[] json) {
-    if (type != Void.class && type != String.class) {
-      new PropertyNames(what).visit(Mappers.PRESENT.constructType(type), JsonTrees.parse(json));
-    }
+  public static boolean check(String what, Type type, byte[] json) {
+    return type != Void.class
+        && type != String.class
+        && new PropertyNames(what)
+            .visit(Mappers.PRESENT.constructType(type), JsonTrees.parse(json));
   }
 
-  /** Returns whether the JSON is an empty object, although the type declares properties. */
-  public static boolean isEmptyBean(Type type, byte[] json) {
-    return json.length == 2
-        && json[0] == '{'
-        && new PropertyNames("")
-            .declared(Mappers.PRESENT.constructType(type))
-            .filter(bean -> !bean.open)
-            .isPresent();
-  }
-
-  private void visit(JavaType type, Object json) {
+  /** Returns whether the value consists only of objects without any declared property. */
+  private boolean visit(JavaType type, Object json) {
     Map<String, Object> object = JsonTrees.properties(json);
     if (type.isReferenceType()) {
-      visit(type.getContentType(), json);
+      return visit(type.getContentType(), json);
     } else if (type.isContainerType()) {
       Collection<?> elements =
           object != null ? object.values() : json instanceof List<?> list ? list : List.of();
-      elements.forEach(element -> visit(type.getContentType(), element));
+      boolean blank = !elements.isEmpty();
+      for (Object element : elements) {
+        blank &= visit(type.getContentType(), element);
+      }
+      return blank;
     } else if (object != null) {
       JavaType concrete = resolveSubtype(type, object);
       if (concrete != null) {
-        declared(concrete).ifPresent(bean -> checkObject(concrete, bean, object));
+        return declared(concrete).map(bean -> checkObject(concrete, bean, object)).orElse(false);
       }
     }
+    return false;
   }
 
   /**
@@ -122,7 +124,7 @@ public final class PropertyNames {
     }
   }
 
-  private void checkObject(JavaType type, Declared bean, Map<String, Object> object) {
+  private boolean checkObject(JavaType type, Declared bean, Map<String, Object> object) {
     Set<String> present = new TreeSet<>();
     Set<String> unknown = new TreeSet<>();
     object.forEach(
@@ -137,8 +139,9 @@ public final class PropertyNames {
             unknown.add(name);
           }
         });
+    boolean blank = present.isEmpty() && !bean.open;
     if (unknown.isEmpty()) {
-      return;
+      return blank;
     }
     Map<String, String> missing = new HashMap<>();
     bean.properties.forEach(
@@ -161,7 +164,7 @@ public final class PropertyNames {
                 expected));
       }
     }
-    if (present.isEmpty() && !bean.open) {
+    if (blank && !bean.lenient) {
       throw new PayloadException(
           String.format(
               Locale.ROOT,
@@ -171,6 +174,7 @@ public final class PropertyNames {
               className,
               bean.properties.keySet()));
     }
+    return blank;
   }
 
   private static boolean isCustomized(SettableBeanProperty property) {
@@ -213,9 +217,7 @@ public final class PropertyNames {
     JsonIgnoreProperties ignore = bean.getClassInfo().getAnnotation(JsonIgnoreProperties.class);
     TypeDeserializer subtypes = context.findTypeDeserializer(type);
     boolean open =
-        ignore != null && ignore.ignoreUnknown()
-            || subtypes != null
-                && properties.containsKey(String.valueOf(subtypes.getPropertyName()))
+        subtypes != null && properties.containsKey(String.valueOf(subtypes.getPropertyName()))
             || bean.findAnySetterAccessor() != null
             || bean.findProperties().stream()
                 .map(BeanPropertyDefinition::getPrimaryMember)
@@ -231,6 +233,7 @@ public final class PropertyNames {
         .forEach(property -> ignored.add(property.getName()));
     return properties.isEmpty()
         ? Optional.empty()
-        : Optional.of(new Declared(properties, ignored, open));
+        : Optional.of(
+            new Declared(properties, ignored, open, ignore != null && ignore.ignoreUnknown()));
   }
 }

@@ -276,9 +276,9 @@ public sealed interface Request {
 
   /**
    * Tells a node how many of a worker's handlers still run although their executions have ended. No
-   * node has a lease for them, but they occupy the worker's capacity.
+   * node has a lease for them, but they occupy the worker's capacity: all of it if {@code hung}.
    */
-  record ReportAbandoned(String node, String worker, List<String> names, int handlers)
+  record ReportAbandoned(String node, String worker, List<String> names, int handlers, boolean hung)
       implements OfWorker {}
 
   /** Asks for a node's open tasks and connected workers. */

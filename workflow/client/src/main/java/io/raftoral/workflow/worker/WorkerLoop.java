@@ -290,7 +290,7 @@ final class WorkerLoop implements Worker {
     for (NodeLink link : links.values()) {
       send(
           link.address,
-          new Request.ReportAbandoned(link.node, name, names, count),
+          new Request.ReportAbandoned(link.node, name, names, count, count >= concurrency),
           requestTimeoutMs,
           answer -> {});
     }

@@ -31,8 +31,8 @@ class TaskCodecTest {
   private static final List<Request> REQUESTS =
       List.of(
           new Request.AskTasks("n1"),
-          new Request.ReportAbandoned("n1", "w", NAMES, 0),
-          new Request.ReportAbandoned("n1", "w", NAMES, 3),
+          new Request.ReportAbandoned("n1", "w", NAMES, 0, false),
+          new Request.ReportAbandoned("n1", "w", NAMES, 3, true),
           new Request.AwaitTasks("n1", "w", NAMES),
           exchange(
               List.of(

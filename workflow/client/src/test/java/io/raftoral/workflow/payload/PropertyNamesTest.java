@@ -100,10 +100,27 @@ class PropertyNamesTest {
   @Test
   void anEmptyObjectIsOnlySuspicious() {
     assertAccepted(Bean.class, "{}");
-    assertThat(PropertyNames.isEmptyBean(Bean.class, Payloads.bytes("{}"))).isTrue();
-    for (Type type : List.of(Map.class, Blank.class, Void.class, Object.class, Lenient.class)) {
-      assertThat(PropertyNames.isEmptyBean(type, Payloads.bytes("{}"))).isFalse();
+    assertThat(isSuspicious(Bean.class, "{}")).isTrue();
+    for (Type type : List.of(Map.class, Blank.class, Void.class, Object.class)) {
+      assertThat(isSuspicious(type, "{}")).isFalse();
     }
+  }
+
+  @Test
+  void anAcceptedValueThatSetsNoPropertyIsSuspicious() {
+    assertThat(isSuspicious(Lenient.class, "{'error':'no font'}")).isTrue();
+    assertThat(isSuspicious(Lenient.class, "{}")).isTrue();
+    assertThat(isSuspicious(Bean.class, "{ }")).isTrue();
+    assertThat(isSuspicious(Document.class, "{'@type':'Pdf'}")).isTrue();
+    assertThat(isSuspicious(Bean[].class, "[{},{}]")).isTrue();
+    assertThat(isSuspicious(Bean[].class, "[]")).isFalse();
+    assertThat(isSuspicious(Bean[].class, "[{'pageCount':1},{}]")).isFalse();
+    assertThat(isSuspicious(Lenient.class, "{'pageCount':0,'author':'a'}")).isFalse();
+    assertThat(isSuspicious(Extensible.class, "{'author':'a'}")).isFalse();
+  }
+
+  private static boolean isSuspicious(Type type, String json) {
+    return PropertyNames.check("the result", type, Payloads.bytes(json.replace('\'', '"')));
   }
 
   @Test

@@ -178,7 +178,7 @@ class NodeAccessTest extends NodeOfThree {
       assertThat(
               List.<Request>of(
                   new Request.AwaitTasks("n1", "w", names),
-                  new Request.ReportAbandoned("n1", "w", names, 1),
+                  new Request.ReportAbandoned("n1", "w", names, 1, false),
                   new Request.ExchangeTasks("n1", "w", names, List.of(), "t", 1, 1_000)))
           .map(request -> executes(client("worker"), request))
           .containsOnly(!names.contains("pay"));

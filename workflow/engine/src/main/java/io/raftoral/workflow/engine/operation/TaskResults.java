@@ -21,10 +21,8 @@ final class TaskResults {
    */
   static void check(RunContext context, TaskType<?, ?> type, byte[] input, byte[] result) {
     // The result of another build is recorded instead, and blocks the run until the code is fixed.
-    if (!isRenamed(context, type, result)) {
-      PropertyNames.check("the result of " + type, type.resultType(), result);
-    }
-    if (PropertyNames.isEmptyBean(type.resultType(), result)) {
+    if (!isRenamed(context, type, result)
+        && PropertyNames.check("the result of " + type, type.resultType(), result)) {
       LOG.warn(
           "The result of {} of {} has none of the properties of {}, so the workflow receives only zeros and nulls",
           type,

@@ -1153,8 +1153,10 @@ public final class TaskBoard {
       }
       List<TaskStatus.ConnectedWorker> connected = workers.list(runningByWorker, nowMs());
       Map<String, Integer> workersByTask = new TreeMap<>();
-      connected.forEach(
-          worker -> worker.tasks().forEach(name -> workersByTask.merge(name, 1, Integer::sum)));
+      for (TaskStatus.ConnectedWorker worker : connected) {
+        int usable = workers.isHung(worker.name(), nowMs()) ? 0 : 1;
+        worker.tasks().forEach(name -> workersByTask.merge(name, usable, Integer::sum));
+      }
       queues.values().stream()
           .filter(queue -> queue.open > 0)
           .forEach(queue -> workersByTask.putIfAbsent(queue.name, 0));

@@ -33,8 +33,12 @@ final class WorkerRegistry {
   private record Contact(List<String> tasks, long seenMs, Abandoned abandoned) {}
 
   /** A report expires by itself, because a restarted worker may reuse the name. */
-  private record Abandoned(int handlers, long reportedMs) {
-    static final Abandoned NONE = new Abandoned(0, 0);
+  private record Abandoned(int handlers, boolean hung, long reportedMs) {
+    static final Abandoned NONE = new Abandoned(0, false, 0);
+
+    boolean isActive(long nowMs) {
+      return handlers > 0 && nowMs - reportedMs <= EXPIRY_MS;
+    }
   }
 
   /** Records a request of a worker that handles the given tasks. */
@@ -44,7 +48,11 @@ final class WorkerRegistry {
   }
 
   void onAbandoned(Request.ReportAbandoned report, long nowMs) {
-    put(report.worker(), report.names(), new Abandoned(report.handlers(), nowMs), nowMs);
+    put(
+        report.worker(),
+        report.names(),
+        new Abandoned(report.handlers(), report.hung(), nowMs),
+        nowMs);
   }
 
   /** Returns the number of abandoned handlers of each worker that has any. */
@@ -53,11 +61,17 @@ final class WorkerRegistry {
     workers.forEach(
         (name, contact) -> {
           Abandoned report = contact.abandoned();
-          if (report.handlers() > 0 && nowMs - report.reportedMs() <= EXPIRY_MS) {
+          if (report.isActive(nowMs)) {
             counts.put(name, report.handlers());
           }
         });
     return counts;
+  }
+
+  /** Returns whether abandoned handlers occupy all of a worker's capacity. */
+  boolean isHung(String worker, long nowMs) {
+    Contact contact = workers.get(worker);
+    return contact != null && contact.abandoned().hung() && contact.abandoned().isActive(nowMs);
   }
 
   private void put(String worker, List<String> tasks, Abandoned abandoned, long nowMs) {
