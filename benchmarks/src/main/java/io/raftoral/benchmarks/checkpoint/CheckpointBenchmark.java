@@ -67,8 +67,8 @@ public class CheckpointBenchmark {
      * How the nodes keep their logs: {@code segments}, {@code rocksdb}, or segments in {@code
      * memory}.
      */
-    @Param("segments")
-    public String store = "segments";
+    @Param("rocksdb")
+    public String store = "rocksdb";
 
     private @Nullable Path directory;
     private @Nullable AssigningWorkflows workflows;

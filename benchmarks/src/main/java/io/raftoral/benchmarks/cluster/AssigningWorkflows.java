@@ -1,5 +1,7 @@
 package io.raftoral.benchmarks.cluster;
 
+import io.raftoral.benchmarks.load.SampleOrders;
+import io.raftoral.benchmarks.load.SampleOrder;
 import io.raftoral.workflow.LogStoreType;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.WorkflowContext;
@@ -43,7 +45,7 @@ public final class AssigningWorkflows implements AutoCloseable {
   private static final long STUCK_SECONDS = 30;
 
   private final EngineCluster cluster;
-  private final String value;
+  private final SampleOrders values;
   private final int batch;
   private final Map<String, Turn> turns;
   private final Semaphore batches = new Semaphore(0);
@@ -76,7 +78,7 @@ public final class AssigningWorkflows implements AutoCloseable {
     }
     if (valueBytes < 2 || valueBytes > 1 << 20) {
       throw new IllegalArgumentException(
-          "valueBytes must be 2 (the quotes of a JSON string) to 1048576, but is " + valueBytes);
+          "valueBytes must be 2 to 1048576, but is " + valueBytes);
     }
     AssigningWorkflows started = new AssigningWorkflows(directory, log, callers, valueBytes, batch);
     boolean complete = false;
@@ -95,7 +97,7 @@ public final class AssigningWorkflows implements AutoCloseable {
   private AssigningWorkflows(
       Path directory, LogStoreType log, int callers, int valueBytes, int batch) {
     this.batch = batch;
-    value = "x".repeat(valueBytes - 2);
+    values = new SampleOrders(valueBytes);
     turns =
         IntStream.range(0, callers)
             .mapToObj(AssigningWorkflows::id)
@@ -132,8 +134,9 @@ public final class AssigningWorkflows implements AutoCloseable {
       reason = "The waits only pace the owner; every replica records the same operations",
       rules = {"io", "wait"})
   private int run(WorkflowContext context, int input, BooleanSupplier active) {
-    ReplicatedVar<String> variable = context.replicated("v", String.class, "");
+    ReplicatedVar<SampleOrder> variable = context.replicated("v", SampleOrder.class, new SampleOrder("", List.of()));
     Turn turn = turns.get(context.workflowId());
+long step = 0;
     while (context.journalLength() < JOURNAL) {
       // Asked once: a node that becomes active in between must not answer what it was not asked.
       boolean counts = active.getAsBoolean();
@@ -141,7 +144,7 @@ public final class AssigningWorkflows implements AutoCloseable {
         turn.asked().acquireUninterruptibly();
       }
       for (int i = 0; i < batch; i++) {
-        variable.set(value);
+        variable.set(values.forStep(context.workflowId(), step++));
       }
       context.commit();
       if (counts) {

@@ -81,17 +81,11 @@ public final class BurningCluster implements AutoCloseable {
    */
   public static BurningCluster start(Owners policy, Path directory)
       throws IOException, InterruptedException {
-    List<Integer> ports = FreePorts.find(NAMES.size());
-    Map<String, String> addresses = new TreeMap<>();
-    for (int i = 0; i < NAMES.size(); i++) {
-      addresses.put(NAMES.get(i), "127.0.0.1:" + ports.get(i));
-    }
-    String peers =
-        addresses.entrySet().stream().map(Map.Entry::toString).collect(Collectors.joining(","));
-    BurningCluster cluster = new BurningCluster(policy, directory, List.copyOf(addresses.values()));
+    NodeArguments nodes = NodeArguments.of(NAMES.size(), _ -> "127.0.0.1", directory, policy);
+BurningCluster cluster = new BurningCluster(policy, directory, nodes.addresses());
     try {
       for (String name : NAMES) {
-        List<String> arguments = List.of(name, peers, directory.toString(), policy.toString());
+        List<String> arguments = nodes.forNode(NAMES.indexOf(name) + 1);
         Redirect log = Redirect.appendTo(directory.resolve(name + ".log").toFile());
         cluster.nodes.put(
             name, CappedProcess.start(policy + "-" + name, BurningNode.class, arguments, log));

@@ -106,13 +106,7 @@ public final class BurningNode {
 
   /** Runs until it is killed. */
   public static void main(String[] args) throws IOException, InterruptedException {
-    String own = args[1].replaceAll("(^|.*,)" + args[0] + "=([^,]*).*", "$2");
-    RaftoralNode node =
-        Raftoral.node(args[0])
-            .listen(own)
-            .peers(args[1])
-            .dataDir(Path.of(args[2]).resolve(args[0]))
-            .owners(Owners.of(args[3]))
+    RaftoralNode node = NodeArguments.builder(args)
             .register(TYPE)
             .register(TIMED)
             .register(BurningWorker.TYPE)

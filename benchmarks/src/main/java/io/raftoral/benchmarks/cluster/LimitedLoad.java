@@ -1,5 +1,7 @@
 package io.raftoral.benchmarks.cluster;
 
+import io.raftoral.benchmarks.load.SampleOrders;
+import io.raftoral.benchmarks.load.SampleOrder;
 import io.raftoral.benchmarks.load.EchoService;
 import io.raftoral.benchmarks.load.Usage;
 import io.raftoral.workflow.Effect;
@@ -68,7 +70,7 @@ public final class LimitedLoad implements AutoCloseable {
   /** How many effects were made in a while, and what this process has used meanwhile. */
   public record Turn(long effects, Usage usage) {}
 
-  private final String value;
+  private final SampleOrders values;
   private final @Nullable EchoService called;
   private final LongAdder effects = new LongAdder();
   private final WorkflowLoad load;
@@ -79,10 +81,10 @@ public final class LimitedLoad implements AutoCloseable {
    * Starts the nodes, and keeps so many workflows going.
    *
    * @param valueBytes what an effect returns, as JSON
-   * @param called from which it gets that; null if it has it at hand
+   * @param called the service to which each effect sends its value, or null
    */
   public LimitedLoad(int nodes, Path directory, int concurrent, int valueBytes, @Nullable EchoService called) {
-    value = "x".repeat(valueBytes - 2);
+    values = new SampleOrders(valueBytes);
     this.called = called;
     load = new WorkflowLoad(nodes, directory, WorkflowType.of("limited", 1, Integer.class, Integer.class, this::run), STEPS, true);
     for (Limit each : Limit.values()) {
@@ -93,10 +95,10 @@ public final class LimitedLoad implements AutoCloseable {
   }
 
   private int run(WorkflowContext context, int steps) {
-    Effect<String> free = context.sideEffect("e", String.class, _ -> body());
+    Effect<SampleOrder> free = context.sideEffect("e", SampleOrder.class, _ -> body());
     for (int step = 0; step < steps; step++) {
       Limit now = limit;
-      Effect<String> effect =
+      Effect<SampleOrder> effect =
           switch (now) {
             case NONE -> free;
             case RUNNING, RATE -> free.withLimit(QueueEntry.in(now.label()));
@@ -107,8 +109,11 @@ public final class LimitedLoad implements AutoCloseable {
     return steps;
   }
 
-  private String body() throws IOException, InterruptedException {
-    String result = called == null ? value : called.call(value);
+  private SampleOrder body() throws IOException, InterruptedException {
+    SampleOrder result = values.next();
+if (called != null) {
+called.call(result.json());
+}
     effects.increment();
     return result;
   }

@@ -1,5 +1,7 @@
 package io.raftoral.benchmarks.cluster;
 
+import io.raftoral.benchmarks.load.SampleOrders;
+import io.raftoral.benchmarks.load.SampleOrder;
 import io.raftoral.workflow.Effect;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.WorkflowContext;
@@ -20,11 +22,11 @@ public final class StepWorkflows {
     MIXED
   }
 
-  private final String value;
+  private final SampleOrders values;
 
-  /** Workflows whose steps checkpoint a string which is {@code valueBytes} long as JSON. */
+  /** Workflows whose steps checkpoint an order which is {@code valueBytes} long as JSON. */
   public StepWorkflows(int valueBytes) {
-    value = "x".repeat(Math.max(0, valueBytes - 2));
+    values = new SampleOrders(valueBytes);
   }
 
   /** The type that makes steps of {@code kind}. */
@@ -39,8 +41,8 @@ public final class StepWorkflows {
   }
 
   private int run(WorkflowContext context, Kind kind, int steps) {
-    ReplicatedVar<String> variable = context.replicated("v", String.class, "");
-    Effect<String> effect = context.sideEffect("e", String.class, _ -> value);
+    ReplicatedVar<SampleOrder> variable = context.replicated("v", SampleOrder.class, new SampleOrder("", List.of()));
+    Effect<SampleOrder> effect = context.sideEffect("e", SampleOrder.class, _ -> values.next());
     for (int i = 0; i < steps; i++) {
       boolean assign =
           switch (kind) {
@@ -49,7 +51,7 @@ public final class StepWorkflows {
             case MIXED -> i % 4 != 3;
           };
       if (assign) {
-        variable.set(value);
+        variable.set(values.forStep(context.workflowId(), i));
       } else {
         effect.call();
       }
@@ -67,7 +69,7 @@ public final class StepWorkflows {
         (context, history) -> {
           run(context, Kind.ASSIGN, history);
           context.commit();
-          Effect<String> effect = context.sideEffect("tick", String.class, effectContext -> value);
+          Effect<SampleOrder> effect = context.sideEffect("tick", SampleOrder.class, effectContext -> values.next());
           while (true) {
             effect.call();
           }

@@ -31,7 +31,7 @@ public final class SteppingCluster implements AutoCloseable {
   private final Path directory;
   private final Owners policy;
   private final @Nullable PrivateNetwork network;
-  private final String peers;
+  private final NodeArguments arguments;
   private final Map<Integer, Process> processes = new HashMap<>();
 
   /** By workflow, in the order in which they were read. Guarded by itself. */
@@ -52,18 +52,7 @@ public final class SteppingCluster implements AutoCloseable {
     this.directory = directory;
     this.policy = policy;
     this.network = network;
-    List<Integer> ports = FreePorts.find(NODES);
-    peers =
-        IntStream.rangeClosed(1, NODES)
-            .mapToObj(
-                node ->
-                    "n"
-                        + node
-                        + "="
-                        + (network == null ? "127.0.0.1" : network.address(node))
-                        + ":"
-                        + ports.get(node - 1))
-            .collect(Collectors.joining(","));
+    arguments = NodeArguments.of(NODES, node -> network == null ? "127.0.0.1" : network.address(node), directory, policy);
     for (int node = 1; node <= NODES; node++) {
       start(node, node == 1 ? WORKFLOWS : 0);
     }
@@ -80,7 +69,7 @@ public final class SteppingCluster implements AutoCloseable {
         OtherJvm.command(
             HEAP_MIB,
             SteppingNode.class,
-            List.of("n" + node, peers, directory.toString(), policy.toString(), "" + workflows));
+            arguments.forNode(node, "" + workflows));
     Process process =
         new ProcessBuilder(network == null ? command : network.around(node, command))
             .redirectError(

@@ -51,15 +51,10 @@ public final class SteppingNode {
 
   /** Runs until it is killed, or until whoever has started it is gone. */
   public static void main(String[] args) throws IOException {
-    String name = args[0];
+    
     WorkflowType<String, String> type = type();
     RaftoralNode node =
-        Raftoral.node(name)
-            .listen(args[1].replaceAll("(^|.*,)" + name + "=([^,]*).*", "$2"))
-            .peers(args[1])
-            .insecure()
-            .dataDir(Path.of(args[2]).resolve(name))
-            .owners(Owners.of(args[3]))
+        NodeArguments.builder(args).insecure()
             .register(type)
             .listener(
                 new NodeListener() {

@@ -37,7 +37,8 @@ import picocli.CommandLine.Option;
           + " temporal-server.",
       "Enqueued workflows: raftoral-put, dbos-put. Enqueued and completed: raftoral-queue, dbos-queue.",
       "Transactional steps: raftoral-rows, dbos-rows.",
-      "Five-step workflows: raftoral-five, raftoral-five-workers, restate-five, dbos-five, temporal-five,"
+      "Five-step workflows: raftoral-five-defaults, raftoral-five-processes, raftoral-five-segments,"
++ " raftoral-five, raftoral-five-workers, restate-five, dbos-five, temporal-five,"
           + " temporal-five-workers.",
     },
     footer = {
@@ -114,8 +115,11 @@ final class CompareCommand implements Callable<Integer> {
   @Option(
       names = "--prewarm",
       defaultValue = "30",
-      description = "Initial warm-up of each new JVM, in seconds (default: ${DEFAULT-VALUE}).")
-  private int prewarmSeconds;
+      description = "Duration of the cold measurement after startup, in seconds; 0 also skips waiting for the steady state (default: ${DEFAULT-VALUE}).")
+private int prewarmSeconds;
+
+@Option(names = "--max-warm", defaultValue = "240", description = "Measure after this many seconds even without a steady state (default: ${DEFAULT-VALUE}).")
+private int maxWarmSeconds;
 
   @Option(
       names = "--heap",
@@ -175,7 +179,7 @@ final class CompareCommand implements Callable<Integer> {
     Discipline discipline = entrants.getFirst().discipline();
     List<Integer> loads = outstanding.isEmpty() ? loads(discipline) : outstanding;
     Comparison.Load load =
-        new Comparison.Load(valueBytes, prewarmSeconds, warmSeconds, seconds, loads);
+        new Comparison.Load(valueBytes, prewarmSeconds, maxWarmSeconds, warmSeconds, seconds, loads);
     common.introduce(
         entrants.stream()
                 .map(each -> each.discipline().title())

@@ -39,11 +39,11 @@ public final class Comparison {
   /** What all entrants of a comparison have in common. */
   public record Load(
       int valueBytes,
-      double prewarmSeconds,
+      double prewarmSeconds, double maxWarmSeconds,
       double warmSeconds,
       double seconds,
       List<Integer> outstanding) {
-    private TrialPlan plan(Entrant entrant, boolean durable, Path directory) {
+    private TrialPlan plan(Entrant entrant, boolean durable, Path directory, int concurrency) {
       return new TrialPlan(
           entrant.variant(),
           durable && entrant.durable(),
@@ -52,9 +52,8 @@ public final class Comparison {
           entrant.discipline().steps(),
           entrant.discipline().countsSteps(),
           prewarmSeconds,
-          warmSeconds,
-          seconds,
-          outstanding);
+// A queue that only grows has no steady state.
+entrant.discipline() == Discipline.PUTS ? 0 : maxWarmSeconds, warmSeconds, seconds, concurrency);
     }
   }
 
@@ -68,19 +67,24 @@ public final class Comparison {
     for (int round = 1; round <= rounds; round++) {
       for (Entrant entrant : List.copyOf(order)) {
         listener.begins(round, entrant);
-        Path data = ScratchDirectories.create(directory);
         try {
-          for (Figures figures : trials.run(entrant, load.plan(entrant, durable, data))) {
-            listener.measured(new RoundResult(entrant, figures));
-          }
-        } catch (UnavailableException e) {
+for (int concurrency : load.outstanding()) {
+runCase(entrant, load, durable, concurrency);
+}
+} catch (UnavailableException e) {
           listener.leftOut(entrant, String.valueOf(e.getMessage()));
           order.remove(entrant);
-        } finally {
-          ScratchDirectories.delete(data);
         }
       }
       Collections.rotate(order, -1);
     }
   }
+
+/** Uses new processes and an empty directory, so that no case inherits compiled code or a deletion backlog. */
+private void runCase(Entrant entrant, Load load, boolean durable, int concurrency) throws IOException, InterruptedException, UnavailableException {
+ Path data = ScratchDirectories.create(directory);
+ try {
+  listener.measured(new RoundResult(entrant, trials.run(entrant, load.plan(entrant, durable, data, concurrency))));
+ } finally { ScratchDirectories.delete(data); }
+}
 }

@@ -47,12 +47,13 @@ public final class ComparisonReport {
             "p50 ms",
             "p99 ms",
             "CPU us",
-            "x ours");
+            "x ours", "cold per s", "warm-up s", "steady");
     lines.add(table.header());
     int load = -1;
     for (Summary each : summaries) {
       boolean first = each.outstanding() != load;
       load = each.outstanding();
+double cold = each.median(Figures::coldPerSecond);
       lines.add(
           table.row(
               first ? String.format("%,d", load) : "",
@@ -64,10 +65,14 @@ public final class ComparisonReport {
               String.format("%,.1f", each.median(Figures::cpuMicros)),
               ours(summaries, load) > 0
                   ? String.format("%,.2f", each.perSecond() / ours(summaries, load))
-                  : ""));
+                  : "",
+cold > 0 ? String.format("%,.0f", cold) : "",
+cold > 0 ? String.format("%,.0f", each.median(Figures::warmUpSeconds)) : "",
+each.rounds().stream().filter(Figures::steady).count() + "/" + each.rounds().size()));
     }
-    summaries.stream()
-        .map(Summary::entrant)
+    lines.add("  cold: directly after startup (--prewarm). steady: rounds that reached a steady state.");
+lines.add("  Nodes share one JVM and its compiled code, unless they are described as processes.");
+summaries.stream().map(Summary::entrant)
         .distinct()
         .forEach(entrant -> lines.add("  " + entrant.title() + ": " + entrant.kept()));
   }

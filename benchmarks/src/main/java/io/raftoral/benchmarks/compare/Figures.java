@@ -16,6 +16,9 @@ import java.util.stream.DoubleStream;
  * @param cpuMicros for each assignment or step, of all processes of the contender
  * @param cores that were busy for the contender
  * @param othersCores that were busy for others
+ * @param coldPerSecond the throughput directly after startup, or 0 if it was not measured
+ * @param warmUpSeconds the duration of the load before the measurement
+ * @param steady whether the steady state was detected before the measurement
  */
 public record Figures(
     int outstanding,
@@ -25,20 +28,18 @@ public record Figures(
     double longestPauseMs,
     double cpuMicros,
     double cores,
-    double othersCores) {
+    double othersCores, double coldPerSecond, double warmUpSeconds, boolean steady) {
   /** Begins the lines that are meant for the parent; libraries print others. */
   private static final String MARK = "@figures ";
 
-  static Figures of(int outstanding, ClosedLoop.Outcome outcome, boolean stepped) {
-    return new Figures(
-        outstanding,
-        stepped ? outcome.stepsPerSecond() : outcome.perSecond(),
+  static Figures of(TrialPlan plan, ClosedLoop.Outcome outcome, double coldPerSecond, double warmUpSeconds, boolean steady) {
+return new Figures(plan.outstanding(), plan.perSecond(outcome),
         outcome.micros(50),
         outcome.micros(99),
         outcome.longestPauseNanos() / 1e6,
-        outcome.usage().cpuMicrosEach(stepped ? outcome.steps() : outcome.operations()),
+        outcome.usage().cpuMicrosEach(plan.countsSteps() ? outcome.steps() : outcome.operations()),
         outcome.usage().cores(),
-        outcome.usage().othersCores());
+        outcome.usage().othersCores(), coldPerSecond, warmUpSeconds, steady);
   }
 
   static boolean isLine(String line) {
@@ -53,8 +54,7 @@ public record Figures(
             p99Micros,
             longestPauseMs,
             cpuMicros,
-            cores,
-            othersCores)
+            cores, othersCores, coldPerSecond, warmUpSeconds, steady ? 1 : 0)
         .mapToObj(String::valueOf)
         .collect(Collectors.joining(" ", MARK, ""));
   }
@@ -72,6 +72,6 @@ public record Figures(
         fields[4],
         fields[5],
         fields[6],
-        fields[7]);
+        fields[7], fields[8], fields[9], fields[10] != 0);
   }
 }

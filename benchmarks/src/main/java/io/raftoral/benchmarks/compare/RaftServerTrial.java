@@ -51,7 +51,7 @@ final class RaftServerTrial implements Contender {
               .peers(peers)
               .dataDir(plan.directory().resolve(name))
               .logStore(LogStorageType.valueOf(plan.variant()))
-              .electionTimeout(ELECTION_TIMEOUT)
+              .snapshotThresholdBytes(SNAPSHOT_BYTES).electionTimeout(ELECTION_TIMEOUT)
               .maxPending(MAX_PENDING, MAX_PENDING_BYTES)
               .stateMachine(new AssignmentMap())
               .start());
@@ -89,7 +89,7 @@ final class RaftServerTrial implements Contender {
 
   /** The same map as the other systems replicate. A command returns its own number. */
   private static final class AssignmentMap implements RaftStateMachine {
-    private HeapValues values = new HeapValues();
+    private final HeapValues values = new HeapValues();
 
     @Override
     public byte[] apply(byte[] command) {
@@ -104,20 +104,12 @@ final class RaftServerTrial implements Contender {
 
     @Override
     public void writeSnapshot(OutputStream out) throws IOException {
-      DataOutputStream data = new DataOutputStream(out);
-      for (int key = 0; key < Assignments.KEYS; key++) {
-        data.writeInt(values.get(key).length);
-        data.write(values.get(key));
-      }
+      values.writeTo(out);
     }
 
     @Override
     public void restore(InputStream in) throws IOException {
-      DataInputStream data = new DataInputStream(in);
-      values = new HeapValues();
-      for (int key = 0; key < Assignments.KEYS; key++) {
-        data.readFully(values.place(key, data.readInt()));
-      }
+      values.readFrom(in);
     }
   }
 }

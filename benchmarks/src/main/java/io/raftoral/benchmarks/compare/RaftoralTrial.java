@@ -1,5 +1,10 @@
 package io.raftoral.benchmarks.compare;
 
+import io.raftoral.benchmarks.cluster.ProcessLoad;
+import io.raftoral.workflow.LogStoreType;
+import java.io.IOException;
+import io.raftoral.benchmarks.load.SampleOrders;
+import io.raftoral.benchmarks.load.SampleOrder;
 import io.raftoral.benchmarks.cluster.MapCluster;
 import io.raftoral.benchmarks.cluster.QueueLoad;
 import io.raftoral.benchmarks.cluster.StepWorkflows;
@@ -20,6 +25,9 @@ final class RaftoralTrial {
   static final String ASSIGN_STEPS = "assign-steps";
   static final String EFFECT_STEPS = "effect-steps";
   static final String SERVICE_EFFECTS = "service-effects";
+static final String DEFAULTS = "defaults";
+static final String PROCESSES = "processes";
+static final String SEGMENTS = "segments";
 
   private static final int NODES = 3;
 
@@ -35,33 +43,37 @@ final class RaftoralTrial {
     Trial.main(arguments, RaftoralTrial::start);
   }
 
-  private static Contender start(TrialPlan plan) {
-    return switch (plan.variant()) {
-      case ASSIGNMENTS ->
-          new Assigning(
-              MapCluster.start(
-                  new MapCluster.Options(NODES, 1, plan.durable(), false, plan.valueBytes()),
-                  plan.directory()));
-      case ASSIGN_STEPS -> new Working(workflows(plan, StepWorkflows.Kind.ASSIGN));
-      case EFFECT_STEPS -> new Working(workflows(plan, StepWorkflows.Kind.EFFECT));
-      case SERVICE_EFFECTS ->
-          new Working(
-              service(plan, new StepWorkflows(plan.valueBytes()).type(StepWorkflows.Kind.EFFECT)));
-      case Contender.WORKERS -> withWorker(plan);
-      case Contender.INTO_QUEUE, Contender.THROUGH_QUEUE ->
-          new Queueing(
-              new QueueLoad(
-                  NODES,
-                  plan.directory(),
-                  Contender.QUEUE_LETS_RUN,
-                  plan.valueBytes(),
-                  plan.variant().equals(Contender.THROUGH_QUEUE)));
-      default -> throw new IllegalArgumentException("unknown variant " + plan.variant());
+  private static Contender start(TrialPlan plan) throws IOException {
+return switch (plan.variant()) {
+case ASSIGNMENTS -> {
+ MapCluster cluster = MapCluster.start(new MapCluster.Options(NODES, 1, plan.durable(), false, plan.valueBytes()), plan.directory());
+ yield new Started(cluster::run, cluster::close);
+}
+case ASSIGN_STEPS -> contender(workflows(plan, StepWorkflows.Kind.ASSIGN));
+case EFFECT_STEPS -> contender(workflows(plan, StepWorkflows.Kind.EFFECT));
+case SERVICE_EFFECTS -> contender(service(plan, effects(plan)));
+case DEFAULTS -> contender(new WorkflowLoad(NODES, plan.directory(), effects(plan), plan.steps(), true));
+case SEGMENTS -> contender(new WorkflowLoad(NODES, plan.directory(), effects(plan), plan.steps(), node -> node.logStore(LogStoreType.SEGMENTS)));
+case PROCESSES -> {
+ ProcessLoad processes = new ProcessLoad(NODES, plan.directory(), plan.steps(), plan.valueBytes());
+ yield new Started(processes::run, processes::close);
+}
+case Contender.WORKERS -> withWorker(plan);
+case Contender.INTO_QUEUE, Contender.THROUGH_QUEUE -> {
+ QueueLoad queue = new QueueLoad(NODES, plan.directory(), Contender.QUEUE_LETS_RUN, plan.valueBytes(), plan.variant().equals(Contender.THROUGH_QUEUE));
+ yield new Started(queue::run, queue::close);
+}
+default -> throw new IllegalArgumentException("unknown variant " + plan.variant());
     };
   }
 
-  private static WorkflowLoad workflows(TrialPlan plan, StepWorkflows.Kind kind) {
-    return new WorkflowLoad(NODES, plan.directory(), kind, plan.steps(), plan.valueBytes(), true);
+  private static WorkflowType<Integer, Integer> effects(TrialPlan plan) {
+return new StepWorkflows(plan.valueBytes()).type(StepWorkflows.Kind.EFFECT);
+}
+
+/** Finished runs are deleted, because a long warm-up would otherwise fill the disk. */
+private static WorkflowLoad workflows(TrialPlan plan, StepWorkflows.Kind kind) {
+    return new WorkflowLoad(NODES, plan.directory(), kind, plan.steps(), plan.valueBytes(), false);
   }
 
   /** Starts a cluster that is configured like a production service. */
@@ -78,8 +90,8 @@ final class RaftoralTrial {
    * Starts a cluster whose steps are tasks, and one worker in this JVM that takes them over TCP.
    */
   private static Contender withWorker(TrialPlan plan) {
-    TaskType<Integer, String> step =
-        TaskType.of("step", Integer.class, String.class).withRetry(RetryPolicy.NONE);
+    TaskType<Integer, SampleOrder> step =
+        TaskType.of("step", Integer.class, SampleOrder.class).withRetry(RetryPolicy.NONE);
     WorkflowType<Integer, Integer> type =
         WorkflowType.of(
             "steps-task",
@@ -94,62 +106,22 @@ final class RaftoralTrial {
             });
     WorkflowLoad workflows = service(plan, type);
     RaftoralClient client = workflows.connect();
-    String value = "x".repeat(plan.valueBytes() - 2);
-    client.worker().handle(step, (_, _) -> value).concurrency(Contender.WORKER_CONCURRENCY).start();
-    return new Dispatching(workflows, client);
-  }
+    SampleOrders values = new SampleOrders(plan.valueBytes());
+    client.worker().handle(step, (_, _) -> values.next()).concurrency(Contender.WORKER_CONCURRENCY).start();
+    return new Started(workflows::run, () -> { client.close(); workflows.close(); });
+}
 
-  private record Dispatching(WorkflowLoad workflows, RaftoralClient workerClient)
-      implements Contender {
-    @Override
-    public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
-        throws InterruptedException {
-      return workflows.run(outstanding, warmSeconds, seconds);
-    }
+private static Contender contender(WorkflowLoad workflows) { return new Started(workflows::run, workflows::close); }
 
-    @Override
-    public void close() {
-      workerClient.close();
-      workflows.close();
-    }
-  }
+private interface Runner {
+ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds) throws InterruptedException;
+}
 
-  private record Assigning(MapCluster cluster) implements Contender {
-    @Override
-    public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
-        throws InterruptedException {
-      return cluster.run(outstanding, warmSeconds, seconds);
-    }
+private record Started(Runner runner, Runnable stop) implements Contender {
+@Override
+public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds) throws InterruptedException { return runner.run(outstanding, warmSeconds, seconds); }
 
-    @Override
-    public void close() {
-      cluster.close();
-    }
-  }
-
-  private record Queueing(QueueLoad queue) implements Contender {
-    @Override
-    public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
-        throws InterruptedException {
-      return queue.run(outstanding, warmSeconds, seconds);
-    }
-
-    @Override
-    public void close() {
-      queue.close();
-    }
-  }
-
-  private record Working(WorkflowLoad workflows) implements Contender {
-    @Override
-    public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
-        throws InterruptedException {
-      return workflows.run(outstanding, warmSeconds, seconds);
-    }
-
-    @Override
-    public void close() {
-      workflows.close();
-    }
-  }
+@Override
+public void close() { stop.run(); }
+}
 }

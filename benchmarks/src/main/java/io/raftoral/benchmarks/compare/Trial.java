@@ -1,5 +1,6 @@
 package io.raftoral.benchmarks.compare;
 
+import io.raftoral.benchmarks.load.JitTime;
 import io.raftoral.benchmarks.load.ClosedLoop;
 import java.io.PrintStream;
 
@@ -13,7 +14,7 @@ public final class Trial {
    */
   static final int UNAVAILABLE = 3;
 
-  private static final int PREWARM_OUTSTANDING = 256;
+  
 
   private Trial() {}
 
@@ -41,14 +42,24 @@ public final class Trial {
 
   static void measure(TrialPlan plan, Contender contender, PrintStream out)
       throws InterruptedException {
-    if (plan.prewarmSeconds() > 0) {
-      int most = plan.outstanding().stream().mapToInt(Integer::intValue).max().orElse(1);
-      contender.run(Math.min(PREWARM_OUTSTANDING, most), plan.prewarmSeconds(), 0);
-    }
-    for (int each : plan.outstanding()) {
-      ClosedLoop.Outcome outcome = contender.run(each, plan.warmSeconds(), plan.seconds());
-      out.println(Figures.of(each, outcome, plan.countsSteps()).line());
-      out.flush();
-    }
+    long start = System.nanoTime();
+double coldPerSecond = 0;
+SteadyState steady = new SteadyState();
+if (plan.prewarmSeconds() > 0) {
+ coldPerSecond = plan.perSecond(contender.run(plan.outstanding(), 0, plan.prewarmSeconds()));
+ while (!steady.isReached() && secondsSince(start) < plan.maxWarmSeconds()) {
+  long windowStart = System.nanoTime();
+  double jitBefore = JitTime.seconds();
+  ClosedLoop.Outcome window = contender.run(plan.outstanding(), 0, SteadyState.WINDOW_SECONDS);
+  steady.add(plan.perSecond(window), (JitTime.seconds() - jitBefore) / secondsSince(windowStart));
+ }
+}
+double warmUpSeconds = secondsSince(start) + plan.warmSeconds();
+ClosedLoop.Outcome outcome = contender.run(plan.outstanding(), plan.warmSeconds(), plan.seconds());
+out.println(Figures.of(plan, outcome, coldPerSecond, warmUpSeconds, steady.isReached()).line());
+}
+
+private static double secondsSince(long nanos) {
+return (System.nanoTime() - nanos) / 1e9;
   }
 }

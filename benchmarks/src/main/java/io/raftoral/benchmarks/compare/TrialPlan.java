@@ -1,5 +1,6 @@
 package io.raftoral.benchmarks.compare;
 
+import io.raftoral.benchmarks.load.ClosedLoop;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -13,10 +14,11 @@ import java.util.List;
  * @param valueBytes of each value
  * @param steps of each workflow; not used for assignments
  * @param countsSteps whether throughput is reported per step instead of per complete operation
- * @param prewarmSeconds of load before everything, so that the JVM has compiled
+ * @param prewarmSeconds the duration of the cold measurement; 0 also skips the steady-state detection
+ * @param maxWarmSeconds when to stop waiting for the steady state, from the start of the load
  * @param warmSeconds of load before each measurement
  * @param seconds of each measurement
- * @param outstanding operations at a time, one measurement for each
+ * @param outstanding operations at a time
  */
 public record TrialPlan(
     String variant,
@@ -25,16 +27,16 @@ public record TrialPlan(
     int valueBytes,
     int steps,
     boolean countsSteps,
-    double prewarmSeconds,
+    double prewarmSeconds, double maxWarmSeconds,
     double warmSeconds,
     double seconds,
-    List<Integer> outstanding) {
-  private static final int FIELDS = 10;
+    int outstanding) {
+  private static final int FIELDS = 11;
 
-  /** Copies {@code outstanding}. */
-  public TrialPlan {
-    outstanding = List.copyOf(outstanding);
-  }
+  /** Returns the throughput in the unit that this plan reports. */
+double perSecond(ClosedLoop.Outcome outcome) {
+return countsSteps ? outcome.stepsPerSecond() : outcome.perSecond();
+}
 
   /** As arguments of {@link Trial}. */
   List<String> arguments() {
@@ -45,10 +47,10 @@ public record TrialPlan(
         String.valueOf(valueBytes),
         String.valueOf(steps),
         String.valueOf(countsSteps),
-        String.valueOf(prewarmSeconds),
+        String.valueOf(prewarmSeconds), String.valueOf(maxWarmSeconds),
         String.valueOf(warmSeconds),
         String.valueOf(seconds),
-        String.join(",", outstanding.stream().map(String::valueOf).toList()));
+        String.valueOf(outstanding));
   }
 
   /** What {@link #arguments()} has written. */
@@ -70,6 +72,6 @@ public record TrialPlan(
         Double.parseDouble(arguments[6]),
         Double.parseDouble(arguments[7]),
         Double.parseDouble(arguments[8]),
-        Arrays.stream(arguments[9].split(",", -1)).map(Integer::valueOf).toList());
+        Double.parseDouble(arguments[9]), Integer.parseInt(arguments[10]));
   }
 }

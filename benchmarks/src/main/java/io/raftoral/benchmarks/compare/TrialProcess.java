@@ -54,7 +54,7 @@ public final class TrialProcess {
    * @throws UnavailableException if the contender was not built, or lacks something on this machine
    * @throws IllegalStateException if it fails
    */
-  List<Figures> run(Entrant entrant, TrialPlan plan)
+  Figures run(Entrant entrant, TrialPlan plan)
       throws IOException, InterruptedException, UnavailableException {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
@@ -70,14 +70,13 @@ public final class TrialProcess {
     Runtime.getRuntime().addShutdownHook(killer);
     try {
       CompletableFuture<List<String>> output = CompletableFuture.supplyAsync(() -> lines(process));
-      double load =
-          plan.prewarmSeconds() + plan.outstanding().size() * (plan.warmSeconds() + plan.seconds());
+      double load = Math.max(plan.prewarmSeconds(), plan.maxWarmSeconds()) + plan.warmSeconds() + plan.seconds();
       if (!process.waitFor(PATIENCE_SECONDS + (long) load, TimeUnit.SECONDS)) {
         throw new IllegalStateException(entrant.title() + " timed out; its log: " + tail(errors));
       }
       List<String> lines = output.join();
       return switch (process.exitValue()) {
-        case 0 -> lines.stream().filter(Figures::isLine).map(Figures::parse).toList();
+        case 0 -> lines.stream().filter(Figures::isLine).map(Figures::parse).findFirst().orElseThrow();
         case Trial.UNAVAILABLE ->
             throw new UnavailableException(lines.isEmpty() ? "no reason given" : lines.getLast());
         default ->

@@ -21,15 +21,11 @@ public final class Assignments {
   private static final int FILLING_AT = NUMBER_AT + Long.BYTES;
 
   /** Values are parts of this, so that they neither compress into nothing nor cost time to make. */
-  private static final byte[] NOISE = noise();
+  private static final byte[] JSON = new SampleOrders(2 << 20).nextJson();
 
   private Assignments() {}
 
-  private static byte[] noise() {
-    byte[] noise = new byte[2 << 20];
-    new SplittableRandom(1).nextBytes(noise);
-    return noise;
-  }
+  
 
   /** The operation {@code number}, with a value of {@code valueBytes}: from 8 to 1 MiB. */
   public static byte[] command(long number, int valueBytes) {
@@ -39,7 +35,7 @@ public final class Assignments {
     int key = (int) Long.remainderUnsigned(hash, Math.min(KEYS, MAP_BYTES / valueBytes));
     ByteBuffer.wrap(command).putInt(key).putLong(number);
     System.arraycopy(
-        NOISE, (int) (hash >>> 44), command, FILLING_AT, command.length - FILLING_AT);
+        JSON, (int) (hash >>> 44), command, FILLING_AT, command.length - FILLING_AT);
     return command;
   }
 

@@ -1,5 +1,10 @@
 package io.raftoral.benchmarks.load;
 
+import java.io.IOException;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.InputStream;
+import java.io.OutputStream;
 /**
  * The replicated map on one node's heap. A value is written over the one before it: if each came as an object of its own, every
  * young collection would find most of the map newly made and copy it, in pauses of 25 to 50 ms that say nothing about
@@ -29,4 +34,16 @@ public final class HeapValues {
   public byte[] get(int key) {
     return values[key];
   }
+
+/** Writes every key's length and value. */
+public void writeTo(OutputStream out) throws IOException {
+ DataOutputStream data = new DataOutputStream(out);
+ for (byte[] value : values) { data.writeInt(value.length); data.write(value); }
+}
+
+/** Replaces all values with those that {@link #writeTo} wrote. */
+public void readFrom(InputStream in) throws IOException {
+ DataInputStream data = new DataInputStream(in);
+ for (int key = 0; key < values.length; key++) { data.readFully(place(key, data.readInt())); }
+}
 }

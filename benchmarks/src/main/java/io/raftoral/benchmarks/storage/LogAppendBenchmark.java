@@ -1,5 +1,7 @@
 package io.raftoral.benchmarks.storage;
 
+import io.raftoral.benchmarks.load.SampleOrders;
+import io.raftoral.benchmarks.load.SampleOrder;
 import io.raftoral.benchmarks.load.ScratchDirectories;
 import io.raftoral.raft.driver.LogStore;
 import io.raftoral.raft.driver.LogStore.GroupLog;
@@ -51,7 +53,8 @@ public class LogAppendBenchmark {
   @Param({"1", "16", "64", "256", "1024"})
   public int batch;
 
-  private Path directory = Path.of("");
+  private final SampleOrders values = new SampleOrders(ENTRY_BYTES);
+private Path directory = Path.of("");
   private @Nullable Open open;
   private long last;
   private long compacted;
@@ -76,7 +79,7 @@ public class LogAppendBenchmark {
   @Setup(Level.Trial)
   public void open() throws IOException {
     directory = ScratchDirectories.create();
-    DiskLogStore store = DiskLogStore.open(directory.resolve("log"), LogLayout.SEGMENTS);
+    DiskLogStore store = DiskLogStore.open(directory.resolve("log"), LogLayout.ROCKSDB);
     open = new Open(store, store.open(GROUP), new Done());
     last = 0;
     compacted = 0;
@@ -101,7 +104,7 @@ public class LogAppendBenchmark {
     Open parts = parts();
     List<Entry> entries = new ArrayList<>(batch);
     for (int i = 0; i < batch; i++) {
-      entries.add(new Entry.Normal(1, ++last, new byte[ENTRY_BYTES]));
+      entries.add(new Entry.Normal(1, ++last, values.nextJson()));
     }
     LogWrite write = new LogWrite(GROUP, HARD_STATE, null, entries, true);
     parts.store().write(List.of(write), parts.done());

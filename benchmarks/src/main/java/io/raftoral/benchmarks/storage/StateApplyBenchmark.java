@@ -1,5 +1,7 @@
 package io.raftoral.benchmarks.storage;
 
+import io.raftoral.benchmarks.load.SampleOrders;
+import io.raftoral.benchmarks.load.SampleOrder;
 import io.raftoral.benchmarks.load.ScratchDirectories;
 import io.raftoral.storage.StateStore.Batch;
 import io.raftoral.storage.rocksdb.RocksStateStore;
@@ -45,7 +47,8 @@ public class StateApplyBenchmark {
   @Param({"1", "16", "64", "256", "1024"})
   public int batch;
 
-  private Path directory = Path.of("");
+  private final SampleOrders values = new SampleOrders(VALUE_BYTES);
+private Path directory = Path.of("");
   private @Nullable RocksStateStore store;
   private long record;
 
@@ -71,7 +74,7 @@ public class StateApplyBenchmark {
     Batch changes = open.newBatch();
     for (int i = 0; i < batch; i++) {
       record++;
-      changes.put(key(record), new byte[VALUE_BYTES]);
+      changes.put(key(record), values.nextJson());
       if (record > RECORDS_KEPT) {
         changes.delete(key(record - RECORDS_KEPT));
       }

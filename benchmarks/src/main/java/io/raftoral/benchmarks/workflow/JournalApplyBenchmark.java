@@ -1,5 +1,7 @@
 package io.raftoral.benchmarks.workflow;
 
+import io.raftoral.benchmarks.load.SampleOrders;
+import io.raftoral.benchmarks.load.SampleOrder;
 import com.google.protobuf.ByteString;
 import io.raftoral.benchmarks.load.ScratchDirectories;
 import io.raftoral.raft.driver.StateMachine.Committed;
@@ -74,11 +76,10 @@ public class JournalApplyBenchmark {
     directory = ScratchDirectories.create();
     store = RocksStateStore.open(directory.resolve("state"));
     applier = new Applier(new KeyLayout(1), store);
-    byte[] value = ('"' + "x".repeat(VALUE_BYTES - 2) + '"').getBytes(StandardCharsets.UTF_8);
-    ByteString outcome =
-        ByteString.copyFrom(
-            OutcomeCodec.encode(new Outcome.Assigned("variable", new Result.Value(value))));
-    batch.addAll(Collections.nCopies(outcomes, outcome));
+    SampleOrders values = new SampleOrders(VALUE_BYTES);
+for (int i = 0; i < RUNS * outcomes; i++) {
+batch.add(ByteString.copyFrom(OutcomeCodec.encode(new Outcome.Assigned("variable", new Result.Value(values.nextJson())))));
+}
     for (int i = 0; i < RUNS; i++) {
       Command start = new Command.Start(1, "run-" + i, "type", 1, new byte[] {'1'});
       runs.add(((Applied.Started) apply(List.of(CommandCodec.encode(start))).getFirst()).info());
@@ -100,10 +101,11 @@ public class JournalApplyBenchmark {
   public List<Applied> apply() {
     List<byte[]> commands = new ArrayList<>(RUNS);
     for (RunInfo run : runs) {
+int first = commands.size() * outcomes;
       commands.add(
           CommandCodec.encode(
               new Command.Checkpoint(
-                  1, run.run(), run.slot(), BranchPath.MAIN, BY, position, position + 1, batch)));
+                  1, run.run(), run.slot(), BranchPath.MAIN, BY, position, position + 1, batch.subList(first, first + outcomes))));
     }
     position += outcomes;
     return apply(commands);

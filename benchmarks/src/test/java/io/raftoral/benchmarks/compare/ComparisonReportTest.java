@@ -1,5 +1,7 @@
 package io.raftoral.benchmarks.compare;
 
+import org.junit.jupiter.api.io.TempDir;
+import java.nio.file.Files;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.StringReader;
@@ -16,7 +18,7 @@ import org.xml.sax.InputSource;
 class ComparisonReportTest {
   private static RoundResult result(String name, int outstanding, double perSecond) {
     return new RoundResult(
-        Entrant.named(name), new Figures(outstanding, perSecond, 1_000, 2_000, 3, 4, 1.5, 0));
+        Entrant.named(name), new Figures(outstanding, perSecond, 1_000, 2_000, 3, 4, 1.5, 0, 77, 65, perSecond < 1_000));
   }
 
   private static final List<RoundResult> RESULTS =
@@ -32,7 +34,7 @@ class ComparisonReportTest {
   void tablesShowTheMedianTheSpreadAndTheRatioToOurs() {
     List<String> lines = new ComparisonReport(RESULTS).tables();
     assertThat(lines)
-        .anySatisfy(line -> assertThat(line).contains("Raftoral", " 300 ", "200-1,000", "1.00"))
+        .anySatisfy(line -> assertThat(line).contains("Raftoral", " 300 ", "200-1,000", "1.00", " 77 ", " 65 ", "2/3"))
         .anySatisfy(line -> assertThat(line).contains("Aeron Cluster", " 95 ", "90-100", "0.32"))
         .anySatisfy(line -> assertThat(line).contains("Workflow steps/s"))
         .anySatisfy(line -> assertThat(line).contains("Restate: 1 node"));
@@ -63,11 +65,17 @@ class ComparisonReportTest {
   @Test
   void plansAndFiguresSurviveTheWayToAnotherJvmAndBack() {
     TrialPlan plan =
-        new TrialPlan("", true, Path.of("/tmp/a b"), 256, 100, true, 10, 0.5, 5, List.of(1, 16));
+        new TrialPlan("", true, Path.of("/tmp/a b"), 256, 100, true, 10, 240, 0.5, 5, 16);
     assertThat(TrialPlan.parse(plan.arguments().toArray(String[]::new))).isEqualTo(plan);
 
-    Figures figures = new Figures(16, 1234.5, 1, 2, 3, 4, 1.9, 0.1);
+    Figures figures = new Figures(16, 1234.5, 1, 2, 3, 4, 1.9, 0.1, 600, 95, true);
     assertThat(Figures.isLine(figures.line())).isTrue();
     assertThat(Figures.parse(figures.line())).isEqualTo(figures);
   }
+
+@Test
+void resultsSavedWithoutWarmUpFiguresCanStillBeRead(@TempDir Path directory) throws Exception {
+ Path file = Files.writeString(directory.resolve("old.jsonl"), ResultFile.json(RESULTS.getFirst()).remove(List.of("coldPerSecond", "warmUpSeconds", "steady")).toString());
+ assertThat(ResultFile.read(file).results().getFirst().figures()).isEqualTo(new Figures(256, 300, 1_000, 2_000, 3, 4, 1.5, 0, 0, 0, false));
+}
 }

@@ -1,5 +1,6 @@
 package io.raftoral.cli.process;
 
+import io.raftoral.benchmarks.load.OtherJvm;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -57,25 +58,11 @@ public final class NodeProcess implements AutoCloseable {
   static NodeProcess start(
       String name, Path directory, String address, int heapMb, List<String> options)
       throws IOException {
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(
-        List.of(
-            "-XX:TieredStopAtLevel=1",
-            "-XX:+UseSerialGC",
-            "-Xmx" + heapMb + "m",
-            "--enable-native-access=ALL-UNNAMED",
-            "--sun-misc-unsafe-memory-access=allow",
-            // These clusters are always new.
-            "-Dio.raftoral.bootstrapWaitMs=0",
-            "-cp",
-            System.getProperty("java.class.path"),
-            MAIN,
-            "node"));
-    command.addAll(List.of("--id", name, "--listen", address, "--insecure"));
-    command.addAll(List.of("--data", directory.resolve(name).toString()));
-    command.addAll(options);
-    return start(name, directory, command);
+    List<String> arguments = new ArrayList<>(List.of("node", "--id", name, "--listen", address, "--insecure"));
+arguments.addAll(List.of("--data", directory.resolve(name).toString()));
+arguments.addAll(options);
+List<String> flags = List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx" + heapMb + "m");
+return start(name, directory, OtherJvm.command(flags, MAIN, arguments));
   }
 
   /**

@@ -1,5 +1,7 @@
 package io.raftoral.benchmarks.peers.dbos;
 
+import io.raftoral.benchmarks.load.SampleOrders;
+import io.raftoral.benchmarks.load.SampleOrder;
 import dev.dbos.transact.DBOS;
 import dev.dbos.transact.StartWorkflowOptions;
 import dev.dbos.transact.config.DBOSConfig;
@@ -43,7 +45,7 @@ public final class DbosQueueTrial implements Contender {
     // What is only put in is not looked at.
     queue = through ? named.withConcurrency(Contender.QUEUE_LETS_RUN).withPollingInterval(POLLED) : named.withPollingInterval(Duration.ofHours(1));
     dbos.registerQueue(queue);
-    workflow = new QueuedWorkflow(dbos, "x".repeat(plan.valueBytes() - 2));
+    workflow = new QueuedWorkflow(dbos, new SampleOrders(plan.valueBytes()));
     workflows = dbos.registerProxy(Queued.class, workflow);
     dbos.launch();
   }

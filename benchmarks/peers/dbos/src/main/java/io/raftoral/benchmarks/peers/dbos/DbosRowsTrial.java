@@ -1,5 +1,7 @@
 package io.raftoral.benchmarks.peers.dbos;
 
+import io.raftoral.benchmarks.load.SampleOrders;
+import io.raftoral.benchmarks.load.SampleOrder;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.dbos.transact.DBOS;
 import dev.dbos.transact.config.DBOSConfig;
@@ -32,7 +34,7 @@ public final class DbosRowsTrial implements Contender {
     pool.setMaximumPoolSize(Postgres.POOL_SIZE);
     rows = new StepRows(pool);
     dbos = new DBOS(DBOSConfig.defaults("bench").withDataSource(pool).withAppVersion("1"));
-    workflow = new RowsWorkflow(new JdbcStepFactory(dbos, pool), "x".repeat(plan.valueBytes() - 2));
+    workflow = new RowsWorkflow(new JdbcStepFactory(dbos, pool), new SampleOrders(plan.valueBytes()));
     steps = dbos.registerProxy(Steps.class, workflow);
     stepsEach = plan.steps();
     dbos.launch();

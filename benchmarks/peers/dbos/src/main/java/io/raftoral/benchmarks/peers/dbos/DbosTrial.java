@@ -1,5 +1,7 @@
 package io.raftoral.benchmarks.peers.dbos;
 
+import io.raftoral.benchmarks.load.SampleOrders;
+import io.raftoral.benchmarks.load.SampleOrder;
 import dev.dbos.transact.DBOS;
 import dev.dbos.transact.config.DBOSConfig;
 import io.raftoral.benchmarks.compare.Contender;
@@ -28,7 +30,7 @@ public final class DbosTrial implements Contender {
                 .withDbUser(Postgres.USER)
                 .withDbPassword("unused: local connections are trusted")
                 .withAppVersion("1"));
-    workflow = new StepsWorkflow(dbos, "x".repeat(plan.valueBytes() - 2));
+    workflow = new StepsWorkflow(dbos, new SampleOrders(plan.valueBytes()));
     steps = dbos.registerProxy(Steps.class, workflow);
     stepsEach = plan.steps();
     dbos.launch();

@@ -1,5 +1,7 @@
 package io.raftoral.benchmarks.peers.dbos;
 
+import io.raftoral.benchmarks.load.SampleOrders;
+import io.raftoral.benchmarks.load.SampleOrder;
 import dev.dbos.transact.DBOS;
 import dev.dbos.transact.workflow.Workflow;
 import io.raftoral.benchmarks.load.ClosedLoop;
@@ -9,12 +11,12 @@ import org.jspecify.annotations.Nullable;
 /** Makes a step that stores a value, and says that it is done. */
 public final class QueuedWorkflow implements Queued {
   private final DBOS dbos;
-  private final String value;
+  private final SampleOrders values;
   private volatile @Nullable ClosedLoop loop;
 
-  QueuedWorkflow(DBOS dbos, String value) {
+  QueuedWorkflow(DBOS dbos, SampleOrders values) {
     this.dbos = dbos;
-    this.value = value;
+    this.values = values;
   }
 
   /** Who is told when a workflow is done. */
@@ -25,7 +27,7 @@ public final class QueuedWorkflow implements Queued {
   @Override
   @Workflow(name = "queued")
   public long run(long number) {
-    dbos.runStep(() -> value, "step");
+    dbos.runStep(() -> values.next(), "step");
     Objects.requireNonNull(loop).completed(number);
     return number;
   }

@@ -1,5 +1,7 @@
 package io.raftoral.benchmarks.peers.dbos;
 
+import io.raftoral.benchmarks.load.SampleOrders;
+import io.raftoral.benchmarks.load.SampleOrder;
 import dev.dbos.transact.DBOS;
 import dev.dbos.transact.txstep.JdbcStepFactory;
 import dev.dbos.transact.workflow.Workflow;
@@ -12,12 +14,12 @@ import java.util.concurrent.atomic.LongAdder;
 /** Makes its steps one after another; each commits with a row, and stores a value. */
 public final class RowsWorkflow implements Steps {
   private final JdbcStepFactory transactions;
-  private final String value;
+  private final SampleOrders values;
   private final LongAdder done = new LongAdder();
 
-  RowsWorkflow(JdbcStepFactory transactions, String value) {
+  RowsWorkflow(JdbcStepFactory transactions, SampleOrders values) {
     this.transactions = transactions;
-    this.value = value;
+    this.values = values;
   }
 
   /** Steps of all runs so far. */
@@ -40,8 +42,9 @@ public final class RowsWorkflow implements Steps {
     return steps;
   }
 
-  private String pay(Connection connection, int step) throws SQLException {
-    StepRows.insert(connection, Objects.requireNonNull(DBOS.workflowId()), step, value);
+  private SampleOrder pay(Connection connection, int step) throws SQLException {
+    SampleOrder value = values.next();
+StepRows.insert(connection, Objects.requireNonNull(DBOS.workflowId()), step, value.json());
     return value;
   }
 }

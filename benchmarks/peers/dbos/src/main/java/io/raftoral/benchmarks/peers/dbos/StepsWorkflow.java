@@ -1,5 +1,7 @@
 package io.raftoral.benchmarks.peers.dbos;
 
+import io.raftoral.benchmarks.load.SampleOrders;
+import io.raftoral.benchmarks.load.SampleOrder;
 import dev.dbos.transact.DBOS;
 import dev.dbos.transact.workflow.Workflow;
 import java.util.concurrent.atomic.LongAdder;
@@ -7,12 +9,12 @@ import java.util.concurrent.atomic.LongAdder;
 /** Makes its steps one after another; each stores a value. */
 public final class StepsWorkflow implements Steps {
   private final DBOS dbos;
-  private final String value;
+  private final SampleOrders values;
   private final LongAdder done = new LongAdder();
 
-  StepsWorkflow(DBOS dbos, String value) {
+  StepsWorkflow(DBOS dbos, SampleOrders values) {
     this.dbos = dbos;
-    this.value = value;
+    this.values = values;
   }
 
   /** Steps of all runs so far. */
@@ -29,8 +31,8 @@ public final class StepsWorkflow implements Steps {
     return steps;
   }
 
-  private String step() {
+  private SampleOrder step() {
     done.increment();
-    return value;
+    return values.next();
   }
 }

@@ -1,5 +1,7 @@
 package io.raftoral.benchmarks.peers.restate;
 
+import io.raftoral.benchmarks.load.SampleOrders;
+import io.raftoral.benchmarks.load.SampleOrder;
 import dev.restate.sdk.Context;
 import dev.restate.sdk.HandlerRunner;
 import dev.restate.sdk.endpoint.Endpoint;
@@ -36,17 +38,17 @@ public final class RestateTrial implements Contender {
 
   private ServiceDefinition service(TrialPlan plan) {
     JacksonSerdeFactory json = new JacksonSerdeFactory();
-    String value = "x".repeat(plan.valueBytes() - 2);
+    SampleOrders values = new SampleOrders(plan.valueBytes());
     HandlerRunner<Integer, Integer> steps =
         HandlerRunner.of(
             (Context context, Integer count) -> {
               for (int i = 0; i < count; i++) {
                 context.run(
                     "step",
-                    String.class,
+                    SampleOrder.class,
                     () -> {
                       done.increment();
-                      return value;
+                      return values.next();
                     });
               }
               return count;

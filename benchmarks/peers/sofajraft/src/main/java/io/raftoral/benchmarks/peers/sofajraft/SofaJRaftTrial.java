@@ -1,5 +1,9 @@
 package io.raftoral.benchmarks.peers.sofajraft;
 
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.Queue;
+import com.alipay.sofa.jraft.error.RaftError;
+import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.RaftGroupService;
 import com.alipay.sofa.jraft.conf.Configuration;
@@ -30,7 +34,8 @@ public final class SofaJRaftTrial implements Contender {
 
   private final int valueBytes;
   private final List<RaftGroupService> services = new ArrayList<>();
-  private final Node leader;
+  private final Queue<Status> snapshots = new ConcurrentLinkedQueue<>();
+private final Node leader;
 
   private SofaJRaftTrial(TrialPlan plan) throws IOException {
     valueBytes = plan.valueBytes();
@@ -41,21 +46,23 @@ public final class SofaJRaftTrial implements Contender {
     List<Node> nodes = new ArrayList<>();
     for (PeerId member : members.getPeers()) {
       Path directory = Files.createDirectories(plan.directory().resolve("node-" + member.getPort()));
-      RaftGroupService service = new RaftGroupService("bench", member, options(members, directory, plan.durable()));
+      MapMachine machine = new MapMachine();
+RaftGroupService service = new RaftGroupService("bench", member, options(machine, members, directory, plan.durable()));
       services.add(service);
       nodes.add(service.start());
+machine.takeSnapshotsOn(nodes.getLast(), snapshots::add);
     }
     leader = Await.first("a leader", nodes, Node::isLeader);
   }
 
-  private static NodeOptions options(Configuration members, Path directory, boolean durable) {
+  private static NodeOptions options(MapMachine machine, Configuration members, Path directory, boolean durable) {
     RaftOptions raft = new RaftOptions();
     raft.setSync(durable);
     NodeOptions options = new NodeOptions();
     options.setRaftOptions(raft);
     options.setElectionTimeoutMs(ELECTION_TIMEOUT_MS);
     options.setInitialConf(members);
-    options.setFsm(new MapMachine());
+    options.setFsm(machine);
     options.setSnapshotIntervalSecs(0);
     options.setLogUri(directory.resolve("log").toString());
     options.setRaftMetaUri(directory.resolve("meta").toString());
@@ -69,7 +76,11 @@ public final class SofaJRaftTrial implements Contender {
 
   @Override
   public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds) throws InterruptedException {
-    return new ClosedLoop(outstanding, this::apply).run(warmSeconds, seconds);
+    ClosedLoop.Outcome outcome = new ClosedLoop(outstanding, this::apply).run(warmSeconds, seconds);
+if (snapshots.stream().anyMatch(status -> !status.isOk() && status.getRaftError() != RaftError.EBUSY)) {
+throw new IllegalStateException("a snapshot failed: " + snapshots);
+}
+return outcome;
   }
 
   private void apply(long number, ClosedLoop loop) {

@@ -1,10 +1,12 @@
 package io.raftoral.benchmarks.peers.temporal;
 
+import io.raftoral.benchmarks.load.SampleOrders;
+import io.raftoral.benchmarks.load.SampleOrder;
 import io.temporal.activity.ActivityInterface;
 
 /** One step: returns a value, which the history keeps. */
 @ActivityInterface
 public interface Step {
   /** Makes it. */
-  String make();
+  SampleOrder make();
 }

@@ -1,5 +1,7 @@
 package io.raftoral.benchmarks.peers.temporal;
 
+import io.raftoral.benchmarks.load.SampleOrders;
+import io.raftoral.benchmarks.load.SampleOrder;
 import io.raftoral.benchmarks.compare.Contender;
 import io.raftoral.benchmarks.compare.Trial;
 import io.raftoral.benchmarks.compare.TrialPlan;
@@ -58,12 +60,12 @@ public final class TemporalServerTrial implements Contender {
                 .build());
     worker.registerWorkflowImplementationTypes(
         plan.variant().equals(WORKERS) ? ActivitiesWorkflow.class : StepsWorkflow.class);
-    String value = "x".repeat(plan.valueBytes() - 2);
+    SampleOrders values = new SampleOrders(plan.valueBytes());
     worker.registerActivitiesImplementations(
         (Step)
             () -> {
               done.increment();
-              return value;
+              return values.next();
             });
     workers.start();
   }

@@ -1,5 +1,7 @@
 package io.raftoral.benchmarks.peers.temporal;
 
+import io.raftoral.benchmarks.load.SampleOrders;
+import io.raftoral.benchmarks.load.SampleOrder;
 import io.raftoral.benchmarks.compare.Contender;
 import io.raftoral.benchmarks.compare.Trial;
 import io.raftoral.benchmarks.compare.TrialPlan;
@@ -25,14 +27,14 @@ public final class TemporalTrial implements Contender {
 
   private TemporalTrial(TrialPlan plan) {
     steps = plan.steps();
-    String value = "x".repeat(plan.valueBytes() - 2);
+    SampleOrders values = new SampleOrders(plan.valueBytes());
     Worker worker = environment.newWorker(QUEUE);
     worker.registerWorkflowImplementationTypes(StepsWorkflow.class);
     worker.registerActivitiesImplementations(
         (Step)
             () -> {
               done.increment();
-              return value;
+              return values.next();
             });
     environment.start();
   }

@@ -1,5 +1,7 @@
 package io.raftoral.benchmarks.peers.transactions;
 
+import io.raftoral.benchmarks.load.SampleOrders;
+import io.raftoral.benchmarks.load.SampleOrder;
 import com.zaxxer.hikari.HikariDataSource;
 import io.raftoral.benchmarks.cluster.WorkflowLoad;
 import io.raftoral.benchmarks.compare.Contender;
@@ -21,7 +23,7 @@ public final class TransactionsTrial implements Contender {
   private final StepRows rows;
   private final Transactions transactions;
   private final WorkflowLoad workflows;
-  private final String value;
+  private final SampleOrders values;
   private final int stepsEach;
 
   private TransactionsTrial(TrialPlan plan) throws Exception {
@@ -32,7 +34,7 @@ public final class TransactionsTrial implements Contender {
     rows = new StepRows(pool);
     transactions = Transactions.of(pool);
     transactions.createTables();
-    value = "x".repeat(plan.valueBytes() - 2);
+    values = new SampleOrders(plan.valueBytes());
     stepsEach = plan.steps();
     WorkflowType<Integer, Integer> type = WorkflowType.of("rows", 1, Integer.class, Integer.class, this::run);
     workflows = new WorkflowLoad(NODES, plan.directory(), type, stepsEach, true);
@@ -45,16 +47,17 @@ public final class TransactionsTrial implements Contender {
   private int run(WorkflowContext context, int steps) {
     for (int i = 0; i < steps; i++) {
       int step = i;
-      context.sideEffect("pay", String.class, effect -> pay(effect.workflowId(), step)).call();
+      context.sideEffect("pay", SampleOrder.class, effect -> pay(effect.workflowId(), step)).call();
     }
     return steps;
   }
 
-  private String pay(String workflow, int step) throws Exception {
+  private SampleOrder pay(String workflow, int step) throws Exception {
     return transactions.once(
-        String.class,
+        SampleOrder.class,
         connection -> {
-          StepRows.insert(connection, workflow, step, value);
+          SampleOrder value = values.next();
+StepRows.insert(connection, workflow, step, value.json());
           return value;
         });
   }
