@@ -1,7 +1,7 @@
 package io.raftoral.benchmarks.cluster;
 
-import io.raftoral.benchmarks.load.SampleOrders;
 import io.raftoral.benchmarks.load.SampleOrder;
+import io.raftoral.benchmarks.load.SampleOrders;
 import io.raftoral.workflow.LogStoreType;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.WorkflowContext;
@@ -77,8 +77,7 @@ public final class AssigningWorkflows implements AutoCloseable {
               + ": raise it, or lower -t");
     }
     if (valueBytes < 2 || valueBytes > 1 << 20) {
-      throw new IllegalArgumentException(
-          "valueBytes must be 2 to 1048576, but is " + valueBytes);
+      throw new IllegalArgumentException("valueBytes must be 2 to 1048576, but is " + valueBytes);
     }
     AssigningWorkflows started = new AssigningWorkflows(directory, log, callers, valueBytes, batch);
     boolean complete = false;
@@ -134,9 +133,10 @@ public final class AssigningWorkflows implements AutoCloseable {
       reason = "The waits only pace the owner; every replica records the same operations",
       rules = {"io", "wait"})
   private int run(WorkflowContext context, int input, BooleanSupplier active) {
-    ReplicatedVar<SampleOrder> variable = context.replicated("v", SampleOrder.class, new SampleOrder("", List.of()));
+    ReplicatedVar<SampleOrder> variable =
+        context.replicated("v", SampleOrder.class, new SampleOrder("", List.of()));
     Turn turn = turns.get(context.workflowId());
-long step = 0;
+    long step = 0;
     while (context.journalLength() < JOURNAL) {
       // Asked once: a node that becomes active in between must not answer what it was not asked.
       boolean counts = active.getAsBoolean();

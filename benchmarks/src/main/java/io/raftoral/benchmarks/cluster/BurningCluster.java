@@ -4,7 +4,6 @@ import io.raftoral.benchmarks.cluster.BurningNode.Began;
 import io.raftoral.benchmarks.cluster.BurningNode.Timed;
 import io.raftoral.benchmarks.cluster.BurningNode.Work;
 import io.raftoral.benchmarks.load.CappedProcess;
-import io.raftoral.benchmarks.load.FreePorts;
 import io.raftoral.benchmarks.load.ScratchDirectories;
 import io.raftoral.workflow.ClientOptions;
 import io.raftoral.workflow.NodeStatus;
@@ -32,7 +31,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -82,7 +80,7 @@ public final class BurningCluster implements AutoCloseable {
   public static BurningCluster start(Owners policy, Path directory)
       throws IOException, InterruptedException {
     NodeArguments nodes = NodeArguments.of(NAMES.size(), _ -> "127.0.0.1", directory, policy);
-BurningCluster cluster = new BurningCluster(policy, directory, nodes.addresses());
+    BurningCluster cluster = new BurningCluster(policy, directory, nodes.addresses());
     try {
       for (String name : NAMES) {
         List<String> arguments = nodes.forNode(NAMES.indexOf(name) + 1);

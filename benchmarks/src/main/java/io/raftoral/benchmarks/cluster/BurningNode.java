@@ -2,8 +2,6 @@ package io.raftoral.benchmarks.cluster;
 
 import io.raftoral.benchmarks.load.Computing;
 import io.raftoral.workflow.NodeStatus;
-import io.raftoral.workflow.Owners;
-import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.WorkflowType;
 import java.io.IOException;
@@ -106,7 +104,8 @@ public final class BurningNode {
 
   /** Runs until it is killed. */
   public static void main(String[] args) throws IOException, InterruptedException {
-    RaftoralNode node = NodeArguments.builder(args)
+    RaftoralNode node =
+        NodeArguments.builder(args)
             .register(TYPE)
             .register(TIMED)
             .register(BurningWorker.TYPE)

@@ -1,8 +1,8 @@
 package io.raftoral.benchmarks.cluster;
 
-import io.raftoral.benchmarks.load.SampleOrders;
-import io.raftoral.benchmarks.load.SampleOrder;
 import io.raftoral.benchmarks.load.EchoService;
+import io.raftoral.benchmarks.load.SampleOrder;
+import io.raftoral.benchmarks.load.SampleOrders;
 import io.raftoral.benchmarks.load.Usage;
 import io.raftoral.workflow.Effect;
 import io.raftoral.workflow.QueueEntry;
@@ -21,8 +21,9 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Workflows that make one side effect after the other, under a limit that is changed while they run: a limit is no part of a journal. So
- * limits take turns within a second, in one cluster, and meet the same machine and the same compiled code.
+ * Workflows that make one side effect after the other, under a limit that is changed while they
+ * run: a limit is no part of a journal. So limits take turns within a second, in one cluster, and
+ * meet the same machine and the same compiled code.
  */
 public final class LimitedLoad implements AutoCloseable {
   private static final int STEPS = 100;
@@ -83,10 +84,17 @@ public final class LimitedLoad implements AutoCloseable {
    * @param valueBytes what an effect returns, as JSON
    * @param called the service to which each effect sends its value, or null
    */
-  public LimitedLoad(int nodes, Path directory, int concurrent, int valueBytes, @Nullable EchoService called) {
+  public LimitedLoad(
+      int nodes, Path directory, int concurrent, int valueBytes, @Nullable EchoService called) {
     values = new SampleOrders(valueBytes);
     this.called = called;
-    load = new WorkflowLoad(nodes, directory, WorkflowType.of("limited", 1, Integer.class, Integer.class, this::run), STEPS, true);
+    load =
+        new WorkflowLoad(
+            nodes,
+            directory,
+            WorkflowType.of("limited", 1, Integer.class, Integer.class, this::run),
+            STEPS,
+            true);
     for (Limit each : Limit.values()) {
       load.putQueue(each.label(), each.limits());
     }
@@ -102,7 +110,9 @@ public final class LimitedLoad implements AutoCloseable {
           switch (now) {
             case NONE -> free;
             case RUNNING, RATE -> free.withLimit(QueueEntry.in(now.label()));
-            case KEY, BOTH -> free.withLimit(QueueEntry.in(now.label()).withKey(context.workflowId() + "/" + step));
+            case KEY, BOTH ->
+                free.withLimit(
+                    QueueEntry.in(now.label()).withKey(context.workflowId() + "/" + step));
           };
       effect.call();
     }
@@ -111,14 +121,17 @@ public final class LimitedLoad implements AutoCloseable {
 
   private SampleOrder body() throws IOException, InterruptedException {
     SampleOrder result = values.next();
-if (called != null) {
-called.call(result.json());
-}
+    if (called != null) {
+      called.call(result.json());
+    }
     effects.increment();
     return result;
   }
 
-  /** Has all further effects wait under a limit, and measures as soon as they have settled for {@code warm}. */
+  /**
+   * Has all further effects wait under a limit, and measures as soon as they have settled for
+   * {@code warm}.
+   */
   public Turn turn(Limit wanted, Duration warm, Duration measured) throws InterruptedException {
     limit = wanted;
     pass(warm);

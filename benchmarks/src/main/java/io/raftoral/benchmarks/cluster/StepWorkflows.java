@@ -1,7 +1,7 @@
 package io.raftoral.benchmarks.cluster;
 
-import io.raftoral.benchmarks.load.SampleOrders;
 import io.raftoral.benchmarks.load.SampleOrder;
+import io.raftoral.benchmarks.load.SampleOrders;
 import io.raftoral.workflow.Effect;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.WorkflowContext;
@@ -10,7 +10,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 
-/** Workflows that do nothing but checkpoint. Each takes how many steps to make and returns that number. */
+/**
+ * Workflows that do nothing but checkpoint. Each takes how many steps to make and returns that
+ * number.
+ */
 public final class StepWorkflows {
   /** What a step is. */
   public enum Kind {
@@ -31,7 +34,11 @@ public final class StepWorkflows {
 
   /** The type that makes steps of {@code kind}. */
   public WorkflowType<Integer, Integer> type(Kind kind) {
-    return WorkflowType.of("steps-" + kind.name().toLowerCase(Locale.ROOT), 1, Integer.class, Integer.class,
+    return WorkflowType.of(
+        "steps-" + kind.name().toLowerCase(Locale.ROOT),
+        1,
+        Integer.class,
+        Integer.class,
         (context, steps) -> run(context, kind, steps));
   }
 
@@ -41,7 +48,8 @@ public final class StepWorkflows {
   }
 
   private int run(WorkflowContext context, Kind kind, int steps) {
-    ReplicatedVar<SampleOrder> variable = context.replicated("v", SampleOrder.class, new SampleOrder("", List.of()));
+    ReplicatedVar<SampleOrder> variable =
+        context.replicated("v", SampleOrder.class, new SampleOrder("", List.of()));
     Effect<SampleOrder> effect = context.sideEffect("e", SampleOrder.class, _ -> values.next());
     for (int i = 0; i < steps; i++) {
       boolean assign =
@@ -60,16 +68,20 @@ public final class StepWorkflows {
   }
 
   /**
-   * Makes as many assignments as it is told, each committed, and then one side effect after the other for ever: the load
-   * under which a leader is killed.
+   * Makes as many assignments as it is told, each committed, and then one side effect after the
+   * other for ever: the load under which a leader is killed.
    */
   public WorkflowType<Integer, Integer> ticker() {
     return WorkflowType.of(
-        "ticker", 1, Integer.class, Integer.class,
+        "ticker",
+        1,
+        Integer.class,
+        Integer.class,
         (context, history) -> {
           run(context, Kind.ASSIGN, history);
           context.commit();
-          Effect<SampleOrder> effect = context.sideEffect("tick", SampleOrder.class, effectContext -> values.next());
+          Effect<SampleOrder> effect =
+              context.sideEffect("tick", SampleOrder.class, effectContext -> values.next());
           while (true) {
             effect.call();
           }
@@ -79,7 +91,10 @@ public final class StepWorkflows {
   /** Sleeps for as many hours as it is told. */
   public WorkflowType<Integer, Integer> sleeper() {
     return WorkflowType.of(
-        "sleeper", 1, Integer.class, Integer.class,
+        "sleeper",
+        1,
+        Integer.class,
+        Integer.class,
         (context, hours) -> {
           context.sleep(Duration.ofHours(hours));
           return hours;

@@ -1,7 +1,6 @@
 package io.raftoral.benchmarks.cluster;
 
 import io.raftoral.benchmarks.load.Await;
-import io.raftoral.benchmarks.load.FreePorts;
 import io.raftoral.benchmarks.load.OtherJvm;
 import io.raftoral.benchmarks.load.PrivateNetwork;
 import io.raftoral.workflow.Owners;
@@ -14,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,7 +50,12 @@ public final class SteppingCluster implements AutoCloseable {
     this.directory = directory;
     this.policy = policy;
     this.network = network;
-    arguments = NodeArguments.of(NODES, node -> network == null ? "127.0.0.1" : network.address(node), directory, policy);
+    arguments =
+        NodeArguments.of(
+            NODES,
+            node -> network == null ? "127.0.0.1" : network.address(node),
+            directory,
+            policy);
     for (int node = 1; node <= NODES; node++) {
       start(node, node == 1 ? WORKFLOWS : 0);
     }
@@ -66,10 +69,7 @@ public final class SteppingCluster implements AutoCloseable {
 
   private void start(int node, int workflows) throws IOException {
     List<String> command =
-        OtherJvm.command(
-            HEAP_MIB,
-            SteppingNode.class,
-            arguments.forNode(node, "" + workflows));
+        OtherJvm.command(HEAP_MIB, SteppingNode.class, arguments.forNode(node, "" + workflows));
     Process process =
         new ProcessBuilder(network == null ? command : network.around(node, command))
             .redirectError(

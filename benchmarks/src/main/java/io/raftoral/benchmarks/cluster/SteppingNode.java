@@ -1,16 +1,14 @@
 package io.raftoral.benchmarks.cluster;
 
 import io.raftoral.workflow.NodeListener;
-import io.raftoral.workflow.Owners;
-import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.WorkflowType;
 import java.io.IOException;
-import java.nio.file.Path;
 
 /**
- * A node in a process of its own, whose workflows do one short side effect after the other, and which writes a line for each: when, and
- * of which workflow. Arguments: name, peers, directory, policy of owners, how many workflows to start.
+ * A node in a process of its own, whose workflows do one short side effect after the other, and
+ * which writes a line for each: when, and of which workflow. Arguments: name, peers, directory,
+ * policy of owners, how many workflows to start.
  */
 public final class SteppingNode {
   /** Lines begin with it when a side effect begins. */
@@ -51,10 +49,11 @@ public final class SteppingNode {
 
   /** Runs until it is killed, or until whoever has started it is gone. */
   public static void main(String[] args) throws IOException {
-    
+
     WorkflowType<String, String> type = type();
     RaftoralNode node =
-        NodeArguments.builder(args).insecure()
+        NodeArguments.builder(args)
+            .insecure()
             .register(type)
             .listener(
                 new NodeListener() {

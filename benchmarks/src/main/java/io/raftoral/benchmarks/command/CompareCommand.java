@@ -38,7 +38,7 @@ import picocli.CommandLine.Option;
       "Enqueued workflows: raftoral-put, dbos-put. Enqueued and completed: raftoral-queue, dbos-queue.",
       "Transactional steps: raftoral-rows, dbos-rows.",
       "Five-step workflows: raftoral-five-defaults, raftoral-five-processes, raftoral-five-segments,"
-+ " raftoral-five, raftoral-five-workers, restate-five, dbos-five, temporal-five,"
+          + " raftoral-five, raftoral-five-workers, restate-five, dbos-five, temporal-five,"
           + " temporal-five-workers.",
     },
     footer = {
@@ -115,11 +115,16 @@ final class CompareCommand implements Callable<Integer> {
   @Option(
       names = "--prewarm",
       defaultValue = "30",
-      description = "Duration of the cold measurement after startup, in seconds; 0 also skips waiting for the steady state (default: ${DEFAULT-VALUE}).")
-private int prewarmSeconds;
+      description =
+          "Duration of the cold measurement after startup, in seconds; 0 also skips waiting for the steady state (default: ${DEFAULT-VALUE}).")
+  private int prewarmSeconds;
 
-@Option(names = "--max-warm", defaultValue = "240", description = "Measure after this many seconds even without a steady state (default: ${DEFAULT-VALUE}).")
-private int maxWarmSeconds;
+  @Option(
+      names = "--max-warm",
+      defaultValue = "240",
+      description =
+          "Measure after this many seconds even without a steady state (default: ${DEFAULT-VALUE}).")
+  private int maxWarmSeconds;
 
   @Option(
       names = "--heap",
@@ -179,7 +184,8 @@ private int maxWarmSeconds;
     Discipline discipline = entrants.getFirst().discipline();
     List<Integer> loads = outstanding.isEmpty() ? loads(discipline) : outstanding;
     Comparison.Load load =
-        new Comparison.Load(valueBytes, prewarmSeconds, maxWarmSeconds, warmSeconds, seconds, loads);
+        new Comparison.Load(
+            valueBytes, prewarmSeconds, maxWarmSeconds, warmSeconds, seconds, loads);
     common.introduce(
         entrants.stream()
                 .map(each -> each.discipline().title())

@@ -33,7 +33,6 @@ import picocli.CommandLine.Option;
 final class MemoryCommand implements Callable<Integer> {
   private static final int VALUE_BYTES = 256;
   private static final int SLEEP_HOURS = 720;
-  private static final int STEPS = 100;
 
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(2);
 
@@ -53,10 +52,14 @@ final class MemoryCommand implements Callable<Integer> {
       names = "--ended",
       defaultValue = "2000",
       description =
-          "Number of workflows of "
-              + STEPS
-              + " checkpoints to run for the disk measurement (default: ${DEFAULT-VALUE}).")
+          "Number of finished workflows for the disk measurement (default: ${DEFAULT-VALUE}).")
   private int ended;
+
+  @Option(
+      names = "--steps",
+      defaultValue = "100",
+      description = "Checkpoints per finished workflow (default: ${DEFAULT-VALUE}).")
+  private int steps;
 
   @Option(
       names = "--rehearse",
@@ -67,7 +70,8 @@ final class MemoryCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     open.forEach(each -> common.checked("--open", each, 1, 900_000));
-    common.checked("--ended", ended, 1, 1_000_000);
+    common.checked("--ended", ended, 1, 10_000_000);
+    common.checked("--steps", steps, 1, 40_000);
     common.checked("--rehearse", rehearsed, 1, 900_000);
     common.introduce(
         "Open workflows that sleep for a month, " + common.nodes() + " nodes in one JVM");
@@ -203,7 +207,7 @@ final class MemoryCommand implements Callable<Integer> {
     Path directory = common.newDirectory();
     double logEach;
     double stateEach;
-    long count = (long) ended * STEPS;
+    long count = (long) ended * steps;
     try {
       try (EngineCluster cluster =
           EngineCluster.start(common.nodes(), ELECTION_TIMEOUT, directory, workflows.all())) {
@@ -211,7 +215,7 @@ final class MemoryCommand implements Callable<Integer> {
                 cluster.client(),
                 workflows.type(StepWorkflows.Kind.ASSIGN),
                 done -> progress.now("disk: ran " + done + " of " + ended))
-            .run("ended", ended, STEPS);
+            .run("ended", ended, steps);
         cluster.awaitAllCaughtUp();
         Measurements node = cluster.measurements(cluster.awaitActive());
         logEach = (double) node.log().bytes() / count;

@@ -39,7 +39,8 @@ public final class Comparison {
   /** What all entrants of a comparison have in common. */
   public record Load(
       int valueBytes,
-      double prewarmSeconds, double maxWarmSeconds,
+      double prewarmSeconds,
+      double maxWarmSeconds,
       double warmSeconds,
       double seconds,
       List<Integer> outstanding) {
@@ -52,8 +53,11 @@ public final class Comparison {
           entrant.discipline().steps(),
           entrant.discipline().countsSteps(),
           prewarmSeconds,
-// A queue that only grows has no steady state.
-entrant.discipline() == Discipline.PUTS ? 0 : maxWarmSeconds, warmSeconds, seconds, concurrency);
+          // A queue that only grows has no steady state.
+          entrant.discipline() == Discipline.PUTS ? 0 : maxWarmSeconds,
+          warmSeconds,
+          seconds,
+          concurrency);
     }
   }
 
@@ -68,10 +72,10 @@ entrant.discipline() == Discipline.PUTS ? 0 : maxWarmSeconds, warmSeconds, secon
       for (Entrant entrant : List.copyOf(order)) {
         listener.begins(round, entrant);
         try {
-for (int concurrency : load.outstanding()) {
-runCase(entrant, load, durable, concurrency);
-}
-} catch (UnavailableException e) {
+          for (int concurrency : load.outstanding()) {
+            runCase(entrant, load, durable, concurrency);
+          }
+        } catch (UnavailableException e) {
           listener.leftOut(entrant, String.valueOf(e.getMessage()));
           order.remove(entrant);
         }
@@ -80,11 +84,19 @@ runCase(entrant, load, durable, concurrency);
     }
   }
 
-/** Uses new processes and an empty directory, so that no case inherits compiled code or a deletion backlog. */
-private void runCase(Entrant entrant, Load load, boolean durable, int concurrency) throws IOException, InterruptedException, UnavailableException {
- Path data = ScratchDirectories.create(directory);
- try {
-  listener.measured(new RoundResult(entrant, trials.run(entrant, load.plan(entrant, durable, data, concurrency))));
- } finally { ScratchDirectories.delete(data); }
-}
+  /**
+   * Uses new processes and an empty directory, so that no case inherits compiled code or a deletion
+   * backlog.
+   */
+  private void runCase(Entrant entrant, Load load, boolean durable, int concurrency)
+      throws IOException, InterruptedException, UnavailableException {
+    Path data = ScratchDirectories.create(directory);
+    try {
+      listener.measured(
+          new RoundResult(
+              entrant, trials.run(entrant, load.plan(entrant, durable, data, concurrency))));
+    } finally {
+      ScratchDirectories.delete(data);
+    }
+  }
 }

@@ -47,13 +47,17 @@ public final class ComparisonReport {
             "p50 ms",
             "p99 ms",
             "CPU us",
-            "x ours", "cold per s", "warm-up s", "steady");
+            "x ours",
+            "cold per s",
+            "warm-up s",
+            "steady");
     lines.add(table.header());
     int load = -1;
     for (Summary each : summaries) {
       boolean first = each.outstanding() != load;
       load = each.outstanding();
-double cold = each.median(Figures::coldPerSecond);
+      double warmUp = each.median(Figures::warmUpSeconds);
+      double cold = each.median(Figures::coldPerSecond);
       lines.add(
           table.row(
               first ? String.format("%,d", load) : "",
@@ -66,13 +70,16 @@ double cold = each.median(Figures::coldPerSecond);
               ours(summaries, load) > 0
                   ? String.format("%,.2f", each.perSecond() / ours(summaries, load))
                   : "",
-cold > 0 ? String.format("%,.0f", cold) : "",
-cold > 0 ? String.format("%,.0f", each.median(Figures::warmUpSeconds)) : "",
-each.rounds().stream().filter(Figures::steady).count() + "/" + each.rounds().size()));
+              cold > 0 ? String.format("%,.0f", cold) : "",
+              warmUp > 0 ? String.format("%,.0f", warmUp) : "",
+              each.rounds().stream().filter(Figures::steady).count() + "/" + each.rounds().size()));
     }
-    lines.add("  cold: directly after startup (--prewarm). steady: rounds that reached a steady state.");
-lines.add("  Nodes share one JVM and its compiled code, unless they are described as processes.");
-summaries.stream().map(Summary::entrant)
+    lines.add(
+        "  cold: directly after startup (--prewarm). steady: rounds that reached a steady state.");
+    lines.add(
+        "  Nodes share one JVM and its compiled code, unless they are described as processes.");
+    summaries.stream()
+        .map(Summary::entrant)
         .distinct()
         .forEach(entrant -> lines.add("  " + entrant.title() + ": " + entrant.kept()));
   }

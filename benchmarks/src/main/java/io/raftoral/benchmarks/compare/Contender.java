@@ -32,8 +32,8 @@ public interface Contender extends AutoCloseable {
   /** How many workflows that queue lets run at a time. */
   int QUEUE_LETS_RUN = 100;
 
-/** The command bytes between snapshots of RaftServer, whose default this is, and of SOFAJRaft. */
-long SNAPSHOT_BYTES = 64L << 20;
+  /** The command bytes between snapshots of RaftServer, whose default this is, and of SOFAJRaft. */
+  long SNAPSHOT_BYTES = 64L << 20;
 
   /** Runs load for {@code warmSeconds}, then measures for {@code seconds}. May be called again. */
   ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)

@@ -28,18 +28,31 @@ public record Figures(
     double longestPauseMs,
     double cpuMicros,
     double cores,
-    double othersCores, double coldPerSecond, double warmUpSeconds, boolean steady) {
+    double othersCores,
+    double coldPerSecond,
+    double warmUpSeconds,
+    boolean steady) {
   /** Begins the lines that are meant for the parent; libraries print others. */
   private static final String MARK = "@figures ";
 
-  static Figures of(TrialPlan plan, ClosedLoop.Outcome outcome, double coldPerSecond, double warmUpSeconds, boolean steady) {
-return new Figures(plan.outstanding(), plan.perSecond(outcome),
+  static Figures of(
+      TrialPlan plan,
+      ClosedLoop.Outcome outcome,
+      double coldPerSecond,
+      double warmUpSeconds,
+      boolean steady) {
+    return new Figures(
+        plan.outstanding(),
+        plan.perSecond(outcome),
         outcome.micros(50),
         outcome.micros(99),
         outcome.longestPauseNanos() / 1e6,
         outcome.usage().cpuMicrosEach(plan.countsSteps() ? outcome.steps() : outcome.operations()),
         outcome.usage().cores(),
-        outcome.usage().othersCores(), coldPerSecond, warmUpSeconds, steady);
+        outcome.usage().othersCores(),
+        coldPerSecond,
+        warmUpSeconds,
+        steady);
   }
 
   static boolean isLine(String line) {
@@ -54,7 +67,11 @@ return new Figures(plan.outstanding(), plan.perSecond(outcome),
             p99Micros,
             longestPauseMs,
             cpuMicros,
-            cores, othersCores, coldPerSecond, warmUpSeconds, steady ? 1 : 0)
+            cores,
+            othersCores,
+            coldPerSecond,
+            warmUpSeconds,
+            steady ? 1 : 0)
         .mapToObj(String::valueOf)
         .collect(Collectors.joining(" ", MARK, ""));
   }
@@ -72,6 +89,9 @@ return new Figures(plan.outstanding(), plan.perSecond(outcome),
         fields[4],
         fields[5],
         fields[6],
-        fields[7], fields[8], fields[9], fields[10] != 0);
+        fields[7],
+        fields[8],
+        fields[9],
+        fields[10] != 0);
   }
 }

@@ -8,8 +8,6 @@ import io.raftoral.benchmarks.load.HeapValues;
 import io.raftoral.server.RaftServer;
 import io.raftoral.server.RaftServerBuilder.LogStorageType;
 import io.raftoral.server.RaftStateMachine;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -21,8 +19,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures the public {@link RaftServer} API: three servers that take snapshots, with commands submitted to the leader. Every
- * command returns a result, which is checked. The plan's variant is the name of the log store.
+ * Measures the public {@link RaftServer} API: three servers that take snapshots, with commands
+ * submitted to the leader. Every command returns a result, which is checked. The plan's variant is
+ * the name of the log store.
  */
 final class RaftServerTrial implements Contender {
   private static final List<String> NAMES = List.of("n1", "n2", "n3");
@@ -30,7 +29,9 @@ final class RaftServerTrial implements Contender {
   /** As for the other systems: long enough that a busy machine causes no election. */
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(2);
 
-  /** Above the highest {@code --outstanding} and its bytes, so that backpressure rejects nothing. */
+  /**
+   * Above the highest {@code --outstanding} and its bytes, so that backpressure rejects nothing.
+   */
   private static final int MAX_PENDING = 65_536;
 
   private static final long MAX_PENDING_BYTES = 4L << 30;
@@ -41,17 +42,22 @@ final class RaftServerTrial implements Contender {
 
   private RaftServerTrial(TrialPlan plan) throws UnavailableException {
     if (!plan.durable()) {
-      throw new UnavailableException("RaftServer always syncs its log; use raftoral-driver with --durable false");
+      throw new UnavailableException(
+          "RaftServer always syncs its log; use raftoral-driver with --durable false");
     }
     valueBytes = plan.valueBytes();
-    String peers = NAMES.stream().map(name -> name + "=127.0.0.1:" + FreePorts.next()).collect(Collectors.joining(","));
+    String peers =
+        NAMES.stream()
+            .map(name -> name + "=127.0.0.1:" + FreePorts.next())
+            .collect(Collectors.joining(","));
     for (String name : NAMES) {
       servers.add(
           RaftServer.builder(name)
               .peers(peers)
               .dataDir(plan.directory().resolve(name))
               .logStore(LogStorageType.valueOf(plan.variant()))
-              .snapshotThresholdBytes(SNAPSHOT_BYTES).electionTimeout(ELECTION_TIMEOUT)
+              .snapshotThresholdBytes(SNAPSHOT_BYTES)
+              .electionTimeout(ELECTION_TIMEOUT)
               .maxPending(MAX_PENDING, MAX_PENDING_BYTES)
               .stateMachine(new AssignmentMap())
               .start());
@@ -64,19 +70,26 @@ final class RaftServerTrial implements Contender {
   }
 
   @Override
-  public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds) throws InterruptedException {
+  public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
+      throws InterruptedException {
     return new ClosedLoop(outstanding, this::submit).run(warmSeconds, seconds);
   }
 
   private void submit(long number, ClosedLoop loop) {
-    var _ = leader.submit(Assignments.command(number, valueBytes)).whenComplete((result, failure) -> finish(number, result, failure, loop));
+    var _ =
+        leader
+            .submit(Assignments.command(number, valueBytes))
+            .whenComplete((result, failure) -> finish(number, result, failure, loop));
   }
 
-  private static void finish(long number, byte[] result, @Nullable Throwable failure, ClosedLoop loop) {
+  private static void finish(
+      long number, byte[] result, @Nullable Throwable failure, ClosedLoop loop) {
     if (failure != null) {
       loop.failed(failure);
     } else if (ByteBuffer.wrap(result).getLong() != number) {
-      loop.failed(new IllegalStateException("command " + number + " received the result of another command"));
+      loop.failed(
+          new IllegalStateException(
+              "command " + number + " received the result of another command"));
     } else {
       loop.completed(number);
     }

@@ -1,20 +1,20 @@
 package io.raftoral.benchmarks.compare;
 
-import io.raftoral.benchmarks.cluster.ProcessLoad;
-import io.raftoral.workflow.LogStoreType;
-import java.io.IOException;
-import io.raftoral.benchmarks.load.SampleOrders;
-import io.raftoral.benchmarks.load.SampleOrder;
 import io.raftoral.benchmarks.cluster.MapCluster;
+import io.raftoral.benchmarks.cluster.ProcessLoad;
 import io.raftoral.benchmarks.cluster.QueueLoad;
 import io.raftoral.benchmarks.cluster.StepWorkflows;
 import io.raftoral.benchmarks.cluster.WorkflowLoad;
 import io.raftoral.benchmarks.load.ClosedLoop;
+import io.raftoral.benchmarks.load.SampleOrder;
+import io.raftoral.benchmarks.load.SampleOrders;
+import io.raftoral.workflow.LogStoreType;
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.WorkflowType;
+import java.io.IOException;
 import java.time.Duration;
 
 /**
@@ -25,9 +25,9 @@ final class RaftoralTrial {
   static final String ASSIGN_STEPS = "assign-steps";
   static final String EFFECT_STEPS = "effect-steps";
   static final String SERVICE_EFFECTS = "service-effects";
-static final String DEFAULTS = "defaults";
-static final String PROCESSES = "processes";
-static final String SEGMENTS = "segments";
+  static final String DEFAULTS = "defaults";
+  static final String PROCESSES = "processes";
+  static final String SEGMENTS = "segments";
 
   private static final int NODES = 3;
 
@@ -44,35 +44,53 @@ static final String SEGMENTS = "segments";
   }
 
   private static Contender start(TrialPlan plan) throws IOException {
-return switch (plan.variant()) {
-case ASSIGNMENTS -> {
- MapCluster cluster = MapCluster.start(new MapCluster.Options(NODES, 1, plan.durable(), false, plan.valueBytes()), plan.directory());
- yield new Started(cluster::run, cluster::close);
-}
-case ASSIGN_STEPS -> contender(workflows(plan, StepWorkflows.Kind.ASSIGN));
-case EFFECT_STEPS -> contender(workflows(plan, StepWorkflows.Kind.EFFECT));
-case SERVICE_EFFECTS -> contender(service(plan, effects(plan)));
-case DEFAULTS -> contender(new WorkflowLoad(NODES, plan.directory(), effects(plan), plan.steps(), true));
-case SEGMENTS -> contender(new WorkflowLoad(NODES, plan.directory(), effects(plan), plan.steps(), node -> node.logStore(LogStoreType.SEGMENTS)));
-case PROCESSES -> {
- ProcessLoad processes = new ProcessLoad(NODES, plan.directory(), plan.steps(), plan.valueBytes());
- yield new Started(processes::run, processes::close);
-}
-case Contender.WORKERS -> withWorker(plan);
-case Contender.INTO_QUEUE, Contender.THROUGH_QUEUE -> {
- QueueLoad queue = new QueueLoad(NODES, plan.directory(), Contender.QUEUE_LETS_RUN, plan.valueBytes(), plan.variant().equals(Contender.THROUGH_QUEUE));
- yield new Started(queue::run, queue::close);
-}
-default -> throw new IllegalArgumentException("unknown variant " + plan.variant());
+    return switch (plan.variant()) {
+      case ASSIGNMENTS -> {
+        MapCluster cluster =
+            MapCluster.start(
+                new MapCluster.Options(NODES, 1, plan.durable(), false, plan.valueBytes()),
+                plan.directory());
+        yield new Started(cluster::run, cluster::close);
+      }
+      case ASSIGN_STEPS -> contender(workflows(plan, StepWorkflows.Kind.ASSIGN));
+      case EFFECT_STEPS -> contender(workflows(plan, StepWorkflows.Kind.EFFECT));
+      case SERVICE_EFFECTS -> contender(service(plan, effects(plan)));
+      case DEFAULTS ->
+          contender(new WorkflowLoad(NODES, plan.directory(), effects(plan), plan.steps(), true));
+      case SEGMENTS ->
+          contender(
+              new WorkflowLoad(
+                  NODES,
+                  plan.directory(),
+                  effects(plan),
+                  plan.steps(),
+                  node -> node.logStore(LogStoreType.SEGMENTS)));
+      case PROCESSES -> {
+        ProcessLoad processes =
+            new ProcessLoad(NODES, plan.directory(), plan.steps(), plan.valueBytes());
+        yield new Started(processes::run, processes::close);
+      }
+      case Contender.WORKERS -> withWorker(plan);
+      case Contender.INTO_QUEUE, Contender.THROUGH_QUEUE -> {
+        QueueLoad queue =
+            new QueueLoad(
+                NODES,
+                plan.directory(),
+                Contender.QUEUE_LETS_RUN,
+                plan.valueBytes(),
+                plan.variant().equals(Contender.THROUGH_QUEUE));
+        yield new Started(queue::run, queue::close);
+      }
+      default -> throw new IllegalArgumentException("unknown variant " + plan.variant());
     };
   }
 
   private static WorkflowType<Integer, Integer> effects(TrialPlan plan) {
-return new StepWorkflows(plan.valueBytes()).type(StepWorkflows.Kind.EFFECT);
-}
+    return new StepWorkflows(plan.valueBytes()).type(StepWorkflows.Kind.EFFECT);
+  }
 
-/** Finished runs are deleted, because a long warm-up would otherwise fill the disk. */
-private static WorkflowLoad workflows(TrialPlan plan, StepWorkflows.Kind kind) {
+  /** Finished runs are deleted, because a long warm-up would otherwise fill the disk. */
+  private static WorkflowLoad workflows(TrialPlan plan, StepWorkflows.Kind kind) {
     return new WorkflowLoad(NODES, plan.directory(), kind, plan.steps(), plan.valueBytes(), false);
   }
 
@@ -107,21 +125,38 @@ private static WorkflowLoad workflows(TrialPlan plan, StepWorkflows.Kind kind) {
     WorkflowLoad workflows = service(plan, type);
     RaftoralClient client = workflows.connect();
     SampleOrders values = new SampleOrders(plan.valueBytes());
-    client.worker().handle(step, (_, _) -> values.next()).concurrency(Contender.WORKER_CONCURRENCY).start();
-    return new Started(workflows::run, () -> { client.close(); workflows.close(); });
-}
+    client
+        .worker()
+        .handle(step, (_, _) -> values.next())
+        .concurrency(Contender.WORKER_CONCURRENCY)
+        .start();
+    return new Started(
+        workflows::run,
+        () -> {
+          client.close();
+          workflows.close();
+        });
+  }
 
-private static Contender contender(WorkflowLoad workflows) { return new Started(workflows::run, workflows::close); }
+  private static Contender contender(WorkflowLoad workflows) {
+    return new Started(workflows::run, workflows::close);
+  }
 
-private interface Runner {
-ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds) throws InterruptedException;
-}
+  private interface Runner {
+    ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
+        throws InterruptedException;
+  }
 
-private record Started(Runner runner, Runnable stop) implements Contender {
-@Override
-public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds) throws InterruptedException { return runner.run(outstanding, warmSeconds, seconds); }
+  private record Started(Runner runner, Runnable stop) implements Contender {
+    @Override
+    public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
+        throws InterruptedException {
+      return runner.run(outstanding, warmSeconds, seconds);
+    }
 
-@Override
-public void close() { stop.run(); }
-}
+    @Override
+    public void close() {
+      stop.run();
+    }
+  }
 }

@@ -5,13 +5,15 @@ import java.util.List;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Detects the end of a warm-up from consecutive measurement windows. Level throughput is not enough: it also stays level while the JIT compiler works through its queue.
+ * Detects the end of a warm-up from consecutive measurement windows. Level throughput is not
+ * enough: it also stays level while the JIT compiler works through its queue.
  */
 final class SteadyState {
   static final double WINDOW_SECONDS = 5;
 
   /** This many of the newest windows are compared with as many before them. */
   private static final int SPAN = 3;
+
   private static final double MAX_CHANGE = 0.05;
   private static final double MAX_JIT_CORES = 0.1;
 
@@ -29,7 +31,8 @@ final class SteadyState {
       return false;
     }
     double before = mean(end - SPAN, Window::perSecond);
-    return Math.abs(mean(end, Window::perSecond) - before) < MAX_CHANGE * before && mean(end, Window::jitCores) < MAX_JIT_CORES;
+    return Math.abs(mean(end, Window::perSecond) - before) < MAX_CHANGE * before
+        && mean(end, Window::jitCores) < MAX_JIT_CORES;
   }
 
   private double mean(int end, ToDoubleFunction<Window> figure) {

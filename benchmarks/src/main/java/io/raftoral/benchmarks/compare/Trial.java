@@ -1,7 +1,7 @@
 package io.raftoral.benchmarks.compare;
 
-import io.raftoral.benchmarks.load.JitTime;
 import io.raftoral.benchmarks.load.ClosedLoop;
+import io.raftoral.benchmarks.load.JitTime;
 import java.io.PrintStream;
 
 /**
@@ -13,8 +13,6 @@ public final class Trial {
    * output.
    */
   static final int UNAVAILABLE = 3;
-
-  
 
   private Trial() {}
 
@@ -43,23 +41,26 @@ public final class Trial {
   static void measure(TrialPlan plan, Contender contender, PrintStream out)
       throws InterruptedException {
     long start = System.nanoTime();
-double coldPerSecond = 0;
-SteadyState steady = new SteadyState();
-if (plan.prewarmSeconds() > 0) {
- coldPerSecond = plan.perSecond(contender.run(plan.outstanding(), 0, plan.prewarmSeconds()));
- while (!steady.isReached() && secondsSince(start) < plan.maxWarmSeconds()) {
-  long windowStart = System.nanoTime();
-  double jitBefore = JitTime.seconds();
-  ClosedLoop.Outcome window = contender.run(plan.outstanding(), 0, SteadyState.WINDOW_SECONDS);
-  steady.add(plan.perSecond(window), (JitTime.seconds() - jitBefore) / secondsSince(windowStart));
- }
-}
-double warmUpSeconds = secondsSince(start) + plan.warmSeconds();
-ClosedLoop.Outcome outcome = contender.run(plan.outstanding(), plan.warmSeconds(), plan.seconds());
-out.println(Figures.of(plan, outcome, coldPerSecond, warmUpSeconds, steady.isReached()).line());
-}
+    double coldPerSecond = 0;
+    SteadyState steady = new SteadyState();
+    if (plan.prewarmSeconds() > 0) {
+      coldPerSecond = plan.perSecond(contender.run(plan.outstanding(), 0, plan.prewarmSeconds()));
+      while (!steady.isReached() && secondsSince(start) < plan.maxWarmSeconds()) {
+        long windowStart = System.nanoTime();
+        double jitBefore = JitTime.seconds();
+        ClosedLoop.Outcome window =
+            contender.run(plan.outstanding(), 0, SteadyState.WINDOW_SECONDS);
+        steady.add(
+            plan.perSecond(window), (JitTime.seconds() - jitBefore) / secondsSince(windowStart));
+      }
+    }
+    double warmUpSeconds = secondsSince(start) + plan.warmSeconds();
+    ClosedLoop.Outcome outcome =
+        contender.run(plan.outstanding(), plan.warmSeconds(), plan.seconds());
+    out.println(Figures.of(plan, outcome, coldPerSecond, warmUpSeconds, steady.isReached()).line());
+  }
 
-private static double secondsSince(long nanos) {
-return (System.nanoTime() - nanos) / 1e9;
+  private static double secondsSince(long nanos) {
+    return (System.nanoTime() - nanos) / 1e9;
   }
 }

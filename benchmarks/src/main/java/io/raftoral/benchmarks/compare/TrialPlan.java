@@ -2,7 +2,6 @@ package io.raftoral.benchmarks.compare;
 
 import io.raftoral.benchmarks.load.ClosedLoop;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -14,7 +13,8 @@ import java.util.List;
  * @param valueBytes of each value
  * @param steps of each workflow; not used for assignments
  * @param countsSteps whether throughput is reported per step instead of per complete operation
- * @param prewarmSeconds the duration of the cold measurement; 0 also skips the steady-state detection
+ * @param prewarmSeconds the duration of the cold measurement; 0 also skips the steady-state
+ *     detection
  * @param maxWarmSeconds when to stop waiting for the steady state, from the start of the load
  * @param warmSeconds of load before each measurement
  * @param seconds of each measurement
@@ -27,16 +27,17 @@ public record TrialPlan(
     int valueBytes,
     int steps,
     boolean countsSteps,
-    double prewarmSeconds, double maxWarmSeconds,
+    double prewarmSeconds,
+    double maxWarmSeconds,
     double warmSeconds,
     double seconds,
     int outstanding) {
   private static final int FIELDS = 11;
 
   /** Returns the throughput in the unit that this plan reports. */
-double perSecond(ClosedLoop.Outcome outcome) {
-return countsSteps ? outcome.stepsPerSecond() : outcome.perSecond();
-}
+  double perSecond(ClosedLoop.Outcome outcome) {
+    return countsSteps ? outcome.stepsPerSecond() : outcome.perSecond();
+  }
 
   /** As arguments of {@link Trial}. */
   List<String> arguments() {
@@ -47,7 +48,8 @@ return countsSteps ? outcome.stepsPerSecond() : outcome.perSecond();
         String.valueOf(valueBytes),
         String.valueOf(steps),
         String.valueOf(countsSteps),
-        String.valueOf(prewarmSeconds), String.valueOf(maxWarmSeconds),
+        String.valueOf(prewarmSeconds),
+        String.valueOf(maxWarmSeconds),
         String.valueOf(warmSeconds),
         String.valueOf(seconds),
         String.valueOf(outstanding));
@@ -72,6 +74,7 @@ return countsSteps ? outcome.stepsPerSecond() : outcome.perSecond();
         Double.parseDouble(arguments[6]),
         Double.parseDouble(arguments[7]),
         Double.parseDouble(arguments[8]),
-        Double.parseDouble(arguments[9]), Integer.parseInt(arguments[10]));
+        Double.parseDouble(arguments[9]),
+        Integer.parseInt(arguments[10]));
   }
 }

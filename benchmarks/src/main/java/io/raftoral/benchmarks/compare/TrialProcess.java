@@ -70,13 +70,17 @@ public final class TrialProcess {
     Runtime.getRuntime().addShutdownHook(killer);
     try {
       CompletableFuture<List<String>> output = CompletableFuture.supplyAsync(() -> lines(process));
-      double load = Math.max(plan.prewarmSeconds(), plan.maxWarmSeconds()) + plan.warmSeconds() + plan.seconds();
+      double load =
+          Math.max(plan.prewarmSeconds(), plan.maxWarmSeconds())
+              + plan.warmSeconds()
+              + plan.seconds();
       if (!process.waitFor(PATIENCE_SECONDS + (long) load, TimeUnit.SECONDS)) {
         throw new IllegalStateException(entrant.title() + " timed out; its log: " + tail(errors));
       }
       List<String> lines = output.join();
       return switch (process.exitValue()) {
-        case 0 -> lines.stream().filter(Figures::isLine).map(Figures::parse).findFirst().orElseThrow();
+        case 0 ->
+            lines.stream().filter(Figures::isLine).map(Figures::parse).findFirst().orElseThrow();
         case Trial.UNAVAILABLE ->
             throw new UnavailableException(lines.isEmpty() ? "no reason given" : lines.getLast());
         default ->

@@ -1,19 +1,19 @@
 package io.raftoral.benchmarks.load;
 
 import java.nio.ByteBuffer;
-import java.util.SplittableRandom;
 
 /**
- * The operations of all benchmarks of replicated maps: {@code key:4 number:8 value…} assigns the value, number included, to
- * one of 100 000 keys, or of fewer where values are long. Whatever is compared is given the same bytes.
+ * The operations of all benchmarks of replicated maps: {@code key:4 number:8 value…} assigns the
+ * value, number included, to one of 100 000 keys, or of fewer where values are long. Whatever is
+ * compared is given the same bytes.
  */
 public final class Assignments {
   /** Keys are from 0 up to this. */
   public static final int KEYS = 100_000;
 
   /**
-   * What a map has at most. Each node writes its own out now and then; where that takes longer than filling the log, it is
-   * what is measured, and not replication.
+   * What a map has at most. Each node writes its own out now and then; where that takes longer than
+   * filling the log, it is what is measured, and not replication.
    */
   private static final int MAP_BYTES = 25_600_000;
 
@@ -25,8 +25,6 @@ public final class Assignments {
 
   private Assignments() {}
 
-  
-
   /** The operation {@code number}, with a value of {@code valueBytes}: from 8 to 1 MiB. */
   public static byte[] command(long number, int valueBytes) {
     byte[] command = new byte[NUMBER_AT + valueBytes];
@@ -34,8 +32,7 @@ public final class Assignments {
     long hash = number * 0x9E3779B97F4A7C15L;
     int key = (int) Long.remainderUnsigned(hash, Math.min(KEYS, MAP_BYTES / valueBytes));
     ByteBuffer.wrap(command).putInt(key).putLong(number);
-    System.arraycopy(
-        JSON, (int) (hash >>> 44), command, FILLING_AT, command.length - FILLING_AT);
+    System.arraycopy(JSON, (int) (hash >>> 44), command, FILLING_AT, command.length - FILLING_AT);
     return command;
   }
 

@@ -7,11 +7,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 
-/** The CPU time of JIT compilers: on Linux, in this process and its descendants; elsewhere, in this process. */
+/**
+ * The CPU time of JIT compilers: on Linux, in this process and its descendants; elsewhere, in this
+ * process.
+ */
 public final class JitTime {
   private static final double TICKS_PER_SECOND = 100;
 
-  /** The position of the user time in a stat file, after the thread's name. The system time follows. */
+  /**
+   * The position of the user time in a stat file, after the thread's name. The system time follows.
+   */
   private static final int USER_TIME = 11;
 
   private JitTime() {}
@@ -22,7 +27,8 @@ public final class JitTime {
       return ManagementFactory.getCompilationMXBean().getTotalCompilationTime() / 1e3;
     }
     ProcessHandle self = ProcessHandle.current();
-    return Stream.concat(Stream.of(self), self.descendants()).mapToLong(JitTime::processTicks).sum() / TICKS_PER_SECOND;
+    return Stream.concat(Stream.of(self), self.descendants()).mapToLong(JitTime::processTicks).sum()
+        / TICKS_PER_SECOND;
   }
 
   private static long processTicks(ProcessHandle process) {

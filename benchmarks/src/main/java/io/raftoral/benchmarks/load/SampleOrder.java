@@ -8,12 +8,25 @@ public record SampleOrder(String id, List<Item> items) {
   /** An ordered product. */
   public record Item(String sku, String title, int quantity, long priceCents) {
     String json() {
-      return "{\"sku\":\"" + sku + "\",\"title\":\"" + title + "\",\"quantity\":" + quantity + ",\"priceCents\":" + priceCents + "}";
+      return "{\"sku\":\""
+          + sku
+          + "\",\"title\":\""
+          + title
+          + "\",\"quantity\":"
+          + quantity
+          + ",\"priceCents\":"
+          + priceCents
+          + "}";
     }
   }
 
-  /** Returns the JSON without using a library, because the peers' class paths share none. Strings are not escaped. */
+  /**
+   * Returns the JSON without using a library, because the peers' class paths share none. Strings
+   * are not escaped.
+   */
   public String json() {
-    return items.stream().map(Item::json).collect(Collectors.joining(",", "{\"id\":\"" + id + "\",\"items\":[", "]}"));
+    return items.stream()
+        .map(Item::json)
+        .collect(Collectors.joining(",", "{\"id\":\"" + id + "\",\"items\":[", "]}"));
   }
 }

@@ -7,20 +7,30 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A seeded pool of orders with one JSON size. They are generated in advance, so that generation is not measured. */
+/**
+ * A seeded pool of orders with one JSON size. They are generated in advance, so that generation is
+ * not measured.
+ */
 public final class SampleOrders {
   /** Far more than a compression block, so that a repeated value saves no space. */
   private static final int POOL_BYTES = 2 << 20;
+
   private static final int EMPTY_BYTES = new SampleOrder("", List.of()).json().length();
   private static final int ID_LENGTH = 16;
-  private static final List<String> WORDS = List.of(("black white green steel oak cotton leather glass compact wireless folding outdoor"
-   + " kitchen travel classic large lamp chair kettle cable jacket shelf bottle speaker notebook backpack charger blanket").split(" ", -1));
+  private static final List<String> WORDS =
+      List.of(
+          ("black white green steel oak cotton leather glass compact wireless folding outdoor"
+                  + " kitchen travel classic large lamp chair kettle cable jacket shelf bottle speaker notebook backpack charger blanket")
+              .split(" ", -1));
 
   private final List<SampleOrder> orders = new ArrayList<>();
   private final List<byte[]> encoded = new ArrayList<>();
   private final AtomicLong taken = new AtomicLong();
 
-  /** Generates orders whose JSON has exactly {@code valueBytes}, but at least the 20 bytes of an empty order. */
+  /**
+   * Generates orders whose JSON has exactly {@code valueBytes}, but at least the 20 bytes of an
+   * empty order.
+   */
   public SampleOrders(int valueBytes) {
     int size = Math.max(EMPTY_BYTES, valueBytes);
     SplittableRandom random = new SplittableRandom(1);
@@ -41,16 +51,25 @@ public final class SampleOrders {
     return encoded.get(Math.floorMod(taken.getAndIncrement(), encoded.size()));
   }
 
-  /** Returns the same order on every replica. Workflows with similar IDs start far apart in the pool. */
+  /**
+   * Returns the same order on every replica. Workflows with similar IDs start far apart in the
+   * pool.
+   */
   public SampleOrder forStep(String workflowId, long step) {
-    return orders.get(Math.floorMod((workflowId.hashCode() * 0x9E3779B97F4A7C15L >>> 32) + step, orders.size()));
+    return orders.get(
+        Math.floorMod((workflowId.hashCode() * 0x9E3779B97F4A7C15L >>> 32) + step, orders.size()));
   }
 
   private static SampleOrder generate(SplittableRandom random, int size) {
     List<Item> items = new ArrayList<>();
     int left = size - EMPTY_BYTES;
     while (true) {
-      Item item = new Item(hex(random, 8), word(random) + " " + word(random), random.nextInt(1, 6), random.nextLong(99, 50_000));
+      Item item =
+          new Item(
+              hex(random, 8),
+              word(random) + " " + word(random),
+              random.nextInt(1, 6),
+              random.nextLong(99, 50_000));
       int bytes = item.json().length() + (items.isEmpty() ? 0 : 1);
       if (bytes > left - ID_LENGTH) {
         // The ID takes the remaining bytes.

@@ -1,7 +1,6 @@
 package io.raftoral.benchmarks.storage;
 
 import io.raftoral.benchmarks.load.SampleOrders;
-import io.raftoral.benchmarks.load.SampleOrder;
 import io.raftoral.benchmarks.load.ScratchDirectories;
 import io.raftoral.raft.driver.LogStore;
 import io.raftoral.raft.driver.LogStore.GroupLog;
@@ -54,7 +53,7 @@ public class LogAppendBenchmark {
   public int batch;
 
   private final SampleOrders values = new SampleOrders(ENTRY_BYTES);
-private Path directory = Path.of("");
+  private Path directory = Path.of("");
   private @Nullable Open open;
   private long last;
   private long compacted;

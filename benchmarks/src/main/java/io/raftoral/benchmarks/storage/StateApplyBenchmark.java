@@ -1,7 +1,6 @@
 package io.raftoral.benchmarks.storage;
 
 import io.raftoral.benchmarks.load.SampleOrders;
-import io.raftoral.benchmarks.load.SampleOrder;
 import io.raftoral.benchmarks.load.ScratchDirectories;
 import io.raftoral.storage.StateStore.Batch;
 import io.raftoral.storage.rocksdb.RocksStateStore;
@@ -48,7 +47,7 @@ public class StateApplyBenchmark {
   public int batch;
 
   private final SampleOrders values = new SampleOrders(VALUE_BYTES);
-private Path directory = Path.of("");
+  private Path directory = Path.of("");
   private @Nullable RocksStateStore store;
   private long record;
 

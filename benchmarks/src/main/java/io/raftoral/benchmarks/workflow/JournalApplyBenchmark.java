@@ -1,8 +1,7 @@
 package io.raftoral.benchmarks.workflow;
 
-import io.raftoral.benchmarks.load.SampleOrders;
-import io.raftoral.benchmarks.load.SampleOrder;
 import com.google.protobuf.ByteString;
+import io.raftoral.benchmarks.load.SampleOrders;
 import io.raftoral.benchmarks.load.ScratchDirectories;
 import io.raftoral.raft.driver.StateMachine.Committed;
 import io.raftoral.storage.rocksdb.RocksStateStore;
@@ -19,10 +18,8 @@ import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.wire.Result;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -77,9 +74,12 @@ public class JournalApplyBenchmark {
     store = RocksStateStore.open(directory.resolve("state"));
     applier = new Applier(new KeyLayout(1), store);
     SampleOrders values = new SampleOrders(VALUE_BYTES);
-for (int i = 0; i < RUNS * outcomes; i++) {
-batch.add(ByteString.copyFrom(OutcomeCodec.encode(new Outcome.Assigned("variable", new Result.Value(values.nextJson())))));
-}
+    for (int i = 0; i < RUNS * outcomes; i++) {
+      batch.add(
+          ByteString.copyFrom(
+              OutcomeCodec.encode(
+                  new Outcome.Assigned("variable", new Result.Value(values.nextJson())))));
+    }
     for (int i = 0; i < RUNS; i++) {
       Command start = new Command.Start(1, "run-" + i, "type", 1, new byte[] {'1'});
       runs.add(((Applied.Started) apply(List.of(CommandCodec.encode(start))).getFirst()).info());
@@ -101,11 +101,18 @@ batch.add(ByteString.copyFrom(OutcomeCodec.encode(new Outcome.Assigned("variable
   public List<Applied> apply() {
     List<byte[]> commands = new ArrayList<>(RUNS);
     for (RunInfo run : runs) {
-int first = commands.size() * outcomes;
+      int first = commands.size() * outcomes;
       commands.add(
           CommandCodec.encode(
               new Command.Checkpoint(
-                  1, run.run(), run.slot(), BranchPath.MAIN, BY, position, position + 1, batch.subList(first, first + outcomes))));
+                  1,
+                  run.run(),
+                  run.slot(),
+                  BranchPath.MAIN,
+                  BY,
+                  position,
+                  position + 1,
+                  batch.subList(first, first + outcomes))));
     }
     position += outcomes;
     return apply(commands);

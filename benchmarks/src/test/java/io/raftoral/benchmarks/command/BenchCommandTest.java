@@ -299,7 +299,7 @@ class BenchCommandTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"raftoral-five", "raftoral-five-workers"})
+  @ValueSource(strings = {"raftoral-five", "raftoral-five-workers", "raftoral-five-processes"})
   void fiveStepWorkflowsRunToCompletion(String system) throws IOException {
     // The trial fails unless every workflow that it started returns its result, however slow the
     // machine is.

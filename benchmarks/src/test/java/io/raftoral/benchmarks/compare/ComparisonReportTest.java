@@ -1,16 +1,16 @@
 package io.raftoral.benchmarks.compare;
 
-import org.junit.jupiter.api.io.TempDir;
-import java.nio.file.Files;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.StringReader;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.w3c.dom.Document;
 import org.xml.sax.InputSource;
 
@@ -18,7 +18,8 @@ import org.xml.sax.InputSource;
 class ComparisonReportTest {
   private static RoundResult result(String name, int outstanding, double perSecond) {
     return new RoundResult(
-        Entrant.named(name), new Figures(outstanding, perSecond, 1_000, 2_000, 3, 4, 1.5, 0, 77, 65, perSecond < 1_000));
+        Entrant.named(name),
+        new Figures(outstanding, perSecond, 1_000, 2_000, 3, 4, 1.5, 0, 77, 65, perSecond < 1_000));
   }
 
   private static final List<RoundResult> RESULTS =
@@ -34,7 +35,10 @@ class ComparisonReportTest {
   void tablesShowTheMedianTheSpreadAndTheRatioToOurs() {
     List<String> lines = new ComparisonReport(RESULTS).tables();
     assertThat(lines)
-        .anySatisfy(line -> assertThat(line).contains("Raftoral", " 300 ", "200-1,000", "1.00", " 77 ", " 65 ", "2/3"))
+        .anySatisfy(
+            line ->
+                assertThat(line)
+                    .contains("Raftoral", " 300 ", "200-1,000", "1.00", " 77 ", " 65 ", "2/3"))
         .anySatisfy(line -> assertThat(line).contains("Aeron Cluster", " 95 ", "90-100", "0.32"))
         .anySatisfy(line -> assertThat(line).contains("Workflow steps/s"))
         .anySatisfy(line -> assertThat(line).contains("Restate: 1 node"));
@@ -73,9 +77,15 @@ class ComparisonReportTest {
     assertThat(Figures.parse(figures.line())).isEqualTo(figures);
   }
 
-@Test
-void resultsSavedWithoutWarmUpFiguresCanStillBeRead(@TempDir Path directory) throws Exception {
- Path file = Files.writeString(directory.resolve("old.jsonl"), ResultFile.json(RESULTS.getFirst()).remove(List.of("coldPerSecond", "warmUpSeconds", "steady")).toString());
- assertThat(ResultFile.read(file).results().getFirst().figures()).isEqualTo(new Figures(256, 300, 1_000, 2_000, 3, 4, 1.5, 0, 0, 0, false));
-}
+  @Test
+  void resultsSavedWithoutWarmUpFiguresCanStillBeRead(@TempDir Path directory) throws Exception {
+    Path file =
+        Files.writeString(
+            directory.resolve("old.jsonl"),
+            ResultFile.json(RESULTS.getFirst())
+                .remove(List.of("coldPerSecond", "warmUpSeconds", "steady"))
+                .toString());
+    assertThat(ResultFile.read(file).results().getFirst().figures())
+        .isEqualTo(new Figures(256, 300, 1_000, 2_000, 3, 4, 1.5, 0, 0, 0, false));
+  }
 }

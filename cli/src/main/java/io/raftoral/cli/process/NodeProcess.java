@@ -58,11 +58,13 @@ public final class NodeProcess implements AutoCloseable {
   static NodeProcess start(
       String name, Path directory, String address, int heapMb, List<String> options)
       throws IOException {
-    List<String> arguments = new ArrayList<>(List.of("node", "--id", name, "--listen", address, "--insecure"));
-arguments.addAll(List.of("--data", directory.resolve(name).toString()));
-arguments.addAll(options);
-List<String> flags = List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx" + heapMb + "m");
-return start(name, directory, OtherJvm.command(flags, MAIN, arguments));
+    List<String> arguments =
+        new ArrayList<>(List.of("node", "--id", name, "--listen", address, "--insecure"));
+    arguments.addAll(List.of("--data", directory.resolve(name).toString()));
+    arguments.addAll(options);
+    List<String> flags =
+        List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx" + heapMb + "m");
+    return start(name, directory, OtherJvm.command(flags, MAIN, arguments));
   }
 
   /**

@@ -1,7 +1,5 @@
 package io.raftoral.benchmarks.peers.dbos;
 
-import io.raftoral.benchmarks.load.SampleOrders;
-import io.raftoral.benchmarks.load.SampleOrder;
 import dev.dbos.transact.DBOS;
 import dev.dbos.transact.StartWorkflowOptions;
 import dev.dbos.transact.config.DBOSConfig;
@@ -11,13 +9,15 @@ import io.raftoral.benchmarks.compare.Postgres;
 import io.raftoral.benchmarks.compare.Trial;
 import io.raftoral.benchmarks.compare.TrialPlan;
 import io.raftoral.benchmarks.load.ClosedLoop;
+import io.raftoral.benchmarks.load.SampleOrders;
 import java.time.Duration;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
- * DBOS Transact with workflows that come from a queue. Its handles ask the database once a second whether a workflow has ended, so here
- * the workflow's own code says so, just before its end is stored.
+ * DBOS Transact with workflows that come from a queue. Its handles ask the database once a second
+ * whether a workflow has ended, so here the workflow's own code says so, just before its end is
+ * stored.
  */
 public final class DbosQueueTrial implements Contender {
   /** The default is a second. */
@@ -43,7 +43,10 @@ public final class DbosQueueTrial implements Contender {
                 .withAppVersion("1"));
     Queue named = new Queue("bench");
     // What is only put in is not looked at.
-    queue = through ? named.withConcurrency(Contender.QUEUE_LETS_RUN).withPollingInterval(POLLED) : named.withPollingInterval(Duration.ofHours(1));
+    queue =
+        through
+            ? named.withConcurrency(Contender.QUEUE_LETS_RUN).withPollingInterval(POLLED)
+            : named.withPollingInterval(Duration.ofHours(1));
     dbos.registerQueue(queue);
     workflow = new QueuedWorkflow(dbos, new SampleOrders(plan.valueBytes()));
     workflows = dbos.registerProxy(Queued.class, workflow);
@@ -55,15 +58,19 @@ public final class DbosQueueTrial implements Contender {
   }
 
   @Override
-  public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds) throws InterruptedException {
-    ClosedLoop loop = new ClosedLoop(outstanding, (number, self) -> clients.execute(() -> work(number, self)));
+  public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
+      throws InterruptedException {
+    ClosedLoop loop =
+        new ClosedLoop(outstanding, (number, self) -> clients.execute(() -> work(number, self)));
     workflow.report(loop);
     return loop.run(warmSeconds, seconds);
   }
 
   private void work(long number, ClosedLoop loop) {
     try {
-      var _ = dbos.startWorkflow(() -> workflows.run(number), new StartWorkflowOptions().withQueue(queue));
+      var _ =
+          dbos.startWorkflow(
+              () -> workflows.run(number), new StartWorkflowOptions().withQueue(queue));
       if (!through) {
         loop.completed(number);
       }

@@ -1,7 +1,5 @@
 package io.raftoral.benchmarks.peers.dbos;
 
-import io.raftoral.benchmarks.load.SampleOrders;
-import io.raftoral.benchmarks.load.SampleOrder;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.dbos.transact.DBOS;
 import dev.dbos.transact.config.DBOSConfig;
@@ -12,10 +10,14 @@ import io.raftoral.benchmarks.compare.StepRows;
 import io.raftoral.benchmarks.compare.Trial;
 import io.raftoral.benchmarks.compare.TrialPlan;
 import io.raftoral.benchmarks.load.ClosedLoop;
+import io.raftoral.benchmarks.load.SampleOrders;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/** DBOS Transact with steps that commit with a row of the application, in the PostgreSQL that also has its own tables. */
+/**
+ * DBOS Transact with steps that commit with a row of the application, in the PostgreSQL that also
+ * has its own tables.
+ */
 public final class DbosRowsTrial implements Contender {
   private final Postgres postgres;
   private final HikariDataSource pool = new HikariDataSource();
@@ -34,7 +36,8 @@ public final class DbosRowsTrial implements Contender {
     pool.setMaximumPoolSize(Postgres.POOL_SIZE);
     rows = new StepRows(pool);
     dbos = new DBOS(DBOSConfig.defaults("bench").withDataSource(pool).withAppVersion("1"));
-    workflow = new RowsWorkflow(new JdbcStepFactory(dbos, pool), new SampleOrders(plan.valueBytes()));
+    workflow =
+        new RowsWorkflow(new JdbcStepFactory(dbos, pool), new SampleOrders(plan.valueBytes()));
     steps = dbos.registerProxy(Steps.class, workflow);
     stepsEach = plan.steps();
     dbos.launch();
@@ -45,8 +48,10 @@ public final class DbosRowsTrial implements Contender {
   }
 
   @Override
-  public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds) throws InterruptedException {
-    ClosedLoop load = new ClosedLoop(outstanding, (number, loop) -> clients.execute(() -> work(number, loop)));
+  public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
+      throws InterruptedException {
+    ClosedLoop load =
+        new ClosedLoop(outstanding, (number, loop) -> clients.execute(() -> work(number, loop)));
     ClosedLoop.Outcome outcome = load.counting(workflow::done).run(warmSeconds, seconds);
     runs += load.begun();
     rows.check(runs * stepsEach);

@@ -1,7 +1,5 @@
 package io.raftoral.benchmarks.peers.dbos;
 
-import io.raftoral.benchmarks.load.SampleOrders;
-import io.raftoral.benchmarks.load.SampleOrder;
 import dev.dbos.transact.DBOS;
 import dev.dbos.transact.config.DBOSConfig;
 import io.raftoral.benchmarks.compare.Contender;
@@ -9,6 +7,7 @@ import io.raftoral.benchmarks.compare.Postgres;
 import io.raftoral.benchmarks.compare.Trial;
 import io.raftoral.benchmarks.compare.TrialPlan;
 import io.raftoral.benchmarks.load.ClosedLoop;
+import io.raftoral.benchmarks.load.SampleOrders;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
@@ -41,7 +40,8 @@ public final class DbosTrial implements Contender {
   }
 
   @Override
-  public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds) throws InterruptedException {
+  public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
+      throws InterruptedException {
     return new ClosedLoop(outstanding, (number, loop) -> clients.execute(() -> work(number, loop)))
         .counting(workflow::done)
         .run(warmSeconds, seconds);

@@ -1,11 +1,11 @@
 package io.raftoral.benchmarks.peers.dbos;
 
-import io.raftoral.benchmarks.load.SampleOrders;
-import io.raftoral.benchmarks.load.SampleOrder;
 import dev.dbos.transact.DBOS;
 import dev.dbos.transact.txstep.JdbcStepFactory;
 import dev.dbos.transact.workflow.Workflow;
 import io.raftoral.benchmarks.compare.StepRows;
+import io.raftoral.benchmarks.load.SampleOrder;
+import io.raftoral.benchmarks.load.SampleOrders;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Objects;
@@ -44,7 +44,7 @@ public final class RowsWorkflow implements Steps {
 
   private SampleOrder pay(Connection connection, int step) throws SQLException {
     SampleOrder value = values.next();
-StepRows.insert(connection, Objects.requireNonNull(DBOS.workflowId()), step, value.json());
+    StepRows.insert(connection, Objects.requireNonNull(DBOS.workflowId()), step, value.json());
     return value;
   }
 }

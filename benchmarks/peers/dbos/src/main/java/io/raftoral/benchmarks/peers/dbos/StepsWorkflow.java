@@ -1,9 +1,9 @@
 package io.raftoral.benchmarks.peers.dbos;
 
-import io.raftoral.benchmarks.load.SampleOrders;
-import io.raftoral.benchmarks.load.SampleOrder;
 import dev.dbos.transact.DBOS;
 import dev.dbos.transact.workflow.Workflow;
+import io.raftoral.benchmarks.load.SampleOrder;
+import io.raftoral.benchmarks.load.SampleOrders;
 import java.util.concurrent.atomic.LongAdder;
 
 /** Makes its steps one after another; each stores a value. */

@@ -1,7 +1,5 @@
 package io.raftoral.benchmarks.peers.restate;
 
-import io.raftoral.benchmarks.load.SampleOrders;
-import io.raftoral.benchmarks.load.SampleOrder;
 import dev.restate.sdk.Context;
 import dev.restate.sdk.HandlerRunner;
 import dev.restate.sdk.endpoint.Endpoint;
@@ -16,10 +14,15 @@ import io.raftoral.benchmarks.compare.Trial;
 import io.raftoral.benchmarks.compare.TrialPlan;
 import io.raftoral.benchmarks.load.ClosedLoop;
 import io.raftoral.benchmarks.load.FreePorts;
+import io.raftoral.benchmarks.load.SampleOrder;
+import io.raftoral.benchmarks.load.SampleOrders;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 
-/** One Restate server beside this JVM, and a service of its Java SDK in it: the server keeps the journal, on one node. */
+/**
+ * One Restate server beside this JVM, and a service of its Java SDK in it: the server keeps the
+ * journal, on one node.
+ */
 public final class RestateTrial implements Contender {
   private static final String SERVICE = "Bench";
   private static final String HANDLER = "steps";
@@ -60,7 +63,11 @@ public final class RestateTrial implements Contender {
         ServiceType.SERVICE,
         List.of(
             HandlerDefinition.of(
-                HANDLER, HandlerType.SHARED, json.create(Integer.class), json.create(Integer.class), steps)));
+                HANDLER,
+                HandlerType.SHARED,
+                json.create(Integer.class),
+                json.create(Integer.class),
+                steps)));
   }
 
   public static void main(String[] arguments) {
@@ -68,7 +75,8 @@ public final class RestateTrial implements Contender {
   }
 
   @Override
-  public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds) throws InterruptedException {
+  public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
+      throws InterruptedException {
     String input = String.valueOf(steps);
     return new ClosedLoop(
             outstanding,

@@ -1,75 +1,79 @@
 package io.raftoral.benchmarks.peers.sofajraft;
 
-import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
-import com.alipay.sofa.jraft.storage.snapshot.SnapshotWriter;
-import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.Closure;
-import com.alipay.sofa.jraft.Node;
-import io.raftoral.benchmarks.compare.Contender;
-import java.util.function.Consumer;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.io.UncheckedIOException;
-import java.io.IOException;
-import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
-import java.io.InputStream;
-import java.io.FileOutputStream;
 import com.alipay.sofa.jraft.Iterator;
+import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.core.StateMachineAdapter;
+import com.alipay.sofa.jraft.error.RaftError;
+import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
+import com.alipay.sofa.jraft.storage.snapshot.SnapshotWriter;
+import io.raftoral.benchmarks.compare.Contender;
 import io.raftoral.benchmarks.load.HeapValues;
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.function.Consumer;
 
 /** The replicated map on one node. */
 final class MapMachine extends StateMachineAdapter {
   private static final String FILE = "values";
 
-private final HeapValues values = new HeapValues();
-private volatile Runnable requestSnapshot = () -> {};
-private long bytesSinceSnapshot;
+  private final HeapValues values = new HeapValues();
+  private volatile Runnable requestSnapshot = () -> {};
+  private long bytesSinceSnapshot;
 
-/** SOFAJRaft schedules snapshots only by time, so the state machine requests them by size. */
-void takeSnapshotsOn(Node node, Consumer<Status> done) {
- // Another thread, because the request is queued for the thread that applies entries.
- requestSnapshot = () -> Thread.startVirtualThread(() -> node.snapshot(done::accept));
-}
+  /** SOFAJRaft schedules snapshots only by time, so the state machine requests them by size. */
+  void takeSnapshotsOn(Node node, Consumer<Status> done) {
+    // Another thread, because the request is queued for the thread that applies entries.
+    requestSnapshot = () -> Thread.startVirtualThread(() -> node.snapshot(done::accept));
+  }
 
   @Override
   public void onApply(Iterator entries) {
     for (; entries.hasNext(); entries.next()) {
       ByteBuffer data = entries.getData().duplicate();
       bytesSinceSnapshot += data.remaining();
-if (bytesSinceSnapshot >= Contender.SNAPSHOT_BYTES) { bytesSinceSnapshot = 0; requestSnapshot.run(); }
-data.get(values.place(data.getInt(data.position()), data.remaining()));
+      if (bytesSinceSnapshot >= Contender.SNAPSHOT_BYTES) {
+        bytesSinceSnapshot = 0;
+        requestSnapshot.run();
+      }
+      data.get(values.place(data.getInt(data.position()), data.remaining()));
       if (entries.done() != null) {
         entries.done().run(Status.OK());
       }
     }
   }
 
-@Override
-public void onSnapshotSave(SnapshotWriter writer, Closure done) {
- try (FileOutputStream file = new FileOutputStream(Path.of(writer.getPath(), FILE).toFile())) {
-  BufferedOutputStream out = new BufferedOutputStream(file, 1 << 16);
-  values.writeTo(out);
-  out.flush();
-  file.getFD().sync();
- } catch (IOException e) {
-  done.run(new Status(RaftError.EIO, "%s", e));
-  return;
- }
- writer.addFile(FILE);
- done.run(Status.OK());
-}
+  @Override
+  public void onSnapshotSave(SnapshotWriter writer, Closure done) {
+    try (FileOutputStream file = new FileOutputStream(Path.of(writer.getPath(), FILE).toFile())) {
+      BufferedOutputStream out = new BufferedOutputStream(file, 1 << 16);
+      values.writeTo(out);
+      out.flush();
+      file.getFD().sync();
+    } catch (IOException e) {
+      done.run(new Status(RaftError.EIO, "%s", e));
+      return;
+    }
+    writer.addFile(FILE);
+    done.run(Status.OK());
+  }
 
-@Override
-public boolean onSnapshotLoad(SnapshotReader reader) {
- try (InputStream in = new BufferedInputStream(Files.newInputStream(Path.of(reader.getPath(), FILE)))) {
-  values.readFrom(in);
-  return true;
- } catch (IOException e) {
-  throw new UncheckedIOException(e);
- }
-}
+  @Override
+  public boolean onSnapshotLoad(SnapshotReader reader) {
+    try (InputStream in =
+        new BufferedInputStream(Files.newInputStream(Path.of(reader.getPath(), FILE)))) {
+      values.readFrom(in);
+      return true;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
 }

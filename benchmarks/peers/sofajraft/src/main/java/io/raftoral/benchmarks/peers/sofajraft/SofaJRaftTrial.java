@@ -1,14 +1,12 @@
 package io.raftoral.benchmarks.peers.sofajraft;
 
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.Queue;
-import com.alipay.sofa.jraft.error.RaftError;
-import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.RaftGroupService;
+import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.entity.Task;
+import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.option.NodeOptions;
 import com.alipay.sofa.jraft.option.RaftOptions;
 import io.raftoral.benchmarks.compare.Contender;
@@ -24,8 +22,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 
-/** SOFAJRaft: three nodes with their logs in RocksDB, Bolt over loopback; commands are applied at the leader. */
+/**
+ * SOFAJRaft: three nodes with their logs in RocksDB, Bolt over loopback; commands are applied at
+ * the leader.
+ */
 public final class SofaJRaftTrial implements Contender {
   private static final int NODES = 3;
 
@@ -35,7 +38,7 @@ public final class SofaJRaftTrial implements Contender {
   private final int valueBytes;
   private final List<RaftGroupService> services = new ArrayList<>();
   private final Queue<Status> snapshots = new ConcurrentLinkedQueue<>();
-private final Node leader;
+  private final Node leader;
 
   private SofaJRaftTrial(TrialPlan plan) throws IOException {
     valueBytes = plan.valueBytes();
@@ -45,17 +48,21 @@ private final Node leader;
     }
     List<Node> nodes = new ArrayList<>();
     for (PeerId member : members.getPeers()) {
-      Path directory = Files.createDirectories(plan.directory().resolve("node-" + member.getPort()));
+      Path directory =
+          Files.createDirectories(plan.directory().resolve("node-" + member.getPort()));
       MapMachine machine = new MapMachine();
-RaftGroupService service = new RaftGroupService("bench", member, options(machine, members, directory, plan.durable()));
+      RaftGroupService service =
+          new RaftGroupService(
+              "bench", member, options(machine, members, directory, plan.durable()));
       services.add(service);
       nodes.add(service.start());
-machine.takeSnapshotsOn(nodes.getLast(), snapshots::add);
+      machine.takeSnapshotsOn(nodes.getLast(), snapshots::add);
     }
     leader = Await.first("a leader", nodes, Node::isLeader);
   }
 
-  private static NodeOptions options(MapMachine machine, Configuration members, Path directory, boolean durable) {
+  private static NodeOptions options(
+      MapMachine machine, Configuration members, Path directory, boolean durable) {
     RaftOptions raft = new RaftOptions();
     raft.setSync(durable);
     NodeOptions options = new NodeOptions();
@@ -75,12 +82,14 @@ machine.takeSnapshotsOn(nodes.getLast(), snapshots::add);
   }
 
   @Override
-  public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds) throws InterruptedException {
+  public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
+      throws InterruptedException {
     ClosedLoop.Outcome outcome = new ClosedLoop(outstanding, this::apply).run(warmSeconds, seconds);
-if (snapshots.stream().anyMatch(status -> !status.isOk() && status.getRaftError() != RaftError.EBUSY)) {
-throw new IllegalStateException("a snapshot failed: " + snapshots);
-}
-return outcome;
+    if (snapshots.stream()
+        .anyMatch(status -> !status.isOk() && status.getRaftError() != RaftError.EBUSY)) {
+      throw new IllegalStateException("a snapshot failed: " + snapshots);
+    }
+    return outcome;
   }
 
   private void apply(long number, ClosedLoop loop) {

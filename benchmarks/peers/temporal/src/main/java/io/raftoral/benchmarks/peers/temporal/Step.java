@@ -1,6 +1,5 @@
 package io.raftoral.benchmarks.peers.temporal;
 
-import io.raftoral.benchmarks.load.SampleOrders;
 import io.raftoral.benchmarks.load.SampleOrder;
 import io.temporal.activity.ActivityInterface;
 

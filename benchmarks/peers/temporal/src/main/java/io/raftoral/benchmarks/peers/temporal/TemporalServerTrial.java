@@ -1,11 +1,10 @@
 package io.raftoral.benchmarks.peers.temporal;
 
-import io.raftoral.benchmarks.load.SampleOrders;
-import io.raftoral.benchmarks.load.SampleOrder;
 import io.raftoral.benchmarks.compare.Contender;
 import io.raftoral.benchmarks.compare.Trial;
 import io.raftoral.benchmarks.compare.TrialPlan;
 import io.raftoral.benchmarks.load.ClosedLoop;
+import io.raftoral.benchmarks.load.SampleOrders;
 import io.temporal.client.WorkflowClient;
 import io.temporal.client.WorkflowOptions;
 import io.temporal.serviceclient.WorkflowServiceStubs;

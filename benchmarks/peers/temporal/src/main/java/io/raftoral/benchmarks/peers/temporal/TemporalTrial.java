@@ -1,11 +1,10 @@
 package io.raftoral.benchmarks.peers.temporal;
 
-import io.raftoral.benchmarks.load.SampleOrders;
-import io.raftoral.benchmarks.load.SampleOrder;
 import io.raftoral.benchmarks.compare.Contender;
 import io.raftoral.benchmarks.compare.Trial;
 import io.raftoral.benchmarks.compare.TrialPlan;
 import io.raftoral.benchmarks.load.ClosedLoop;
+import io.raftoral.benchmarks.load.SampleOrders;
 import io.temporal.client.WorkflowClient;
 import io.temporal.client.WorkflowOptions;
 import io.temporal.client.WorkflowStub;
@@ -14,8 +13,8 @@ import io.temporal.worker.Worker;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Temporal's in-memory test server with a worker in this JVM: nothing is durable and nothing is replicated. A step is a local
- * activity, the cheapest that Temporal has.
+ * Temporal's in-memory test server with a worker in this JVM: nothing is durable and nothing is
+ * replicated. A step is a local activity, the cheapest that Temporal has.
  */
 public final class TemporalTrial implements Contender {
   private static final String QUEUE = "bench";
@@ -44,7 +43,8 @@ public final class TemporalTrial implements Contender {
   }
 
   @Override
-  public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds) throws InterruptedException {
+  public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
+      throws InterruptedException {
     return new ClosedLoop(outstanding, this::start).counting(done::sum).run(warmSeconds, seconds);
   }
 
@@ -54,7 +54,10 @@ public final class TemporalTrial implements Contender {
             .getWorkflowClient()
             .newWorkflowStub(
                 Steps.class,
-                WorkflowOptions.newBuilder().setTaskQueue(QUEUE).setWorkflowId("run-" + runs++).build());
+                WorkflowOptions.newBuilder()
+                    .setTaskQueue(QUEUE)
+                    .setWorkflowId("run-" + runs++)
+                    .build());
     WorkflowClient.start(workflow::run, steps);
     loop.endsWith(number, WorkflowStub.fromTyped(workflow).getResultAsync(Integer.class));
   }

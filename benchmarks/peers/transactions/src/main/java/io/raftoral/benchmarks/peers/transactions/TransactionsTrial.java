@@ -1,7 +1,5 @@
 package io.raftoral.benchmarks.peers.transactions;
 
-import io.raftoral.benchmarks.load.SampleOrders;
-import io.raftoral.benchmarks.load.SampleOrder;
 import com.zaxxer.hikari.HikariDataSource;
 import io.raftoral.benchmarks.cluster.WorkflowLoad;
 import io.raftoral.benchmarks.compare.Contender;
@@ -10,11 +8,16 @@ import io.raftoral.benchmarks.compare.StepRows;
 import io.raftoral.benchmarks.compare.Trial;
 import io.raftoral.benchmarks.compare.TrialPlan;
 import io.raftoral.benchmarks.load.ClosedLoop;
+import io.raftoral.benchmarks.load.SampleOrder;
+import io.raftoral.benchmarks.load.SampleOrders;
 import io.raftoral.transactions.Transactions;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 
-/** Three nodes in this JVM, whose workflows make steps that commit with a row of the application in a PostgreSQL of its own. */
+/**
+ * Three nodes in this JVM, whose workflows make steps that commit with a row of the application in
+ * a PostgreSQL of its own.
+ */
 public final class TransactionsTrial implements Contender {
   private static final int NODES = 3;
 
@@ -36,7 +39,8 @@ public final class TransactionsTrial implements Contender {
     transactions.createTables();
     values = new SampleOrders(plan.valueBytes());
     stepsEach = plan.steps();
-    WorkflowType<Integer, Integer> type = WorkflowType.of("rows", 1, Integer.class, Integer.class, this::run);
+    WorkflowType<Integer, Integer> type =
+        WorkflowType.of("rows", 1, Integer.class, Integer.class, this::run);
     workflows = new WorkflowLoad(NODES, plan.directory(), type, stepsEach, true);
   }
 
@@ -57,13 +61,14 @@ public final class TransactionsTrial implements Contender {
         SampleOrder.class,
         connection -> {
           SampleOrder value = values.next();
-StepRows.insert(connection, workflow, step, value.json());
+          StepRows.insert(connection, workflow, step, value.json());
           return value;
         });
   }
 
   @Override
-  public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds) throws InterruptedException {
+  public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
+      throws InterruptedException {
     ClosedLoop.Outcome outcome = workflows.run(outstanding, warmSeconds, seconds);
     rows.check(workflows.runs() * stepsEach);
     return outcome;
