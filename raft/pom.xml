@@ -24,7 +24,7 @@
   </dependencies>
 
   <profiles>
-    <!-- Mutation testing of the core; not part of verify, and Maven itself must run on Java 25. See docs/raft-core.md. -->
+    <!-- Mutation testing of the core; not part of verify, and Maven itself must run on Java 25. See raft/README.md. -->
     <profile>
       <id>mutation</id>
       <build>

@@ -23,7 +23,9 @@ record Release(String name) {
   private static final Path JARS =
       Path.of(
           System.getProperty(
-              "raftoral.releases", System.getenv().getOrDefault("RAFTORAL_RELEASES", ROOT.resolve("target/releases").toString())));
+              "raftoral.releases",
+              System.getenv()
+                  .getOrDefault("RAFTORAL_RELEASES", ROOT.resolve("target/releases").toString())));
 
   /** All that this repository keeps something of, in order. */
   static List<Release> all() {

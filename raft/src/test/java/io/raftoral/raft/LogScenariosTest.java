@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Bugs that real implementations had with log, snapshots, storage and reads, by their number in
- * docs/raft-scenarios.md.
+ * raft/scenarios.md.
  */
 class LogScenariosTest {
   private static final ConfState THREE = ConfState.ofVoters(List.of(1L, 2L, 3L));

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Bugs that real implementations had with changes of the membership, by their number in
- * docs/raft-scenarios.md.
+ * raft/scenarios.md.
  */
 class MembershipScenariosTest {
   private static final ConfState THREE = ConfState.ofVoters(List.of(1L, 2L, 3L));

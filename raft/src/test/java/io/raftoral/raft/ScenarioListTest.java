@@ -13,16 +13,17 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** Every line of docs/raft-scenarios.md names tests that exist and carry its number. */
+/** Every line of raft/scenarios.md names tests that exist and carry its number. */
 class ScenarioListTest {
-  private static final Pattern LINE = Pattern.compile("^\\| (\\d+) \\|.*\\| ([^|]+) \\|$", Pattern.MULTILINE);
+  private static final Pattern LINE =
+      Pattern.compile("^\\| (\\d+) \\|.*\\| ([^|]+) \\|$", Pattern.MULTILINE);
   private static final Pattern TEST = Pattern.compile("`([^`]+)`");
   private static final Pattern NUMBERS = Pattern.compile("[Ss]cenarios? ?((\\d+(, | and |and)?)+)");
 
   @Test
   void everyLineHasATestThatNamesIt() throws IOException, ClassNotFoundException {
     List<Integer> lines = new ArrayList<>();
-    for (MatchResult line : matches(LINE, Files.readString(Path.of("../docs/raft-scenarios.md")))) {
+    for (MatchResult line : matches(LINE, Files.readString(Path.of("../raft/scenarios.md")))) {
       int number = Integer.parseInt(line.group(1));
       lines.add(number);
       List<MatchResult> tests = matches(TEST, line.group(2));
@@ -38,7 +39,8 @@ class ScenarioListTest {
   private static List<Integer> numbersIn(String test) throws IOException, ClassNotFoundException {
     String text =
         test.endsWith(".txt")
-            ? Files.readString(Path.of("src/test/resources/golden", test)).lines()
+            ? Files.readString(Path.of("src/test/resources/golden", test))
+                .lines()
                 .filter(line -> line.startsWith("#"))
                 .collect(Collectors.joining(" "))
                 .replace("# ", "")

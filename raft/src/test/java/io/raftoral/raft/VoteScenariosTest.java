@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Bugs that real implementations had with votes and elections, by their number in
- * docs/raft-scenarios.md.
+ * raft/scenarios.md.
  */
 class VoteScenariosTest {
   private static final ConfState THREE = ConfState.ofVoters(List.of(1L, 2L, 3L));

@@ -3,7 +3,7 @@
  * directory live here; the log in {@code .log}, its writing thread in {@code .disk}, its files in
  * {@code .segments} and {@code .wal}, ordered tables in {@code .table}, RocksDB in {@code
  * .rocksdb}, the simulator's twins in {@code .memory}. Depends on the records and the driver's
- * ports of {@code raft} alone. The layout is written down in {@code docs/storage.md}.
+ * ports of {@code raft} alone. The layout is written down in {@code storage/README.md}.
  */
 @ApiStatus.Internal
 @NullMarked

@@ -34,7 +34,7 @@ import org.slf4j.Logger;
  * carries all groups, and clients use the same port. Thread-safe. Only {@link #start}, {@link
  * #close} and {@link #kill} block.
  *
- * <p>{@code docs/transport.md} describes the protocol.
+ * <p>{@code transport/README.md} describes the protocol.
  */
 public final class NettyTransport implements Transport, AutoCloseable {
   private static final Logger LOG = Connection.LOG;

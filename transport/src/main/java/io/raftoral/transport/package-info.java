@@ -7,8 +7,8 @@
  * ClientSession}. {@link NettyRequestChannel} is the client side.
  *
  * <p>Request bodies are opaque. This package depends on the Raft core's records and their codec in
- * {@code io.raftoral.proto}, but not on workflows. {@code docs/transport.md} describes frames, the
- * handshake, limits and rejections.
+ * {@code io.raftoral.proto}, but not on workflows. {@code transport/README.md} describes frames,
+ * the handshake, limits and rejections.
  */
 @ApiStatus.Internal
 @NullMarked

@@ -23,7 +23,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 class RelayTest {
   private static final int PATIENCE_MS = 30_000;
 
-  /** For how long nothing has to arrive. A slow machine can hide a leak, but cannot fail the test. */
+  /**
+   * For how long nothing has to arrive. A slow machine can hide a leak, but cannot fail the test.
+   */
   private static final int SILENCE_MS = 50;
 
   private final CutNodes cuts = new CutNodes();
@@ -55,7 +57,8 @@ class RelayTest {
     "n2, UNREACHABLE, true,  true",
     "n3, MUTE,        true,  true"
   })
-  void cutHoldsBackItsDirectionUntilItIsHealed(String node, LinkCut cut, boolean callerIsHeard, boolean callerHears) throws IOException {
+  void cutHoldsBackItsDirectionUntilItIsHealed(
+      String node, LinkCut cut, boolean callerIsHeard, boolean callerHears) throws IOException {
     Socket caller = call(greeting("n2"));
     Socket called = accept(greeting("n2"));
 
@@ -101,7 +104,7 @@ class RelayTest {
     accept(request);
   }
 
-  /** As docs/transport.md has it, but for the check sum, which a relay does not read. */
+  /** As transport/README.md has it, but for the check sum, which a relay does not read. */
   private static byte[] greeting(String node) {
     byte[] hello = Hello.newBuilder().setNodeName(node).build().toByteArray();
     return ByteBuffer.allocate(17 + hello.length)
@@ -115,7 +118,10 @@ class RelayTest {
 
   private Socket call(byte[] first) throws IOException {
     String address = relay.address();
-    Socket caller = new Socket(InetAddress.getLoopbackAddress(), Integer.parseInt(address.substring(address.indexOf(':') + 1)));
+    Socket caller =
+        new Socket(
+            InetAddress.getLoopbackAddress(),
+            Integer.parseInt(address.substring(address.indexOf(':') + 1)));
     sockets.add(caller);
     caller.getOutputStream().write(first);
     return caller;
@@ -134,7 +140,8 @@ class RelayTest {
     if (arrives) {
       assertThat(at.getInputStream().read()).isEqualTo(value);
     } else {
-      assertThatThrownBy(() -> at.getInputStream().read()).isInstanceOf(SocketTimeoutException.class);
+      assertThatThrownBy(() -> at.getInputStream().read())
+          .isInstanceOf(SocketTimeoutException.class);
     }
   }
 }

@@ -14,8 +14,8 @@ import java.util.zip.CRC32C;
 
 /**
  * A change to a group's stored log, decoded from the bytes that the production log store writes.
- * The decoder implements {@code docs/storage.md} independently, so the checks see what was actually
- * stored.
+ * The decoder implements {@code storage/README.md} independently, so the checks see what was
+ * actually stored.
  */
 sealed interface StoredChange {
   long group();

@@ -18,8 +18,8 @@ import java.util.function.Function;
 /**
  * Encodes, decodes and verifies log records. Each record has a version and ends with a CRC32C that
  * also covers its key, so a misplaced record is detected like a corrupt one. Unlike RocksDB's block
- * checksums, these also detect corruption in JVM or RocksDB memory. See {@code docs/storage.md} for
- * the layout.
+ * checksums, these also detect corruption in JVM or RocksDB memory. See {@code storage/README.md}
+ * for the layout.
  */
 public final class LogRecords {
   private static final byte VERSION = 1;

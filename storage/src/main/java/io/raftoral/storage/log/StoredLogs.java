@@ -15,7 +15,7 @@ public interface StoredLogs {
   /**
    * Returns a group's encoded metadata record, or null.
    *
-   * @param kind the last byte of its key, see {@code docs/storage.md}
+   * @param kind the last byte of its key, see {@code storage/README.md}
    */
   byte @Nullable [] record(long group, byte kind);
 
