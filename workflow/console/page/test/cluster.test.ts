@@ -108,7 +108,7 @@ test('A finished run is deleted after a confirmation, and a refusal says why', {
   assert.deepEqual(faults, []);
 });
 
-test('Texts that somebody has sent to a workflow come back as text', { skip, timeout: PATIENCE_MS }, async () => {
+test('User input to a workflow is rendered as plain text', { skip, timeout: PATIENCE_MS }, async () => {
   const { page, faults } = tab;
   const console = cluster.nodes[0]!.url;
   for (const id of Object.values(HOSTILE)) {
@@ -131,7 +131,7 @@ test('Texts that somebody has sent to a workflow come back as text', { skip, tim
   assert.deepEqual(faults, []);
 });
 
-test('A run goes on before the eyes of its reader when the leader is killed', { skip, timeout: PATIENCE_MS }, async () => {
+test('The view of a run keeps updating when the leader is killed', { skip, timeout: PATIENCE_MS }, async () => {
   const { page, faults } = tab;
   const { leader } = await whenAllVote();
   const killed = cluster.nodes.find(node => node.name === leader)!;

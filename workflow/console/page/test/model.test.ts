@@ -16,18 +16,18 @@ import { clock, duration } from '../src/model/time';
 import { cluster } from './double/data';
 
 describe('JSON', () => {
-  test('is laid out without touching a digit', () => {
+  test('is formatted without changing any number', () => {
     assert.equal(
       pretty('{"a":12345678901234567890,"b":[1.10,{}],"c":"{,}\\""}'),
       '{\n  "a": 12345678901234567890,\n  "b": [\n    1.10,\n    {}\n  ],\n  "c": "{,}\\""\n}',
     );
   });
 
-  test('that is cut stays as it is', () => {
+  test('is left unchanged if it is truncated', () => {
     assert.equal(pretty('{"a":[1,2'), '{"a":[1,2');
   });
 
-  test('is parsed as other parsers do where digits do not matter', () => {
+  test('is parsed like standard JSON where precision does not matter', () => {
     assert.deepEqual(parseExactly('{"a":[1,true,null]}'), { a: [1, true, null] });
     assert.deepEqual(parseExactly('[1.0,0.0,-1.50,2.44140625E-4,3.3333333333333335E-4,1E5,100,0.3333333333333333]'), [
       1, 0, -1.5, 0.000244140625, 0.00033333333333333335, 100_000, 100, 0.3333333333333333,
@@ -35,8 +35,8 @@ describe('JSON', () => {
   });
 });
 
-describe('What people see first', () => {
-  test('is that all is well only once the runs were looked at', () => {
+describe('Summaries', () => {
+  test('report a healthy state only after the runs were checked', () => {
     const { nodes, ...rest } = cluster();
     const sound = { ...rest, nodes: nodes.map(node => ({ ...node, blockedRuns: 0 })) };
     const runs = { failedLately: 0, oldestStuck: null, index: { ready: true, indexed: 3 } } as unknown as Statistics;
@@ -48,7 +48,7 @@ describe('What people see first', () => {
     assert.equal(healthOf({ ...rest, nodes }, runs), 'bad');
   });
 
-  test('of a run is whom it is about: variables before headers, and these before the input', () => {
+  test('describe a run by its variables, then its headers, then its input', () => {
     const value = (json: unknown): { text: string; length: number } => ({ text: JSON.stringify(json), length: JSON.stringify(json).length });
     const run = {
       input: value({ customer: 'Ann', cents: 5, item: 'desk', note: null }),
@@ -63,7 +63,7 @@ describe('What people see first', () => {
     assert.deepEqual(searchableOf({ ...run, input: { text: '{"customer":"A', length: 900_000 } }, ['customer']), []);
   });
 
-  test('of what they look for is the run with this in its id, whoever has it in a value', () => {
+  test('rank a match in the ID above a match in a value', () => {
     const page = (ids: string[], nextPageToken: string | null = null): RunPage =>
       ({ runs: ids.map(workflow => ({ workflow })), nextPageToken }) as unknown as RunPage;
     assert.equal(runMeant(page(['order-17', 'Order-4711', 'order-18']), 'order-4711')?.workflow, 'Order-4711');
@@ -74,19 +74,19 @@ describe('What people see first', () => {
     assert.equal(runMeant(page([]), '4711'), undefined);
   });
 
-  test('of an error is what it says, not where its class lives', () => {
+  test('show the message of an error without its package', () => {
     assert.equal(briefError('com.shop.Bank$Declined: no funds at shop.Example.com'), 'Declined: no funds at shop.Example.com');
     assert.equal(briefError('io.raftoral.workflow.SideEffectFailedException: effect pay failed: java.lang.IllegalStateException: 503'), 'pay: IllegalStateException: 503');
     assert.equal(briefError('Terminated: fraud'), 'Terminated: fraud');
   });
 
-  test('of a time that is none is what came', () => {
+  test('show an invalid time unchanged', () => {
     assert.equal(clock(Number.NaN, 'local'), 'NaN');
   });
 });
 
 describe('Texts', () => {
-  test('show characters that would deceive the reader', () => {
+  test('reveal invisible and misleading characters', () => {
     assert.deepEqual(pieces('in\u202Efdp'), [
       { text: 'in', hidden: false },
       { text: 'U+202E', hidden: true },
@@ -113,7 +113,7 @@ describe('Forms', () => {
     },
   };
 
-  test('begin with what is required, and end for classes that hold themselves', () => {
+  test('start with the required fields, and terminate for recursive types', () => {
     assert.deepEqual(emptyDraft(order, order), { cents: '', to: { street: '', next: null }, note: '' });
   });
 
@@ -122,7 +122,7 @@ describe('Forms', () => {
     assert.equal(draftJson(order, order, draft), '{"cents":12345678901234567890,"to":{"street":"A\\"1"}}');
   });
 
-  test('have no default for what must be chosen', () => {
+  test('have no default for a required choice', () => {
     const decision: Schema = { type: 'object', required: ['approved'], properties: { approved: { type: 'boolean' }, urgent: { type: 'boolean' } } };
     const draft = emptyDraft(decision, decision) as Record<string, Draft>;
     assert.throws(() => draftJson(decision, decision, draft), /^Error: approved: choose yes or no$/);
@@ -153,14 +153,14 @@ function bar(kind: Bar['kind'], name: string, from: number, to: number, more: Pa
   };
 }
 
-describe('What can be answered by one click', () => {
+describe('A one-click response', () => {
   const decision: Schema = {
     type: 'object',
     required: ['approved'],
     properties: { approved: { type: 'boolean' }, by: { type: 'string' }, limit: { type: 'integer' } },
   };
 
-  test('is a choice, with the texts beside it', () => {
+  test('is offered for a choice with accompanying text fields', () => {
     const { choices, fields } = answersOf(decision)!;
     assert.deepEqual(fields, [{ name: 'by', required: false }]);
     assert.deepEqual(choices.map(one => one.label), ['approved: yes', 'approved: no']);
@@ -169,7 +169,7 @@ describe('What can be answered by one click', () => {
     assert.deepEqual(answersOf({ enum: ['SHIP', 'WAIT'] })!.choices.map(one => one.draft({})), ['"SHIP"', '"WAIT"']);
   });
 
-  test('is nothing that needs a form', () => {
+  test('is not offered for a value that needs a form', () => {
     assert.equal(answersOf({ type: 'string' }), null);
     assert.equal(answersOf({ type: 'object', properties: { note: { type: 'string' } } }), null);
     assert.equal(answersOf({ type: 'object', required: ['a', 'b'], properties: { a: { type: 'boolean' }, b: { type: 'boolean' } } }), null);
@@ -179,7 +179,7 @@ describe('What can be answered by one click', () => {
   });
 });
 
-describe('The time line', () => {
+describe('The timeline', () => {
   test('keeps attempts with their effect, and branches below their fork', () => {
     const rows = rowsOf(
       [
@@ -199,7 +199,7 @@ describe('The time line', () => {
     );
   });
 
-  test('has the branches of a fork by their numbers, whichever did something first', () => {
+  test('orders the branches of a fork by number, not by first activity', () => {
     const branches = Array.from({ length: 12 }, (_, i) => bar('effect', 'part' + i, 50 - i, 100, { branch: '3.' + i + '.' }));
     assert.deepEqual(
       rowsOf(branches.reverse(), 1_000).map(row => row.bar.name),
@@ -207,7 +207,7 @@ describe('The time line', () => {
     );
   });
 
-  test('names what failed first, then what was tried again, then what took long; waiting is last', () => {
+  test('ranks failed steps first, then retried ones, slow ones and waits', () => {
     const rows = rowsOf(
       [
         bar('timer', '', 0, 9_000),
@@ -222,7 +222,7 @@ describe('The time line', () => {
     assert.deepEqual(worstFirst(rows).map(labelOf), ['broken', 'again', 'slow', 'quick', 'sleep']);
   });
 
-  test('has what the run does now, with the attempts before', () => {
+  test('shows the current activity with its earlier attempts', () => {
     const declined = bar('effect', 'charge', 0, 100, { state: 'failed' });
     const waiting = bar('timer', '', 100, 100, { to: null, state: 'open' });
     const rows = rowsOf(
@@ -235,7 +235,7 @@ describe('The time line', () => {
     );
   });
 
-  test('makes room for work between long waits', () => {
+  test('compresses long waits so that work stays visible', () => {
     const day = 86_400_000;
     const rows = rowsOf([bar('effect', 'a', 0, 1_000), bar('timer', '', 1_000, day), bar('effect', 'b', day, day + 1_000)], day * 2);
     const axis = new Axis(0, day + 1_000, quietTimes(rows, 0, day + 1_000));
@@ -245,7 +245,7 @@ describe('The time line', () => {
   });
 });
 
-test('A batch has the conditions of the list, without its order', () => {
+test('A batch uses the filters of the list, but not its sort order', () => {
   const filter = filterOf(new URLSearchParams('status=FAILED&status=TIMED_OUT&since=1h&sort=-ended&where=cents%3E1'));
   assert.deepEqual(toBatchFilter(filter, Date.UTC(2026, 0, 1, 1)), {
     status: ['FAILED', 'TIMED_OUT'],
@@ -254,7 +254,7 @@ test('A batch has the conditions of the list, without its order', () => {
   });
 });
 
-test('Events are read wherever the stream is cut', () => {
+test('Events are parsed across any chunk boundary', () => {
   const heard: string[] = [];
   const parser = new EventParser((name, data) => heard.push(name + '=' + data));
   for (const part of ['event: clu', 'ster\ndata: {"a"', ':1}\n', '\n: nothing\n\ndata: x\r\n\r\n']) {
@@ -263,7 +263,7 @@ test('Events are read wherever the stream is cut', () => {
   assert.deepEqual(heard, ['cluster={"a":1}', 'message=x']);
 });
 
-test('The last hour moves on, and seconds add up in their step', () => {
+test('The one-hour window slides, and per-second counts are summed into buckets', () => {
   const hour: Activity = {
     from: '2026-01-01T00:00:00.000Z',
     stepSeconds: 10,

@@ -91,7 +91,7 @@ async function listed(change: () => Promise<unknown>, address: string): Promise<
   return Math.round(performance.now() - begun);
 }
 
-test('The list of all runs opens, and is narrowed', { skip, timeout: 2 * MINUTE_MS }, async () => {
+test('The list of all runs opens and can be filtered', { skip, timeout: 2 * MINUTE_MS }, async () => {
   await page.goto('about:blank');
   const status = page.getByRole('group', { name: 'Status' });
   const times: [what: string, address: string, change: () => Promise<unknown>][] = [

@@ -48,7 +48,7 @@ async function sees(page: Page, text: string | RegExp): Promise<void> {
   await page.getByText(text).first().waitFor();
 }
 
-task('The overview says what needs somebody, and leads there', async page => {
+task('The overview lists the items that need attention and links to them', async page => {
   await sees(page, 'Needs attention');
   await page.getByRole('region', { name: 'Nodes' }).getByText('740 ms ahead').waitFor();
   await page.getByRole('region', { name: 'Health' }).getByText('3 PaymentFailed: payment failed').waitFor();
@@ -64,7 +64,7 @@ task('The labels of each node are shown, as text', async page => {
   assert.deepEqual(await nodes.locator(`tbody td:nth-child(${column})`).allTextContents(), ['', 'eu, gpu', '<b>ssd</b>']);
 });
 
-task('A failed run is restarted where the overview shows it', async page => {
+task('A failed run can be restarted from the overview', async page => {
   const needed = page.getByRole('region', { name: 'Runs that need attention' });
   await needed.getByRole('button', { name: 'Restart order-41' }).click();
   await page.getByRole('dialog').getByRole('button', { name: /^Restart after position \d+/ }).click();
@@ -147,7 +147,7 @@ task(
   '#/runs',
 );
 
-task('A part of an id is enough to find its run, and errors lead to the runs that they have hit', async page => {
+task('A partial ID finds its run, and errors link to the affected runs', async page => {
   await sees(page, 'Needs attention');
   await page.keyboard.press('/');
   await page.keyboard.type('der-41');
@@ -607,7 +607,7 @@ task(
   '#/runs',
 );
 
-task('Who has a token gives it once, and all that the page asks for has it', async page => {
+task('A token is entered once and sent with every request', async page => {
   await sees(page, 'Needs attention');
   double.token = 'a-token-of-twenty-characters';
   await page.reload();
@@ -622,7 +622,7 @@ task('Who has a token gives it once, and all that the page asks for has it', asy
   double.token = '';
 });
 
-task('One page too many says so, and does not take the console for dead', async page => {
+task('A page beyond the stream limit reports the limit, not a console outage', async page => {
   double.full = true;
   await page.reload();
   await sees(page, 'reached its limit of pages');
@@ -646,7 +646,7 @@ task(
   '#/run/order-42',
 );
 
-task('Everybody can read and use the views, by the rules of WCAG 2.2', async page => {
+task('The views meet the WCAG 2.2 accessibility rules', async page => {
   const views: [scheme: 'light' | 'dark', hash: string, click: string][] = [
     ['light', '#/', ''],
     ['light', '#/run/order-41', '.rows .row'],

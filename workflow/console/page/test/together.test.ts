@@ -92,7 +92,7 @@ async function read(page: Page, button: string, confirm: string | RegExp): Promi
   return page.getByRole('dialog').getByRole('button', { name: confirm });
 }
 
-test('Of five who restart a run at once one does, and the others see who it was', { skip, timeout: PATIENCE_MS }, async () => {
+test('One of five concurrent restarts succeeds, and the other operators see whose', { skip, timeout: PATIENCE_MS }, async () => {
   await ask('runs', { type: 'sleeper', id: 'broken', input: { millis: -1 } });
   await ask('runs/broken/result');
   const late = await together('broken', page => read(page, 'Restart…', /^Restart (from the beginning|after position)/));
@@ -104,7 +104,7 @@ test('Of five who restart a run at once one does, and the others see who it was'
   }
 });
 
-test('Two approve an order and three terminate it: it ends in one way, and all see whose', { skip, timeout: PATIENCE_MS }, async () => {
+test('Concurrent approvals and terminations give one outcome, and everyone sees its author', { skip, timeout: PATIENCE_MS }, async () => {
   await ask('runs', { type: 'purchase', id: 'desk', input: { item: 'desk', amountCents: 9_900, days: 1 } });
   await together('desk', async (page, person) => {
     if (PEOPLE.indexOf(person) > 1) {

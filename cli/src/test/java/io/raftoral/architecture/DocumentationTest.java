@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** What pages and code refer to exists: files, headings, decisions, and the classes that pages name. */
+/** Checks that the files, headings, decision records and classes cited by docs and code exist. */
 class DocumentationTest {
   private static final Path ROOT = Path.of(System.getProperty("raftoral.root")).toAbsolutePath().normalize();
   private static final Pattern FENCE = Pattern.compile("(?ms)^ {0,3}```.*?^ {0,3}```$");

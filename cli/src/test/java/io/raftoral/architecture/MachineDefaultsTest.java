@@ -19,8 +19,8 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /**
- * Nothing depends on the locale, the time zone or the charset of the machine: a file name with the digits of another script
- * is another file.
+ * Checks that no code depends on the default locale, time zone or charset. For example, a locale
+ * with other digits would change file names.
  */
 class MachineDefaultsTest {
   /** A call with one of these does not depend on the machine. */

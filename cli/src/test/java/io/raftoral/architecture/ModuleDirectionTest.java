@@ -31,10 +31,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/**
- * The one-way street between the modules (docs/architecture.md), and rules that hold in all of
- * them.
- */
+/** Checks the module layering of docs/architecture.md, and the rules that apply to all modules. */
 class ModuleDirectionTest {
 
   private static JavaClasses production;

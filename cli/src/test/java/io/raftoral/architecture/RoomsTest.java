@@ -14,9 +14,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/**
- * One-way doors between the packages of the workflow modules: docs/architecture.md has the order.
- */
+/** Checks the package layering of the workflow modules, as defined in docs/architecture.md. */
 class RoomsTest {
 
   /** Lowest first. */

@@ -10,10 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.jar.JarFile;
 
-/**
- * Which classes programs are written against; whatever these show of others belongs to them ({@link
- * ApiStubs}).
- */
+/** Selects the public API classes. {@link ApiStubs} adds the types that their signatures expose. */
 final class Api {
   private static final List<String> PACKAGES =
       List.of(

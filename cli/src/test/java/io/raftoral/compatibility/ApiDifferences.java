@@ -21,8 +21,8 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Finds what would break a program of an older release, when it is run or when it is compiled again. japicmp knows the rules
- * of the language; this adds those that come from exhaustive switches, and from constructors whose arguments changed places.
+ * Finds binary and source incompatibilities with an older release. In addition to japicmp's rules,
+ * it detects changes that break exhaustive switches, and reordered constructor parameters.
  */
 final class ApiDifferences {
   private final SortedSet<String> found = new TreeSet<>();

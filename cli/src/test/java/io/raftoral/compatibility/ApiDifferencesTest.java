@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What the check of the API lets pass, and what it finds. */
+/** Tests which API changes the compatibility check accepts and which it reports. */
 class ApiDifferencesTest {
   private static final String BEFORE =
       """

@@ -43,9 +43,9 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 
 /**
- * What programs can see of a release: its public API as class files without code, small enough to be kept. It consists of
- * the classes that are asked for, and of all that these mention where a program can see it. Compilers and tools that compare
- * APIs read such classes as any others.
+ * Generates a release's public API as class files without code, small enough to commit. The stubs
+ * cover the selected classes and every type that they expose. Compilers and API comparison tools
+ * read them like ordinary classes.
  */
 final class ApiStubs {
   private static final ClassFile PARSER = ClassFile.of();

@@ -8,7 +8,10 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Programs of every release run with today's classes, and compile against them. {@code api.jar} is what a release offered. */
+/**
+ * Checks binary and source compatibility with each release's API, which is stored in {@code
+ * api.jar}.
+ */
 class ApiTest {
   static List<Release> releases() {
     return Release.all();

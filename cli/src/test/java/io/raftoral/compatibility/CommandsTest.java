@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Scripts that call the command of a release go on working. */
+/** Checks that the CLI remains compatible with scripts written for earlier releases. */
 class CommandsTest {
   static List<Release> releases() {
     return Release.all();

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What became of the program's runs. */
+/** The outcomes of the fixture program's runs. */
 final class Ends {
   /** The prefix of the runs that the release left open at last. */
   private static final String KEPT = "late ";

@@ -14,9 +14,9 @@ import java.util.jar.JarFile;
 import java.util.stream.Stream;
 
 /**
- * Makes what is kept of a release, with its own jars: {@code api.jar}, {@code spring.jar}, {@code
- * integrations.jar} and lines of what is no class, the program {@code program.jar} from its source
- * beside it, and what {@code shop.Fixture} leaves behind.
+ * Generates a release's fixtures from its own jars: {@code api.jar}, {@code spring.jar}, {@code
+ * integrations.jar}, text listings of its other interfaces, {@code program.jar}, and the data that
+ * {@code shop.Fixture} writes.
  */
 final class Fixtures {
   private final Release release;

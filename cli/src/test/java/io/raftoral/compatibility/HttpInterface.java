@@ -14,9 +14,9 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.dataformat.yaml.YAMLMapper;
 
 /**
- * What programs can use of a console's HTTP interface, a line each: {@code GET /runs answers 200 runs[].id string}, {@code POST
- * /runs/{id} takes body.type string}, {@code … needs body.type}. Later releases may add lines, but none that begin with what is
- * needed.
+ * Lists the console's HTTP API, one element per line: {@code GET /runs answers 200 runs[].id
+ * string}, {@code POST /runs/{id} takes body.type string}, {@code … needs body.type}. Later
+ * releases may add elements, but no new requirements.
  */
 final class HttpInterface {
   /** The description that a console serves, among its resources. */

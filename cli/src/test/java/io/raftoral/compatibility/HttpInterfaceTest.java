@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Programs in other languages that were written for the consoles of a release go on working. */
+/** Checks that the HTTP API remains compatible with clients written for earlier releases. */
 class HttpInterfaceTest {
   private static final String BEFORE =
       """

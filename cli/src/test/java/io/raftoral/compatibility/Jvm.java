@@ -12,8 +12,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Commands for JVMs of their own, with the classes of a release or with today's. Libraries are
- * today's in both.
+ * Builds command lines for child JVMs that use a release's classes or the current ones. Both use
+ * the current libraries.
  */
 final class Jvm {
   private static final List<String> FLAGS =

@@ -13,8 +13,8 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Data that a release left behind, with open runs of every kind, and the program that wrote it, both as they are. {@link
- * Fixtures} makes them, and says what is in them.
+ * Runs the current code on each release's unmodified data and program, with open runs of every
+ * kind. See {@link Fixtures}.
  */
 class KeptDataTest {
   @TempDir private Path directory;

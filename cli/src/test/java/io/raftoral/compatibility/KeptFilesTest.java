@@ -11,8 +11,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * What is kept of releases is made from their jars: {@code -Draftoral.compatibility=VERSION} does
- * that anew for one.
+ * Checks the fixtures against the released jars. {@code -Draftoral.compatibility=VERSION}
+ * regenerates those of one release.
  */
 class KeptFilesTest {
   private static final String MADE_ANEW = "raftoral.compatibility";

@@ -9,7 +9,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
 
-/** Runs one small workflow after the other, and remembers each that did not end as it should. */
+/** Runs small workflows sequentially, and records each unexpected outcome. */
 final class Load implements AutoCloseable {
   private final RaftoralClient client;
   private final Semaphore turn = new Semaphore(1);

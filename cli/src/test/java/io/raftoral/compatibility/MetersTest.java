@@ -10,7 +10,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Alerts and dashboards that were made for a release go on working. */
+/**
+ * Checks that metrics remain compatible with alerts and dashboards written for earlier releases.
+ */
 class MetersTest {
   static List<Release> releases() {
     return Release.all();

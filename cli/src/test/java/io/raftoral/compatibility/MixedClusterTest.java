@@ -18,8 +18,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Nodes of a release and of today in one cluster, as processes: people upgrade node by node, with
- * runs that are open.
+ * Tests rolling upgrades with open runs, in a cluster of processes that mixes a release with the
+ * current code.
  */
 @Timeout(600)
 @Order(1)

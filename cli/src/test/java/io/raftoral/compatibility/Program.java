@@ -16,9 +16,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The program that was compiled against a release ({@code program.jar}, its source beside it), on
- * today's classes: a service that leaves runs of every kind open and lets them end later. Its class
- * {@code shop.Shop} says what each method does.
+ * Runs a release's precompiled {@code program.jar} on the current classes. The program leaves runs
+ * of every kind open and finishes them later. Its methods are documented in {@code shop.Shop}.
  */
 final class Program implements AutoCloseable {
   static final String MAIN = "shop.Shop";

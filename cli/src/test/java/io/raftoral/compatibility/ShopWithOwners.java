@@ -5,7 +5,7 @@ import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.RaftoralNode;
 import java.nio.file.Path;
 
-/** The program of a release, with the one line that its authors add to have every node act. */
+/** A release's fixture program, configured so that every node owns runs. */
 final class ShopWithOwners {
   private ShopWithOwners() {}
 

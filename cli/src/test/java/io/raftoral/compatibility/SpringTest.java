@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Services with Spring Boot that were made for a release start with the same properties, and find the same classes. */
+/** Checks that the Spring Boot properties and classes of earlier releases still exist. */
 class SpringTest {
   /** What Spring Boot's own processor writes about properties. */
   static final String PROPERTIES = "META-INF/spring-configuration-metadata.json";

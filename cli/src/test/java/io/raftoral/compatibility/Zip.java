@@ -12,7 +12,7 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import java.util.zip.ZipOutputStream;
 
-/** Directories as files. */
+/** Packs and unpacks directories as ZIP files. */
 final class Zip {
   private Zip() {}
 

@@ -13,7 +13,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
 
-/** What holds for every record and for every sequence of bytes. */
+/** Checks the codec with arbitrary records and arbitrary bytes. */
 class RaftCodecProperties {
 
   @Property(tries = 2_000, edgeCases = EdgeCasesMode.NONE, shrinking = ShrinkingMode.OFF)

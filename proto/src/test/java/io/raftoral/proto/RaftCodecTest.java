@@ -20,7 +20,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import org.junit.jupiter.api.Test;
 
-/** What the reader refuses, and what it accepts though this version would not write it. */
+/** Tests that the decoder rejects invalid input and accepts messages of other versions. */
 class RaftCodecTest {
 
   private static RaftMessage.Builder message() {

@@ -17,8 +17,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The names that <a href="https://buf.build/docs/lint/rules">buf lint</a> asks for. Not its rule for zero values: where zero
- * stands for something in stored data, it has that name.
+ * Checks the naming rules of <a href="https://buf.build/docs/lint/rules">buf lint</a>, except for
+ * enum zero values, which can have a meaning in stored data.
  */
 class SchemaStyleTest {
   static Stream<FileDescriptor> files() {

@@ -6,7 +6,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.Map;
 
-/** What a command left behind that was run in this process, from its arguments to its exit code. */
+/** The exit code and output of a command that ran in this process. */
 record CommandResult(int exitCode, String out, String err) {
 
   static CommandResult of(String... args) {

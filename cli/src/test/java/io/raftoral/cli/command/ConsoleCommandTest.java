@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A console beside a cluster, as the command opens it. */
+/** Tests the standalone console that the {@code console} command starts. */
 @Timeout(120)
 class ConsoleCommandTest {
   private static final Pattern URL = Pattern.compile("http://\\S+");

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A real node's directory, looked into from outside. */
+/** Tests {@code inspect} on a real node's data directory. */
 class InspectCommandTest {
   @TempDir private Path temporary;
 

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A scrape shows what has happened on a node. */
+/** Tests a node's metrics endpoint. */
 @Timeout(60)
 class MetricsServerTest {
 

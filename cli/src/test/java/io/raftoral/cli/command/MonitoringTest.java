@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.ObjectMapper;
 
-/** The alerts and the dashboard of the manual speak of what a node really tells. */
+/** Checks the manual's alerts and dashboard against the metrics of a real node. */
 @Timeout(120)
 class MonitoringTest {
   private static final Path FILES =

@@ -7,7 +7,7 @@ import io.raftoral.workflow.NodeStatus;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What {@code cluster status} makes of what nodes say. */
+/** Tests how {@code cluster status} compares the nodes' state digests. */
 class StatusCommandTest {
   private static NodeStatus node(String name, long index, String digest) {
     return new NodeStatus(

@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * {@code certs}, and what {@code --tls} makes of certificates that are right, wrong, expired,
- * another's, or renewed.
+ * Tests {@code certs}, and {@code --tls} with valid, invalid, expired, mismatched and renewed
+ * certificates.
  */
 @Timeout(60)
 class TlsCommandsTest {

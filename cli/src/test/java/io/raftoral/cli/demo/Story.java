@@ -13,8 +13,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * A run of the demo that went well, made up, to be spoilt by tests: n1 leads in term 2 until it is killed at 500 ms, n2
- * from 600 ms on in term 3; order A is shipped, its charge repeated around the kill, and order B is refused.
+ * A synthetic successful demo run, into which tests inject errors. n1 leads in term 2 until it is
+ * killed at 500 ms, and n2 leads in term 3 from 600 ms. Order A is shipped, with its charge
+ * repeated after the kill. Order B is refused.
  */
 final class Story {
   private static final String PREFIX = "demo/";

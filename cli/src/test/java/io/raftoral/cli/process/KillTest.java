@@ -24,9 +24,9 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Counters run on three node processes while these are killed with {@code kill -9}, or lose power
- * together with what their disks have not synced: the leader, a follower, all three. Every start
- * that was acknowledged ends with the right result, and the ledger outside agrees with it.
+ * Runs counter workflows on three processes while the leader, a follower or all nodes are killed
+ * with {@code kill -9} or lose power and their unsynced writes. Every acknowledged start must
+ * finish with the right result, and match the external ledger.
  */
 @Timeout(600)
 @Order(2)

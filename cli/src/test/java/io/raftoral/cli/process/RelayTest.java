@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The relay in front of n1, which others call. */
+/** Tests a relay that forwards other nodes' connections to n1. */
 class RelayTest {
   private static final int PATIENCE_MS = 30_000;
 

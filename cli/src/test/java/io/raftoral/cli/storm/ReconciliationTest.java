@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Every kind of broken promise is found. */
+/** Tests that reconciliation detects a violation of each guarantee. */
 class ReconciliationTest {
   private static final Errand.Request REQUEST = new Errand.Request(2, 1, 2);
   private static final Errand.Answer ANSWER = new Errand.Answer(2, true, List.of(1, 2));

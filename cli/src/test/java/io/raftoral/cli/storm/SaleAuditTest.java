@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** The log of the payment service is held against what was promised. */
+/** Tests the audit that checks the payment service's log against the queue's guarantees. */
 class SaleAuditTest {
   private static final long MS = 1_000_000;
   private static final QueueLimits LIMITS =

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A short sale, as a user would have it; {@code ./raftoral sale} has longer ones. */
+/** Runs a short sale end to end. Use {@code ./raftoral sale} for longer ones. */
 @Order(3)
 class SaleCommandTest {
   private final StringWriter out = new StringWriter();

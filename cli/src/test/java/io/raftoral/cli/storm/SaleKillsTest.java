@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** When nodes are killed, by a clock that only the test moves. */
+/** Tests the timing of node kills with a manually advanced clock. */
 class SaleKillsTest {
   private static final long SECOND = 1_000_000_000;
 

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A short storm, as a user would have it; {@code ./raftoral storm} has longer ones. */
+/** Runs a short storm end to end. Use {@code ./raftoral storm} for longer ones. */
 @Order(3)
 class StormCommandTest {
   private final StringWriter out = new StringWriter();

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A service's life, over HTTP: it serves many orders, is stopped, and knows them when it is back. */
+/** Tests over HTTP that the service handles orders and still has them after a restart. */
 @Timeout(60)
 class CheckoutServerTest {
   private final HttpClient http = HttpClient.newHttpClient();

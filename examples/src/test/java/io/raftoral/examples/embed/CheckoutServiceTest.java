@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Three instances of the README's service, as a newcomer starts them: nobody waits for a leader or
- * for shares.
+ * Starts three instances of the README's service, without waiting for a leader or for ownership to
+ * be assigned.
  */
 @Timeout(120)
 class CheckoutServiceTest {

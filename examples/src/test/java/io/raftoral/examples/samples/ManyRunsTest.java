@@ -18,7 +18,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Samples that start other runs, go on as new ones, or are started again and again; and one that must not lose money. */
+/** Tests the samples for child workflows, continue-as-new, schedules and money transfers. */
 class ManyRunsTest {
   /** Names of the side effects that were executed. */
   private final List<String> effects = new ArrayList<>();

@@ -24,7 +24,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who follows a run hears its model while it speaks, and is told if it begins anew. */
+/**
+ * Tests that a subscriber receives a model's response as it streams, and is notified when the
+ * response restarts.
+ */
 @Timeout(120)
 class AnswerStreamTest {
   private static final ModelCalls CALLS =

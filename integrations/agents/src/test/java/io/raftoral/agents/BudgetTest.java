@@ -23,7 +23,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A run stops to ask models when it has used up what it may. */
+/** Tests that a run stops calling models when its budget is exhausted. */
 class BudgetTest {
   private static final int QUESTIONS = 5;
   private static final Prices PRICES =

@@ -15,7 +15,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** A model of the application is in use by other threads while runs are built. */
+/** Tests disabling the retries of a model that other threads are using. */
 class LibraryRetriesTest {
   interface Model {}
 

@@ -27,7 +27,9 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import org.jspecify.annotations.Nullable;
 
-/** What libraries keep in maps of objects comes back as it was, through the JSON of a journal. */
+/**
+ * Checks that the libraries' untyped metadata maps survive a round trip through the journal's JSON.
+ */
 class LibraryValuesProperties {
   private static final LibraryValues VALUES = new LibraryValues(LibraryValuesProperties.class.getClassLoader());
   private static final Payloads JOURNAL = Payloads.ofRequests();

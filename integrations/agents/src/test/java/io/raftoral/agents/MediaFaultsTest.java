@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Whatever happens to the store, no answer is paid for twice. */
+/** Tests that no media store failure causes a repeated model call. */
 class MediaFaultsTest {
   private static final int TOO_LARGE = 1_200_000;
 

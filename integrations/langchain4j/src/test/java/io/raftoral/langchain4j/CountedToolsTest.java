@@ -33,7 +33,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A tool that asks a model of its own costs money, too. */
+/** Tests that model calls made by tools count against the budget. */
 class CountedToolsTest {
   private static final int MAX_CALLS = 3;
   private static final String QUESTION = "translate";

@@ -47,7 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What does not fit into a journal is in a store, and the provider gets it all the same. */
+/** Tests that content too large for the journal goes to a store and still reaches the provider. */
 class LargeMediaTest {
   private static final Image LARGE = image(1, 1_200_000);
   private static final Image SMALL = image(2, 100);

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Tools that a provider lists, as that for MCP does, and tools whose result is the answer. */
+/** Tests tools from a tool provider, such as MCP's, and tools whose result is returned directly. */
 class ProvidedToolsTest {
   interface Helper {
     Result<String> answer(String question);

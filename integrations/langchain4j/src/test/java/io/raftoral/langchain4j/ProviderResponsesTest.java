@@ -154,8 +154,6 @@ class ProviderResponsesTest {
     }
   }
 
-  // ---------------------------------------------------------------------------------------------- budgets
-
   @ParameterizedTest
   @ValueSource(strings = {"OpenAI", "OpenAI stream", "Gemini", "Gemini stream", "Bedrock"})
   void aCostBudgetStopsEveryProviderAfterTheSameNumberOfCalls(String kind) {
@@ -192,8 +190,6 @@ class ProviderResponsesTest {
     assertThatThrownBy(() -> run(kind, 30)).hasMessageContaining("without token usage");
     assertThat(provider.requests).hasSize(1);
   }
-
-  // ---------------------------------------------------------------------------------------------- incomplete responses
 
   @ParameterizedTest
   @ValueSource(strings = {"OpenAI stream", "Gemini stream"})
@@ -239,8 +235,6 @@ class ProviderResponsesTest {
     assertThat(provider.requests).hasSize(1);
   }
 
-  // ---------------------------------------------------------------------------------------------- reasoning
-
   /** LangChain4j calls DeepSeek through its OpenAI models. */
   @ParameterizedTest
   @ValueSource(strings = {"OpenAI", "OpenAI stream"})
@@ -257,8 +251,6 @@ class ProviderResponsesTest {
     run("Bedrock", 2);
     assertThat(provider.requests.getLast()).contains("two orders", "signed");
   }
-
-  // ---------------------------------------------------------------------------------------------- client settings
 
   @ParameterizedTest
   @ValueSource(strings = {"OpenAI", "OpenAI stream", "Gemini", "Anthropic", "Ollama", "Bedrock"})

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Models come with retries of their own, and nobody has to think of them. */
+/** Tests that a model's built-in retries are disabled automatically in workflow code. */
 class RetriesTest {
   private static final int ATTEMPTS = 2;
   private static final DurableServices DURABLE =

@@ -6,7 +6,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import javax.sql.DataSource;
 
-/** A database for tests: what a person would type into its shell. */
+/** A test database, with helpers that run SQL statements. */
 record Database(DataSource source) {
   void execute(String... statements) {
     try (Connection connection = source.getConnection();

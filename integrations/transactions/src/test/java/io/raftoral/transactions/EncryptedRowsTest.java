@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the tables keep of values where these are encrypted. */
+/** Tests that the tables store values encrypted when encryption is enabled. */
 @Timeout(60)
 class EncryptedRowsTest {
   private static final ValueCodec CODEC =

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What steps promise on every database. */
+/** Tests the guarantees of transactional steps on every database. */
 @Timeout(120)
 abstract class OnceContract {
   record Receipt(String order, int cents) {}

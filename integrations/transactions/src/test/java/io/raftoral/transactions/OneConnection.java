@@ -7,7 +7,7 @@ import java.sql.Connection;
 import java.util.logging.Logger;
 import javax.sql.DataSource;
 
-/** A pool of one connection, which it hands out as it got it back. */
+/** A single-connection pool that does not reset the connection between uses. */
 record OneConnection(Connection connection) implements DataSource {
   @Override
   public Connection getConnection() {

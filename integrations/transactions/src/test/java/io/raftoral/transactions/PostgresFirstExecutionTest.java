@@ -10,7 +10,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The same promises where the engine knows that a step has not begun before, so that nobody has to be asked for it first. */
+/**
+ * Tests the same guarantees for a known first execution, which skips the lookup of a recorded
+ * outcome.
+ */
 class PostgresFirstExecutionTest extends PostgresOnceTest {
   private final Set<String> begun = ConcurrentHashMap.newKeySet();
   private Transactions transactions;

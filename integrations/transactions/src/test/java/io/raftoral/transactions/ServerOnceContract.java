@@ -13,7 +13,10 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** What steps promise on a real server, whose connections come from a pool, are cut, and end with the server. */
+/**
+ * Tests transactional steps on a real server, with pooled connections, disconnects and server
+ * crashes.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class ServerOnceContract extends OnceContract {
   private final DatabaseServer server;

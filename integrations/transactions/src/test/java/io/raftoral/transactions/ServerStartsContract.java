@@ -6,7 +6,7 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.TestInstance;
 
-/** What starts inside of transactions promise on a real server. */
+/** Tests transactional workflow starts on a real server. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class ServerStartsContract extends StartsContract {
   private final DatabaseServer server;

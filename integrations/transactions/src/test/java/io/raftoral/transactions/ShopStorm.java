@@ -29,8 +29,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A shop with its own PostgreSQL and three nodes. While it takes orders, a node is killed every five seconds if anything was done since the last one, all connections to the
- * database are cut every seven, and the database is killed and started anew every twenty. In the end the books have to be right.
+ * Runs a shop on PostgreSQL and three nodes under faults, and then checks the database's
+ * consistency. A node is killed every five seconds if there was progress, all database connections
+ * are cut every seven, and the database is killed and restarted every twenty.
  */
 final class ShopStorm implements AutoCloseable {
   private static final int NODES = 3;

@@ -50,7 +50,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What starts inside of transactions promise on every database. */
+/** Tests the guarantees of transactional workflow starts on every database. */
 @Timeout(120)
 @TestInstance(
     TestInstance.Lifecycle.PER_CLASS) // classes run side by side, each with a node of its own

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Waiting for the end of a run, whatever happens to the nodes meanwhile. */
+/** Tests waiting for a run's result during node outages. */
 class LongWaitsTest {
   private final List<Duration> waits = new ArrayList<>();
 

@@ -8,7 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What a run does, in words. */
+/** Tests how a run's current activity is described, and when it counts as stuck. */
 class RunActivityTest {
   private static final Instant NINE = Instant.parse("2026-12-20T09:00:00.123Z");
   private static final Instant TEN = Instant.parse("2026-12-20T10:00:00Z");

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Batches whose console ends before they do. */
+/** Tests batches whose console stops before they finish. */
 class BatchesTest {
   private static final int RUNS = 100;
 

@@ -20,7 +20,7 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 import tools.jackson.dataformat.yaml.YAMLMapper;
 
-/** {@code openapi.yaml}, as programs read it; answers are held against it, and may have no fields that it does not name. */
+/** Validates responses against {@code openapi.yaml}, and rejects undocumented fields. */
 final class Document {
   private static final Set<String> METHODS = Set.of("get", "post", "put", "delete");
 

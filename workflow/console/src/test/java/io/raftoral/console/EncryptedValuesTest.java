@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A node that encrypts values has them in its console only if it was told to. */
+/** Tests that a node's console decrypts values only if configured to. */
 @Timeout(60)
 class EncryptedValuesTest {
   private static final WorkflowType<String, String> GREETING =

@@ -33,8 +33,8 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Each resource, with good input and bad; whatever is answered has to be as {@code openapi.yaml}
- * says.
+ * Tests each HTTP resource with valid and invalid input. Every response must match {@code
+ * openapi.yaml}.
  */
 class InterfaceTest {
   record Order(String item, int cents) {}

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The console as a whole, from how it is opened to the page's files. */
+/** Tests the console's startup, TLS and static files. */
 class PageTest {
   private static final Duration YEAR = Duration.ofDays(365);
 

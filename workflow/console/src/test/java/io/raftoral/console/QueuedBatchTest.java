@@ -25,7 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
-/** Batches that end runs of which some have places in queues, and others wait for these. */
+/** Tests batches that end both permit holders and the runs queued behind them. */
 class QueuedBatchTest {
   /** The workflows whose payment has begun. */
   private static final Queue<String> PAYING = new ConcurrentLinkedQueue<>();

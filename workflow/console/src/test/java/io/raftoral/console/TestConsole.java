@@ -22,7 +22,10 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** A node with a console, asked as a program asks it. Every answer is held against the document. */
+/**
+ * A node with a console and an HTTP client. Every response is validated against the OpenAPI
+ * document.
+ */
 final class TestConsole implements AutoCloseable {
   private static final Document DOCUMENT = Document.read();
 

@@ -12,7 +12,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** A journal says when things ended; the time line also knows when they began. */
+/** Tests how the timeline derives start times from a journal, which records only end times. */
 class TimelineTest {
   private static final Instant START = Instant.parse("2027-01-31T05:00:00Z");
 

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** Five people who have the same runs before them, and act on them at the same moment. */
+/** Tests five operators who act on the same runs concurrently. */
 @Timeout(120)
 class TogetherTest {
   private static final List<String> PEOPLE = List.of("mia", "jonas", "li", "sam", "eva");

@@ -5,7 +5,7 @@ import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowType;
 
-/** Does on Java 21 what needs a newer one, and prints what it is told. */
+/** Uses features that need a newer Java version on Java 21, and prints the errors. */
 final class TooOld {
   private TooOld() {}
 

@@ -24,7 +24,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whole nodes on the libraries that a service brings along. */
+/** Runs real nodes with the library versions that a host service supplies. */
 class ClusterTest {
   /**
    * What release 0.1.0 left behind: see {@code io.raftoral.compatibility} among the tests of the

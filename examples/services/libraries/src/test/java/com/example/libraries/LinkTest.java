@@ -19,7 +19,10 @@ import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
 import org.junit.jupiter.api.Test;
 
-/** What tests do not reach would fail in production alone, with a {@link NoSuchMethodError}. */
+/**
+ * Checks linkage statically, so that untested code cannot fail in production with a {@link
+ * NoSuchMethodError}.
+ */
 class LinkTest {
   private static final Set<String> COMPILE_TIME_ONLY =
       Set.of("org/jetbrains/annotations/ApiStatus", "org/jetbrains/annotations/ApiStatus$Internal");

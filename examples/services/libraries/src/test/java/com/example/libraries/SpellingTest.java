@@ -13,8 +13,9 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Replicas compare the bytes of values, and those of one cluster may run on different releases of Jackson while a service is
- * upgraded. {@code -Dspelling=write} writes the expected bytes anew: for values that are new here, never for others.
+ * Checks that all Jackson versions write the same bytes, because replicas compare them during a
+ * rolling upgrade. {@code -Dspelling=write} regenerates the expected bytes. Use it only to add
+ * values, never to change existing ones.
  */
 class SpellingTest {
   private static final Path SPELLED = Path.of("src/test/resources/spelled.txt");

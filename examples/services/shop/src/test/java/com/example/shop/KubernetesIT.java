@@ -19,8 +19,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Most pods of {@code kubernetes.yaml} as processes: what the manifest sets and asks has to be what the service understands, and
- * the first pods must not wait for the last one.
+ * Runs a majority of the pods of {@code kubernetes.yaml} as processes. The service must support the
+ * manifest's settings and probes, and the first pods must not wait for the last one.
  */
 class KubernetesIT {
   @TempDir private Path directory;

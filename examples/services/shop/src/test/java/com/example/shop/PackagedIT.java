@@ -8,7 +8,10 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The service extracted from Boot's one jar, as images have it. {@link KubernetesIT} runs the jar itself. */
+/**
+ * Runs the service extracted from Spring Boot's executable jar, as in a container image. {@link
+ * KubernetesIT} runs the jar itself.
+ */
 class PackagedIT {
   static final Path JAR = Path.of("target/shop.jar").toAbsolutePath();
 

@@ -22,7 +22,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Takes a minute or two, so it runs when it is asked for: {@code -Drolling=true}. */
+/**
+ * Tests a rolling restart under load. It takes a minute or two, so it runs only with {@code
+ * -Drolling=true}.
+ */
 @EnabledIfSystemProperty(named = "rolling", matches = "true")
 class RollingRestartIT {
   private static final int INSTANCES = 3;

@@ -52,7 +52,7 @@ import org.springframework.ai.vectorstore.SearchRequest;
 import org.springframework.ai.vectorstore.VectorStore;
 import org.springframework.ai.vectorstore.filter.Filter;
 
-/** What goes well and wrong when libraries that know nothing of workflows meet them. */
+/** Tests which uses of Spring AI work in workflow code, and which are rejected. */
 class AgentRulesTest {
   private static final String ASK = "ask";
   private static final String NEXT = "next";

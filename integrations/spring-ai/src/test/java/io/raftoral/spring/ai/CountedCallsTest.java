@@ -28,7 +28,7 @@ import org.springframework.ai.chat.client.ChatClient;
 import org.springframework.ai.chat.model.ChatModel;
 import org.springframework.ai.chat.prompt.Prompt;
 
-/** A side effect that asks a model by itself costs money, too. */
+/** Tests that model calls inside side effects count against the budget. */
 class CountedCallsTest {
   private static final int MAX_CALLS = 3;
 

@@ -50,7 +50,7 @@ import org.springframework.ai.tool.execution.ToolCallResultConverter;
 import org.springframework.util.MimeTypeUtils;
 import reactor.core.publisher.Flux;
 
-/** What does not fit into a journal is in a store, and the provider gets it all the same. */
+/** Tests that content too large for the journal goes to a store and still reaches the provider. */
 class LargeMediaTest {
   private static final String ID = "talk";
   private static final byte[] IMAGE = random(1, 1_200_000);

@@ -24,7 +24,7 @@ import org.springframework.ai.chat.model.ChatModel;
 import org.springframework.ai.openai.OpenAiChatModel;
 import org.springframework.ai.openai.OpenAiChatOptions;
 
-/** Three nodes run the agent's code, and one asks the model: so each call is observed once. */
+/** Tests that each model call is observed once, although three nodes run the agent's code. */
 class ObservationsTest {
   private static final String GREETING = "hello";
   private static final String CALL = "gen_ai.client.operation";

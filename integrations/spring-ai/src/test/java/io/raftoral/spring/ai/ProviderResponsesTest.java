@@ -146,8 +146,6 @@ class ProviderResponsesTest {
     }
   }
 
-  // ---------------------------------------------------------------------------------------------- budgets
-
   @ParameterizedTest
   @CsvSource({"OpenAI,client", "Gemini,client", "Gemini,stream", "Bedrock,client", "Bedrock,model"})
   void aCostBudgetStopsEveryProviderAfterTheSameNumberOfCalls(String kind, String api) {
@@ -178,8 +176,6 @@ class ProviderResponsesTest {
     assertThatThrownBy(() -> run(model("OpenAI"), api, 30)).hasMessageContaining("without token usage");
     assertThat(provider.requests).hasSize(1);
   }
-
-  // ---------------------------------------------------------------------------------------------- incomplete responses
 
   @ParameterizedTest
   @CsvSource({"OpenAI,stream", "OpenAI,model stream", "Gemini,stream", "Anthropic,stream", "Ollama,stream"})
@@ -245,8 +241,6 @@ class ProviderResponsesTest {
     assertThat(charged).singleElement().satisfies(answer -> assertThat(answer.messages().getFirst().finish()).isEqualTo("LENGTH"));
   }
 
-  // ---------------------------------------------------------------------------------------------- reasoning
-
   @ParameterizedTest
   @ValueSource(strings = {"client", "model"})
   void reasoningInAMessageSubclassIsSentBack(String api) {
@@ -282,8 +276,6 @@ class ProviderResponsesTest {
     assertThatThrownBy(() -> run(prompt -> new ChatResponse(List.of(new Generation(new OpaqueMessage()))), "client", 1))
         .hasMessageContainingAll("ModelRefusedException", OpaqueMessage.class.getName(), "field state");
   }
-
-  // ---------------------------------------------------------------------------------------------- client settings
 
   @ParameterizedTest
   @CsvSource({"OpenAI,client", "OpenAI,stream", "OpenAI,model", "Anthropic,client", "Anthropic,stream"})

@@ -32,7 +32,7 @@ import org.springframework.ai.content.Media;
 import org.springframework.util.MimeTypeUtils;
 import reactor.core.publisher.Flux;
 
-/** Answers come back from the journal as they were, with all that the provider wants to see again. */
+/** Tests that recorded responses keep everything that the provider needs in later requests. */
 class RecordedResponsesTest {
   private static final Payloads JOURNAL = Payloads.ofRequests();
 

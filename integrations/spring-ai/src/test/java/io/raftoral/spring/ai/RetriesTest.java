@@ -37,7 +37,7 @@ import org.springframework.ai.openai.OpenAiChatOptions;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.core.retry.RetryTemplate;
 
-/** Models come with retries of their own, and nobody has to think of them. */
+/** Tests that a model's built-in retries are disabled automatically in workflow code. */
 class RetriesTest {
   private static final int ATTEMPTS = 2;
   private static final DurableChat DURABLE =

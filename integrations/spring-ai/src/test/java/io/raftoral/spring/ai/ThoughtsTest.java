@@ -18,7 +18,10 @@ import org.springframework.ai.anthropic.AnthropicChatModel;
 import org.springframework.ai.anthropic.AnthropicChatOptions;
 import org.springframework.ai.chat.client.ChatClient;
 
-/** A model thinks, calls a tool, and goes on thinking on another node: its provider refuses requests without the thoughts before. */
+/**
+ * Tests that reasoning survives a failover during a tool call. The provider rejects requests that
+ * omit earlier reasoning.
+ */
 class ThoughtsTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})

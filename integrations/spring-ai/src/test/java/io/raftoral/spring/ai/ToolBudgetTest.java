@@ -20,7 +20,7 @@ import org.springframework.ai.chat.client.ChatClient;
 import org.springframework.ai.chat.model.ChatModel;
 import org.springframework.ai.tool.annotation.Tool;
 
-/** A budget that is used up is for a person, and no result of a tool. */
+/** Tests that an exhausted budget fails the run instead of becoming a tool result. */
 class ToolBudgetTest {
   /** Has tools that ask a model. */
   @DistributedWorkflow

@@ -32,7 +32,7 @@ import org.springframework.ai.content.Media;
 import org.springframework.util.MimeType;
 import org.springframework.util.MimeTypeUtils;
 
-/** A conversation goes on in the next run. */
+/** Tests carrying a conversation over to the next run. */
 class TranscriptTest {
   private static final String ID = "case";
 

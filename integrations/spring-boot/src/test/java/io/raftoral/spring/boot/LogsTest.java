@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 import org.slf4j.MDC;
 
-/** What the lines that a service logs say of the workflow for which they are written. */
+/** Tests the workflow context that is attached to a service's log lines. */
 class LogsTest {
   private static final Logger BANK = (Logger) LoggerFactory.getLogger("bank");
 

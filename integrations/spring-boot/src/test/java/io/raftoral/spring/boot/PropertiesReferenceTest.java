@@ -11,7 +11,10 @@ import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** The manual's table is made of what IDEs are told: {@code -Draftoral.reference=write} writes it anew. */
+/**
+ * Checks the manual's property table against the configuration metadata. {@code
+ * -Draftoral.reference=write} regenerates it.
+ */
 class PropertiesReferenceTest {
   private static final Path MANUAL = Path.of(System.getProperty("raftoral.root"), "docs/spring.md");
   private static final String HEAD = "| property | default | |\n|---|---|---|\n";

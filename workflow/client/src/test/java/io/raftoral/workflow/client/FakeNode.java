@@ -17,10 +17,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/**
- * A node at the other end of a channel, in memory: answers as the test says, and the last way for
- * ever after.
- */
+/** An in-memory node that gives scripted responses and repeats the last one forever. */
 final class FakeNode implements RequestChannel {
   private final Queue<Behaviour> script = new ArrayDeque<>();
   private Behaviour last = (request, timeout) -> CompletableFuture.failedFuture(down());

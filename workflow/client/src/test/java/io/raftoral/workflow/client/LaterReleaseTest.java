@@ -14,7 +14,10 @@ import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import org.junit.jupiter.api.Test;
 
-/** What a node of a later release says that this one has no word for: the rest of its answer counts. */
+/**
+ * Tests that unknown enum values from a later release do not prevent decoding the rest of a
+ * response.
+ */
 class LaterReleaseTest {
   private static final int LATER = 4711;
 

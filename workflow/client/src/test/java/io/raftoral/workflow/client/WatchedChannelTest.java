@@ -11,7 +11,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** A node that hangs is told from one that takes its time. */
+/** Tests that a hanging node is distinguished from a slow one. */
 class WatchedChannelTest {
   private static final WatchedChannel.ProbeTiming LITTLE = new WatchedChannel.ProbeTiming(1, 50, 1);
   private static final Duration LONG = Duration.ofMinutes(10);

@@ -13,7 +13,10 @@ import java.util.function.Consumer;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** See {@link JsonBytes}. What the compiler has seen decides, so each case has a JVM of its own. */
+/**
+ * Tests the workaround in {@link JsonBytes}. The result depends on the JIT compiler's profile, so
+ * each case runs in its own JVM.
+ */
 class OneDigitTest {
   /** Enough for the optimizing compiler to take the parser on. */
   private static final int UNTIL_COMPILED = 30_000;

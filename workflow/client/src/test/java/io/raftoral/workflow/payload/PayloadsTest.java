@@ -24,8 +24,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * How release 0.1.0 spells values, and its runs for ever; and texts that every release spells
- * alike.
+ * Tests the JSON format of release 0.1.0, which its runs keep forever, and the string encoding that
+ * all releases share.
  */
 class PayloadsTest {
   private final Payloads payloads = Payloads.of(Format.FIRST);

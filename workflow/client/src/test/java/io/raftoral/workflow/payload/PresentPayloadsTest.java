@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What goes into a run comes out equal. */
+/** Tests that values survive a round trip in the current payload format. */
 class PresentPayloadsTest {
   private final Payloads runs = Payloads.of(Format.NEWEST);
   private final Payloads requests = Payloads.ofRequests();

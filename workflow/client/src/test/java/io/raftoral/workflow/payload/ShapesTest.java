@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** A form that is made of a shape gives what the workflow reads. */
+/** Tests the type descriptions from which the console builds input forms. */
 class ShapesTest {
   enum Size {
     SMALL,

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.api.Test;
 
-/** Which values are compared, and as what. */
+/** Tests which values have a fingerprint, and when fingerprints are equal. */
 class ValuePrintTest {
   record Money(BigDecimal amount, TimeUnit unit) {}
 

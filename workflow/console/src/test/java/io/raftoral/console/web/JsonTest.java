@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
-/** What is wrong with a body is said in words of the interface. */
+/** Tests request body parsing, and that errors use the HTTP API's terms. */
 class JsonTest {
   enum Colour {
     RED,

@@ -24,9 +24,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * A browser sends requests for whatever page it shows; only those of the console's own page count.
- */
+/** Tests authentication, routing and the rejection of cross-origin browser requests. */
 class RouterTest {
   private static final String OPERATOR = "0123456789abcdef-operator";
   private static final String READER = "0123456789abcdef-reader";

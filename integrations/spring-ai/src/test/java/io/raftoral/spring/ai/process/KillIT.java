@@ -32,9 +32,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * An agent of fourteen calls of a model and five of tools, on three processes. Each time that
- * something is asked of the outside world, the process that acts for the run is killed before it
- * hears the answer: what was in flight is asked for again, and nothing else.
+ * Runs an agent with fourteen model calls and five tool calls on three processes. During each
+ * external call, the run's owner is killed before it receives the response. Only the in-flight call
+ * may be repeated.
  */
 @Timeout(1_800)
 class KillIT {

@@ -15,7 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 
-/** What the shop does outside of all nodes, as these reach it. */
+/** The nodes' client for the shop's external services. */
 record Office(String url) {
   String call(String what) {
     try (HttpClient http = HttpClient.newHttpClient()) {

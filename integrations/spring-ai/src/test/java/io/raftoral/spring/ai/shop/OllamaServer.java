@@ -16,9 +16,9 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Takes requests and answers as Ollama does below {@code /v1}, which is a part of OpenAI's protocol with habits of its own: each chunk has a
- * role and a text, thoughts stand beside it, and a tool's call comes before the chunk that ends the answer. It finds the tool of a result by
- * the call's id, in messages whose content is a text.
+ * Imitates Ollama's OpenAI-compatible API under {@code /v1}, with its quirks: each chunk has a role
+ * and content, reasoning is a separate field, and a tool call precedes the final chunk. Tool
+ * results are matched by call ID, in messages with string content.
  */
 final class OllamaServer implements AutoCloseable {
   private static final JsonMapper JSON = JsonMapper.shared();

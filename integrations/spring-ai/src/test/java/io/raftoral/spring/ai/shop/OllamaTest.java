@@ -15,7 +15,7 @@ import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
 
-/** An agent talks to Ollama by the library for OpenAI: one property says where that is. */
+/** Tests an agent that reaches Ollama through the OpenAI client, configured by one property. */
 class OllamaTest {
   private static final OllamaServer OLLAMA = start();
 

@@ -40,7 +40,8 @@ import reactor.core.publisher.Flux;
 import reactor.core.scheduler.Schedulers;
 
 /**
- * An ordinary service with one dependency more: the agent's class says nothing of Raftoral's chat.
+ * Tests that adding the dependency is enough: the agent's class does not refer to Raftoral's chat
+ * API.
  */
 @ExtendWith(OutputCaptureExtension.class)
 @SpringBootTest

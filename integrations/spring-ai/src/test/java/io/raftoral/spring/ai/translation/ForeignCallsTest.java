@@ -29,7 +29,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
 
-/** What other beans ask of models costs money, too. */
+/** Tests that model calls made by other beans count against the budget. */
 @SpringBootTest
 @AutoConfigureRaftoral
 class ForeignCallsTest {

@@ -5,7 +5,7 @@ import io.raftoral.workflow.annotation.SideEffect;
 import org.springframework.ai.chat.client.ChatClient;
 import org.springframework.ai.rag.advisor.RetrievalAugmentationAdvisor;
 
-/** Has others translate. */
+/** A workflow that delegates translation to another bean. */
 @DistributedWorkflow
 public class Writer {
   private final ChatClient chat;

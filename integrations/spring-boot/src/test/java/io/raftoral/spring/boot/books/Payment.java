@@ -3,7 +3,7 @@ package io.raftoral.spring.boot.books;
 import jakarta.persistence.Entity;
 import jakarta.persistence.Id;
 
-/** A row by way of JPA. */
+/** A JPA entity for a payment. */
 @Entity
 public class Payment {
   @Id private String orderId = "";

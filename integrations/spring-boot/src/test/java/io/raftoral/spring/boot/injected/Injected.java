@@ -4,7 +4,7 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
 import org.springframework.beans.factory.annotation.Autowired;
 
-/** Wants a bean where none is injected. */
+/** A workflow that uses unsupported field injection. */
 @DistributedWorkflow
 public class Injected {
   @Autowired private Runnable bank;

@@ -7,7 +7,7 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.beans.factory.annotation.Value;
 
-/** Takes what Spring can give to constructors. */
+/** A workflow with the kinds of constructor parameters that Spring can inject. */
 @DistributedWorkflow
 public class Greeting {
   private final String word;

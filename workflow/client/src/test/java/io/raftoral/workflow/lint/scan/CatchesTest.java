@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What is caught around side effects and does not come as it was thrown is an error while javac
- * compiles.
+ * Tests the compile error for catching a side effect's exception that cannot be restored
+ * faithfully.
  */
 class CatchesTest {
   private static final Program SHOP =

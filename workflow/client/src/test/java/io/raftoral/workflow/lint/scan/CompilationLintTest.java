@@ -15,7 +15,7 @@ import javax.tools.JavaFileObject;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The lint while javac compiles says what the lint at registration says, at the same lines. */
+/** Tests that the lint reports the same findings and lines at compile time as at registration. */
 class CompilationLintTest {
   private static final List<String> PROCESSOR =
       List.of("-processor", "io.raftoral.workflow.lint.javac.WorkflowProcessor");

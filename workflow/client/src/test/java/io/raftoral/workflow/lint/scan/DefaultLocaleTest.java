@@ -26,8 +26,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * The JDK has some two hundred methods that ask for the machine's locale or time zone on the way. The lint knows them all:
- * they are looked up in the JDK that runs the test.
+ * Scans the running JDK for methods that use the default locale or time zone (about 200), and
+ * checks that the lint knows them all.
  */
 class DefaultLocaleTest {
   private static final List<String> PACKAGES =

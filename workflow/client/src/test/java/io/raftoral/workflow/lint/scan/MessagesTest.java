@@ -10,10 +10,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Findings say how the workflow gets there, and what is meant to stand there; suppressions cover
- * what they say.
- */
+/** Tests the call paths and suggested fixes in findings, and the scope of suppressions. */
 class MessagesTest {
   @TempDir private Path directory;
 

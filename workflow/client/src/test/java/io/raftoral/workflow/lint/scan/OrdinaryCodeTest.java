@@ -23,8 +23,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * How often the lint is wrong about code that was not written for it: the Raft core, which is deterministic bit for bit, as
- * the simulator shows at every run. Whatever is found there is a false alarm.
+ * Measures the lint's false positives on the Raft core. The simulator shows that this code is
+ * deterministic, so every finding is false.
  */
 class OrdinaryCodeTest {
   /** A false alarm in so many lines that are executed would be one too many for a workflow of a thousand. */

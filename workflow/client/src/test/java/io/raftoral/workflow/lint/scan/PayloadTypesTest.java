@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What cannot be sent as JSON is an error at its declaration while javac compiles. */
+/** Tests that a type that cannot be serialized as JSON is a compile error at its declaration. */
 class PayloadTypesTest {
   private static final List<String> PROCESSOR =
       List.of("-processor", "io.raftoral.workflow.lint.javac.WorkflowProcessor");

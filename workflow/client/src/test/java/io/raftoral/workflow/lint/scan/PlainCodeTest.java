@@ -10,7 +10,9 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Workflows of the plain API are judged as workflow classes are, whichever way their code is handed over. */
+/**
+ * Tests that plain-API workflows are linted like workflow classes, however their code is passed.
+ */
 class PlainCodeTest {
   @TempDir private Path directory;
 

@@ -11,7 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Small non-deterministic programs are found, and small innocent ones are left alone. */
+/** Tests the lint on small deterministic and non-deterministic programs. */
 class ScanTest {
   @TempDir private Path directory;
 

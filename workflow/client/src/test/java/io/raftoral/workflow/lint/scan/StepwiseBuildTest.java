@@ -11,7 +11,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An application of three modules that are compiled one after the other, and then in part. */
+/** Tests the lint on three modules that are compiled separately, and then incrementally. */
 class StepwiseBuildTest {
   private static final String HARMLESS = "package com.acme.text; public class Codes { public static String of(String s) { return s; } }";
   private static final String CLOCK =

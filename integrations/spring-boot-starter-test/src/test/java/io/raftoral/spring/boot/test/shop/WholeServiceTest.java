@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
 
-/** The properties name three nodes on other machines, of which none is there. */
+/** Tests a full application context whose properties name three remote nodes that do not exist. */
 @SpringBootTest(
     properties = {
       "raftoral.cluster=shop",
