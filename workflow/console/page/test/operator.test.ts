@@ -132,7 +132,7 @@ task(
 );
 
 task(
-  'find the runs that get nowhere',
+  'find the stuck runs',
   async () => {
     await click(page.getByRole('region', { name: 'Health' }).getByText(/runs?$/).last());
     await page.locator('td.id').first().waitFor();
@@ -145,7 +145,7 @@ task(
 );
 
 task(
-  'see why one gets nowhere',
+  'see why a run is stuck',
   async () => {
     await click(page.getByRole('region', { name: 'Health' }).getByRole('link', { name: /^trouble-/ }).last());
     await page.getByRole('region', { name: 'Current activity' }).getByText('the bank does not answer').waitFor();

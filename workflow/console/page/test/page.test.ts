@@ -73,7 +73,7 @@ task('A failed run can be restarted from the overview', async page => {
 });
 
 task(
-  'An answer that comes after the end of its run is said to be not sent',
+  'A response submitted after its run ended is reported as not sent',
   async page => {
     const ended = { status: 409, code: 'RUN_ENDED', title: 'Run ended', detail: 'it was terminated', retryable: false };
     await page.route(/signals\/decision/, route => route.fulfill({ status: 409, contentType: 'application/problem+json', json: ended }), { times: 1 });
@@ -86,7 +86,7 @@ task(
 );
 
 task(
-  'What a run waits for is answered where it says so',
+  'An awaited message can be sent from where the wait is shown',
   async page => {
     const answer = page.getByRole('group', { name: 'Send signal decision' });
     assert.ok(await answer.getByRole('button', { name: 'approved: yes' }).isDisabled());
@@ -99,7 +99,7 @@ task(
 );
 
 task(
-  'A run is ended from its line in a list, and what it did is the reason',
+  'A run is ended from its list row, with its activity as the reason',
   async page => {
     const id = await page.locator('td.id').last().innerText();
     await page.locator('tr', { hasText: id }).hover();
@@ -112,7 +112,7 @@ task(
 );
 
 task(
-  'A list is narrowed, sorted, and its address shows somebody else the same',
+  'A filtered and sorted list can be shared by URL',
   async page => {
     await page.getByRole('button', { name: 'Running' }).click();
     await page.getByRole('searchbox', { name: 'ID or value contains' }).fill('RDER-4');
@@ -131,7 +131,7 @@ task(
 );
 
 task(
-  'A list is gone through and chosen from by keyboard alone',
+  'A list supports keyboard navigation and selection',
   async page => {
     const first = page.locator('td.id a').first();
     await first.waitFor();
@@ -167,7 +167,7 @@ task('A partial ID finds its run, and errors link to the affected runs', async p
 });
 
 task(
-  'What the application makes searchable has columns; a click shows the runs with the same, and a name keeps the list',
+  'Searchable fields have columns, a click filters by value, and a list can be saved',
   async page => {
     await page.getByRole('columnheader', { name: 'amountCents' }).waitFor();
     await page.getByRole('button', { name: 'Mia Ortega' }).first().click();
@@ -187,7 +187,7 @@ task(
 );
 
 task(
-  'Runs that need old or new code are found, once the place in the code is written',
+  'Runs that need old or new code are found by their version marker',
   async page => {
     await page.getByText('More…').click();
     await page.getByLabel('Old path of changed("…")').fill('fraud-check');
@@ -200,7 +200,7 @@ task(
 );
 
 task(
-  'Runs are counted by what they have in common, and a row shows its own',
+  'Runs are grouped and counted, and each group links to its runs',
   async page => {
     await page.getByLabel('Count by').selectOption('customer');
     const groups = page.getByRole('region', { name: 'Runs by customer' });
@@ -212,7 +212,7 @@ task(
 );
 
 task(
-  'What happens within the hour stands beside the schedules',
+  'Runs due within the hour are shown with the schedules',
   async page => {
     const hour = page.getByRole('region', { name: 'In the next hour' });
     await hour.getByText('resumes after its timer').waitFor();
@@ -224,7 +224,7 @@ task(
 );
 
 task(
-  'An address whose run is gone leads on',
+  'The URL of a run that no longer exists offers a next step',
   async page => {
     await sees(page, 'No run has this ID');
     await page.getByRole('link', { name: 'order-41' }).click();
@@ -234,7 +234,7 @@ task(
 );
 
 task(
-  'Runs are found by the values of their variables, as they are looked at',
+  'Runs are found by variable value as the scan progresses',
   async page => {
     await page.getByText('More…').click();
     await page.getByLabel(/^Condition on a variable/).fill('cents>=1000');
@@ -248,7 +248,7 @@ task(
 );
 
 task(
-  'All runs that match are cancelled, with their number before, progress, and what became of each',
+  'A batch cancellation shows a count first, then progress and each outcome',
   async page => {
     await page.getByLabel('Select all on this page').check();
     await page.getByRole('button', { name: /Select all 201 matching runs/ }).click();
@@ -263,7 +263,7 @@ task(
 );
 
 task(
-  'A batch that was stopped goes on with what is left',
+  'A stopped batch resumes with the remaining runs',
   async page => {
     await page.getByLabel('Select all on this page').check();
     await page.getByRole('button', { name: 'Terminate…' }).click();
@@ -277,7 +277,7 @@ task(
 );
 
 task(
-  'A time line of hundreds of steps leads to the one that failed',
+  'A timeline of hundreds of steps links to the failed one',
   async page => {
     const worst = page.getByRole('region', { name: 'Steps, failed and slow ones first' });
     await worst.getByRole('button').first().click();
@@ -296,7 +296,7 @@ task(
 );
 
 task(
-  'A signal is sent with a form that knows its shape, by keyboard alone',
+  'A signal is sent from a generated form, by keyboard alone',
   async page => {
     const signal = page.getByRole('button', { name: 'Signal…' });
     await signal.focus();
@@ -330,7 +330,7 @@ task(
 );
 
 task(
-  'A form that is opened before the types are known has their fields all the same',
+  'A form opened before the types have loaded still gets its fields',
   async page => {
     const forms: [hash: string, button: string, field: string][] = [
       ['#/run/order-42', 'Signal…', 'approved: choose yes or no'],
@@ -348,7 +348,7 @@ task(
 );
 
 task(
-  'What happens elsewhere appears without a reload',
+  'Changes by other clients appear without a reload',
   async page => {
     await sees(page, 'Running');
     await fetch(double.url + 'api/v1/runs/subscription-3998/cancel', { method: 'POST', body: '{}' }).catch(() => undefined);
@@ -359,7 +359,7 @@ task(
 );
 
 task(
-  'Who comes too late hears who was there before',
+  'A conflicting action reports who acted first',
   async page => {
     await page.getByRole('button', { name: 'Terminate…' }).click();
     await fetch(double.url + 'api/v1/runs/money-3985/terminate', { method: 'POST', body: '{}' });
@@ -453,7 +453,7 @@ task(
 );
 
 task(
-  'A variable shows what it was before, and the journal can be taken along',
+  'A variable shows its earlier values, and the journal can be downloaded',
   async page => {
     await page.getByRole('button', { name: /^cents/ }).click();
     await sees(page, '"before 1"');
@@ -466,7 +466,7 @@ task(
 );
 
 task(
-  'What is odd about a run is told at its top, and its headers beside its input',
+  'A run shows its warnings at the top, and its headers with its input',
   async page => {
     await sees(page, /n2.*The code asked for another operation/);
     await sees(page, /Pending signals: .*approved/);
@@ -478,7 +478,7 @@ task(
 );
 
 task(
-  'What an agent and its models have said is read as a conversation',
+  'The model calls of an agent are shown as a conversation',
   async page => {
     await page.getByRole('link', { name: 'Conversation' }).click();
     await sees(page, '120 model calls');
@@ -498,7 +498,7 @@ task(
 );
 
 task(
-  'A queue gets other limits, and nobody undoes what somebody else has changed',
+  'Changing queue limits does not overwrite a concurrent change',
   async page => {
     await page.getByRole('row', { name: /payments/ }).getByText('at most 50 concurrent, 1 per key, 200 per second').waitFor();
     await page.getByRole('link', { name: 'payments' }).click();
@@ -545,7 +545,7 @@ task(
 );
 
 task(
-  'A schedule is paused, resumed and caught up with',
+  'A schedule is paused, resumed and backfilled',
   async page => {
     await page.getByRole('button', { name: 'Pause…' }).click();
     await page.getByRole('button', { name: 'Pause', exact: true }).click();
@@ -566,7 +566,7 @@ task(
 );
 
 task(
-  'What a proxy answers in place of the console may have been carried out: the same key asks again',
+  'A proxy error is an unknown outcome, and the retry uses the same idempotency key',
   async page => {
     const keys: (string | undefined)[] = [];
     const started = /schedules\/nightly-report\/trigger(?!.*dryRun=true)/;
@@ -587,7 +587,7 @@ task(
 );
 
 task(
-  'Whatever a text contains, it is shown as text',
+  'Untrusted strings are rendered as plain text',
   async page => {
     for (const id of Object.values(HOSTILE)) {
       await page.goto(double.url + '#/runs');
@@ -633,7 +633,7 @@ task('A page beyond the stream limit reports the limit, not a console outage', a
 });
 
 task(
-  'A console that is gone is told, and the page goes on when it is back',
+  'The page reports a console outage and recovers afterwards',
   async page => {
     await sees(page, 'Live');
     await double.kill();

@@ -72,7 +72,7 @@ class DocumentationTest {
   }
 
   @Test
-  void linksLeadToFilesAndHeadings() {
+  void linksPointToExistingFilesAndHeadings() {
     List<String> broken = new ArrayList<>();
     PAGES.forEach(
         (page, text) -> {
@@ -108,7 +108,7 @@ class DocumentationTest {
   }
 
   @Test
-  void sourcesSpeakOfPagesAndDecisionsThatExist() {
+  void sourcesCiteOnlyExistingPagesAndDecisions() {
     Set<String> decisions =
         PAGES.keySet().stream()
             .flatMap(page -> groups(RECORD, page.toString()).stream())

@@ -72,7 +72,7 @@ class MachineDefaultsTest {
       noClasses().should().accessTargetWhere(ASKS_THE_MACHINE).because("it has to work alike everywhere: name it");
 
   @Test
-  void productionCodeNamesLocaleZoneAndCharset() {
+  void productionCodeSpecifiesLocaleTimeZoneAndCharset() {
     RULE.check(
         new ClassFileImporter()
             .withImportOption(new ImportOption.DoNotIncludeTests())
@@ -90,7 +90,7 @@ class MachineDefaultsTest {
   }
 
   @Test
-  void whoAsksTheMachineIsFound() {
+  void useOfAPlatformDefaultIsDetected() {
     assertThatThrownBy(() -> RULE.check(new ClassFileImporter().importClasses(Careless.class)))
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining("Careless.fileName(int)");

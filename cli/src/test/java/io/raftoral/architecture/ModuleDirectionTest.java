@@ -46,7 +46,7 @@ class ModuleDirectionTest {
   }
 
   @Test
-  void allModulesAreSeen() {
+  void allModulesAreScanned() {
     for (String module :
         List.of(
             "raft",
@@ -73,7 +73,7 @@ class ModuleDirectionTest {
   }
 
   @Test
-  void modulesDependOnlyOnThoseAboveThem() {
+  void moduleDependenciesFollowTheLayering() {
     layeredArchitecture()
         .consideringOnlyDependenciesInAnyPackage("io.raftoral..")
         .ignoreDependency(resideInAPackage("io.raftoral.spring.."), type(BootstrapPolicy.class))
@@ -167,7 +167,7 @@ class ModuleDirectionTest {
 
   /** Each can be read after those that it needs. Two words of public interfaces point back. */
   @Test
-  void packagesFormNoCircles() {
+  void packagesHaveNoDependencyCycles() {
     slices()
         .matching("io.raftoral.(**)")
         .should()
@@ -201,7 +201,7 @@ class ModuleDirectionTest {
    * thread that does it.
    */
   @Test
-  void nodesLogWithoutWaiting() {
+  void nodesLogWithoutBlocking() {
     noClasses()
         .that()
         .resideInAnyPackage(
@@ -294,7 +294,7 @@ class ModuleDirectionTest {
   }
 
   @Test
-  void everyPackageHasASignThatForbidsNull() {
+  void everyPackageIsNullMarked() {
     List<String> without = new ArrayList<>();
     for (JavaPackage each : production.getPackage("io.raftoral").getSubpackagesInTree()) {
       boolean generated =

@@ -109,7 +109,7 @@ class RoomsTest {
   }
 
   @Test
-  void theEngineKnowsNothingOfNodes() {
+  void theEngineDoesNotDependOnTheNodePackage() {
     noClasses()
         .that()
         .resideInAPackage("io.raftoral.workflow.engine..")

@@ -24,7 +24,7 @@ class RaftoralCliTest {
   }
 
   @Test
-  void eachCommandHasASummaryThatIsWholeAndTellsWhatToDo() {
+  void eachCommandHasACompleteSummary() {
     assertSummaries(
         new RaftoralCli(Screen.plain(new PrintWriter(out), new PrintWriter(err)), Map.of())
             .commandLine());
@@ -41,7 +41,7 @@ class RaftoralCliTest {
   }
 
   @Test
-  void anUnknownCommandIsAnsweredWithUsage() {
+  void anUnknownCommandPrintsUsage() {
     assertThat(run("frobnicate")).isEqualTo(2);
     assertThat(err.toString())
         .startsWith("raftoral: unknown command frobnicate")
@@ -50,7 +50,7 @@ class RaftoralCliTest {
   }
 
   @Test
-  void aMissingCommandIsAnsweredWithUsage() {
+  void aMissingCommandPrintsUsage() {
     assertThat(run()).isEqualTo(2);
     assertThat(err.toString()).contains("missing command: ", "Usage: raftoral");
     assertThat(run("workflow")).isEqualTo(2);
@@ -58,7 +58,7 @@ class RaftoralCliTest {
   }
 
   @Test
-  void aWrongOptionIsAnsweredInOneLineAndAHint() {
+  void anInvalidOptionPrintsOneLineAndAHint() {
     assertThat(run("workflow", "start", "counter", "c-1", "--inptu", "{}")).isEqualTo(2);
     assertThat(err.toString().lines())
         .hasSize(2)
@@ -67,21 +67,21 @@ class RaftoralCliTest {
   }
 
   @Test
-  void simulateIsThereAndKeepsItsOwnExitCodes() {
+  void simulateIsAvailableAndKeepsItsOwnExitCodes() {
     assertThat(run("simulate", "--help")).isZero();
     assertThat(out.toString()).contains("--seeds");
     assertThat(run("simulate", "--sedes", "1")).isEqualTo(5);
   }
 
   @Test
-  void inputThatIsNoJsonIsRefusedBeforeAnythingIsSent() {
+  void invalidJsonInputIsRejectedBeforeAnythingIsSent() {
     assertThat(run("workflow", "start", "counter", "c-1", "--input", "{steps: 3}")).isEqualTo(2);
     assertThat(err.toString()).startsWith("raftoral: --input is not valid JSON: ");
     assertThat(err.toString().lines()).hasSize(1);
   }
 
   @Test
-  void aNodeIsToldWhichOwnersThereAre(@TempDir Path directory) {
+  void anInvalidOwnersOptionListsTheValidValues(@TempDir Path directory) {
     assertThat(
             run(
                 "node",
@@ -101,7 +101,7 @@ class RaftoralCliTest {
   }
 
   @Test
-  void aLabelHasToBeAName(@TempDir Path directory) {
+  void anInvalidLabelIsRejected(@TempDir Path directory) {
     assertThat(
             run(
                 "node",
@@ -120,13 +120,13 @@ class RaftoralCliTest {
   }
 
   @Test
-  void withJsonTheRefusalIsJsonToo() {
+  void errorsArePrintedAsJsonWithTheJsonOption() {
     assertThat(run("workflow", "result", "x", "--peers", "nonsense", "--json")).isEqualTo(2);
     assertThat(out.toString()).startsWith("{\"error\":\"usage\",\"message\":\"--peers: ");
   }
 
   @Test
-  void anEffectsUrlHasToBeOne(@TempDir Path data) {
+  void anInvalidEffectsUrlIsRejected(@TempDir Path data) {
     assertThat(
             run(
                 "node",
@@ -145,7 +145,7 @@ class RaftoralCliTest {
   }
 
   @Test
-  void aDirectoryWithoutANameIsNotThePresentOne() {
+  void anEmptyDataDirectoryPathIsRejected() {
     assertThat(
             run(
                 "node",
@@ -162,13 +162,13 @@ class RaftoralCliTest {
   }
 
   @Test
-  void emptyPeersAreNotTheUsualOnes() {
+  void anEmptyPeersOptionIsRejected() {
     assertThat(run("cluster", "status", "--peers", "")).isEqualTo(2);
     assertThat(err.toString()).contains("--peers", "has an empty entry");
   }
 
   @Test
-  void theDemoRefusesWhatItCannotUse(@TempDir Path directory) throws Exception {
+  void theDemoRejectsInvalidArguments(@TempDir Path directory) throws Exception {
     Path empty = Files.writeString(directory.resolve("empty.json"), "[]");
     Path one =
         Files.writeString(

@@ -50,7 +50,7 @@ class ApiDifferencesTest {
         "String value();                    | String value(); int copies();                | METHOD_ABSTRACT_ADDED",
         "@interface Post { String value(); }| ''                                           | CLASS_REMOVED",
       })
-  void whatBreaksProgramsIsFound(String old, String changed, String kind) throws IOException {
+  void breakingChangesAreDetected(String old, String changed, String kind) throws IOException {
     assertThat(differences(old, changed)).anyMatch(line -> line.contains(kind));
   }
 
@@ -64,7 +64,7 @@ class ApiDifferencesTest {
         "void whisper() {}                  | public void shout() {}",
         "private int age;                   | private long age;",
       })
-  void whatProgramsDoNotNoticeIsLetPass(String old, String changed) throws IOException {
+  void compatibleChangesPass(String old, String changed) throws IOException {
     assertThat(differences(old, changed)).isEmpty();
   }
 

@@ -23,7 +23,7 @@ class ApiTest {
 
   @ParameterizedTest
   @MethodSource("releases")
-  void programsFindAllThatTheyUse(Release release) throws IOException {
+  void theReleasedApiRemainsCompatible(Release release) throws IOException {
     byte[] before = Files.readAllBytes(release.kept("api.jar"));
 
     assertThat(ApiDifferences.between(before, Api.today(before)))
@@ -33,7 +33,7 @@ class ApiTest {
 
   @ParameterizedTest
   @MethodSource("releasesWithIntegrations")
-  void programsFindTheTransactionAndAgentApis(Release release) throws IOException {
+  void theReleasedTransactionAndAgentApisRemainCompatible(Release release) throws IOException {
     byte[] before = Files.readAllBytes(release.kept("integrations.jar"));
 
     assertThat(ApiDifferences.between(before, Api.today(before))).as("what would break programs of release %s", release).isEmpty();

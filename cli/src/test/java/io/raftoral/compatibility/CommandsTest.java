@@ -21,7 +21,7 @@ class CommandsTest {
 
   @ParameterizedTest
   @MethodSource("releases")
-  void scriptsFindTheCommandsAndOptionsThatTheyUse(Release release) throws IOException {
+  void releasedCommandsAndOptionsStillExist(Release release) throws IOException {
     Map<String, Synopsis> today =
         CommandSynopses.all().stream()
             .map(Synopsis::parse)
@@ -44,14 +44,14 @@ class CommandsTest {
         "raftoral x [-h] [--json] --id=NAME ID TYPE           | took [ID] and now takes [ID, TYPE]",
         "raftoral x [-h] [--json] --id=NAME                   | took [ID] and now takes []",
       })
-  void whatBreaksScriptsIsFound(String today, String problem) {
+  void breakingChangesAreDetected(String today, String problem) {
     Synopsis before = Synopsis.parse("raftoral x [-h] [--json] --id=NAME ID");
 
     assertThat(Synopsis.parse(today).breaks(before)).singleElement().asString().contains(problem);
   }
 
   @Test
-  void whatScriptsDoNotNoticeIsLetPass() {
+  void compatibleChangesPass() {
     Synopsis before = Synopsis.parse("raftoral x [-h] [--json] --id=NAME (--data=DIR | --backup=FILE) ID");
 
     assertThat(

@@ -35,7 +35,7 @@ class HttpInterfaceTest {
 
   @ParameterizedTest
   @MethodSource("releases")
-  void programsFindThePathsAndFieldsThatTheyUse(Release release) throws IOException {
+  void releasedPathsAndFieldsStillExist(Release release) throws IOException {
     try (InputStream today = Objects.requireNonNull(HttpInterface.class.getResourceAsStream("/" + HttpInterface.FILE))) {
       List<String> before = Files.readAllLines(release.kept("http.txt"));
 
@@ -54,12 +54,12 @@ class HttpInterfaceTest {
         "required: [type]      | required: [type, how]  | new: POST /runs needs body.how",
         "in: query, schema     | in: query, required: true, schema | new: POST /runs needs query.wait",
       })
-  void whatBreaksProgramsIsFound(String old, String changed, String problem) {
+  void breakingChangesAreDetected(String old, String changed, String problem) {
     assertThat(breaks(old, changed)).contains(problem);
   }
 
   @Test
-  void whatIsAddedBreaksNothing() {
+  void additionsAreCompatible() {
     assertThat(breaks("id: {type: string}", "id: {type: string}, at: {type: string}")).isEmpty();
     assertThat(breaks("[NEW, ANY]", "[NEW, ANY, OLD]")).isEmpty();
     assertThat(breaks("{how: ", "{at: {type: object, required: [day], properties: {day: {type: string}}}, how: ")).isEmpty();

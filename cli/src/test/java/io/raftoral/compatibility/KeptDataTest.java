@@ -29,7 +29,7 @@ class KeptDataTest {
 
   @ParameterizedTest
   @MethodSource("directories")
-  void aDirectoryOpensWholeAndItsRunsEndAsTheyWouldHave(Release release, String data) throws IOException {
+  void anOldDataDirectoryOpensAndItsRunsFinishWithTheSameResults(Release release, String data) throws IOException {
     Zip.extract(release.kept(data), directory);
 
     try (Program program = new Program(release);
@@ -41,7 +41,7 @@ class KeptDataTest {
 
   @ParameterizedTest
   @MethodSource("releases")
-  void aBackupIsRestoredAndItsRunsEndAsTheyWouldHave(Release release) throws IOException {
+  void anOldBackupIsRestoredAndItsRunsFinishWithTheSameResults(Release release) throws IOException {
     try (Program program = new Program(release)) {
       program.node(directory).restore(release.kept("state.backup"));
       try (RaftoralNode node = program.node(directory).start()) {
@@ -52,7 +52,7 @@ class KeptDataTest {
 
   @ParameterizedTest
   @MethodSource("releases")
-  void aProgramRunsAsItWasCompiled(Release release) throws IOException {
+  void anOldProgramRunsWithoutRecompiling(Release release) throws IOException {
     try (Program program = new Program(release);
         RaftoralNode node = program.node(directory).start()) {
       program.open(node.client(), "today ", 0);

@@ -29,13 +29,13 @@ class KeptFilesTest {
 
   @ParameterizedTest
   @MethodSource("releases")
-  void theKeptApiIsWhatTheReleaseOffered(Release release) throws IOException {
+  void theApiFixtureMatchesTheReleasedJars(Release release) throws IOException {
     assertThat(Api.of(release.jars())).isEqualTo(Files.readAllBytes(release.kept("api.jar")));
   }
 
   @ParameterizedTest(allowZeroInvocations = true)
   @MethodSource("madeAnew")
-  void allIsMadeAnew(Release release, @TempDir Path directory) throws Exception {
+  void regeneratesAllFixtures(Release release, @TempDir Path directory) throws Exception {
     Fixtures fixtures = new Fixtures(release, directory);
     fixtures.writeApi();
     fixtures.writeProgram();

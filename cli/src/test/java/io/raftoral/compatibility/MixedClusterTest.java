@@ -197,7 +197,7 @@ class MixedClusterTest {
 
   @ParameterizedTest
   @MethodSource("releases")
-  void eachReadsTheOthersSnapshots(Release release) throws Exception {
+  void oldAndNewNodesReadEachOthersSnapshots(Release release) throws Exception {
     try (Program program = new Program(release);
         MixedCluster cluster = new MixedCluster(release, directory)) {
       program.open(cluster.client(), "", 0);
@@ -217,7 +217,7 @@ class MixedClusterTest {
 
   @ParameterizedTest
   @MethodSource("releasesThatKnowLostData")
-  void aNodeThatLostItsDataComesBackWhereTheOldReleaseLeads(Release release) throws Exception {
+  void aNodeThatLostItsDataRejoinsUnderALeaderOfTheOldRelease(Release release) throws Exception {
     try (Program program = new Program(release);
         MixedCluster cluster = new MixedCluster(release, directory)) {
       program.open(cluster.client(), "0 ", 0);
@@ -245,7 +245,7 @@ class MixedClusterTest {
    */
   @ParameterizedTest(allowZeroInvocations = true)
   @MethodSource("firstRelease")
-  void aNodeThatLostItsDataHasToWaitWhereTheFirstReleaseLeads(Release release) throws Exception {
+  void aNodeThatLostItsDataMustWaitUnderALeaderOfTheFirstRelease(Release release) throws Exception {
     try (Program program = new Program(release);
         MixedCluster cluster = new MixedCluster(release, directory)) {
       program.open(cluster.client(), "0 ", 0);

@@ -34,7 +34,7 @@ class SpringTest {
 
   @ParameterizedTest
   @MethodSource("releases")
-  void servicesFindThePropertiesThatTheySet(Release release) throws IOException {
+  void releasedPropertiesStillExist(Release release) throws IOException {
     List<String> today = new ArrayList<>();
     for (URL metadata : Collections.list(SpringTest.class.getClassLoader().getResources(PROPERTIES))) {
       try (InputStream in = metadata.openStream()) {
@@ -48,7 +48,7 @@ class SpringTest {
 
   @ParameterizedTest
   @MethodSource("releases")
-  void servicesFindTheClassesThatTheyUse(Release release) throws IOException {
+  void releasedClassesRemainCompatible(Release release) throws IOException {
     assumeTrue(SpringTest.class.getResource("/" + PROPERTIES) != null, "the modules for Spring Boot were not built");
     byte[] before = Files.readAllBytes(release.kept("spring.jar"));
 

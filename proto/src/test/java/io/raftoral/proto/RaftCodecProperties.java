@@ -17,7 +17,7 @@ import net.jqwik.api.ShrinkingMode;
 class RaftCodecProperties {
 
   @Property(tries = 2_000, edgeCases = EdgeCasesMode.NONE, shrinking = ShrinkingMode.OFF)
-  void everyMessageComesBackAsItWas(@ForAll MessageKind kind, @ForAll long seed) throws DecodeException {
+  void everyMessageSurvivesARoundTrip(@ForAll MessageKind kind, @ForAll long seed) throws DecodeException {
     Message message = new RecordArbitraries(new Random(seed)).message(kind);
     byte[] bytes = RaftCodec.encode(message);
 
@@ -29,7 +29,7 @@ class RaftCodecProperties {
   }
 
   @Property(tries = 1_000, edgeCases = EdgeCasesMode.NONE, shrinking = ShrinkingMode.OFF)
-  void theBytesAreThoseOfTheSchema(@ForAll MessageKind kind, @ForAll long seed)
+  void theEncodingMatchesTheProtobufSchema(@ForAll MessageKind kind, @ForAll long seed)
       throws DecodeException, InvalidProtocolBufferException {
     Message message = new RecordArbitraries(new Random(seed)).message(kind);
     RaftMessage generated = RaftMessage.parseFrom(RaftCodec.encode(message));
@@ -42,7 +42,7 @@ class RaftCodecProperties {
 
   /** Flips, cuts and inserts at random: either the result is a valid message or a {@link DecodeException} says no. */
   @Property(tries = 5_000, edgeCases = EdgeCasesMode.NONE, shrinking = ShrinkingMode.OFF)
-  void damagedBytesNeverFailInAnyOtherWay(@ForAll MessageKind kind, @ForAll long seed) {
+  void corruptedBytesAreDecodedOrRejectedCleanly(@ForAll MessageKind kind, @ForAll long seed) {
     Random random = new Random(seed);
     byte[] bytes = RaftCodec.encode(new RecordArbitraries(random).message(kind));
     for (int i = random.nextInt(1, 4); i > 0 && bytes.length > 0; i--) {
@@ -56,7 +56,7 @@ class RaftCodecProperties {
   }
 
   @Property(tries = 5_000, edgeCases = EdgeCasesMode.NONE, shrinking = ShrinkingMode.OFF)
-  void randomBytesNeverFailInAnyOtherWay(@ForAll long seed) {
+  void randomBytesAreDecodedOrRejectedCleanly(@ForAll long seed) {
     Random random = new Random(seed);
     byte[] bytes = new byte[random.nextInt(200)];
     random.nextBytes(bytes);

@@ -46,7 +46,7 @@ class RaftCodecTest {
   }
 
   @Test
-  void aKnownFormStaysReadable() throws DecodeException {
+  void aKnownEncodingStaysReadable() throws DecodeException {
     byte[] heartbeat = HexFormat.of().parseHex("0801100218033a0408041005");
     assertThat(RaftCodec.decodeMessage(heartbeat)).isEqualTo(new Message.Heartbeat(1, 2, 3, 4, 5));
     assertThat(RaftCodec.encode(new Message.Heartbeat(1, 2, 3, 4, 5))).isEqualTo(heartbeat);
@@ -70,7 +70,7 @@ class RaftCodecTest {
   }
 
   @Test
-  void sendersReceiversAndTermsMustBeThereAndInRange() {
+  void senderReceiverAndTermMustBePresentAndInRange() {
     TimeoutNow body = TimeoutNow.getDefaultInstance();
     assertRefused(message().setTimeoutNow(body).setFrom(0), "from is missing");
     assertRefused(message().setTimeoutNow(body).setTo(0), "to is missing");
@@ -93,7 +93,7 @@ class RaftCodecTest {
   }
 
   @Test
-  void appendsThatNoLeaderSendsAreRefused() {
+  void invalidAppendsAreRejected() {
     assertRefused(append(entry(7, 2)), "entry 7 where 6 belongs");
     assertRefused(append(entry(6, 2), entry(6, 2)), "entry 6 where 7 belongs");
     assertRefused(append(entry(6, 1)), "of term 1 after 2");

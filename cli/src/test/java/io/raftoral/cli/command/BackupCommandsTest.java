@@ -27,7 +27,7 @@ class BackupCommandsTest {
   }
 
   @Test
-  void aBackupIsTakenLookedAtAndRestored() throws Exception {
+  void aBackupIsTakenInspectedAndRestored() throws Exception {
     String file = temporary.resolve("b.raftoral").toString();
     try (RaftoralNode node = node(temporary.resolve("old")).start()) {
       node.client().start("counter", "c", "{\"steps\":2,\"pauseMs\":0}").result();

@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class ClientOptionsTest {
   @Test
-  void peersMayHaveNamesOrNot() {
+  void peerNamesAreOptional() {
     assertThat(ConnectionOptions.addresses("n1=127.0.0.1:7101, n2=host:7102,[::1]:7103"))
         .containsExactly("127.0.0.1:7101", "host:7102", "[::1]:7103");
   }
@@ -26,7 +26,7 @@ class ClientOptionsTest {
         "\"n1=a:1,n2=b:2\"",
         "'a:1 b:2'"
       })
-  void peersAreReadHoweverTheyAreSeparated(String peers) {
+  void peersAreParsedWithAnySeparator(String peers) {
     assertThat(ConnectionOptions.addresses(peers)).containsExactly("a:1", "b:2");
   }
 

@@ -30,7 +30,7 @@ class ConsoleCommandTest {
   @TempDir private Path directory;
 
   @Test
-  void aConsoleBesideAClusterShowsIt() throws Exception {
+  void aStandaloneConsoleShowsItsCluster() throws Exception {
     try (RaftoralNode node =
             Raftoral.node("n1").cluster("shop").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(directory).start();
         HttpClient http = HttpClient.newHttpClient()) {
@@ -62,7 +62,7 @@ class ConsoleCommandTest {
   }
 
   @Test
-  void beyondThisMachineAConsoleNeedsCertificates() {
+  void aNonLoopbackConsoleRequiresCertificates() {
     CommandResult refused =
         CommandResult.of(
             "node", "--id", "n1", "--listen", "127.0.0.1:0", "--peers", "n1=127.0.0.1:0", "--data", directory.toString(), "--console",

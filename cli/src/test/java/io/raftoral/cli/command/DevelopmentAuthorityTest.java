@@ -35,7 +35,7 @@ class DevelopmentAuthorityTest {
   }
 
   @Test
-  void certificatesSayWhatTheirHolderMayDo() throws Exception {
+  void certificatesEncodeTheirHoldersPermissions() throws Exception {
     DevelopmentAuthority authority = create();
     var _ = authority.issue(NODE, YEAR);
     var _ = authority.issue(CertificateIdentity.client("test", "ops"), YEAR);
@@ -59,7 +59,7 @@ class DevelopmentAuthorityTest {
   }
 
   @Test
-  void keysAreForTheirOwnerAlone() throws Exception {
+  void keyFilesAreReadableOnlyByTheirOwner() throws Exception {
     var _ = create().issue(NODE, YEAR);
     for (String key : List.of("n1.key", "ca.key")) {
       assertThat(
@@ -73,7 +73,7 @@ class DevelopmentAuthorityTest {
   }
 
   @Test
-  void anAuthorityIsMadeOnceAndUsedAgain() throws Exception {
+  void anAuthorityIsCreatedOnceAndReused() throws Exception {
     TlsFiles first = create().issue(NODE, YEAR);
     assertThatThrownBy(this::create)
         .isInstanceOf(CertificateProblemException.class)

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class FailuresTest {
   @Test
-  void exitCodesTellWhatMayBeDoneAboutIt() {
+  void exitCodesDistinguishKindsOfFailure() {
     assertThat(CommandFailures.exitCode(new UsageException("x"))).isEqualTo(2);
     assertThat(CommandFailures.exitCode(new ConfigurationException("x"))).isEqualTo(2);
     assertThat(CommandFailures.exitCode(new PayloadException("x"))).isEqualTo(2);

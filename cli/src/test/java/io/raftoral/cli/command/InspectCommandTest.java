@@ -47,7 +47,7 @@ class InspectCommandTest {
   }
 
   @Test
-  void showsWhatIsThereAndThatItIsWhole() throws IOException {
+  void showsTheContentsOfAnIntactDirectory() throws IOException {
     Path data = data();
     CommandResult text = inspect("--data", data.toString());
     assertThat(text.exitCode()).as(text.toString()).isZero();
@@ -61,7 +61,7 @@ class InspectCommandTest {
   }
 
   @Test
-  void damageEndsWithAnExitCodeThatSaysSo() throws IOException {
+  void corruptionHasItsOwnExitCode() throws IOException {
     Path data = data();
     Path wal;
     try (Stream<Path> files = Files.list(data.resolve("log"))) {
@@ -84,7 +84,7 @@ class InspectCommandTest {
   }
 
   @Test
-  void aDirectoryThatIsNotANodesIsAWrongInput() {
+  void aDirectoryWithoutNodeDataIsInvalidInput() {
     CommandResult nowhere = inspect("--data", temporary.resolve("nowhere").toString());
     assertThat(nowhere.exitCode()).isEqualTo(2);
     assertThat(nowhere.err())

@@ -62,7 +62,7 @@ class MetricsServerTest {
   }
 
   @Test
-  void whoNeverEndsHisRequestKeepsNobodyWaiting(@TempDir Path directory) throws Exception {
+  void anUnfinishedRequestDoesNotBlockOtherClients(@TempDir Path directory) throws Exception {
     List<Socket> slow = new ArrayList<>();
     try (RaftoralNode node = start(directory);
         MetricsServer metrics = MetricsServer.open("127.0.0.1:0")) {
@@ -83,7 +83,7 @@ class MetricsServerTest {
   }
 
   @Test
-  void aScrapeShowsWhatHasHappened(@TempDir Path directory) throws Exception {
+  void aScrapeReflectsTheNodesActivity(@TempDir Path directory) throws Exception {
     try (RaftoralNode node = start(directory);
         MetricsServer metrics = MetricsServer.open("127.0.0.1:0")) {
       metrics.serve(node);

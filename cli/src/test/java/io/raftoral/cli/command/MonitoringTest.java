@@ -143,7 +143,7 @@ class MonitoringTest {
   }
 
   @Test
-  void everyMeterAndLabelThatTheyNameIsThereOnARunningNode() throws IOException {
+  void everyMeterAndLabelOfTheAlertsAndDashboardExists() throws IOException {
     List<String> expressions = expressions();
     assertThat(expressions).hasSizeGreaterThan(20);
     PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -177,7 +177,7 @@ class MonitoringTest {
 
   /** With Prometheus's own tool, where it is installed: Debian has it in the package prometheus. */
   @Test
-  void alertsFireInAClusterThatIsNotWellAndInNoOther() throws IOException, InterruptedException {
+  void alertsFireOnlyInAnUnhealthyCluster() throws IOException, InterruptedException {
     Path output = directory.resolve("promtool");
     Process promtool;
     try {

@@ -78,7 +78,7 @@ class QueueCommandsTest {
   }
 
   @Test
-  void whatSomebodyElseHasChangedStays() {
+  void aChangeWithAStaleRevisionIsRejected() {
     assertThat(run("queue", "put", "shared", "--running", "1", "--revision", "none"))
         .contains("1 concurrent");
     assertFails(
@@ -114,7 +114,7 @@ class QueueCommandsTest {
   }
 
   @Test
-  void workflowsWaitForTheirTurn() {
+  void queuedWorkflowsWaitForAPermit() {
     run("queue", "put", "calls", "--running", "1");
     String[] start = {
       "workflow", "start", "counter", "first", "--input", ENDLESS, "--queue", "calls"
@@ -166,7 +166,7 @@ class QueueCommandsTest {
   }
 
   @Test
-  void whatMakesNoSenseIsRefusedInOneLineThatSaysWhatToDo() {
+  void invalidArgumentsAreRejectedInOneActionableLine() {
     assertFails(
         ExitCode.USAGE,
         "a count and a period, for example 200/1s",

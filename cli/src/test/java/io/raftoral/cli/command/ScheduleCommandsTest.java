@@ -44,7 +44,7 @@ class ScheduleCommandsTest {
   }
 
   @Test
-  void aScheduleByCronTellsItsNextTimesAndMakesUpForThoseBefore() {
+  void aCronScheduleShowsItsNextTimesAndBackfillsPastOnes() {
     String[] create = {
       "schedule",
       "create",
@@ -139,7 +139,7 @@ class ScheduleCommandsTest {
   }
 
   @Test
-  void anotherScheduleOfTheIdIsChangedOnlyIfToldTo() {
+  void anExistingScheduleIsReplacedOnlyOnRequest() {
     String[] create = {"schedule", "create", "monthly", "--type", "counter", "--input", INPUT};
     run(with(create, "--cron", "@monthly"));
     assertFails(
@@ -156,7 +156,7 @@ class ScheduleCommandsTest {
   }
 
   @Test
-  void ofTwoWhoActOnWhatTheyHaveSeenTheSecondIsTold() {
+  void aSecondActionOnTheSameRevisionIsRejected() {
     String[] create = {"schedule", "create", "shared", "--type", "counter", "--input", INPUT};
     run(with(create, "--every", "24h"));
     String seen = json("schedule", "describe", "shared").path("revision").stringValue();
@@ -181,7 +181,7 @@ class ScheduleCommandsTest {
   }
 
   @Test
-  void howTheLastRunEndedIsToldWithTheSchedule() {
+  void aScheduleShowsTheOutcomeOfItsLastRun() {
     run(
         "schedule",
         "create",
@@ -214,13 +214,13 @@ class ScheduleCommandsTest {
   }
 
   @Test
-  void aForgottenInputIsMentioned() {
+  void aMissingInputIsPointedOut() {
     assertThat(run("schedule", "create", "yearly", "--type", "counter", "--cron", "@yearly"))
         .isEqualTo("yearly is created: counter without input, @yearly UTC\n");
   }
 
   @Test
-  void whatMakesNoScheduleIsRefusedInOneLineThatSaysWhatToDo() {
+  void anInvalidScheduleIsRejectedInOneActionableLine() {
     String[] create = {"schedule", "create", "bad", "--type", "counter", "--input", INPUT};
     assertFails(ExitCode.USAGE, "specify either --cron", create);
     assertFails(
@@ -250,7 +250,7 @@ class ScheduleCommandsTest {
   }
 
   @Test
-  void aWorkflowMayBeginNextWeek() {
+  void aWorkflowStartCanBeDelayedByAWeek() {
     run("workflow", "start", "counter", "reminder", "--input", INPUT, "--delay", "7d");
     await().until(() -> json("workflow", "describe", "reminder").toString().contains("timer"));
     assertThat(ledger.entries()).noneMatch(entry -> entry.call().workflow().equals("reminder"));
@@ -269,7 +269,7 @@ class ScheduleCommandsTest {
   }
 
   @Test
-  void aWorkflowGoesOnFromAPositionOfItsHistory() {
+  void aWorkflowRestartsFromAPositionInItsHistory() {
     run("workflow", "start", "counter", "mended", "--input", INPUT);
     run("workflow", "result", "mended");
     assertThat(run("workflow", "history", "mended"))

@@ -27,7 +27,7 @@ class StatusCommandTest {
   }
 
   @Test
-  void statesOfOtherIndexesAndDigestsThatTookTooLongSayNothing() {
+  void digestsAtOtherIndexesAndTimedOutDigestsAreIgnored() {
     assertThat(differences(node("n1", 68, "a"), node("n2", 67, "b"), node("n3", 68, "a"))).isEmpty();
     assertThat(differences(node("n1", 68, "a"), node("n2", 68, ""))).isEmpty();
   }

@@ -55,7 +55,7 @@ class TlsCommandsTest {
   }
 
   @Test
-  void whatCertsMakesIsAllThatNodeAndClientNeed() {
+  void generatedCertificatesSufficeForNodeAndClient() {
     assertThat(certs)
         .isDirectoryContaining("glob:**/ca.{pem,key}")
         .isDirectoryContaining("glob:**/client.pem");
@@ -72,7 +72,7 @@ class TlsCommandsTest {
   }
 
   @Test
-  void aClientOfAnotherAuthorityOrClusterOrTimeIsToldWhy() throws Exception {
+  void aClientCertificateWithTheWrongAuthorityClusterOrValidityIsExplained() throws Exception {
     Path other = temporary.resolve("other");
     make(other);
     Path foreign = temporary.resolve("foreign");
@@ -104,7 +104,7 @@ class TlsCommandsTest {
   }
 
   @Test
-  void certificatesThatWouldEndBeforeTheDaysThatWereAskedForAreNotMade() throws Exception {
+  void certificatesThatWouldExpireEarlierThanRequestedAreNotIssued() throws Exception {
     Path old = temporary.resolve("old-authority");
     var _ = DevelopmentAuthority.create(old, "old", Duration.ofDays(30).plusHours(1));
     CommandResult late =
@@ -127,7 +127,7 @@ class TlsCommandsTest {
   }
 
   @Test
-  void aNodeDoesNotStartWithTheCertificateOfAnother() throws Exception {
+  void aNodeDoesNotStartWithAnotherNodesCertificate() throws Exception {
     Files.copy(certs.resolve("n2.pem"), temporary.resolve("n1.pem"));
     Files.copy(certs.resolve("n2.key"), temporary.resolve("n1.key"));
     Files.copy(certs.resolve("ca.pem"), temporary.resolve("ca.pem"));
@@ -137,7 +137,7 @@ class TlsCommandsTest {
   }
 
   @Test
-  void renewedCertificatesAreTakenUpWhileTheNodeRuns() throws Exception {
+  void renewedCertificatesAreReloadedWhileTheNodeRuns() throws Exception {
     try (RaftoralNode node = node().start()) {
       assertThat(status(node, certs).exitCode()).isIn(ExitCode.OK, ExitCode.FAILED);
       // Another authority altogether: the old client is a stranger as soon as the node has taken it

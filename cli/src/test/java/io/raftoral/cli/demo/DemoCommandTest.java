@@ -26,7 +26,7 @@ class DemoCommandTest {
   @TempDir private Path directory;
 
   @Test
-  void everyPromiseIsKeptAlthoughTheLeaderIsKilled() throws IOException {
+  void allGuaranteesHoldWhenTheLeaderIsKilled() throws IOException {
     Path orders =
         orders(
             "{\"id\":\"Žofie/1\",\"customer\":\"山田\",\"item\":\"x\",\"amountCents\":1,\"waitMs\":50}");
@@ -42,7 +42,7 @@ class DemoCommandTest {
   }
 
   @Test
-  void anOrderThatEndsOtherwiseThanExpectedIsAFailure() throws IOException {
+  void anUnexpectedOrderOutcomeFailsTheDemo() throws IOException {
     Path orders =
         orders(
             "{\"id\":\"odd\",\"customer\":\"c\",\"item\":\"x\",\"amountCents\":1,\"expected\":\"cancelled\"}");
@@ -57,7 +57,7 @@ class DemoCommandTest {
   }
 
   @Test
-  void aPortInUseIsOneLine() throws IOException {
+  void aPortInUseIsReportedInOneLine() throws IOException {
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       // The second node's port, so that the first one has to be stopped again.
       int basePort = taken.getLocalPort() - 1;

@@ -15,24 +15,24 @@ import org.junit.jupiter.api.Test;
 
 class LostCheckpointsTest {
   @Test
-  void whatIsThereIsNotMissed() {
+  void presentCheckpointsAreNotReportedAsLost() {
     assertThat(LostCheckpoints.missing(run(3, checkpoint(1, 2), checkpoint(2, 2), checkpoint(3, 3)), seen(1, 2, 2, 2))).isEmpty();
   }
 
   @Test
-  void aCheckpointThatIsGoneIsMissed() {
+  void aMissingCheckpointIsReportedAsLost() {
     assertThat(LostCheckpoints.missing(run(1, checkpoint(1, 2)), seen(1, 2, 2, 2)))
         .containsExactly("checkpoint 2 of A was committed in term 2 and is lost");
   }
 
   @Test
-  void aCheckpointThatWasReplacedIsMissed() {
+  void aReplacedCheckpointIsReportedAsLost() {
     assertThat(LostCheckpoints.missing(run(2, checkpoint(1, 2), checkpoint(2, 3)), seen(2, 2)))
         .containsExactly("checkpoint 2 of A was committed in term 2 and is lost");
   }
 
   @Test
-  void theLengthVouchesForWhatIsNotShown() {
+  void checkpointsBeforeTheReturnedJournalTailCountAsPresent() {
     assertThat(LostCheckpoints.missing(run(500, checkpoint(499, 2), checkpoint(500, 2)), seen(7, 1, 499, 2))).isEmpty();
   }
 

@@ -24,7 +24,7 @@ class OrdersFileTest {
   @TempDir private Path directory;
 
   @Test
-  void whatMayBeLeftOutHasADefault() throws Exception {
+  void optionalFieldsHaveDefaults() throws Exception {
     assertThat(read("[" + GOOD + "]"))
         .containsExactly(new Order("A", "B", "C", 1, 1, 0, false, 0, null));
   }
@@ -95,7 +95,7 @@ class OrdersFileTest {
           an end too early          | [{"id": "A",                        | not valid JSON
           a string without end      | [{"id": "A                          | not valid JSON
           """)
-  void whatIsWrongIsSaidInOneLineWithItsPosition(String name, String template, String complaint)
+  void anErrorIsReportedInOneLineWithItsPosition(String name, String template, String complaint)
       throws IOException {
     Path file = file(template.isEmpty() ? "" : expand(template));
 
@@ -107,7 +107,7 @@ class OrdersFileTest {
   }
 
   @Test
-  void bytesThatAreNoUtf8AreRefused() throws IOException {
+  void invalidUtf8IsRejected() throws IOException {
     Path file = directory.resolve("orders.json");
     Files.write(file, "[{\"id\": \"\u00e9\"}]".getBytes(StandardCharsets.ISO_8859_1));
 
@@ -125,7 +125,7 @@ class OrdersFileTest {
   }
 
   @Test
-  void theFileOfTheRepositoryTellsAllStories() throws Exception {
+  void theBundledFileCoversAllScenarios() throws Exception {
     List<Order> orders =
         OrdersFile.read(Path.of(System.getProperty("raftoral.root"), "examples", "orders.json"));
 

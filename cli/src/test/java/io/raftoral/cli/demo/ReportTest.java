@@ -51,7 +51,7 @@ class ReportTest {
   }
 
   @Test
-  void ofThousandsOfOrdersSomeAreListed() {
+  void aLongListOfOrdersIsTruncated() {
     thousand();
 
     assertThat(report(100, false))
@@ -61,7 +61,7 @@ class ReportTest {
   }
 
   @Test
-  void ofThousandsOfProblemsSomeAreSpelledOut() {
+  void aLongListOfProblemsIsTruncated() {
     thousand();
     story.ends.clear();
 

@@ -20,7 +20,7 @@ class VerdictTest {
   }
 
   @Test
-  void aWrongOutcomeIsFound() {
+  void aWrongOutcomeIsDetected() {
     story.ends.put(
         "A", new OrderEnd.Receipt(new OrderReceipt("A", OrderStatus.CANCELLED, null, null, "")));
 
@@ -28,35 +28,35 @@ class VerdictTest {
   }
 
   @Test
-  void anOrderThatNobodyKnowsIsFound() {
+  void anUnknownOrderIsDetected() {
     story.ends.remove("A");
 
     assertThat(problemsOfFirstOrder()).isEqualTo("no outcome was recorded");
   }
 
   @Test
-  void anOrderInTroubleIsFound() {
+  void anOrderWithAProblemIsDetected() {
     story.ends.put("A", new OrderEnd.Trouble("no end in time"));
 
     assertThat(problemsOfFirstOrder()).isEqualTo("no end in time");
   }
 
   @Test
-  void anEffectThatCountedTwiceIsFound() {
+  void anEffectThatCountedTwiceIsDetected() {
     story.call("A", "ship-parcel", "another key", "n2", 3, 650);
 
     assertThat(problemsOfFirstOrder()).isEqualTo("ship-parcel took effect twice instead of once");
   }
 
   @Test
-  void anEffectThatIsMissingIsFound() {
+  void anEffectThatIsMissingIsDetected() {
     story.calls.removeIf(entry -> entry.call().step().equals("ship-parcel"));
 
     assertThat(problemsOfFirstOrder()).isEqualTo("ship-parcel took effect never instead of once");
   }
 
   @Test
-  void aCallByAFormerOwnerIsFound() {
+  void aCallByAFormerOwnerIsDetected() {
     story.call("A", "ship-parcel", "A/5", "n1", 2, 630);
 
     assertThat(Verdict.of(story.evidence()).stray())
@@ -65,7 +65,7 @@ class VerdictTest {
   }
 
   @Test
-  void twoOwnersWithOneTokenAreFound() {
+  void twoOwnersWithOneTokenAreDetected() {
     story.call("A", "ship-parcel", "A/5", "n3", 3, 640);
 
     assertThat(Verdict.of(story.evidence()).stray())
@@ -81,14 +81,14 @@ class VerdictTest {
   }
 
   @Test
-  void lostCheckpointsAreFound() {
+  void lostCheckpointsAreDetected() {
     story.lost.add("checkpoint 3 of demo/A was committed in term 2 and is lost");
 
     assertThat(Verdict.of(story.evidence()).ok()).isFalse();
   }
 
   @Test
-  void differingStatesAreFound() {
+  void differingStatesAreDetected() {
     story.statuses.set(2, Story.status("n3", 10, "ffff"));
 
     assertThat(Verdict.of(story.evidence()).problems())
@@ -97,14 +97,14 @@ class VerdictTest {
   }
 
   @Test
-  void equalDigestsOfDifferentIndexesAreNotGoodEnough() {
+  void equalDigestsAtDifferentIndexesDoNotPass() {
     story.statuses.set(2, Story.status("n3", 9, "abcd"));
 
     assertThat(Verdict.of(story.evidence()).ok()).isFalse();
   }
 
   @Test
-  void aNodeThatDoesNotAnswerIsFound() {
+  void anUnresponsiveNodeIsDetected() {
     story.statuses.set(0, Story.unreachable("n1"));
 
     assertThat(Verdict.of(story.evidence()).problems())
@@ -112,7 +112,7 @@ class VerdictTest {
   }
 
   @Test
-  void aMissingFailoverAndRestartAreFound() {
+  void aMissingFailoverAndRestartAreDetected() {
     story.failoverMs = -1;
     story.restarted = false;
 
@@ -123,7 +123,7 @@ class VerdictTest {
   }
 
   @Test
-  void complaintsOfTheNodesCount() {
+  void aProblemReportedByANodeFailsTheVerdict() {
     story.problems.add("demo/B is blocked on n3: diverged");
 
     assertThat(Verdict.of(story.evidence()).ok()).isFalse();

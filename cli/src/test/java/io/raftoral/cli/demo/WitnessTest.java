@@ -13,7 +13,7 @@ class WitnessTest {
   private final Witness.Seat n2 = witness.seat();
 
   @Test
-  void theMomentToKillIsTheOneThatWasAskedFor() {
+  void theKillIsTriggeredAtTheRequestedPoint() {
     witness.killAfter(2);
     n1.checkpointApplied("n1", "demo/A", 1, 2);
     n2.checkpointApplied("n2", "demo/A", 1, 2);
@@ -49,7 +49,7 @@ class WitnessTest {
   }
 
   @Test
-  void theDeadDoNotTestify() {
+  void eventsFromAKilledNodeAreIgnored() {
     n1.activated("n1", 2);
     witness.killed("n1", 2);
     n1.leave();
@@ -76,7 +76,7 @@ class WitnessTest {
   }
 
   @Test
-  void theNewestReignCounts() {
+  void theNodeWithTheHighestTermCountsAsActive() {
     n1.activated("n1", 2);
     n2.activated("n2", 3);
     assertThat(witness.active()).contains("n2");

@@ -46,7 +46,7 @@ class ClientCommandsTest {
   }
 
   @Test
-  void anOrderIsFulfilledAndItsStoryCanBeRead() {
+  void anOrderIsFulfilledAndItsHistoryCanBeRead() {
     String order =
         "{\"id\": \"17\", \"customer\": \"Žofie\", \"item\": \"Tee\", \"amountCents\": 5, \"declines\": 2}";
 
@@ -152,7 +152,7 @@ class ClientCommandsTest {
   }
 
   @Test
-  void aHistoryIsTextForPeopleAndAnObjectALineForPrograms() {
+  void historyIsPrintedAsTextOrJsonLines() {
     run("workflow", "start", "counter", "told", "--input", "{\"steps\": 2, \"pauseMs\": 1}");
     run("workflow", "result", "told");
 
@@ -173,7 +173,7 @@ class ClientCommandsTest {
   }
 
   @Test
-  void aPersonApprovesWhatWasChangedBefore() throws Exception {
+  void anApprovalIsUpdatedAndThenGranted() throws Exception {
     run(
         "workflow",
         "start",
@@ -226,7 +226,7 @@ class ClientCommandsTest {
   }
 
   @Test
-  void runsAreAskedToEndAndEnded() {
+  void runsAreCancelledAndTerminated() {
     for (String id : List.of("cancelled", "terminated")) {
       run(
           "workflow",
@@ -251,7 +251,7 @@ class ClientCommandsTest {
   }
 
   @Test
-  void whatARunDoesNowIsShownAndThatItIsNotStuck() {
+  void aRunShowsItsCurrentActivityAndIsNotReportedAsStuck() {
     run(
         "workflow",
         "start",
@@ -306,7 +306,7 @@ class ClientCommandsTest {
   }
 
   @Test
-  void whatEachNodeDoesAboutARunIsShown() {
+  void eachNodesReplicaOfARunIsShown() {
     run("workflow", "start", "sleeper", "followed", "--input", "{\"millis\": 30000}");
 
     JsonNode replicas = run("workflow", "replicas", "followed", "--json").json().path("replicas");
@@ -345,7 +345,7 @@ class ClientCommandsTest {
   }
 
   @Test
-  void theStatusHasEveryNode() {
+  void statusListsEveryNode() {
     JsonNode status = cluster.awaitEqualDigests();
 
     assertThat(status.path("cluster").stringValue()).isEqualTo("raftoral");
@@ -372,7 +372,7 @@ class ClientCommandsTest {
   }
 
   @Test
-  void aRunThatFailedIsNoSuccess() {
+  void aFailedRunGivesANonZeroExitCode() {
     run("workflow", "start", "sleeper", "failing", "--input", "{\"millis\": -1}");
 
     Result result = cluster.client().run("workflow", "result", "failing", "--json");
@@ -383,7 +383,7 @@ class ClientCommandsTest {
   }
 
   @Test
-  void aResultThatDoesNotComeInTimeIsUnknown() {
+  void aResultTimeoutIsReportedAsAnUnknownOutcome() {
     run("workflow", "start", "sleeper", "long", "--input", "{\"millis\": 3600000}");
 
     Result result = cluster.client().run("workflow", "result", "long", "--timeout", "500ms");
@@ -393,7 +393,7 @@ class ClientCommandsTest {
   }
 
   @Test
-  void aPortInUseAndAForeignOrLockedDirectoryAreOneLineEach() throws Exception {
+  void aPortInUseAndAForeignOrLockedDirectoryAreEachReportedInOneLine() throws Exception {
     Path other = Files.createDirectory(directory.resolve("other"));
     try (NodeProcess port =
             NodeProcess.start(
@@ -412,7 +412,7 @@ class ClientCommandsTest {
   /** The last one: afterwards a node is gone. */
   @Test
   @Order(Integer.MAX_VALUE)
-  void aNodeStopsCleanlyWhenItIsTold() throws Exception {
+  void aNodeShutsDownCleanlyOnRequest() throws Exception {
     String leader = cluster.awaitLeader();
 
     int exitCode = cluster.nodes().process(leader).terminate();

@@ -46,13 +46,13 @@ class KillTest {
   }
 
   @Test
-  void nothingAcknowledgedIsLostWhoeverIsKilled(@TempDir Path directory) throws Exception {
+  void nothingAcknowledgedIsLostWhenNodesAreKilled(@TempDir Path directory) throws Exception {
     survives(ProcessCluster::kill, directory);
   }
 
   /** Skipped where there can be no {@link LoopDisk}. */
   @Test
-  void nothingAcknowledgedIsLostWhoeverLosesPower(@TempDir Path directory) throws Exception {
+  void nothingAcknowledgedIsLostWhenNodesLosePower(@TempDir Path directory) throws Exception {
     try (PowerSupply power = PowerSupply.of(directory)) {
       survives(power::cut, directory);
     }

@@ -74,7 +74,7 @@ class RelayTest {
   }
 
   @Test
-  void newConnectionOfAMuteNodeWaitsWhileOthersGetThrough() throws IOException {
+  void aNewConnectionFromAPartitionedNodeWaitsWhileOthersPass() throws IOException {
     cuts.cut("n2", LinkCut.MUTE);
     call(greeting("n2"));
     call(greeting("n3"));
@@ -85,7 +85,7 @@ class RelayTest {
   }
 
   @Test
-  void endOfAConnectionIsHeldBackToo() throws IOException {
+  void aPartitionAlsoDelaysAConnectionClose() throws IOException {
     Socket caller = call(greeting("n2"));
     Socket called = accept(greeting("n2"));
 

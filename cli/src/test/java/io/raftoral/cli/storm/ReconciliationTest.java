@@ -48,7 +48,7 @@ class ReconciliationTest {
   }
 
   @Test
-  void whatWasPromisedIsFine() {
+  void aCorrectHistoryPasses() {
     ledger.add(call("step-1", "1"));
 
     assertThat(result(ANSWER)).isEqualTo(new Reconciliation(1, 4, 4, 1, 0, 0, 0, List.of(), 0));
@@ -66,7 +66,7 @@ class ReconciliationTest {
   }
 
   @Test
-  void callsOfFormerOwnersThatArriveLateAreCountedAndAreNoFault() {
+  void lateCallsFromFormerOwnersAreCountedButAllowed() {
     arrive(
         call("step-1", "n3", 3),
         call("step-2", "n3", 3),
@@ -78,13 +78,13 @@ class ReconciliationTest {
   }
 
   @Test
-  void twoNodesWithOneTokenAreFound() {
+  void twoNodesWithOneTokenAreDetected() {
     arrive(call("step-1", "n1", 7), call("step-2", "n2", 7), call("once", "n2", 8));
     assertFault(ANSWER, "the nodes [n1, n2] ran its effects with the same fencing token, 7");
   }
 
   @Test
-  void aFormerOwnerThatGoesOnToTheNextStepIsFound() {
+  void aFormerOwnerThatStartsTheNextStepIsDetected() {
     arrive(
         call("step-1", "n1", 1),
         call("step-1", "n2", 2),
@@ -95,13 +95,13 @@ class ReconciliationTest {
   }
 
   @Test
-  void aTokenThatFallsOnOneNodeIsFound() {
+  void aDecreasingFencingTokenOnOneNodeIsDetected() {
     arrive(call("step-1", "n1", 2), call("step-2", "n1", 2), call("once", "n1", 1));
     assertFault(ANSWER, "token fell from step-2 (on n1, token 2) to once (on n1, token 1)");
   }
 
   @Test
-  void aNodeThatGoesOnWhileAnotherIsStillInTheStepBeforeIsFound() {
+  void consecutiveStepsThatOverlapOnTwoNodesAreDetected() {
     arrive(call("step-2", "n2", 2), call("step-1", "n1", 1), call("once", "n2", 2));
     assertFault(ANSWER, "step-2 (on n2, token 2) arrived before step-1 (on n1, token 1)");
   }
@@ -124,25 +124,25 @@ class ReconciliationTest {
   }
 
   @Test
-  void anEffectThatNeverHappenedIsFound() {
+  void anEffectThatNeverHappenedIsDetected() {
     ledger.removeFirst();
     assertFault(ANSWER, "step-1 was reported as completed, but is not in the ledger");
   }
 
   @Test
-  void aRepetitionWithAnotherKeyIsFound() {
+  void aRepetitionWithAnotherKeyIsDetected() {
     ledger.add(call("step-1", "9"));
     assertFault(ANSWER, "another idempotency key");
   }
 
   @Test
-  void anEffectThatRanTwiceThoughItMustNotIsFound() {
+  void aRepeatedAtMostOnceEffectIsDetected() {
     ledger.add(call("once", "3"));
     assertFault(ANSWER, "ran 2 times");
   }
 
   @Test
-  void anEffectThatIsKnownAndNeverHappenedIsFound() {
+  void aRecordedEffectThatNeverRanIsDetected() {
     ledger.removeLast();
     assertFault(
         ANSWER, "at-most-once side effect was reported as completed, but is not in the ledger");
@@ -152,14 +152,14 @@ class ReconciliationTest {
   }
 
   @Test
-  void signalsThatAreLostDoubledOrOutOfOrderAreFound() {
+  void lostDuplicatedOrReorderedSignalsAreDetected() {
     assertFault(new Errand.Answer(2, true, List.of(1)), "received [1]");
     assertFault(new Errand.Answer(2, true, List.of(1, 1)), "received [1, 1]");
     assertFault(new Errand.Answer(2, true, List.of(2, 1)), "received [2, 1]");
   }
 
   @Test
-  void aCheckpointThatIsMissingOrDoubledIsFound() {
+  void aMissingOrDuplicatedCheckpointIsDetected() {
     HistoryEntry second = journal.remove(1);
     assertFault(ANSWER, "position 2 of its journal is missing");
     journal.add(1, entry(second.position(), "step-1"));
@@ -167,14 +167,14 @@ class ReconciliationTest {
   }
 
   @Test
-  void aWorkflowThatWasAcceptedAndDidNotCompleteIsFound() {
+  void aWorkflowThatWasAcceptedAndDidNotCompleteIsDetected() {
     Reconciliation result =
         Reconciliation.of(REQUEST, List.of(new ClientReport("w", null, "lost", journal)), ledger);
     assertThat(result.faults()).containsExactly("w: was accepted, and did not complete: lost");
   }
 
   @Test
-  void aWorkflowThatNobodyStartedIsFound() {
+  void aWorkflowThatNobodyStartedIsDetected() {
     Reconciliation result = Reconciliation.of(REQUEST, List.of(), ledger);
     assertThat(result.faults()).containsExactly("w: executed a side effect, but was never started");
   }

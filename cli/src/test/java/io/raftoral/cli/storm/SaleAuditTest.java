@@ -50,7 +50,7 @@ class SaleAuditTest {
   }
 
   @Test
-  void paymentsThatWereMadeAgainAndFollowOneAnotherAreRight() {
+  void sequentialPaymentsWithRetriesPass() {
     SaleAudit audit =
         audit(
             payment(1, 1, 300, 400),
@@ -63,7 +63,7 @@ class SaleAuditTest {
   }
 
   @Test
-  void programsReadTheAuditBesideTheKills() {
+  void theJsonOutcomeContainsTheAuditAndTheKills() {
     JsonNode json =
         JsonMapper.shared()
             .readTree(
@@ -77,14 +77,14 @@ class SaleAuditTest {
   }
 
   @Test
-  void twoOrdersOfACustomerThatArePaidAtTheSameTimeAreFound() {
+  void concurrentPaymentsOfOneCustomerAreDetected() {
     assertThat(faultsOfOneCustomer(payment(0, 0, 0, 100), payment(0, 1, 99, 200)))
         .containsExactly("sale-0-1 and sale-0-0 were paid concurrently");
     assertThat(faultsOfOneCustomer(payment(0, 0, 0, 100), payment(0, 1, 100, 200))).isEmpty();
   }
 
   @Test
-  void theNextOrderHasToWaitForAPaymentThatIsMadeAgain() {
+  void theNextOrderMustWaitForARetriedPayment() {
     assertThat(
             faultsOfOneCustomer(
                 payment(0, 0, 0, 100), repeated(0, 0, 200, 300), payment(0, 1, 250, 350)))
@@ -92,7 +92,7 @@ class SaleAuditTest {
   }
 
   @Test
-  void aCallOfADeadNodeMayStillBeAtTheServiceBesideItsRepetitionAndTheNextOrder() {
+  void aDeadNodesCallMayOverlapItsRetryAndTheNextOrder() {
     assertThat(
             faultsOfOneCustomer(
                 payment(0, 0, 0, 500), repeated(0, 0, 100, 200), payment(0, 1, 200, 300)))
@@ -114,7 +114,7 @@ class SaleAuditTest {
   }
 
   @Test
-  void eachBrokenPromiseIsSaid() {
+  void eachViolatedGuaranteeIsReported() {
     assertThat(
             audit(
                     payment(0, 0, 0, 100),
@@ -161,7 +161,7 @@ class SaleAuditTest {
   }
 
   @Test
-  void theBurstTheRateAndThoseThatHadTheirPlacesMayBeginInASecondAndInTen() {
+  void theRateCheckAllowsBurstRateAndPermitHoldersOverOneAndTenSeconds() {
     assertThat(faultsOfPayments(13, 20)).isEmpty();
     assertThat(faultsOfPayments(14, 20))
         .containsExactly("14 payments started within 1 s, but the rate limit allows 13");

@@ -54,7 +54,7 @@ class SaleCommandTest {
   }
 
   @Test
-  void whatMakesNoSenseIsRefused() {
+  void invalidArgumentsAreRejected() {
     assertThat(run("--customers", "0")).isNotZero();
     assertThat(run("--lowered", "51")).isNotZero();
     assertThat(run("--latency", "5s", "--kept-for", "5s")).isNotZero();

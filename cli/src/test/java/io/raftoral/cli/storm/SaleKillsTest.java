@@ -41,7 +41,7 @@ class SaleKillsTest {
   }
 
   @Test
-  void theTimeThatANodeIsDownDoesNotPutTheNextKillOff() throws Exception {
+  void aNodesDowntimeDoesNotDelayTheNextKill() throws Exception {
     assertThat(sale(45, 3, 9, 10, 4)).isEqualTo(new SaleKills(4, 0, 10_000, 10_000));
     assertThat(killedAtSeconds).containsExactly(10L, 20L, 30L, 40L);
   }
@@ -53,7 +53,7 @@ class SaleKillsTest {
   }
 
   @Test
-  void aSaleThatIsOverBeforeTheFirstBeatHasNoKills() throws Exception {
+  void aSaleThatEndsWithinTheFirstIntervalHasNoKills() throws Exception {
     assertThat(sale(9)).isEqualTo(new SaleKills(0, 0, 0, 0));
   }
 }

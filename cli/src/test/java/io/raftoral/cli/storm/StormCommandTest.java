@@ -26,7 +26,7 @@ class StormCommandTest {
 
   @Test
   @Timeout(600)
-  void everyPromiseIsKeptWhenLeadersAndAllNodesAreKilled() {
+  void allGuaranteesHoldWhenLeadersAndAllNodesAreKilled() {
     int exitCode = run("--workflows", "150", "--strikes", "2", "--every", "1s", "--steps", "3");
 
     assertThat(exitCode).as(out + "\n" + err).isZero();
@@ -40,7 +40,7 @@ class StormCommandTest {
   }
 
   @Test
-  void whatMakesNoSenseIsRefused() {
+  void invalidArgumentsAreRejected() {
     assertThat(run("--workflows", "0")).isNotZero();
     assertThat(run("--every", "often")).isNotZero();
   }

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class CountedTest {
   @Test
-  void onlyOneIsSingular() {
+  void onlyACountOfOneIsSingular() {
     assertThat(Counted.of(0, "checkpoint")).isEqualTo("0 checkpoints");
     assertThat(Counted.of(1, "checkpoint")).isEqualTo("1 checkpoint");
     assertThat(Counted.of(2, "checkpoint")).isEqualTo("2 checkpoints");

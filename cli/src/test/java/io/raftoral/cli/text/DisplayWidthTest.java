@@ -18,7 +18,7 @@ class DisplayWidthTest {
   }
 
   @Test
-  void cutsBetweenCharacters() {
+  void truncatesAtCharacterBoundaries() {
     assertThat(DisplayWidth.truncate("short", 5)).isEqualTo("short");
     assertThat(DisplayWidth.truncate("longer", 5)).isEqualTo("long…");
     assertThat(DisplayWidth.truncate("山田太郎", 6)).isEqualTo("山田…");

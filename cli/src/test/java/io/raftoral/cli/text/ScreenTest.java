@@ -35,7 +35,7 @@ class ScreenTest {
   }
 
   @Test
-  void senselessWidthsAreReplaced() {
+  void invalidWidthsAreReplaced() {
     assertThat(screen("0", Map.of()).width()).isEqualTo(Screen.DEFAULT_WIDTH);
     assertThat(screen("wide", Map.of()).width()).isEqualTo(Screen.DEFAULT_WIDTH);
     assertThat(screen("7", Map.of()).width()).isEqualTo(40);

@@ -19,7 +19,7 @@ class TableTest {
               Column.number("calls")));
 
   @Test
-  void columnsAreAlignedByWhatTheTerminalShows() {
+  void columnsAreAlignedByDisplayWidth() {
     row("A-1", "Žofie Nováková", "teapot", 1);
     row("A-22", "山田 太郎", "pen", 12);
 
@@ -31,7 +31,7 @@ class TableTest {
   }
 
   @Test
-  void optionalColumnsGoFirstWhenThereIsLittleRoom() {
+  void optionalColumnsAreDroppedFirstOnANarrowScreen() {
     row("A-1", "Žofie Nováková", "a teapot with a very long name", 1);
 
     assertThat(table.render(40, false))
@@ -39,7 +39,7 @@ class TableTest {
   }
 
   @Test
-  void whatWouldMisleadIfItWereCutIsLeftOut() {
+  void aColumnThatMustNotBeTruncatedIsOmittedIfItDoesNotFit() {
     ScreenTable times = new ScreenTable(List.of(Column.text("run"), new Column("ended", Fit.WHOLE, false)));
     times.row(List.of(Cell.of("c-1"), Cell.of("2026-12-20T07:56:07Z")));
 

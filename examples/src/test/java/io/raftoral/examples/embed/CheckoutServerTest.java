@@ -22,7 +22,7 @@ class CheckoutServerTest {
   @TempDir private Path data;
 
   @Test
-  void servesOrdersForAsLongAsItLivesAndKnowsThemAfterARestart() throws Exception {
+  void servesOrdersAndRemembersThemAfterARestart() throws Exception {
     String receipt;
     try (CheckoutServer server = start()) {
       CompletableFuture<HttpResponse<String>> other = order(server, "41", "500");

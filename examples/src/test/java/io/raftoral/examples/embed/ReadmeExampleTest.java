@@ -19,7 +19,7 @@ class ReadmeExampleTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"EmbeddingExample", "Checkout", "CheckoutService"})
-  void aPageShowsTheExampleAsItCompiles(String name) throws IOException {
+  void theDocsMatchTheCompiledExample(String name) throws IOException {
     Path root = Path.of(System.getProperty("raftoral.root"));
     String source =
         Files.readString(root.resolve("examples/src/main/java/io/raftoral/examples/embed/" + name + ".java"));

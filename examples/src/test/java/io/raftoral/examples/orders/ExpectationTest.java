@@ -51,7 +51,7 @@ class ExpectationTest {
   }
 
   @Test
-  void theFileMayExpectSomethingElse() {
+  void theFileCanOverrideTheExpectedOutcome() {
     Order order = new Order("A", "B", "C", 1, 1, 0, false, 0, OrderStatus.CANCELLED);
 
     assertThat(Expectation.of(order).status()).isEqualTo(OrderStatus.CANCELLED);

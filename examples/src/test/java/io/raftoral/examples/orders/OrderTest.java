@@ -17,7 +17,7 @@ class OrderTest {
   }
 
   @Test
-  void jsonMayLeaveOutWhatHasADefault() {
+  void jsonMayOmitFieldsWithDefaults() {
     String json = "{\"id\": \"A\", \"customer\": \"B\", \"item\": \"C\", \"amountCents\": 1}";
 
     assertThat(JsonMapper.shared().readValue(json, Order.class))
@@ -25,14 +25,14 @@ class OrderTest {
   }
 
   @Test
-  void textsAreNeitherEmptyNorEndless() {
+  void emptyAndOverlongStringsAreRejected() {
     assertThatThrownBy(() -> new Order("", "B", "C", 1, 1, 0, false, 0, null)).hasMessage("id must not be empty");
     assertThatThrownBy(() -> new Order("é".repeat(101), "B", "C", 1, 1, 0, false, 0, null))
         .hasMessage("id must have at most 200 bytes of UTF-8, but has 202");
   }
 
   @Test
-  void theStoryIsToldInAWordOrTwo() {
+  void storySummarizesTheOrdersScenario() {
     assertThat(new Order("A", "B", "C", 1, 1, 0, false, 0, null).story()).isEqualTo("plain");
     assertThat(new Order("A", "B", "C", 1, 1, 0, false, 5, null).story()).isEqualTo("waits");
     assertThat(new Order("A", "B", "C", 1, 1, 2, false, 5, null).story()).isEqualTo("waits, declined 2×");

@@ -16,7 +16,7 @@ class RawNodeExampleTest {
   private static final Path ROOT = Path.of(System.getProperty("raftoral.root"));
 
   @Test
-  void theDocsShowTheLoopAndWhatOneNodeSays() throws IOException {
+  void theDocsMatchTheReadyLoopAndTheSingleNodeOutput() throws IOException {
     String docs = Files.readString(ROOT.resolve("docs/raft-core.md"));
     String source =
         Files.readString(ROOT.resolve("examples/src/main/java/io/raftoral/examples/rawnode/MemoryNode.java"));
@@ -29,7 +29,7 @@ class RawNodeExampleTest {
   }
 
   @Test
-  void threeNodesApplyWhatTheirLeaderWasTold() {
+  void threeNodesApplyTheCommandsProposedToTheLeader() {
     ThreeNodes cluster = new ThreeNodes(line -> {});
     MemoryNode leader = cluster.elect();
     CompletableFuture<Long> first = leader.propose("x=1");
@@ -52,7 +52,7 @@ class RawNodeExampleTest {
   }
 
   @Test
-  void aClientHearsThatANewerLeaderReplacedItsCommand() {
+  void aClientIsNotifiedWhenANewLeaderOverwritesItsCommand() {
     List<Message> network = new ArrayList<>();
     List<MemoryNode> nodes =
         Stream.of(1L, 2L, 3L).map(id -> new MemoryNode(id, List.of(1L, 2L, 3L), network::add, line -> {})).toList();

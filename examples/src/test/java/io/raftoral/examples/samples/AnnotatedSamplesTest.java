@@ -49,7 +49,7 @@ class AnnotatedSamplesTest {
           .build();
 
   @Test
-  void checkoutGoesOnAsSoonAsTheCustomerNamesAnotherCard() {
+  void checkoutResumesWhenTheCustomerProvidesAnotherCard() {
     TypedRun<Checkout, Checkout.Receipt> run =
         cluster
             .client()
@@ -72,7 +72,7 @@ class AnnotatedSamplesTest {
   }
 
   @Test
-  void tripIsBookedWholeOrNotAtAll() {
+  void tripIsBookedCompletelyOrNotAtAll() {
     var booked =
         cluster.client().start(TripBooking::run, "t1", new TripBooking.Trip("Rome", "nothing"));
     assertThat(booked.result().bookings()).hasSize(3);
@@ -93,7 +93,7 @@ class AnnotatedSamplesTest {
   }
 
   @Test
-  void approvalGoesToTheNextPersonWhenNobodyAnswers() {
+  void approvalEscalatesWhenNobodyResponds() {
     TypedRun<Approval, Decision> run =
         cluster
             .client()
@@ -122,7 +122,7 @@ class AnnotatedSamplesTest {
   }
 
   @Test
-  void subscriptionGoesOnForYearsAndCanBeChanged() {
+  void subscriptionRunsForYearsAndCanBeChanged() {
     TypedRun<Subscription, Integer> run =
         cluster.client().start(Subscription::run, "s", new Subscription.Plan("Ann", 500, 0));
     cluster.advance(Duration.ofDays(30 * 13 + 1));
@@ -157,7 +157,7 @@ class AnnotatedSamplesTest {
   }
 
   @Test
-  void reportAsksAllRegionsAtOnce() {
+  void reportQueriesAllRegionsConcurrently() {
     var run = cluster.client().start(SalesReport::run, "r", List.of("north", "south-east", "west"));
 
     assertThat(run.result().total()).isEqualTo(1900);

@@ -47,7 +47,7 @@ class ManyRunsTest {
           .build();
 
   @Test
-  void moneyIsMovedOrGivenBack() {
+  void moneyIsTransferredOrRefunded() {
     var moved = cluster.client().start(MoneyTransfer::run, "t1", new MoneyTransfer.Transfer("ann", "bob", 500));
     assertThat(moved.result().deposit()).startsWith("500 cents to bob");
     assertThat(effects).containsExactly("withdraw", "deposit");
@@ -68,7 +68,7 @@ class ManyRunsTest {
   }
 
   @Test
-  void parcelIsWatchedInRunsOfAHundredQuestionsEach() {
+  void parcelTrackingContinuesAsNewEveryHundredPolls() {
     var run = cluster.client().start(ParcelWatch::run, "p", new ParcelWatch.Watch("a piano", 250, 0));
     cluster.advance(Duration.ofHours(10));
     cluster.restartAll();
@@ -95,12 +95,12 @@ class ManyRunsTest {
   }
 
   @Test
-  void cleanupThatTakesADayAndAHalfLeavesEverySecondNightOut() {
+  void aNightlyCleanupThatTakes36HoursSkipsEverySecondNight() {
     assertThat(nights(OverlapPolicy.SKIP)).containsExactly("2026-01-01", "2026-01-03", "2026-01-05");
   }
 
   @Test
-  void cleanupThatTakesADayAndAHalfIsCutShortByTheNextOne() {
+  void aNightlyCleanupThatTakes36HoursIsCancelledByTheNextOne() {
     assertThat(nights(OverlapPolicy.CANCEL_OTHER)).hasSize(5);
     assertThat(cluster.describe("cleanup@2026-01-04T02:00:00Z").summary().status()).isEqualTo(RunStatus.CANCELLED);
   }

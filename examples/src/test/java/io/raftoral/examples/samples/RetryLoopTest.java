@@ -27,7 +27,7 @@ class RetryLoopTest {
   private final List<Integer> retries = new CopyOnWriteArrayList<>();
 
   @Test
-  void callsAgainUntilThereIsAnAnswer() throws IOException {
+  void retriesUntilTheCallSucceeds() throws IOException {
     try (RaftoralNode node = start(answeringAfter(2))) {
       WorkflowHandle<RetryLoop.Answer> run =
           node.client()
@@ -44,7 +44,7 @@ class RetryLoopTest {
   }
 
   @Test
-  void givesUpWhenItWasToldTo() throws IOException {
+  void givesUpAtTheConfiguredLimit() throws IOException {
     try (RaftoralNode node = start(answeringAfter(100))) {
       WorkflowHandle<RetryLoop.Answer> run =
           node.client()
@@ -57,7 +57,7 @@ class RetryLoopTest {
   }
 
   @Test
-  void aRestartGoesOnInTheSameIteration() throws Exception {
+  void aRestartResumesInTheSameIteration() throws Exception {
     WorkflowType<RetryLoop.Request, RetryLoop.Answer> type = answeringAfter(3);
     RetryLoop.Request request = new RetryLoop.Request("http://api", 3, 5, 300);
     try (RaftoralNode node = start(type)) {

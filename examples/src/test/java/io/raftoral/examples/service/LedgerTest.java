@@ -21,7 +21,7 @@ class LedgerTest {
   private static final ServiceCall CALL = new ServiceCall("Žofie/1", "charge", 2, "c/ž/1/4", 7, "n1");
 
   @Test
-  void effectThatIsInterruptedLeavesTheFileToOthers(@TempDir Path directory) throws IOException {
+  void anInterruptedEffectLeavesTheFileUsable(@TempDir Path directory) throws IOException {
     Path file = directory.resolve("ledger.jsonl");
     try (FileLedger ledger = new FileLedger(file)) {
       ledger.record(CALL);
@@ -45,7 +45,7 @@ class LedgerTest {
   }
 
   @Test
-  void aFileHasALineOfJsonForEachCallAndIsContinued(@TempDir Path directory) throws IOException {
+  void eachCallAppendsAJsonLineToTheFile(@TempDir Path directory) throws IOException {
     Path file = directory.resolve("ledger.jsonl");
     for (int i = 0; i < 2; i++) {
       try (FileLedger ledger = new FileLedger(file)) {
@@ -66,7 +66,7 @@ class LedgerTest {
   }
 
   @Test
-  void aServerGetsTheCallAsJsonAgainUntilItAcceptsIt() throws Exception {
+  void aCallIsResentAsJsonUntilTheServerAcceptsIt() throws Exception {
     List<String> bodies = new CopyOnWriteArrayList<>();
     AtomicInteger status = new AtomicInteger(503);
     HttpServer server = server(bodies, status);
@@ -84,7 +84,7 @@ class LedgerTest {
   }
 
   @Test
-  void aServerThatRefusesIsNotAskedAgain() throws Exception {
+  void aCallThatTheServerRejectsIsNotRetried() throws Exception {
     List<String> bodies = new CopyOnWriteArrayList<>();
     HttpServer server = server(bodies, new AtomicInteger(422));
     try (HttpLedger ledger = new HttpLedger("http://127.0.0.1:" + server.getAddress().getPort() + "/")) {

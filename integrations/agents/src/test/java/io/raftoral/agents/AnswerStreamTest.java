@@ -97,7 +97,7 @@ class AnswerStreamTest {
   }
 
   @Test
-  void partsAreHeardBeforeTheAnswerIsRecordedAndThoseOfADeadNodeDoNotCount(
+  void chunksArriveBeforeTheResponseIsRecordedAndRestartAfterANodeFailure(
       @TempDir Path directory) {
     try (RaftoralClient client = RaftoralClient.connect(List.of(address), Duration.ofSeconds(30))) {
       Iterator<AnswerPart> parts;

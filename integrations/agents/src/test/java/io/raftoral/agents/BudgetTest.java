@@ -126,7 +126,7 @@ class BudgetTest {
   }
 
   @Test
-  void theRunEndsWithWhatWasUsedUpAndGoesOnAfterwards() {
+  void anExhaustedBudgetFailsTheRunWhichCanRestartWithALargerOne() {
     budget = new Budget(3, 0, null);
     assertThatThrownBy(() -> cluster.start(agent, "a", "").result())
         .isInstanceOf(WorkflowFailedException.class)
@@ -141,7 +141,7 @@ class BudgetTest {
   }
 
   @Test
-  void itHoldsAfterEachCrash() {
+  void theBudgetIsEnforcedAcrossCrashes() {
     budget = new Budget(0, 2_500, null);
     cluster.everyStepOf(agent, "a", "careful").survives(Disaster.LEADER_CRASH);
     assertThat(cluster.start(agent, "b", "careful").result())
@@ -149,7 +149,7 @@ class BudgetTest {
   }
 
   @Test
-  void itHoldsForAllRunsThatContinueOneAnother() {
+  void theBudgetIsEnforcedAcrossContinueAsNew() {
     budget = new Budget(3, 0, null);
     assertThat(cluster.start(talk, "t", 1).result()).isEqualTo("stopped before question 4");
     budget = new Budget(0, 0, new BigDecimal("0.0042"));
@@ -169,7 +169,7 @@ class BudgetTest {
   }
 
   @Test
-  void moneyIsCountedOnlyIfThePriceIsKnown() {
+  void costIsCountedOnlyIfThePriceIsKnown() {
     budget = new Budget(0, 0, new BigDecimal("0.002"));
     assertThat(cluster.start(agent, "a", "careful").result())
         .isEqualTo("stopped before question 4");
@@ -179,7 +179,7 @@ class BudgetTest {
   }
 
   @Test
-  void theAccountOfATenantAddsUpUntilItsPeriodIsOver() {
+  void tenantUsageAccumulatesUntilThePeriodEnds() {
     Account account = new Account(Spent.NOTHING, cluster.now().plus(Duration.ofDays(30)));
     SimulatedRun<Spent> run = cluster.start(TenantBudget.SPENDING, "acme", account);
     Spent call = new Spent(2_000, 10, new BigDecimal("0.1"), "");
@@ -197,7 +197,7 @@ class BudgetTest {
   }
 
   @Test
-  void theLongestNameThatFitsHasThePrice() {
+  void theLongestMatchingModelNameDeterminesThePrice() {
     assertThat(PRICES.of(say())).isEqualTo(new Cost(new BigDecimal("0.00084"), "EUR"));
     assertThat(
             PRICES.of(

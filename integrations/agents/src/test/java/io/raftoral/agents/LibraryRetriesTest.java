@@ -46,7 +46,7 @@ class LibraryRetriesTest {
   }
 
   @Test
-  void aMapThatChangesMeanwhileFailsNoRun() {
+  void aConcurrentlyModifiedMapInAModelIsTolerated() {
     Model model =
         caching(
             1,
@@ -57,7 +57,7 @@ class LibraryRetriesTest {
   }
 
   @Test
-  void aMapOfOtherThingsIsReadOnceAndUpToItsFirstValue() {
+  void aMapWithoutModelsIsInspectedOnceAndOnlyToItsFirstValue() {
     AtomicInteger reads = new AtomicInteger();
     Model model = caching(1_000, reads::incrementAndGet);
     retries.off(Model.class, model);

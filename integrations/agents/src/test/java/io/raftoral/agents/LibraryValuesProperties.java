@@ -47,7 +47,7 @@ class LibraryValuesProperties {
   }
 
   @Property(tries = 300, seed = "37")
-  void valuesComeBackAsTheyWere(@ForAll("maps") Map<String, Object> values) {
+  void valuesSurviveARoundTrip(@ForAll("maps") Map<String, Object> values) {
     assertThat(shown(throughTheJournal(values))).isEqualTo(shown(values));
   }
 
@@ -103,13 +103,13 @@ class LibraryValuesProperties {
   }
 
   @Example
-  void keysThatLookLikeOurOwnAreLeftAlone() {
+  void keysThatResembleReservedOnesArePreserved() {
     Map<String, Object> values = Map.of("nested", Map.of("$long", "no number"), "$record", List.of("no", "record"));
     assertThat(throughTheJournal(values)).isEqualTo(values);
   }
 
   @Example
-  void whatIsNoValueArrivesAsItsText() {
+  void anUnsupportedObjectIsStoredAsAString() {
     Object connection =
         new Object() {
           @Override
@@ -122,14 +122,14 @@ class LibraryValuesProperties {
   }
 
   @Example
-  void anObjectThatHoldsItselfHasAnEnd() {
+  void encodingASelfReferencingObjectTerminates() {
     List<Object> one = new ArrayList<>();
     one.add(Map.of("other", new ArrayList<>(List.of("x", Optional.of(one)))));
     assertThat(throughTheJournal(Map.of("one", one))).containsOnlyKeys("one");
   }
 
   @Example
-  void aRecordThatTheLibraryHasNoMoreIsNamed() {
+  void anUnknownRecordClassIsNamedInTheError() {
     assertThatThrownBy(() -> VALUES.read(Map.of("$record", List.of("com.acme.Gone", Map.of()))))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("com.acme.Gone")

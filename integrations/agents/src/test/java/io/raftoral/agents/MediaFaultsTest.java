@@ -129,13 +129,13 @@ class MediaFaultsTest {
   }
 
   @Test
-  void onlyTheNodeThatAsksReadsTheStore() {
+  void onlyTheNodeThatCallsTheModelReadsTheStore() {
     assertThat(cluster.start(painter, "p", TOO_LARGE).result()).isEqualTo("1200000");
     assertThat(reads).hasValue(1);
   }
 
   @Test
-  void aStoreThatFailsForAWhileCostsNoAnswer() {
+  void aTemporaryStoreOutageLosesNoResponse() {
     failingPuts.set(1);
     failingGets.set(5);
     assertThat(cluster.start(painter, "p", TOO_LARGE).result()).isEqualTo("1200000");
@@ -143,14 +143,14 @@ class MediaFaultsTest {
   }
 
   @Test
-  void whatTheStoreDoesNotTakeStaysInTheJournalIfItFits() {
+  void mediaThatCannotBeStoredStayInTheJournalIfTheyFit() {
     failingPuts.set(Integer.MAX_VALUE);
     assertThat(cluster.start(painter, "p", 500_000).result()).isEqualTo("500000");
     assertThat(paid).hasValue(2);
   }
 
   @Test
-  void whatFitsNowhereIsNotAskedForAgain() {
+  void aResponseThatCannotBeStoredAnywhereIsNotRequestedAgain() {
     failingPuts.set(Integer.MAX_VALUE);
     assertThatThrownBy(cluster.start(painter, "p", TOO_LARGE)::result)
         .hasMessageContainingAll("the response of model m to workflow p", "no space left");
@@ -159,7 +159,7 @@ class MediaFaultsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"is not in", "does not match its hash"})
-  void aMediumThatIsGoneOrChangedStopsTheRunUntilItIsBack(String fault) {
+  void missingOrModifiedMediaBlockTheRunUntilRestored(String fault) {
     SimulatedRun<String> run = cluster.start(painter, "p", TOO_LARGE);
     cluster.advance(Duration.ofMinutes(1));
     Map<String, byte[]> backup = Map.copyOf(stored);
@@ -177,7 +177,7 @@ class MediaFaultsTest {
   }
 
   @Test
-  void aDirectoryHasEachMediumOnceUnderItsHash(@TempDir Path directory) throws IOException {
+  void aDirectoryStoreDeduplicatesMediaByHash(@TempDir Path directory) throws IOException {
     LargeMedia media = LargeMedia.in(MediaStore.directory(directory));
     byte[] abc = {'a', 'b', 'c'};
     assertThat(media.get(media.put(abc))).isEqualTo(abc);
@@ -194,13 +194,13 @@ class MediaFaultsTest {
   }
 
   @Test
-  void aStoreThatRefusesIsWaitedForAndNotTakenForTheProvider() {
+  void aStoreErrorIsRetriedAndNotMistakenForAProviderError() {
     refusedGets.set(2);
     assertThat(cluster.start(painter, "p", TOO_LARGE).result()).isEqualTo("1200000");
   }
 
   @Test
-  void aDirectoryThatIsNotMountedIsAStoreThatIsDown(@TempDir Path mountPoint) {
+  void anUnmountedDirectoryCountsAsAStoreOutage(@TempDir Path mountPoint) {
     MediaStore store = MediaStore.directory(mountPoint.resolve("media"));
     String name = "0".repeat(64);
     assertThatThrownBy(() -> store.get(name))
@@ -213,7 +213,7 @@ class MediaFaultsTest {
   }
 
   @Test
-  void aMemoryKeepsWhatTheStoreDoesNotTakeIfItFits() {
+  void chatMemoryKeepsMediaInlineIfTheStoreFailsAndTheyFit() {
     failingPuts.set(Integer.MAX_VALUE);
     assertThat(cluster.start(keeper, "fits", 70_000).result()).isEqualTo(70_000);
     assertThatThrownBy(cluster.start(keeper, "large", TOO_LARGE)::result)
@@ -221,7 +221,7 @@ class MediaFaultsTest {
   }
 
   @Test
-  void aMemoryGoesOnWithoutAStoreThatNeverAnswers() {
+  void chatMemoryContinuesWhenTheStoreHangs() {
     MediaStore silent =
         new MediaStore() {
           @Override

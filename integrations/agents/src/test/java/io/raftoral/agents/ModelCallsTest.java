@@ -60,14 +60,14 @@ class ModelCallsTest {
   }
 
   @Test
-  void aRecordedAnswerIsNeverAskedForAgain() {
+  void aRecordedResponseIsNeverRequestedAgain() {
     cluster.everyStepOf(agent, "a", "read").survives(Disaster.LEADER_CRASH);
     SimulatedRun<String> run = cluster.start(agent, "b", "read");
     assertThat(run.result()).isEqualTo("first found m");
   }
 
   @Test
-  void aToolWhoseNodeDiesIsNotCalledAgainUnlessItMayBe() {
+  void aToolIsRepeatedAfterANodeCrashOnlyIfThatIsAllowed() {
     cluster.killLeader(EffectMoment.DURING, "tool refund");
     assertThat(cluster.start(agent, "a", "refund").result()).isEqualTo("a person looks at it");
     cluster.killLeader(EffectMoment.DURING, "tool read");
@@ -77,7 +77,7 @@ class ModelCallsTest {
   }
 
   @Test
-  void aBusyProviderIsLeftAloneAsLongAsItSays() {
+  void aRetryHonoursTheProvidersRetryAfter() {
     fault = () -> new ProviderFailureTest.Refusal(429, Map.of("retry-after", List.of("7200")));
     faults = 1;
     SimulatedRun<String> run = cluster.start(agent, "a", "read");
@@ -89,7 +89,7 @@ class ModelCallsTest {
   }
 
   @Test
-  void whatNoRepetitionCanMendIsToldAtOnce() {
+  void aNonRetryableErrorFailsImmediately() {
     fault = () -> new ProviderFailureTest.Refusal(400, Map.of());
     faults = 1;
     assertThat(cluster.start(agent, "a", "read").result()).isEqualTo(ModelRefusedException.class.getName());

@@ -13,14 +13,14 @@ class ModelInputTest {
   private static final String[] TEXTS = {"short", "word ".repeat(3_000), "\u0001".repeat(900), "☃\uD83D\uDE00".repeat(700), "\"\\".repeat(2_000), ""};
 
   @Test
-  void whatIsTooLongForAJournalIsCutWhereItIsLongest() {
+  void anOversizedInputIsTruncatedInItsLongestParts() {
     List<ModelInput> brief = ModelInput.brief(List.of(ModelInput.of("system", TEXTS[1]), ModelInput.of("user", "my orders?")));
     assertThat(brief.get(0).text()).hasSizeGreaterThan(2_000).endsWith("…");
     assertThat(brief.get(1).text()).isEqualTo("my orders?");
   }
 
   @Test
-  void itAlwaysFits() {
+  void theRecordedInputAlwaysFitsTheLimit() {
     Random random = new Random(7);
     for (int i = 0; i < 300; i++) {
       List<ModelInput> news = new ArrayList<>();

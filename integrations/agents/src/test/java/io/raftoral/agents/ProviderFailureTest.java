@@ -48,7 +48,7 @@ class ProviderFailureTest {
   }
 
   @Test
-  void headersSayWhenToAskAgain() {
+  void theRetryDelayIsReadFromHeaders() {
     assertThat(failure(429, "retry-after", "20")).isEqualTo(new ProviderFailure(429, Duration.ofSeconds(20)));
     assertThat(failure(503, "retry-after-ms", "1500.5")).isEqualTo(new ProviderFailure(503, Duration.ofMillis(1500)));
     assertThat(failure(429, "retry-after", "soon")).isEqualTo(new ProviderFailure(429, null));
@@ -57,7 +57,7 @@ class ProviderFailureTest {
   }
 
   @Test
-  void textsDoWhereLibrariesKeepNoHeaders() {
+  void theRetryDelayIsReadFromTheMessageIfThereAreNoHeaders() {
     assertThat(ProviderFailure.inText("Rate limit reached. Please try again in 1m2.5s. Visit …")).isEqualTo(Duration.ofMillis(62_500));
     assertThat(ProviderFailure.inText("Please try again in 370ms.")).isEqualTo(Duration.ofMillis(370));
     assertThat(ProviderFailure.inText("please try again in 2h5m0s")).isEqualTo(Duration.ofMinutes(125));
@@ -67,7 +67,7 @@ class ProviderFailureTest {
   }
 
   @Test
-  void onlyWhatMayPassIsTriedAgain() {
+  void onlyTransientErrorsAreRetried() {
     IOException reset = new IOException("connection reset");
     assertThat(ProviderFailure.of(reset).told(reset)).isSameAs(reset);
     Refusal wrongKey = new Refusal(401, Map.of());

@@ -22,7 +22,7 @@ class ScriptedProviderTest {
       "{\"model\": \"m\", \"messages\": [{\"role\": \"user\", \"content\": \"hi\"}, {\"role\": \"assistant\"}, {\"role\": \"tool\", \"content\": \"2\"}]}";
 
   @Test
-  void followsTheConversationAndLeavesFaultsBehindIt() throws Exception {
+  void followsTheScriptAndInjectsEachFaultOnce() throws Exception {
     try (ScriptedProvider provider =
             ScriptedProvider.start(tool("orders", "{}"), text("two").after(error(429).withRetryAfter(Duration.ofSeconds(7))));
         HttpClient client = HttpClient.newHttpClient()) {
@@ -39,7 +39,7 @@ class ScriptedProviderTest {
 
   /** As Anthropic does: a model goes on thinking where it was. */
   @Test
-  void whoSendsAToolsResultHasToSendTheThoughtsBeforeItsCall() throws Exception {
+  void aToolResultMustIncludeTheReasoningThatPrecededItsCall() throws Exception {
     try (ScriptedProvider provider = ScriptedProvider.start(tool("orders", "{}").withThinking("she has orders"), text("two"));
         HttpClient client = HttpClient.newHttpClient()) {
       HttpResponse<String> first = ask(client, provider, "/messages", FIRST);

@@ -169,7 +169,7 @@ class AgenticTest {
   }
 
   @Test
-  void agentsInARowAskOnceForThreeNodes() {
+  void sequentialAgentsMakeEachModelCallOnceOnThreeNodes() {
     assertThat(cluster.start(Newsroom::run, "n", "tea").result()).isEqualTo("Once upon a time");
     assertThat(provider.requests())
         .hasSize(3)
@@ -178,7 +178,7 @@ class AgenticTest {
   }
 
   @Test
-  void theySurviveEachCrashOfAllNodes() {
+  void agentsSurviveAFullClusterCrashAtEachStep() {
     cluster
         .everyStepOf(Newsroom::run, "n", "tea")
         .withCheck(run -> assertThat(provider.requests()).hasSizeBetween(3, 4))
@@ -187,7 +187,7 @@ class AgenticTest {
 
   @ParameterizedTest
   @CsvSource({"LOOP, 6", "HERE, 3"})
-  void otherOrdersWorkToo(Order order, int calls) {
+  void otherAgentCompositionsWork(Order order, int calls) {
     try (var other =
         SimulatedCluster.of(3)
             .register(Newsroom.class, model, library, order)
@@ -203,7 +203,7 @@ class AgenticTest {
     "CARELESS, tool search would run on every node",
     "ELSEWHERE, which is not a workflow thread"
   })
-  void whatWouldRunOnEveryNodeIsRefused(Order order, String why) {
+  void callsThatWouldRunOnEveryNodeAreRejected(Order order, String why) {
     try (var careless =
         SimulatedCluster.of(3)
             .register(Newsroom.class, model, library, order)
@@ -216,7 +216,7 @@ class AgenticTest {
   }
 
   @Test
-  void whoAllowsNothingIsToldWhenTheNodeStarts() {
+  void agenticServicesAreRejectedAtRegistrationUnlessAllowed() {
     assertThatThrownBy(() -> SimulatedCluster.of(1).register(Silent.class, model))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("AgenticServices");

@@ -187,7 +187,7 @@ class AiServiceTest {
   }
 
   @Test
-  void eachAnswerIsAskedForOnceButForTheOneInFlight() {
+  void onlyTheInFlightModelCallIsRepeatedAfterACrash() {
     cluster
         .everyStepOf(SupportAgent::run, "s", "my money, please")
         .withRequests(client -> client.handle("s", String.class).signal("approve", "yes", "ada-1"))
@@ -202,7 +202,7 @@ class AiServiceTest {
   }
 
   @Test
-  void aCancellationComesThroughATool() {
+  void cancellationPropagatesThroughATool() {
     cluster.start(SupportAgent::run, "s", "my money, please");
     cluster.advance(Duration.ofDays(1));
     cluster.client().handle("s", String.class).cancel("no more");
@@ -234,7 +234,7 @@ class AiServiceTest {
   }
 
   @Test
-  void theStrictestLintFindsNothingInAnAgentAsTheManualHasIt() {
+  void theManualsAgentPassesTheStrictestLint() {
     ChatModel model =
         OpenAiChatModel.builder()
             .baseUrl(provider.baseUrl())
@@ -259,7 +259,7 @@ class AiServiceTest {
   }
 
   @Test
-  void anUnknownOutcomeIsForAPersonAndNotForTheModel() {
+  void anUnknownToolOutcomeIsNotPassedToTheModel() {
     script = new ScriptedReply[] {tool("write", "{\"to\": \"ada\"}"), text("done")};
     cluster.killLeader(EffectMoment.DURING, "tool write");
     SimulatedRun<String> run = cluster.start(SupportAgent::run, "s", "write to me");
@@ -282,7 +282,7 @@ class AiServiceTest {
   }
 
   @Test
-  void aBusyProviderIsAskedAgain() {
+  void aCallToABusyProviderIsRetried() {
     script = new ScriptedReply[] {text("at last").after(error(429), error(503))};
     assertThat(cluster.start(SupportAgent::run, "s", "hello").result()).isEqualTo("at last");
     assertThat(provider.requests()).hasSize(3);
@@ -292,7 +292,7 @@ class AiServiceTest {
   }
 
   @Test
-  void aModelThatStreamsIsHeardAndTheWorkflowGetsItsWholeAnswer() {
+  void aStreamingModelPublishesChunksAndTheWorkflowGetsTheFullResponse() {
     List<String> heard = new CopyOnWriteArrayList<>();
     StreamingChatModel plain =
         OpenAiStreamingChatModel.builder()
@@ -344,7 +344,7 @@ class AiServiceTest {
   }
 
   @Test
-  void tokensOfCachesAreKnown() {
+  void cachedTokensAreCounted() {
     AiMessage said = AiMessage.from("two");
     TokenUsage within =
         OpenAiTokenUsage.builder()
@@ -367,7 +367,7 @@ class AiServiceTest {
   }
 
   @Test
-  void thoughtsAndSignaturesComeBack() {
+  void reasoningAndSignaturesArePreserved() {
     AiMessage said =
         AiMessage.builder()
             .text("two")

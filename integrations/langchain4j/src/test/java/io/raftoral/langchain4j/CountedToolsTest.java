@@ -176,14 +176,14 @@ class CountedToolsTest {
   }
 
   @Test
-  void aToolThatAsksOnAndOnIsStoppedByTheBudget() {
+  void theBudgetStopsAToolThatKeepsCallingAModel() {
     assertThatThrownBy(cluster.start(Writer::run, "w", "on and on")::result)
         .hasMessageContaining("(3 of 3 calls)");
     assertThat(provider.requests()).hasSize(MAX_CALLS);
   }
 
   @Test
-  void outsideOfWorkflowsNothingCounts() {
+  void callsOutsideWorkflowsAreNotCounted() {
     assertThat(translator.translate("on and on")).isEqualTo("never");
     assertThat(told).isEmpty();
   }

@@ -220,7 +220,7 @@ class LargeMediaTest {
   }
 
   @Test
-  void imagesOfAnAnswerComeBackToTheModelInTheNextRun() {
+  void responseImagesAreSentBackToTheModelInTheNextRun() {
     Painter painter = new Painter();
     MessageLog talk = talk(withStore(), painter, "paint a cat", "in red");
     assertThat(painter.requests).hasSize(2);
@@ -260,7 +260,7 @@ class LargeMediaTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"large", "own"})
-  void withoutAStoreTheRunSaysSoAndNobodyIsAskedAgain(String question) {
+  void aMissingStoreIsReportedWithoutRepeatingTheCall(String question) {
     assertThatThrownBy(() -> talk(DurableServices.DEFAULT, claude, question))
         .hasMessageContaining("Give all nodes a MediaStore");
     assertThat(provider.requests()).hasSize(1);
@@ -285,7 +285,7 @@ class LargeMediaTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"echo", "note", "ownNote", "complaint", "ownComplaint"})
-  void whatModelsAndToolsSayIsNoReferenceWithOrWithoutAStore(String question) {
+  void modelAndToolOutputIsNeverResolvedAsAReference(String question) {
     camera.note = withStore().models().media().put("a secret").reference();
     for (DurableServices each : List.of(withStore(), DurableServices.DEFAULT)) {
       talk(each, claude, question, "thanks");

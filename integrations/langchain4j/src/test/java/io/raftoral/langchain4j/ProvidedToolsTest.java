@@ -113,7 +113,7 @@ class ProvidedToolsTest {
   }
 
   @Test
-  void aToolIsCalledOnceAndTheRunIsBuiltAnewWhileItsServerIsGone() {
+  void aToolIsCalledOnceAndTheRunReplaysWhileItsServerIsDown() {
     server.failures.set(2);
     SimulatedRun<String> run = cluster.start(Agent::run, "a", "write");
     cluster.advance(Duration.ofHours(1));
@@ -125,7 +125,7 @@ class ProvidedToolsTest {
   }
 
   @Test
-  void nobodyCallsItAgainIfItsNodeDies() {
+  void aToolIsNotRepeatedAfterItsNodeCrashes() {
     cluster.killLeader(EffectMoment.DURING, "tool write");
     assertThatThrownBy(cluster.start(Agent::run, "a", "write")::result).hasMessageContaining(OutcomeUnknownException.class.getName());
     assertThat(provider.requests()).hasSize(1);
@@ -138,7 +138,7 @@ class ProvidedToolsTest {
   }
 
   @Test
-  void aListOfToolsThatNeverComesTimesOut() {
+  void aHangingToolListingTimesOut() {
     DurableServices impatient = new DurableServices(new ModelCalls(RetryPolicy.NONE, Duration.ofSeconds(1)), ToolCalls.AT_MOST_ONCE);
     ToolProvider silent =
         request -> {

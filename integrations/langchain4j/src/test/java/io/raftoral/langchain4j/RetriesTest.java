@@ -112,13 +112,13 @@ class RetriesTest {
   }
 
   @Test
-  void itKeepsThemInSideEffectsWhereNobodyElseRepeatsTheCall() {
+  void theModelKeepsItsRetriesInsideSideEffects() {
     reply = text("at last").after(error(503));
     assertThat(ask(DURABLE.model(openAi().build()), "in an effect")).isEqualTo("at last");
   }
 
   @Test
-  void aModelWithinOneOfTheApplicationsOwnIsRefusedUntilItsRetriesAreOff() {
+  void aWrappedModelIsRejectedUntilItsRetriesAreDisabled() {
     assertThatThrownBy(() -> DURABLE.model(new Fallback(List.of(openAi().maxRetries(0).build(), openAi().build()))))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContainingAll(Fallback.class.getName(), "OpenAiChatModel", "maxRetries(0)");

@@ -18,7 +18,7 @@ class H2OnceTest extends OnceContract {
   }
 
   @Test
-  void whoeverWaitsForAnotherNodeOutlastsTheTimeForLocks() throws Exception {
+  void waitingForAnotherNodeOutlastsTheLockTimeout() throws Exception {
     waitsForAnotherNodeBeyondTimeouts(source());
   }
 }

@@ -72,7 +72,7 @@ class MisplacedTransactionsTest {
   }
 
   @Test
-  void workflowCodeMakesNoTransactions() {
+  void transactionsInWorkflowCodeAreRejected() {
     Shop shop = order -> order;
     assertThatThrownBy(() -> register(PaysInPlace.class, transactions, shop))
         .isInstanceOf(ConfigurationException.class)

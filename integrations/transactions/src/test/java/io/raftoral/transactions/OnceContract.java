@@ -123,7 +123,7 @@ abstract class OnceContract {
   }
 
   @Test
-  void whoAsksAgainGetsTheRecordedOutcomeAndNothingRuns() {
+  void aRepeatedStepReturnsTheRecordedOutcomeWithoutRunning() {
     String key = newKey();
     assertThat(book(key)).isEqualTo(new Receipt("o-1 of body 1", 500));
     assertThat(book(key)).isEqualTo(new Receipt("o-1 of body 1", 500));
@@ -145,7 +145,7 @@ abstract class OnceContract {
   }
 
   @Test
-  void outcomesMayBeNullAndLong() {
+  void outcomesMayBeNullOrLarge() {
     String none = newKey();
     assertThat(
             transactions.<@Nullable Void, RuntimeException>step(
@@ -170,7 +170,7 @@ abstract class OnceContract {
   }
 
   @Test
-  void whatTheBodyThrowsRollsBackAndIsNotRecorded() throws SoldOut {
+  void anExceptionFromTheBodyRollsBackAndIsNotRecorded() throws SoldOut {
     String key = newKey();
     assertThatThrownBy(
             () ->
@@ -188,7 +188,7 @@ abstract class OnceContract {
   }
 
   @Test
-  void whatTheDatabaseRefusesIsToldInItsWords() {
+  void aDatabaseErrorKeepsItsMessage() {
     assertThatThrownBy(
             () ->
                 transactions.<Receipt, RuntimeException>step(
@@ -216,7 +216,7 @@ abstract class OnceContract {
   }
 
   @Test
-  void outsideOfAnEffectItIsRefused() {
+  void aStepOutsideASideEffectIsRejected() {
     assertThatThrownBy(() -> transactions.once(Receipt.class, this::pay))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("no side effect runs on thread");
@@ -224,7 +224,7 @@ abstract class OnceContract {
   }
 
   @Test
-  void ofTwoNodesThatAskAtOnceOneWaits() throws Exception {
+  void oneOfTwoConcurrentExecutionsWaits() throws Exception {
     String key = newKey();
     CountDownLatch inside = new CountDownLatch(1);
     CountDownLatch asked = new CountDownLatch(1);
@@ -278,7 +278,7 @@ abstract class OnceContract {
   }
 
   @Test
-  void whoeverWaitsRunsTheBodyIfTheFirstOneFails() throws Exception {
+  void theWaitingNodeRunsTheBodyIfTheFirstOneFails() throws Exception {
     String key = newKey();
     List<Future<Receipt>> receipts = new ArrayList<>();
     AtomicInteger order = new AtomicInteger();
@@ -313,7 +313,7 @@ abstract class OnceContract {
   }
 
   @Test
-  void aCommitWhoseAnswerIsLostCounts() {
+  void aCommitWhoseResponseIsLostCountsAsCommitted() {
     source.atNextCommit(FaultySource.Fault.ANSWER_LOST);
     assertThat(book(newKey())).isEqualTo(new Receipt("o-1 of body 1", 500));
     assertThat(bodies).hasValue(1);
@@ -321,7 +321,7 @@ abstract class OnceContract {
   }
 
   @Test
-  void aCommitThatNeverReachedTheDatabaseIsMadeAgain() {
+  void aCommitThatNeverReachedTheDatabaseIsRetried() {
     source.atNextCommit(FaultySource.Fault.REQUEST_LOST);
     assertThat(book(newKey())).isEqualTo(new Receipt("o-1 of body 2", 500));
     assertThat(payments()).isEqualTo(1);
@@ -427,14 +427,14 @@ abstract class OnceContract {
   }
 
   @Test
-  void deadConnectionsOfAPoolAreLeftBehind() {
+  void deadPooledConnectionsAreSkipped() {
     source.nextAreDead(5);
     book(newKey());
     assertThat(payments()).isEqualTo(1);
   }
 
   @Test
-  void patienceWithADatabaseThatIsAwayHasAnEnd() {
+  void retriesAgainstAnUnavailableDatabaseAreBounded() {
     source.nextAreDead(Integer.MAX_VALUE);
     Transactions brief = transactions.withPatience(Duration.ofMillis(50));
     assertThatThrownBy(() -> brief.step(effect(newKey()), Receipt.class, this::pay))
@@ -458,7 +458,7 @@ abstract class OnceContract {
   }
 
   @Test
-  void deadlocksAreRunAgain() throws Exception {
+  void deadlocksAreRetried() throws Exception {
     CyclicBarrier bothHaveOne = new CyclicBarrier(2);
     Future<Integer> there = threads.submit(transfer("ann", "bob", bothHaveOne));
     Future<Integer> back = threads.submit(transfer("bob", "ann", bothHaveOne));
@@ -489,7 +489,7 @@ abstract class OnceContract {
   }
 
   @Test
-  void serializationFailuresAreRunAgain() throws Exception {
+  void serializationFailuresAreRetried() throws Exception {
     Transactions strict = transactions.withIsolation(Connection.TRANSACTION_SERIALIZABLE);
     CyclicBarrier haveRead = new CyclicBarrier(4);
     List<Future<Integer>> steps = new ArrayList<>();
@@ -565,7 +565,7 @@ abstract class OnceContract {
    * transaction.
    */
   @Test
-  void whatABodyDoesAfterItsTransactionIsRolledBack() {
+  void writesAfterARawRollbackInTheBodyAreRolledBackToo() {
     String key = newKey();
     assertThatThrownBy(
             () ->
@@ -585,7 +585,7 @@ abstract class OnceContract {
   }
 
   @Test
-  void aBodyThatCommitsHalfOfItsRowsUnderhandDoesNotRunAgain() {
+  void aBodyThatFailsAfterARawCommitIsNotRunAgain() {
     String key = newKey();
     assertThatThrownBy(
             () ->
@@ -641,7 +641,7 @@ abstract class OnceContract {
   }
 
   @Test
-  void connectionsGoBackAsTheyCame() throws SQLException {
+  void connectionsAreReturnedWithTheirOriginalSettings() throws SQLException {
     try (Connection only = source().getConnection()) {
       List<Integer> levels = new ArrayList<>();
       int before = only.getTransactionIsolation();
@@ -667,7 +667,7 @@ abstract class OnceContract {
   }
 
   @Test
-  void aTransactionInsideOfAnotherOneIsRefused() {
+  void aNestedTransactionIsRejected() {
     assertThatThrownBy(
             () ->
                 transactions.inTransaction(

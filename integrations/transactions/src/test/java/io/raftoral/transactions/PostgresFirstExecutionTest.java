@@ -75,17 +75,17 @@ class PostgresFirstExecutionTest extends PostgresOnceTest {
   // What follows needs the key to be taken first, or a request to commit that can be lost by itself.
 
   @Override
-  void whoeverWaitsRunsTheBodyIfTheFirstOneFails() {}
+  void theWaitingNodeRunsTheBodyIfTheFirstOneFails() {}
 
   @Override
-  void whoeverWaitsForAnotherNodeOutlastsTheTimeThatStatementsMayTake() {}
+  void waitingForAnotherNodeOutlastsTheStatementTimeout() {}
 
   @Override
-  void whatABodyDoesAfterItsTransactionIsRolledBack() {}
+  void writesAfterARawRollbackInTheBodyAreRolledBackToo() {}
 
   @Override
-  void aBodyThatCommitsHalfOfItsRowsUnderhandDoesNotRunAgain() {}
+  void aBodyThatFailsAfterARawCommitIsNotRunAgain() {}
 
   @Override
-  void aCommitThatNeverReachedTheDatabaseIsMadeAgain() {}
+  void aCommitThatNeverReachedTheDatabaseIsRetried() {}
 }

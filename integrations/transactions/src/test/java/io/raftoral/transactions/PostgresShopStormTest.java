@@ -10,7 +10,7 @@ class PostgresShopStormTest {
 
   @Test
   @Timeout(600)
-  void theBooksAreRightWhateverIsKilled() throws Exception {
+  void theDatabaseStaysConsistentWhileNodesAndTheServerAreKilled() throws Exception {
     ShopStorm.Books books = ShopStorm.run(ORDERS, line -> {});
     assertThat(books)
         .isEqualTo(

@@ -93,7 +93,7 @@ abstract class ServerOnceContract extends OnceContract {
   }
 
   @Test
-  void whoeverWaitsForAnotherNodeOutlastsTheTimeThatStatementsMayTake() throws Exception {
+  void waitingForAnotherNodeOutlastsTheStatementTimeout() throws Exception {
     Database administrator = new Database(pool);
     administrator.execute(timeLimit(100));
     try (HikariDataSource limited = Pools.of(server, 2)) {

@@ -63,7 +63,7 @@ class SimulatedOnceTest {
 
   @ParameterizedTest
   @EnumSource(Disaster.class)
-  void eachPartIsPaidOnceWhateverHappensAtAnyStep(Disaster disaster) {
+  void eachPaymentCommitsOnceDespiteAFaultAtAnyStep(Disaster disaster) {
     cluster.everyStepOf(checkout, "o-1", new Order("o-1", 7)).withCheck(run -> paidInTwoParts()).survives(disaster);
   }
 

@@ -189,7 +189,7 @@ abstract class StartsContract {
   }
 
   @Test
-  void whatANodeCommittedRightBeforeItDiedIsStartedByAnother() {
+  void aStartCommittedJustBeforeACrashIsDispatchedByAnotherNode() {
     transactions.<@Nullable Void, RuntimeException>inTransaction(
         connection -> {
           order(connection, "died");
@@ -225,7 +225,7 @@ abstract class StartsContract {
   }
 
   @Test
-  void whatTheClusterRefusesForGoodStaysVisibleUntilItIsTriedAgain() {
+  void aPermanentlyRejectedStartStaysVisibleUntilItIsRetried() {
     client.start(DOUBLE, "taken", 3).result();
     try (StartDispatcher dispatcher = transactions.dispatch(client)) {
       transactions.<@Nullable Void, RuntimeException>inTransaction(
@@ -254,7 +254,7 @@ abstract class StartsContract {
   }
 
   @Test
-  void aTypeThatNoNodeHasYetIsWaitedFor() {
+  void aStartWaitsForItsTypeToBeRegistered() {
     try (StartDispatcher dispatcher = transactions.dispatch(client)) {
       transactions.<@Nullable Void, RuntimeException>inTransaction(
           connection -> {
@@ -300,7 +300,7 @@ abstract class StartsContract {
   }
 
   @Test
-  void aQueueThatIsNotThereYetIsWaitedFor() {
+  void aStartWaitsForItsQueueToBeCreated() {
     try (StartDispatcher dispatcher = transactions.dispatch(client)) {
       transactions.<@Nullable Void, RuntimeException>inTransaction(
           connection -> {
@@ -319,7 +319,7 @@ abstract class StartsContract {
   }
 
   @Test
-  void aQueueThatDoesNotComeAndADeduplicationKeyInUseFailTheirStarts() {
+  void aStartFailsIfItsQueueIsNeverCreatedOrItsDeduplicationKeyIsInUse() {
     client.queues().put("carts", QueueLimits.atMost(1));
     client.queues().pause("carts");
     StartOptions once =
@@ -371,7 +371,7 @@ abstract class StartsContract {
   }
 
   @Test
-  void optionsGoWithTheStart() {
+  void startOptionsArePreserved() {
     client.start(PATIENT, "patient", "a ").signal("word", "first");
     assertThat(client.handle("patient", String.class).result()).isEqualTo("a first");
     StartOptions again =
@@ -396,7 +396,7 @@ abstract class StartsContract {
   }
 
   @Test
-  void transactionsOfTheApplicationsOwnTakeStartsToo() throws SQLException {
+  void startsCanJoinApplicationManagedTransactions() throws SQLException {
     try (StartDispatcher dispatcher = transactions.dispatch(client);
         Connection connection = source().getConnection()) {
       assertThatThrownBy(() -> transactions.joining(connection).start(DOUBLE, "own", 1))
@@ -431,7 +431,7 @@ abstract class StartsContract {
   }
 
   @Test
-  void whatCannotBeAStartFailsInTheTransaction() {
+  void anInvalidStartFailsInTheTransaction() {
     assertThatThrownBy(() -> transactions.start(DOUBLE, "x", 1))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining(" is not in a ");
@@ -448,7 +448,7 @@ abstract class StartsContract {
   }
 
   @Test
-  void stepsGoWhenTheirRunEndedBeforeTheOldestBackup() {
+  void stepsArePurgedIfTheirRunEndedBeforeTheOldestBackup() {
     client.start(stepping, "over/1", "").result();
     client.start(stepping, "open", "wait");
     await().until(() -> database.number("SELECT count(*) FROM raftoral_steps") == 6);

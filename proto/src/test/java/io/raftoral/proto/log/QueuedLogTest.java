@@ -87,7 +87,7 @@ class QueuedLogTest {
   }
 
   @Test
-  void linesAreWrittenInOrderAndSayWhatWasTrueWhenTheyWereLogged() {
+  void linesAreWrittenInOrderWithTheValuesAtLoggingTime() {
     List<String> members = new ArrayList<>(List.of("n1"));
     log.info("members are {}", members);
     members.add("n2");
@@ -128,7 +128,7 @@ class QueuedLogTest {
   }
 
   @Test
-  void anAppenderThatFailsStopsNothing() {
+  void aFailingAppenderDoesNotStopLogging() {
     read.countDown();
     Logger broken =
         new QueuedLog(

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class WorkersTest {
   @Test
-  void soManyWaitInTheirOrderAndThereIsRoomAgainWhenTheyHaveBegun() {
+  void theQueueIsBoundedAndFifoAndFreesCapacityWhenTasksStart() {
     List<Integer> done = new CopyOnWriteArrayList<>();
     Semaphore begun = new Semaphore(0);
     Semaphore mayEnd = new Semaphore(0);

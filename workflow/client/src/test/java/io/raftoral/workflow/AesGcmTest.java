@@ -32,7 +32,7 @@ class AesGcmTest {
 
   @ParameterizedTest
   @ValueSource(ints = {16, 32})
-  void whatWasEncryptedComesBackAndIsAnotherTextEachTime(int keyBytes) {
+  void encryptionRoundTripsWithADifferentCiphertextEachTime(int keyBytes) {
     AesGcm codec = AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", key(keyBytes, 7)));
     Encoded one = codec.encode(VALUE);
     Encoded other = codec.encode(VALUE);
@@ -54,14 +54,14 @@ class AesGcmTest {
   }
 
   @Test
-  void keysThatOnlyDecryptLeaveNewValuesAsTheyAre() {
+  void decryptOnlyKeysLeaveNewValuesUnencrypted() {
     AesGcm codec = AesGcm.of(EncryptionKeys.NONE.withDecrypting("k1", key(32, 1)));
     assertThat(codec.encodes()).isFalse();
     assertThat(codec.decode(AesGcm.of(first).encode(VALUE))).isEqualTo(VALUE);
   }
 
   @Test
-  void whateverIsChangedIsNoticed() {
+  void anyTamperingIsDetected() {
     AesGcm codec = AesGcm.of(first.withDecrypting("k9", key(32, 1)));
     Encoded good = codec.encode(VALUE);
     for (int i = 0; i < good.bytes().length; i++) {
@@ -86,7 +86,7 @@ class AesGcmTest {
   }
 
   @Test
-  void longValuesAreCompressedAndWhatIsTooLongIsRefused() {
+  void largeValuesAreCompressedAndOversizedOnesAreRejected() {
     AesGcm codec = AesGcm.of(first).withCompression();
     byte[] text = "all work and no play ".repeat(500).getBytes(StandardCharsets.UTF_8);
     Encoded encoded = codec.encode(text);
@@ -102,7 +102,7 @@ class AesGcmTest {
   }
 
   @Test
-  void aFileOfKeysIsReadAgainWhenItChanges(@TempDir Path directory) throws IOException {
+  void aKeyFileIsReloadedWhenItChanges(@TempDir Path directory) throws IOException {
     Path file = directory.resolve("keys");
     String old = Base64.getEncoder().encodeToString(key(32, 1));
     Files.writeString(file, "# since May\n\nencrypt k1 " + old + "\n");
@@ -122,7 +122,7 @@ class AesGcmTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
-  void aFileOfKeysReadsAlikeHoweverWindowsSavesIt(String charset, @TempDir Path directory)
+  void aKeyFileIsReadInEveryWindowsUnicodeEncoding(String charset, @TempDir Path directory)
       throws IOException {
     String old = Base64.getEncoder().encodeToString(key(32, 1));
     String lines = "encrypt k1 " + old + "\r\n\r\n# für später\r\ndecrypt k2 " + old + "\r\n";
@@ -137,7 +137,7 @@ class AesGcmTest {
   }
 
   @Test
-  void aFileOfKeysInALegacyCodePageIsRefusedWithThePlace(@TempDir Path directory)
+  void aKeyFileInALegacyCodePageIsRejectedWithThePosition(@TempDir Path directory)
       throws IOException {
     Path file =
         Files.writeString(
@@ -158,7 +158,7 @@ class AesGcmTest {
         "encrypt k1 AAAAAAAAAAAAAAAAAAAAAA==\nencrypt k2 AAAAAAAAAAAAAAAAAAAAAA==",
         "encrypt k1 AAAAAAAAAAAAAAAAAAAAAA==\ndecrypt k1 BAAAAAAAAAAAAAAAAAAAAA=="
       })
-  void aFileThatIsWrongIsRefusedWithoutQuotingKeys(String content, @TempDir Path directory)
+  void anInvalidKeyFileIsRejectedWithoutQuotingKeys(String content, @TempDir Path directory)
       throws IOException {
     Path file = Files.writeString(directory.resolve("keys"), content);
     assertThatThrownBy(() -> AesGcm.withKeysIn(file))

@@ -19,7 +19,7 @@ class HostPortTest {
     "node-1.example.org:443, node-1.example.org, 443",
     "' 127.0.0.1:1 ', 127.0.0.1, 1"
   })
-  void addressesAreRead(String text, String host, int port) {
+  void addressesAreParsed(String text, String host, int port) {
     assertThat(HostPort.parse("listen", text)).isEqualTo(new HostPort(host, port));
   }
 
@@ -38,7 +38,7 @@ class HostPortTest {
   }
 
   @Test
-  void addressesAreWrittenAsTheyAreRead() {
+  void addressesSurviveFormattingAndParsing() {
     assertThat(HostPort.parse("x", "[::1]:7101")).hasToString("[::1]:7101");
     assertThat(HostPort.parse("x", "localhost:7101")).hasToString("localhost:7101");
   }

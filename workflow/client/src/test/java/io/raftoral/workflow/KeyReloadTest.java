@@ -128,7 +128,7 @@ class KeyReloadTest {
 
   @Test
   @SuppressWarnings("NullAway") // a supplier that breaks its contract
-  void aBrokenSupplierFailsClosedAtFirstAndIsBridgedLater() {
+  void aBrokenSupplierFailsClosedAtFirstAndLaterKeepsTheLastKeys() {
     List<Supplier<EncryptionKeys>> brokenSuppliers =
         List.of(
             () -> null,

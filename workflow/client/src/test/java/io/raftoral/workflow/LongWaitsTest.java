@@ -22,13 +22,13 @@ class LongWaitsTest {
   }
 
   @Test
-  void outlastsNodesThatAreAwayForMinutes() {
+  void aWaitSurvivesAnOutageOfSeveralMinutes() {
     String result = LongWaits.untilEnd(wait -> waited().toMinutes() < 4 ? silent(wait) : "end");
     assertThat(result).isEqualTo("end");
   }
 
   @Test
-  void countsAnewWhenANodeHasAnswered() {
+  void aResponseResetsTheOutageTimer() {
     String result =
         LongWaits.untilEnd(
             wait -> {

@@ -33,14 +33,14 @@ class PagesTest {
   }
 
   @Test
-  void holdWhatAllOfThemHoldInOrder() {
+  void iterationReturnsTheItemsOfAllPagesInOrder() {
     assertThat(numbers("")).containsExactly(1, 2, 3);
     assertThat(numbers("b")).containsExactly(3);
     assertThat(asked).containsExactly("", "b", "c", "b", "c");
   }
 
   @Test
-  void areAskedForOnlyAsFarAsTheyAreRead() {
+  void pagesAreFetchedLazily() {
     Stream<Integer> numbers = numbers("");
     assertThat(asked).isEmpty();
 

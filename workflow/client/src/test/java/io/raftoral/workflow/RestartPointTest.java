@@ -24,7 +24,7 @@ class RestartPointTest {
   }
 
   @Test
-  void allAttemptsOfTheFailedEffectAreDoneAgain() {
+  void theRestartPointPrecedesAllAttemptsOfTheFailedEffect() {
     assertThat(
             of(
                 entry("assign", "cents", "5"),
@@ -37,7 +37,7 @@ class RestartPointTest {
   }
 
   @Test
-  void whatWasUndoneAfterwardsIsUndoneAgain() {
+  void compensationsAfterTheFailedEffectAreNotKept() {
     assertThat(
             of(
                 entry("effect", "reserve", "\"R-1\""),
@@ -48,7 +48,7 @@ class RestartPointTest {
   }
 
   @Test
-  void anEffectThatSucceededInTheEndHasNotFailed() {
+  void anEffectThatSucceededOnRetryDoesNotCountAsFailed() {
     assertThat(
             of(
                 entry("effect", "charge", DECLINED),
@@ -59,7 +59,7 @@ class RestartPointTest {
   }
 
   @Test
-  void aFailureOnABranchGoesBackBeforeTheFork() {
+  void aFailureOnABranchRestartsBeforeTheFork() {
     assertThat(
             of(
                 entry("assign", "cents", "5"),
@@ -72,7 +72,7 @@ class RestartPointTest {
   }
 
   @Test
-  void anOpenRunKeepsAllThatItHas() {
+  void anOpenRunKeepsItsWholeJournal() {
     assertThat(of(entry("assign", "cents", "5"), entry("effect", "charge", "null"))).isEqualTo(2);
     assertThat(of()).isZero();
   }

@@ -18,7 +18,7 @@ class RunActivityTest {
   }
 
   @Test
-  void oneLineSaysWhatWhereSinceWhenAndWhatWentWrong() {
+  void theTextShowsActivityLocationStartTimeAndLastError() {
     assertThat(
             new RunActivity(
                     "4.1.",
@@ -50,7 +50,7 @@ class RunActivityTest {
   }
 
   @Test
-  void whatWaitsForOthersIsNotStuckAndWhatALaterReleaseKnowsIsNeither() {
+  void waitsForChildrenAndUnknownActivityKindsAreNotStuck() {
     assertThat(waiting("child", "c", null).stuckSince()).isNull();
     assertThat(waiting("lease", "c", null).isStuckFor(Duration.ZERO, TEN)).isFalse();
     assertThat(waiting("lease", "c", null).brief()).isEqualTo("lease c");
@@ -59,7 +59,7 @@ class RunActivityTest {
   }
 
   @Test
-  void theBranchThatIsStuckForLongestSpeaksForTheRun() {
+  void theLongestStuckBranchRepresentsTheRun() {
     RunActivity late =
         new RunActivity("1.0.", "effect", "late", 1, TEN, null, "n2", null, "", null);
     RunActivity early =
@@ -72,7 +72,7 @@ class RunActivityTest {
   }
 
   @Test
-  void whatWasReportedIsSaid() {
+  void theTextIncludesReportedProgress() {
     RunActivity copies =
         new RunActivity("", "effect", "copy", 1, NINE, null, "n2", null, "", TEN)
             .withReported("[7]");

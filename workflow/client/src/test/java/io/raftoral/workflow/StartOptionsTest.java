@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class StartOptionsTest {
   @Test
-  void headersAreInTheOrderOfTheirNamesAndEachHasOneValue() {
+  void headersAreSortedByNameAndSingleValued() {
     StartOptions options =
         StartOptions.DEFAULT.withHeader("b", "1").withHeader("a", "").withHeader("b", "2");
     assertThat(options.headers()).containsExactly(Map.entry("a", ""), Map.entry("b", "2"));
@@ -17,7 +17,7 @@ class StartOptionsTest {
   }
 
   @Test
-  void headersAreFewAndShort() {
+  void headersAreLimitedInCountAndLength() {
     Map<String, String> many = new TreeMap<>();
     for (int i = 0; i < StartOptions.MAX_HEADERS; i++) {
       many.put("h" + i, "");

@@ -99,7 +99,7 @@ class BatchesTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void theNextConsoleGoesOnWithWhatIsLeft(boolean encrypted) throws IOException {
+  void anotherConsoleResumesAnUnfinishedBatch(boolean encrypted) throws IOException {
     Envelopes envelopes =
         encrypted
             ? Envelopes.of(AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[16])))
@@ -153,7 +153,7 @@ class BatchesTest {
   }
 
   @Test
-  void aStageBeginsWhenTheOneBeforeItIsOverAlsoAtTheNextConsole() {
+  void stagesStaySequentialWhenAnotherConsoleTakesOver() {
     Batches first =
         new Batches(
             cluster(
@@ -180,7 +180,7 @@ class BatchesTest {
   }
 
   @Test
-  void runsWithoutAnAnswerAreAskedAgainWithTheSameKey() {
+  void requestsWithoutAResponseAreRetriedWithTheSameKey() {
     Map<String, Integer> calls = new TreeMap<>();
     Batches batches =
         new Batches(

@@ -24,7 +24,7 @@ class CsvTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"=1+1", "+49 30 1", "-1", "@SUM(A1)", "\t=1", "\r=1", " =1", "=HYPERLINK(\"http://x\")\nmore", "0815", "12345678901234567890", "1E5"})
-  void whatASpreadsheetWouldTakeForMoreStaysAText(String value) {
+  void valuesThatASpreadsheetWouldInterpretAreEscaped(String value) {
     assertThat(Csv.text(value)).isEqualTo("'" + value);
   }
 

@@ -40,7 +40,7 @@ class EncryptedValuesTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void theConsoleShowsThemIfItMay(boolean may) throws IOException, InterruptedException {
+  void theConsoleDecryptsValuesOnlyIfAllowed(boolean may) throws IOException, InterruptedException {
     ConsoleOptions options = ConsoleOptions.on("127.0.0.1:0");
     try (RaftoralNode node =
         Raftoral.node("n1")

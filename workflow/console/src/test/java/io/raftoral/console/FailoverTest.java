@@ -73,7 +73,7 @@ class FailoverTest {
   }
 
   @Test
-  void aConsoleBesideTheClusterGoesOn() {
+  void aStandaloneConsoleSurvivesALeaderFailure() {
     String leader = leader();
     RaftoralNode other = node(leader.equals("n1") ? "n2" : "n1");
     List<String> addresses = nodes.values().stream().map(RaftoralNode::address).toList();

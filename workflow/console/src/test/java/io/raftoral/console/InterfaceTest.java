@@ -208,7 +208,7 @@ class InterfaceTest {
   }
 
   @Test
-  void theDocumentHasEveryRouteWithItsParametersAndNoOther() {
+  void theOpenApiDocumentMatchesTheRoutesAndTheirParameters() {
     Map<String, Set<String>> documented = Document.read().operations();
     Map<String, Set<String>> served =
         ConsoleServer.routes(
@@ -232,7 +232,7 @@ class InterfaceTest {
   }
 
   @Test
-  void whoAsksIsToldWhatTheyMay() {
+  void callersCanReadTheirOwnPermissions() {
     JsonNode session = console.get("/session").json();
     assertThat(session.get("role").asString()).isEqualTo("operator");
     assertThat(session.get("cluster").asString()).isEqualTo("test");
@@ -303,7 +303,7 @@ class InterfaceTest {
   }
 
   @Test
-  void aKeyThatWasUsedForSomethingElseIsRefused() {
+  void anIdempotencyKeyReusedForAnotherRequestIsRejected() {
     String path = "/runs/" + started("book");
     assertThat(
             console
@@ -360,7 +360,7 @@ class InterfaceTest {
   }
 
   @Test
-  void whatARunHasNotReceivedIsNamed() {
+  void messagesThatARunHasNotReceivedAreListed() {
     String id = started("book");
     console.post("/runs/" + id + "/signals/note", "1");
     assertThat(
@@ -386,7 +386,7 @@ class InterfaceTest {
   }
 
   @Test
-  void theResultOfAnOpenRunIsThatItRuns() {
+  void theResultOfAnOpenRunReportsItAsRunning() {
     String id = started("book");
     var reply = console.get("/runs/" + id + "/result?waitSeconds=0");
     assertThat(reply.status()).isEqualTo(202);
@@ -408,7 +408,7 @@ class InterfaceTest {
   }
 
   @Test
-  void theJournalComesInPagesOrAsLines() {
+  void theJournalIsServedInPagesOrAsJsonLines() {
     String id = ended("book");
     JsonNode page = console.get("/runs/" + id + "/journal").json();
     var lines = console.get("/runs/" + id + "/journal", "Accept", "application/x-ndjson");
@@ -416,7 +416,7 @@ class InterfaceTest {
   }
 
   @Test
-  void attemptsOfAnEffectAreBarsOfTheirOwn() {
+  void eachEffectAttemptHasItsOwnTimelineBar() {
     String id = ended("flaky");
     List<String> bars =
         console
@@ -441,7 +441,7 @@ class InterfaceTest {
   }
 
   @Test
-  void aVariableIsShownWithWhatItWas() {
+  void aVariableIsShownWithItsEarlierValues() {
     String id = ended("book");
     JsonNode variable = console.get("/runs/" + id + "/variables/state?limit=1").json();
     assertThat(variable.get("value").asString()).isEqualTo("approved");
@@ -517,7 +517,7 @@ class InterfaceTest {
   }
 
   @Test
-  void runsAreFoundByWhatTheirTypeMakesSearchable() {
+  void runsAreFoundByTheirSearchableFields() {
     RaftoralClient client = console.client();
     StartOptions options = StartOptions.DEFAULT.withHeader("tenant", "north");
     client.start(TICKET, "c-1", new Ticket("Zoé =1", 500), options);
@@ -558,7 +558,7 @@ class InterfaceTest {
   }
 
   @Test
-  void whatHappensByItselfNextIsToldBeforeItDoes() {
+  void dueBeforeListsRunsInOrderOfTheirNextTimer() {
     console.client().start(PAUSE, "later", 50);
     console.client().start(PAUSE, "sooner", 20);
     console.client().start(PAUSE, "tomorrow", 24 * 60);
@@ -590,7 +590,7 @@ class InterfaceTest {
   }
 
   @Test
-  void aRunThatGetsNowhereIsFoundWithWhatItDoes() {
+  void aStuckRunIsListedWithItsActivity() {
     String id = started("hanging");
     started("book");
     await().until(() -> found("stuckSeconds=1&type=purchase").equals(List.of(id)));
@@ -612,7 +612,7 @@ class InterfaceTest {
   }
 
   @Test
-  void typesSayWhatTheirRunsTake() {
+  void workflowTypesDescribeTheirInputsAndMessages() {
     JsonNode type = typeNamed("purchase");
     assertThat(type.get("type").asString()).isEqualTo("purchase");
     assertThat(type.at("/input/$defs/Order/properties/cents/type").asString()).isEqualTo("integer");
@@ -620,7 +620,7 @@ class InterfaceTest {
   }
 
   @Test
-  void plainWorkflowsAreKnownByWhatTheyHaveWaitedFor() {
+  void aPlainWorkflowTypeListsTheSignalsAndUpdatesThatItsRunsAwaited() {
     ended("book");
     JsonNode type = typeNamed("purchase");
     assertThat(type.at("/updates/0/name").asString()).isEqualTo("discount");
@@ -650,7 +650,7 @@ class InterfaceTest {
   }
 
   @Test
-  void manyRunsAreDealtWithTogetherAfterTheyWereCounted() {
+  void aBatchIsCountedFirstAndThenAppliedToItsRuns() {
     String prefix = "many-" + UUID.randomUUID();
     for (int i = 0; i < 30; i++) {
       console.client().start(PURCHASE, prefix + "-" + i, new Order("book", i));
@@ -697,7 +697,7 @@ class InterfaceTest {
   }
 
   @Test
-  void pagesHearWhatChanges() throws Exception {
+  void theEventStreamDeliversChanges() throws Exception {
     String id = started("book");
     try (var events =
         console.lines("/events?topic=cluster&topic=statistics&topic=activity&run=" + id)) {
@@ -716,7 +716,7 @@ class InterfaceTest {
   }
 
   @Test
-  void whatARestartMeansIsSaidBefore() {
+  void aRestartCanBePreviewed() {
     String id = ended("book");
     JsonNode restart =
         console
@@ -777,7 +777,7 @@ class InterfaceTest {
   }
 
   @Test
-  void aRunMayBeginLater() {
+  void aStartCanBeDelayed() {
     String id = "later-" + UUID.randomUUID();
     String body =
         "{\"type\": \"purchase\", \"id\": \""
@@ -966,7 +966,7 @@ class InterfaceTest {
   }
 
   @Test
-  void whatIsMeantForARunDoesNothingToTheOneThatHasTakenItsPlace() {
+  void anActionOnOneRunDoesNotAffectItsSuccessor() {
     String path = "/runs/" + ended("book");
     String seen = "?run=" + console.get(path).json().get("run").asLong();
     var restarted = console.post(path + "/restart" + seen, "{\"position\": 0}");
@@ -999,7 +999,7 @@ class InterfaceTest {
   }
 
   @Test
-  void whatWasRepairedCountsAsFailedNoMoreAndIsNotRepairedAgain() {
+  void aRestartedRunNoLongerCountsAsFailedAndIsNotRestartedAgain() {
     BROKEN.set(true);
     List<String> ids = IntStream.range(0, 3).mapToObj(_ -> started("fragile")).toList();
     ids.forEach(
@@ -1056,7 +1056,7 @@ class InterfaceTest {
    * A proxy sends the same request to another node if the first one dies before it has answered.
    */
   @Test
-  void aBatchThatTwoConsolesHearOfIsCarriedOutOnce() {
+  void aBatchSubmittedToTwoConsolesRunsOnce() {
     String gone = started("twice");
     List<String> ids = List.of(started("twice"), started("twice"));
     String body =
@@ -1078,7 +1078,7 @@ class InterfaceTest {
   }
 
   @Test
-  void stepsThatARestartKeepsStayWhatTheyWere() {
+  void stepsKeptByARestartAreUnchanged() {
     String path = "/runs/" + ended("book");
     JsonNode before = console.get(path + "/journal").json().at("/entries/0");
     JsonNode charged = console.get(path + "/timeline").json().at("/bars/0");
@@ -1124,7 +1124,7 @@ class InterfaceTest {
   }
 
   @Test
-  void runsAreCountedByTheReleaseThatHasEndedThem() {
+  void runsAreGroupedByTheReleaseThatFinishedThem() {
     String id = ended("book");
     JsonNode groups = console.get("/runs?type=purchase&groupBy=release").json().get("groups");
     String release =
@@ -1143,7 +1143,7 @@ class InterfaceTest {
   }
 
   @Test
-  void whoDidWhatStandsWithTheRun() {
+  void aRunRecordsOperatorActionsAndTheirAuthors() {
     String path = "/runs/" + started("book");
     console.post(path + "/signals/note", "1");
     console.post(path + "/updates/discount", "10");
@@ -1170,7 +1170,7 @@ class InterfaceTest {
   }
 
   @Test
-  void badInputIsRefusedWithWhatToDo() {
+  void invalidInputIsRejectedWithAnActionableMessage() {
     String id = started("book");
     assertThat(console.get("/runs/nobody").status()).isEqualTo(404);
     assertThat(console.get("/runs/nobody").json().get("code").asString())

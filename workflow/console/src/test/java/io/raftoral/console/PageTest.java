@@ -92,7 +92,7 @@ class PageTest {
   }
 
   @Test
-  void thePageLoadsNothingFromElsewhereAndIsReadOnceOnly() throws Exception {
+  void thePageLoadsNoExternalResourcesAndIsCacheable() throws Exception {
     try (ConsoleProvider.Console console =
             new ConsoleStarter().open(ConsoleOptions.on("127.0.0.1:0"), NOBODY, ALONE);
         HttpClient http = HttpClient.newHttpClient()) {
@@ -119,7 +119,7 @@ class PageTest {
   }
 
   @Test
-  void beyondLoopbackItTakesCertificates() {
+  void aNonLoopbackConsoleRequiresCertificates() {
     assertThatThrownBy(() -> ConsoleOptions.on("0.0.0.0:7180"))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("--console-tls");

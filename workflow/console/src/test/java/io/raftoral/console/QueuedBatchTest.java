@@ -63,7 +63,7 @@ class QueuedBatchTest {
 
   @ParameterizedTest
   @CsvSource({"TERMINATE, filter", "TERMINATE, ids", "CANCEL, filter"})
-  void nothingBeginsInThePlacesThatABatchFrees(String action, String by) {
+  void permitsFreedByABatchDoNotStartItsOtherRuns(String action, String by) {
     RaftoralClient client = console.client();
     String orders = action + "-" + by;
     String bank = orders + "-bank";

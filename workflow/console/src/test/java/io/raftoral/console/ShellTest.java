@@ -12,7 +12,7 @@ import org.junit.jupiter.api.condition.OS;
 /** Commands can be copied into a shell whatever ids and values hold. */
 class ShellTest {
   @Test
-  void idsThatLookLikeOptionsFollowAMark() {
+  void idsThatLookLikeOptionsFollowADoubleDash() {
     assertThat(Shell.command("workflow cancel").option("reason", "it's late").about("-x"))
         .isEqualTo("raftoral workflow cancel --reason='it'\\''s late' -- -x");
   }
@@ -26,7 +26,7 @@ class ShellTest {
 
   @Test
   @DisabledOnOs(OS.WINDOWS)
-  void aShellReadsWhatWasQuoted() throws IOException, InterruptedException {
+  void quotedArgumentsSurviveShellParsing() throws IOException, InterruptedException {
     for (String text : List.of("a b", "$(touch x)`id`", "it's \"quoted\"", "line\nbreak", "\u202e<script>", "\\", "*?[a]", "")) {
       Process shell = new ProcessBuilder("sh", "-c", "printf %s " + Shell.quote(text)).start();
       assertThat(new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8)).isEqualTo(text);

@@ -55,7 +55,7 @@ class TimelineTest {
   }
 
   @Test
-  void anEffectLastsFromTheEntryBeforeItWithAllItsAttemptsAndPauses() {
+  void anEffectsBarStartsAtThePreviousEntryAndSpansAllAttempts() {
     TimelineView view =
         timeline(
             at(20),
@@ -82,7 +82,7 @@ class TimelineTest {
   }
 
   @Test
-  void whatARestartHasKeptStandsWhereItWasAndTheNextStepBeginsWithTheRun() {
+  void stepsKeptByARestartKeepTheirTimesAndTheNextStartsWithTheNewRun() {
     TimelineView view =
         timeline(
             at(20),
@@ -117,7 +117,7 @@ class TimelineTest {
   }
 
   @Test
-  void ofVeryManyBarsThoseThatFailedOrTookLongestAreKept() {
+  void aTruncatedTimelineKeepsTheFailedAndLongestBars() {
     TimelineView view =
         timeline(
             at(90),

@@ -125,7 +125,7 @@ class TogetherTest {
   }
 
   @Test
-  void whatAllDoAtOnceIsDoneOnceToTheRunThatTheySawAndEverybodySeesByWhom() throws Exception {
+  void concurrentActionsApplyOnceToTheIntendedRunAndShowTheirAuthor() throws Exception {
     for (int round = 0; round < ROUNDS; round++) {
       String id = "order-" + round;
       String path = "/runs/" + id;

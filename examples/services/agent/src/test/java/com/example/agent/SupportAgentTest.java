@@ -18,7 +18,7 @@ class SupportAgentTest {
   @Autowired private Shop shop;
 
   @Test
-  void moneyIsPaidBackOnceAPersonAgrees() {
+  void aRefundIsPaidAfterHumanApproval() {
     var run = client.start(SupportAgent::run, "q-1", "ada", "My teapot is broken.");
     run.signal(SupportAgent::approve, "ada-1");
     assertThat(run.result()).contains("refunded");

@@ -88,7 +88,7 @@ class OlderJavaIT {
   }
 
   @Test
-  void whatNeedsANewerJavaSaysSo() throws Exception {
+  void featuresThatNeedANewerJavaReportIt() throws Exception {
     String end =
         " needs Java 25 or newer, but this is Java 21, which supports only remote clients: RaftoralClient.connect(…)";
 
@@ -109,7 +109,7 @@ class OlderJavaIT {
   }
 
   @Test
-  void aServiceThatIsToBeANodeSaysSo() throws Exception {
+  void startingANodeOnJava21ReportsTheRequiredVersion() throws Exception {
     Run told =
         run(
             "java",
@@ -129,7 +129,7 @@ class OlderJavaIT {
   }
 
   @Test
-  void itsCompilerTakesWorkflowClasses() throws Exception {
+  void theJava21CompilerAcceptsWorkflowClasses() throws Exception {
     Files.createDirectories(Path.of("target/compiled"));
 
     Run compiler =

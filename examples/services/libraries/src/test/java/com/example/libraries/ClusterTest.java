@@ -36,7 +36,7 @@ class ClusterTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   @Test
-  void aWorkflowRunsOnThreeTlsNodesAndSurvivesOne(@TempDir Path directory) throws Exception {
+  void aWorkflowRunsOnThreeTlsNodesAndSurvivesTheLossOfOne(@TempDir Path directory) throws Exception {
     Certificates.write(directory);
     List<String> addresses = Addresses.free(4);
     String console = addresses.removeLast();
@@ -109,7 +109,7 @@ class ClusterTest {
 
   /** Their replicas compare what today's libraries write with what was written then. */
   @Test
-  void runsOfTheFirstReleaseEndAsTheyWouldHave(@TempDir Path directory) throws Exception {
+  void runsOfTheFirstReleaseFinishWithTheSameResults(@TempDir Path directory) throws Exception {
     try (URLClassLoader program =
         new URLClassLoader(
             new URL[] {KEPT.resolve("program.jar").toUri().toURL()},

@@ -28,7 +28,7 @@ class LinkTest {
       Set.of("org/jetbrains/annotations/ApiStatus", "org/jetbrains/annotations/ApiStatus$Internal");
 
   @Test
-  void theLibrariesHaveEverythingThatRaftoralUsesOfThem() throws IOException {
+  void everyLibraryMemberThatRaftoralUsesExists() throws IOException {
     List<String> jars =
         Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
             .filter(each -> new File(each).getName().startsWith("raftoral-"))

@@ -26,7 +26,7 @@ class KubernetesIT {
   @TempDir private Path directory;
 
   @Test
-  void objectsOfTheManifestFindEachOther() throws IOException {
+  void referencesBetweenManifestObjectsResolve() throws IOException {
     List<JsonNode> objects = objects();
     Map<String, JsonNode> templates = new LinkedHashMap<>();
     for (String kind : List.of("StatefulSet", "Deployment")) {

@@ -130,7 +130,7 @@ class AdvisorsTest {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("advisors")
-  void worksOrIsRefused(String name, Kind kind, int calls, String outcome) {
+  void eachAdvisorWorksOrIsRejectedAsDocumented(String name, Kind kind, int calls, String outcome) {
     try (ScriptedProvider provider = ScriptedProvider.start(text("hello"));
         VirtualCluster cluster =
             SimulatedCluster.of(3)

@@ -58,7 +58,7 @@ class AgentCrashTest {
   }
 
   @Test
-  void eachCallIsPaidOnceButForTheOneInFlight() {
+  void onlyTheInFlightCallIsRepeatedAfterACrash() {
     cluster
         .everyStepOf(SupportAgent::run, "s", "my money, please")
         .withRequests(client -> client.handle("s", String.class).signal("approve", "yes", "ada-1"))

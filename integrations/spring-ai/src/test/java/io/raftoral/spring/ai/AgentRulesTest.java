@@ -295,7 +295,7 @@ class AgentRulesTest {
   }
 
   @Test
-  void anUnknownOutcomeIsForAPersonAndNotForTheModel() {
+  void anUnknownToolOutcomeIsNotPassedToTheModel() {
     cluster.killLeader(EffectMoment.DURING, "tool write");
     SimulatedRun<String> run = start("clerk", tool("write", "{\"to\": \"ada\"}"), text("sent"));
     assertThatThrownBy(run::result)
@@ -306,7 +306,7 @@ class AgentRulesTest {
   }
 
   @Test
-  void aCancellationComesThroughATool() {
+  void cancellationPropagatesThroughATool() {
     start(ASK, tool("waits", "{\"days\": 30}"), text("waited"));
     cluster.advance(Duration.ofDays(1));
     cluster.client().handle("a", String.class).cancel("no more");
@@ -336,7 +336,7 @@ class AgentRulesTest {
   }
 
   @Test
-  void whatLeavesTheThreadOfTheWorkflowIsRefused() {
+  void callsOutsideTheWorkflowThreadAreRejected() {
     assertThat(start("elsewhere", text("hello")).result())
         .contains("on thread foreign", "@SideEffect");
     assertThat(cluster.start(Agent::run, "b", "subscriber").result())
@@ -345,7 +345,7 @@ class AgentRulesTest {
   }
 
   @Test
-  void aMemoryBelongsToTheRun() {
+  void chatMemoryIsScopedToTheRun() {
     SimulatedRun<String> run = start("memory", text("hello ada"), text("ada"));
     cluster.advance(Duration.ofDays(1));
     cluster.restartAll();
@@ -354,7 +354,7 @@ class AgentRulesTest {
   }
 
   @Test
-  void aRunRemembersAsMuchAsTheApplicationWants() {
+  void theChatMemorySizeIsConfigurable() {
     assertThat(start("long memory", text("yes")).result()).isEqualTo(WINDOW + " messages");
     assertThat(cluster.start(Agent::run, "b", "own memory").result()).isEqualTo("2 messages");
     ChatMemory custom =
@@ -376,7 +376,7 @@ class AgentRulesTest {
   }
 
   @Test
-  void aMemoryThatAllRunsShareIsRefused() {
+  void chatMemorySharedBetweenRunsIsRejected() {
     SimulatedRun<String> run = start("shared memory", text("hello"));
     assertThatThrownBy(run::result)
         .hasMessageContaining("inject the ChatMemory into the workflow's constructor");
@@ -384,7 +384,7 @@ class AgentRulesTest {
   }
 
   @Test
-  void whoLooksForDocumentsDoesSoOnceWithTheModel() {
+  void documentRetrievalMustBeRecordedWithTheModelCallAndRunsOnce() {
     SimulatedRun<String> run = start("library", text("30 days"));
     assertThatThrownBy(run::result).hasMessageContaining("order(DurableChat.RECORDED)");
     assertThat(library.searches).hasValue(0);
@@ -396,7 +396,7 @@ class AgentRulesTest {
   }
 
   @Test
-  void aBusyProviderIsAskedAgainWhenItSays() {
+  void aRetryHonoursTheProvidersRetryAfter() {
     SimulatedRun<String> run =
         start(
             ASK, text("at last").after(error(429).withRetryAfter(Duration.ofHours(3)), error(500)));
@@ -408,7 +408,7 @@ class AgentRulesTest {
   }
 
   @Test
-  void aWrongRequestIsNotRepeated() {
+  void anInvalidRequestIsNotRetried() {
     SimulatedRun<String> run = start(ASK, error(401));
     assertThatThrownBy(run::result).hasMessageContaining("rejected the request with status 401");
     assertThat(provider.requests()).hasSize(1);

@@ -60,7 +60,7 @@ class ChangedLibraryTest {
   }
 
   @Test
-  void anUpgradeThatMakesMoreCallsIsToldByTheDivergenceOfOpenRuns() {
+  void anUpgradeThatAddsModelCallsIsReportedAsADivergence() {
     assertThatThrownBy(
             () -> {
               try (SimulatedCluster cluster =
@@ -108,7 +108,7 @@ class ChangedLibraryTest {
   }
 
   @Test
-  void theStrictestLintFindsNothingInAgentsAsTheManualHasThem() {
+  void theManualsAgentsPassTheStrictestLint() {
     NodeBuilder node = Raftoral.node("n1").lint(LintPolicy.parse("error"));
     DurableChat chat = DurableChat.DEFAULT;
     assertThatCode(
@@ -126,7 +126,7 @@ class ChangedLibraryTest {
   }
 
   @Test
-  void theLintLooksIntoTools() {
+  void theLintChecksToolMethods() {
     assertThatThrownBy(
             () ->
                 SimulatedCluster.of(1)

@@ -239,7 +239,7 @@ class LargeMediaTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void anImageAndItsSignatureComeBackToTheModelInTheNextRun(boolean aloud) {
+  void anImageAndItsSignatureAreSentBackToTheModelInTheNextRun(boolean aloud) {
     Transcript talk =
         talk(
             withStore(aloud), painter, Talk.Question.of("paint a cat"), Talk.Question.of("in red"));
@@ -280,14 +280,14 @@ class LargeMediaTest {
   }
 
   @Test
-  void theModelGetsAllThatAToolHasReturned() {
+  void theModelReceivesTheCompleteToolResult() {
     talk(withStore(false), SupportAgentTest.model(provider), Talk.Question.of("report"));
     assertThat(provider.requests().getLast().lastMessage().contains(REPORT)).isTrue();
     assertThat(archive.calls).hasValue(1);
   }
 
   @Test
-  void aTextThatDoesNotFitIsAReferenceForTheWorkflowAndATextForTheModel() {
+  void oversizedTextIsAReferenceInTheWorkflowAndResolvedForTheModel() {
     Transcript talk =
         talk(
             withStore(false),
@@ -300,7 +300,7 @@ class LargeMediaTest {
   }
 
   @Test
-  void whoWritesAReferenceDoesNotGetItsContent() {
+  void aForgedReferenceIsNotResolved() {
     String reference = media().put("a secret".getBytes(UTF_8));
     talk(withStore(false), SupportAgentTest.model(provider), Talk.Question.of(reference));
     assertThat(provider.requests().getLast().lastMessage()).isEqualTo(reference);
@@ -308,7 +308,7 @@ class LargeMediaTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"at length", "report", "own"})
-  void withoutAStoreTheRunSaysSoAndNobodyIsAskedAgain(String question) {
+  void aMissingStoreIsReportedWithoutRepeatingTheCall(String question) {
     assertThatThrownBy(
             () ->
                 talk(
@@ -329,7 +329,7 @@ class LargeMediaTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"echo", "note", "ownNote", "complaint", "ownComplaint"})
-  void whatModelsAndToolsSayIsNoReferenceWithOrWithoutAStore(String question) {
+  void modelAndToolOutputIsNeverResolvedAsAReference(String question) {
     archive.note = media().put("a secret").reference();
     Talk.Question asked = Talk.Question.of(question);
     Talk.Question[] questions =

@@ -121,7 +121,7 @@ class McpToolsTest {
   }
 
   @Test
-  void aToolOfAServerIsCalledOnceForThreeNodes() {
+  void anMcpToolIsCalledOnceOnThreeNodes() {
     try (VirtualCluster cluster = cluster()) {
       assertThat(cluster.start(Agent::run, "a", "Do I need an umbrella in Oslo?").result()).isEqualTo("Take an umbrella.");
       assertThat(calls).containsExactly("Oslo");
@@ -130,7 +130,7 @@ class McpToolsTest {
   }
 
   @Test
-  void nobodyCallsItAgainIfItsNodeDies() {
+  void aToolIsNotRepeatedAfterItsNodeCrashes() {
     try (VirtualCluster cluster = cluster()) {
       cluster.killLeader(EffectMoment.DURING, "tool weather");
       SimulatedRun<String> run = cluster.start(Agent::run, "a", "Do I need an umbrella in Oslo?");
@@ -140,7 +140,7 @@ class McpToolsTest {
   }
 
   @Test
-  void aRunIsBuiltAnewWhileTheServerIsGone() {
+  void aRunReplaysWhileTheServerIsDown() {
     try (VirtualCluster cluster = cluster()) {
       SimulatedRun<String> run = cluster.start(Agent::run, "a", "Do I need an umbrella in Oslo?");
       assertThat(run.result()).isEqualTo("Take an umbrella.");

@@ -76,7 +76,7 @@ class ObservationsTest {
   }
 
   @Test
-  void eachCallOfTheModelIsObservedOnceWhateverHappensToNodes() {
+  void eachModelCallIsObservedOnceDespiteNodeFailures() {
     SimulatedRun<String> run = cluster.start(SupportAgent::run, "s", "my money, please");
     cluster.advance(Duration.ofDays(1));
     cluster.restartAll();
@@ -87,7 +87,7 @@ class ObservationsTest {
   }
 
   @Test
-  void outsideOfWorkflowsAllIsObserved() {
+  void everyCallOutsideWorkflowsIsObserved() {
     assertThat(clients.build().prompt(GREETING).call().content()).isEqualTo(GREETING);
     assertThat(observed).contains(CALL, "spring.ai.chat.client");
   }

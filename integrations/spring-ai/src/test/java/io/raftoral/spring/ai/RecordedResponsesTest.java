@@ -43,7 +43,7 @@ class RecordedResponsesTest {
   }
 
   @Test
-  void anAnswerThatCameBitByBitKnowsItsCachedTokens() {
+  void aStreamedResponseKeepsItsCachedTokenCount() {
     ChatResponse first = new ChatResponse(List.of(new Generation(new AssistantMessage("two"))));
     ChatResponse last = new ChatResponse(List.of(), ChatResponseMetadata.builder().usage(new DefaultUsage(150, 5, 155, null, 100L, null)).build());
     assertThat(RecordedResponses.write(ModelStep.whole(Flux.just(first, last), said -> {}), new Prompt("")).tokens())
@@ -51,7 +51,7 @@ class RecordedResponsesTest {
   }
 
   @Test
-  void answersOfAllKindsComeBackEqual() {
+  void responsesOfAllKindsSurviveARoundTrip() {
     Random random = new Random(37);
     for (int i = 0; i < 300; i++) {
       ChatResponse response = any(random);
@@ -90,7 +90,7 @@ class RecordedResponsesTest {
   }
 
   @Test
-  void mediaAndBytesComeBack() {
+  void mediaAndBytesSurviveARoundTrip() {
     Media image = Media.builder().mimeType(MimeTypeUtils.IMAGE_PNG).data(new byte[] {1, -2}).id("i").name("cat").build();
     AssistantMessage message =
         AssistantMessage.builder().media(List.of(image)).properties(Map.of("thoughtSignatures", List.of(new byte[] {3, 4}))).build();
@@ -104,7 +104,7 @@ class RecordedResponsesTest {
 
   /** Its own library makes the next request: that has the thoughts only if they are the library's own objects. */
   @Test
-  void anthropicSeesItsThoughtsAgain() throws Exception {
+  void anthropicReasoningIsSentBack() throws Exception {
     String answer =
         """
         {"id": "m1", "type": "message", "role": "assistant", "model": "claude", "stop_reason": "tool_use", "stop_sequence": null,

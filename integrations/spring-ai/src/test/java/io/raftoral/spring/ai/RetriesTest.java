@@ -131,14 +131,14 @@ class RetriesTest {
   }
 
   @Test
-  void itKeepsThemInSideEffectsWhereNobodyElseRepeatsTheCall() {
+  void theModelKeepsItsRetriesInsideSideEffects() {
     reply = text("at last").after(error(503));
     assertThat(ask(model("OpenAI"), "effect")).isEqualTo("at last");
   }
 
   @ParameterizedTest
   @CsvSource({"Anthropic,client", "Ollama,client", "Ollama,stream"})
-  void aModelThatIsUnknownIsNotAskedForAgain(String kind, String way) {
+  void aCallToAnUnknownModelIsNotRetried(String kind, String way) {
     reply = error(404);
     assertThatThrownBy(() -> ask(model(kind), way)).hasMessageContaining(ModelRefusedException.class.getName());
     assertThat(provider.requests()).hasSize(1);
@@ -146,7 +146,7 @@ class RetriesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"OpenAI", "Ollama"})
-  void aModelWithRetriesWithinOneOfTheApplicationsOwnIsRefused(String kind) {
+  void aWrappedModelWithRetriesIsRejected(String kind) {
     assertThatThrownBy(() -> DURABLE.clients(ChatClient.builder(new Logged(model(kind)))))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContainingAll(Logged.class.getName(), "spring.ai.openai.max-retries");

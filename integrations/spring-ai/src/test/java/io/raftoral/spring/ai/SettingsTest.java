@@ -32,7 +32,7 @@ class SettingsTest {
           .withConfiguration(AutoConfigurations.of(RaftoralAiAutoConfiguration.class));
 
   @Test
-  void withoutAnyThereAreNoBudgets() {
+  void thereAreNoBudgetsByDefault() {
     context.run(
         started -> {
           assertThat(started.getBean(DurableChat.class).models().budgets().run())
@@ -98,7 +98,7 @@ class SettingsTest {
     "raftoral.ai.budget.run.calls=-1, budget limits must not be negative",
     "raftoral.ai.budget.tenant.period=week, period"
   })
-  void whatMakesNoSenseStopsTheApplication(String property, String why) {
+  void invalidSettingsFailStartup(String property, String why) {
     context
         .withPropertyValues(property)
         .run(failed -> assertThat(failed.getStartupFailure()).hasStackTraceContaining(why));

@@ -50,7 +50,7 @@ class SupportAgentTest {
   }
 
   @Test
-  void aToolWaitsForAPersonForDaysAndThroughTheDeathOfEveryNode() {
+  void aToolAwaitsApprovalForDaysAndSurvivesAFullClusterCrash() {
     SimulatedRun<String> run = cluster.start(SupportAgent::run, "s", "I want my money back");
     cluster.advance(Duration.ofDays(2));
     assertThat(provider.requests()).extracting(ScriptedRequest::lastMessage).containsExactly("I want my money back", "[{\"id\":\"ada-1\",\"cents\":1999},{\"id\":\"ada-2\",\"cents\":500}]");
@@ -62,7 +62,7 @@ class SupportAgentTest {
   }
 
   @Test
-  void nobodyAgrees() {
+  void noRefundIsPaidWithoutApproval() {
     assertThat(cluster.start(SupportAgent::run, "s", "I want my money back").result()).isEqualTo("You have your money back.");
     assertThat(provider.requests().getLast().lastMessage()).contains("refused");
     assertThat(shop.refunds()).isEmpty();

@@ -25,7 +25,7 @@ import org.springframework.ai.chat.client.ChatClient;
 class ThoughtsTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void thoughtsAndSignaturesSurviveTheDeathOfAllNodes(boolean aloud) {
+  void reasoningAndSignaturesSurviveAFullClusterCrash(boolean aloud) {
     try (ScriptedProvider provider =
         ScriptedProvider.start(
             tool("orders", "{\"customer\": \"ada\"}").withThinking("I need her orders"),

@@ -87,7 +87,7 @@ class TranscriptTest {
   }
 
   @Test
-  void theNextRunKnowsWhatWasSaidBefore() {
+  void theNextRunReceivesTheEarlierConversation() {
     SimulatedRun<Integer> talk = cluster.start(Talk::run, "t", Transcript.EMPTY);
     for (int i = 1; i <= 3; i++) {
       // Whoever asks need not know whether the conversation has begun.
@@ -101,7 +101,7 @@ class TranscriptTest {
   }
 
   @Test
-  void messagesOfAllKindsComeBackEqual() {
+  void messagesOfAllKindsSurviveARoundTrip() {
     Media image = Media.builder().mimeType(MimeTypeUtils.IMAGE_PNG).data(new byte[] {1, -2}).id("i").name("cat").build();
     // How large ones travel.
     Media reference = Media.builder().mimeType(MimeTypeUtils.IMAGE_PNG).data(URI.create("https://example.com/cat.png")).id("r").name("far").build();

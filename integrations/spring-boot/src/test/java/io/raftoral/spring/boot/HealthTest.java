@@ -195,7 +195,7 @@ class HealthTest {
    * missing.
    */
   @Test
-  void aNodeThatFindsNoOthersIsAliveAndNotReady() throws IOException {
+  void aNodeThatReachesNoPeersIsLiveButNotReady() throws IOException {
     int port;
     int nobody;
     try (ServerSocket own = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());

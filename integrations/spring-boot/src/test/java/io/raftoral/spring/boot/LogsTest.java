@@ -43,7 +43,7 @@ class LogsTest {
           .withQuery("state", String.class, (run, none) -> careless("query"));
 
   @Test
-  void everyLineNamesItsWorkflowAndNothingThatIsOver(@TempDir Path directory) {
+  void everyLogLineHasItsWorkflowInTheMdcAndNoStaleEntries(@TempDir Path directory) {
     ListAppender<ILoggingEvent> lines = new ListAppender<>();
     lines.start();
     BANK.addAppender(lines);

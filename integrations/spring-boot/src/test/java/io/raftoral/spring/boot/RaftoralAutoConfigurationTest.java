@@ -77,7 +77,7 @@ class RaftoralAutoConfigurationTest {
   }
 
   @Test
-  void withoutANameForTheClusterNothingStarts() {
+  void startupFailsWithoutAClusterName() {
     application()
         .withPropertyValues("spring.application.name=")
         .run(
@@ -107,7 +107,7 @@ class RaftoralAutoConfigurationTest {
   }
 
   @Test
-  void aConsoleIsOpenedWhereThePropertySays() throws IOException {
+  void theConsoleListensOnTheConfiguredAddress() throws IOException {
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       String address = "127.0.0.1:" + taken.getLocalPort();
       application()
@@ -146,7 +146,7 @@ class RaftoralAutoConfigurationTest {
   }
 
   @Test
-  void everyNodeActsIfThePropertySaysSo() {
+  void thePropertyEnablesOwnershipOnEveryNode() {
     application()
         .withPropertyValues("raftoral.owners=every-node", "raftoral.labels=gpu,eu")
         .run(
@@ -175,7 +175,7 @@ class RaftoralAutoConfigurationTest {
   }
 
   @Test
-  void whoRenamesTheApplicationIsToldTheNameOfTheCluster() {
+  void renamingTheApplicationReportsTheStoredClusterName() {
     application().run(context -> assertThat(context).hasNotFailed());
     application()
         .withPropertyValues("spring.application.name=store")
@@ -206,7 +206,7 @@ class RaftoralAutoConfigurationTest {
   }
 
   @Test
-  void noClusterIsFoundedOfNamesThatComeFromSeveralPlaces() {
+  void peersMergedFromSeveralPropertySourcesCannotBootstrapACluster() {
     deployed("SHOP0", "SHOP1", "SHOP2")
         .run(
             context ->
@@ -220,7 +220,7 @@ class RaftoralAutoConfigurationTest {
   }
 
   @Test
-  void aPlaceThatNamesAllNodesMayOverrideAddressesOfAnother() {
+  void aPropertySourceThatListsAllPeersMayOverrideAddresses() {
     deployed("N1").run(context -> assertThat(context).hasNotFailed());
     deployed("N1", "N2")
         .run(context -> assertThat(advice(context.getStartupFailure())).doesNotContain("places"));
@@ -228,7 +228,7 @@ class RaftoralAutoConfigurationTest {
 
   /** As the command takes it, from a shell that has both. */
   @Test
-  void peersThatSpringPassesOverFoundNoClusterOfOthers() {
+  void aPeersStringThatSpringIgnoresPreventsBootstrap() {
     inShell(Map.of("RAFTORAL_PEERS", "n1=127.0.0.1:7101,n2=127.0.0.1:7102"))
         .withPropertyValues("raftoral.peers.n1=127.0.0.1:7101")
         .run(
@@ -238,7 +238,7 @@ class RaftoralAutoConfigurationTest {
   }
 
   @Test
-  void peersMayBeOneTextAsTheCommandTakesIt() {
+  void peersCanBeOneStringInTheCliFormat() {
     named("n1=127.0.0.1:0").run(context -> assertThat(context).hasNotFailed());
     named("n1=127.0.0.1:7101,127.0.0.1:7102")
         .run(
@@ -250,7 +250,7 @@ class RaftoralAutoConfigurationTest {
   }
 
   @Test
-  void aNodeThatIsNoPeerIsToldTheirNames() {
+  void aNodeMissingFromThePeersFailsAndListsThem() {
     application()
         .withPropertyValues("raftoral.node=N1")
         .run(
@@ -260,7 +260,7 @@ class RaftoralAutoConfigurationTest {
   }
 
   @Test
-  void aHomeDirectoryThatNobodyFillsInIsRefused() {
+  void anUnexpandedHomeDirectoryIsRejected() {
     application()
         .withPropertyValues("raftoral.data-dir=~/data")
         .run(
@@ -269,7 +269,7 @@ class RaftoralAutoConfigurationTest {
   }
 
   @Test
-  void settingsThatDoNotMeanWhatTheySeemToAreNamed() {
+  void misspelledAndMisleadingPropertiesAreReported() {
     inShell(
             Map.of(
                 "RAFTORAL_ELECTION_TIMEOUT",
@@ -334,7 +334,7 @@ class RaftoralAutoConfigurationTest {
 
   /** Whoever has founded such a cluster has to be able to start its nodes. */
   @Test
-  void whereThereAreDataNothingIsFoundedAndNothingRefused() {
+  void theBootstrapPeerCheckIsSkippedForAnExistingDataDirectory() {
     deployed().run(context -> assertThat(context).hasNotFailed());
     // The directory has a word on it, though.
     deployed("N2")
@@ -346,7 +346,7 @@ class RaftoralAutoConfigurationTest {
   }
 
   @Test
-  void beansThatAWorkflowWantsInFieldsAreRefusedWithTheFix() {
+  void fieldInjectionIntoAWorkflowIsRejectedWithTheFix() {
     application()
         .withPropertyValues("raftoral.workflows.packages=" + Injected.class.getPackageName())
         .run(
@@ -381,7 +381,7 @@ class RaftoralAutoConfigurationTest {
   }
 
   @Test
-  void constructorsAreCalledBySpringsRulesAndTypesAreFoundAsBeans() {
+  void constructorInjectionFollowsSpringsRulesAndWorkflowTypeBeansAreRegistered() {
     application()
         .withUserConfiguration(Friends.class)
         .withPropertyValues(
@@ -424,7 +424,7 @@ class RaftoralAutoConfigurationTest {
   }
 
   @Test
-  void theNodeRunsAfterAllBeansAreMadeAndUntilBeforeTheyAreDestroyed() {
+  void theNodeStartsAfterAllBeansAndStopsBeforeTheyAreDestroyed() {
     Witness.SEEN.clear();
     application()
         .withBean(Witness.class)
@@ -443,7 +443,7 @@ class RaftoralAutoConfigurationTest {
   }
 
   @Test
-  void aClientTalksToNodesElsewhereAndNeedsNeitherEngineNorStore() {
+  void aClientConnectsToRemoteNodesAndNeedsNeitherEngineNorStore() {
     application()
         .run(
             service -> {
@@ -560,7 +560,7 @@ class RaftoralAutoConfigurationTest {
   }
 
   @Test
-  void aSwitchTurnsItOff() {
+  void aPropertyDisablesTheAutoConfiguration() {
     new ApplicationContextRunner()
         .withConfiguration(
             AutoConfigurations.of(RaftoralAutoConfiguration.class, SslAutoConfiguration.class))

@@ -79,7 +79,7 @@ class TransactionsTest {
   }
 
   @Test
-  void aServiceWhoseExceptionIsCaughtRollsAllBackAndNothingIsRecorded() {
+  void aCaughtServiceExceptionRollsBackTheStepAndRecordsNothing() {
     shop.order("unlucky", 13);
     await().until(() -> number("SELECT count(*) FROM raftoral_starts") == 0);
     assertThatThrownBy(() -> client.handle("unlucky", String.class).result())
@@ -91,7 +91,7 @@ class TransactionsTest {
   }
 
   @Test
-  void aTransactionInsideOfSpringsIsRefused() {
+  void aTransactionNestedInASpringTransactionIsRejected() {
     assertThatThrownBy(
             () ->
                 new TransactionTemplate(manager)

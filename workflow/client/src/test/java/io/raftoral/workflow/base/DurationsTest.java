@@ -27,7 +27,7 @@ class DurationsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"10", "", "soon", "-5s", "PT-5S", "9999999999d", "99999999999999999h"})
-  void whatIsNoneIsRefusedWithTheWayToWriteOne(String text) {
+  void anInvalidDurationIsRejectedWithTheExpectedFormat(String text) {
     assertThatThrownBy(() -> Durations.parse(text))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage(
@@ -37,7 +37,7 @@ class DurationsTest {
   }
 
   @Test
-  void whatIsWrittenIsReadAgain() {
+  void durationsSurviveFormattingAndParsing() {
     for (String text : new String[] {"1500ms", "90s", "90m", "2h"}) {
       assertThat(Durations.text(Durations.parse(text))).isEqualTo(text);
     }

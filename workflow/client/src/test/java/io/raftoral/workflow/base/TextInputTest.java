@@ -14,14 +14,14 @@ class TextInputTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
-  void textIsTheSameHoweverItIsSaved(String name) throws Exception {
+  void everySupportedEncodingDecodesToTheSameText(String name) throws Exception {
     Charset charset = Charset.forName(name);
     assertThat(TextInput.decode(TEXT.getBytes(charset))).isEqualTo(TEXT);
     assertThat(TextInput.decode(("\ufeff" + TEXT).getBytes(charset))).isEqualTo(TEXT);
   }
 
   @Test
-  void aLegacyCodePageIsRefusedWithItsPlace() {
+  void aLegacyCodePageIsRejectedWithThePosition() {
     assertThatThrownBy(() -> TextInput.decode("[\n\"café\"]".getBytes(StandardCharsets.ISO_8859_1)))
         .isInstanceOf(TextInput.NotTextException.class)
         .hasMessage("line 2, character 5 is not valid UTF-8 (byte 0xE9): save it as UTF-8");
@@ -37,7 +37,7 @@ class TextInputTest {
   }
 
   @Test
-  void nothingIsEmptyText() throws Exception {
+  void emptyInputDecodesToAnEmptyString() throws Exception {
     assertThat(TextInput.decode(new byte[0])).isEmpty();
   }
 }

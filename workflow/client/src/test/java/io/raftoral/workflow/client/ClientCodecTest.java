@@ -210,14 +210,14 @@ class ClientCodecTest {
 
   @ParameterizedTest
   @MethodSource("requests")
-  void requestsSurviveTheWire(Request request) throws Exception {
+  void requestsSurviveARoundTrip(Request request) throws Exception {
     ClientCodec.Call call = new ClientCodec.Call(request, true);
     assertThat(ClientCodec.decodeCall(ClientCodec.encode(call))).isEqualTo(call);
   }
 
   @ParameterizedTest
   @ValueSource(longs = {0, 7_000})
-  void startsWithASignalSurviveTheWire(long delayMs) throws Exception {
+  void signalWithStartSurvivesARoundTrip(long delayMs) throws Exception {
     Request.Start start =
         new Request.Start(
             "order",
@@ -280,7 +280,7 @@ class ClientCodecTest {
   }
 
   @Test
-  void startsSurviveTheWire() throws Exception {
+  void startsSurviveARoundTrip() throws Exception {
     byte[] input = "{\"a\":1}".getBytes(StandardCharsets.UTF_8);
     byte[] bytes =
         ClientCodec.encode(new ClientCodec.Call(new Request.Start("order", 3, "id", input), false));
@@ -393,7 +393,7 @@ class ClientCodecTest {
 
   @ParameterizedTest
   @MethodSource("answers")
-  void answersSurviveTheWire(Answer answer) throws Exception {
+  void responsesSurviveARoundTrip(Answer answer) throws Exception {
     ClientCodec.Reply reply = new ClientCodec.Reply(answer, "127.0.0.1:7101");
     assertThat(ClientCodec.decodeReply(ClientCodec.encode(reply))).isEqualTo(reply);
   }
@@ -416,7 +416,7 @@ class ClientCodecTest {
   }
 
   @Test
-  void refusalsOfANewerVersionAreTakenForUnknownOutcomes() throws Exception {
+  void unknownRejectionCodesAreTreatedAsUnknownOutcomes() throws Exception {
     byte[] bytes =
         ClientProto.Answer.newBuilder()
             .setRefused(ClientProto.Refused.newBuilder().setCodeValue(4711).setMessage("?"))
@@ -427,7 +427,7 @@ class ClientCodecTest {
   }
 
   @Test
-  void whatMakesNoSenseIsRefusedByTheDecoder() {
+  void theDecoderRejectsInvalidMessages() {
     assertThatThrownBy(() -> ClientCodec.decodeCall(new byte[] {1, 2, 3}))
         .isInstanceOf(InvalidProtocolBufferException.class);
     assertThatThrownBy(() -> ClientCodec.decodeCall(new byte[0]))

@@ -22,7 +22,7 @@ class LaterReleaseTest {
   private static final int LATER = 4711;
 
   @Test
-  void aReplicaInAnotherStateIsUnknownAndItsProblemKeepsItsName() throws Exception {
+  void anUnrecognizedReplicaStateIsUnknownAndItsProblemKeepsItsName() throws Exception {
     ClientProto.RunReplicas.Builder replicas =
         ClientProto.RunReplicas.newBuilder()
             .addReplicas(
@@ -42,7 +42,7 @@ class LaterReleaseTest {
   }
 
   @Test
-  void aRunOfAnotherStatusIsOpenOrOverWithoutSuccess() throws Exception {
+  void anUnknownRunStatusMapsToRunningOrFailed() throws Exception {
     ClientProto.RunPage.Builder page =
         ClientProto.RunPage.newBuilder()
             .addRuns(ClientProto.RunSummary.newBuilder().setWorkflowId("paused").setStatusValue(LATER))
@@ -55,7 +55,7 @@ class LaterReleaseTest {
   }
 
   @Test
-  void aRunThatEndedInAnotherWayHasFailed() throws Exception {
+  void anUnknownKindOfOutcomeMapsToFailed() throws Exception {
     ClientProto.Ended.Builder ended = ClientProto.Ended.newBuilder().setStatusValue(LATER).setFailureMessage("expired");
 
     assertThat(decode(ClientProto.Answer.newBuilder().setEnded(ended), Answer.Failed.class))
@@ -63,7 +63,7 @@ class LaterReleaseTest {
   }
 
   @Test
-  void aMemberOfAnotherStandingIsNotCountedOn() throws Exception {
+  void anUnknownMemberStandingMapsToLearner() throws Exception {
     ClientProto.Members.Builder members =
         ClientProto.Members.newBuilder()
             .addNodes(ClientProto.Member.newBuilder().setId(4).setName("n4").setAddress("h:1").setStanding("WITNESS"));
@@ -78,7 +78,7 @@ class LaterReleaseTest {
   }
 
   @Test
-  void aScheduleOfAnotherPolicyIsShownAndNotCreated() throws Exception {
+  void aScheduleWithAnUnknownPolicyCanBeShownButNotCreated() throws Exception {
     WorkflowProto.Schedule.Builder schedule =
         WorkflowProto.Schedule.newBuilder().setId("s").setType("order").setEveryMs(1000).setOverlapValue(LATER);
 
@@ -95,7 +95,7 @@ class LaterReleaseTest {
   }
 
   @Test
-  void aFilterForAnotherStatusIsRefused() {
+  void aFilterWithAnUnknownStatusIsRejected() {
     ClientProto.ListRuns.Builder list = ClientProto.ListRuns.newBuilder().setPageSize(1).setStatusValue(LATER);
 
     assertThatThrownBy(

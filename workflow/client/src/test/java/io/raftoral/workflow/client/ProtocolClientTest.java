@@ -50,7 +50,7 @@ class ProtocolClientTest {
   }
 
   @Test
-  void aPageIsFullThoughTheNodeFindsNothingAtFirst() {
+  void aPageIsFilledEvenIfTheFirstResponseIsEmpty() {
     RunPage first = list(8, "", Duration.ofDays(1));
     assertThat(first.runs())
         .extracting(RunSummary::run)
@@ -62,7 +62,7 @@ class ProtocolClientTest {
   }
 
   @Test
-  void aSearchThatTakesTooLongSaysWhereToGoOn() {
+  void aSearchThatTimesOutReturnsAContinuationToken() {
     RunPage page = list(8, "", Duration.ZERO);
     assertThat(page.runs()).isEmpty();
     assertThat(page.nextPageToken()).isEqualTo("10");
@@ -71,7 +71,7 @@ class ProtocolClientTest {
   /** A program that has no id yet is told so, and not that a node has failed. */
   @Test
   @SuppressWarnings("NullAway") // what programs without it do
-  void whatIsMissingIsNamedBeforeAnybodyIsAsked() {
+  void nullArgumentsAreRejectedByNameBeforeSending() {
     Requester nobody =
         new Requester() {
           @Override

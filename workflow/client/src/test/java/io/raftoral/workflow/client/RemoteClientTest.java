@@ -107,7 +107,7 @@ class RemoteClientTest {
   }
 
   @Test
-  void anyNodeThatAnswersIsEnough() {
+  void oneReachableNodeIsEnough() {
     node(A).thenDown();
     node(B).thenDown();
     node(C).thenAnswer(new Answer.Listed(new RunPage(List.of(), "")));
@@ -117,7 +117,7 @@ class RemoteClientTest {
   }
 
   @Test
-  void startIsRepeatedElsewhereWhenTheConnectionBreaks() {
+  void startIsRetriedOnAnotherNodeWhenTheConnectionBreaks() {
     node(A).thenBreak().thenAnswer(new Answer.Started(1));
     node(B).thenBreak().thenAnswer(new Answer.Started(1));
     try (RaftoralClient client = client(Duration.ofMinutes(1), A, B)) {
@@ -127,7 +127,7 @@ class RemoteClientTest {
   }
 
   @Test
-  void startThatSurelyDidNotHappenIsRefused() {
+  void aStartThatWasDefinitelyNotAppliedIsReportedAsRejected() {
     try (RaftoralClient client = expiringClient(A, B)) {
       RefusedException e =
           catchThrowableOfType(RefusedException.class, () -> client.start("order", "id", "{}"));
@@ -140,7 +140,7 @@ class RemoteClientTest {
   }
 
   @Test
-  void whatWentWrongNamesTheNodeOnce() {
+  void theErrorMessageNamesTheNodeOnce() {
     node(A)
         .then(
             (request, timeout) ->
@@ -154,7 +154,7 @@ class RemoteClientTest {
   }
 
   @Test
-  void aLastAttemptThatRunsOutOfTimeDoesNotHideWhyThoseBeforeFailed() {
+  void aTimeoutOfTheLastAttemptDoesNotHideEarlierErrors() {
     RequestFailedException refused =
         new RequestFailedException(Reason.UNREACHABLE, A + " has another certificate", false);
     node(A)
@@ -167,7 +167,7 @@ class RemoteClientTest {
   }
 
   @Test
-  void startThatMayHaveHappenedIsUnknown() {
+  void aStartThatMayHaveBeenAppliedHasAnUnknownOutcome() {
     node(A).thenBreak().thenDown();
     try (RaftoralClient client = expiringClient(A)) {
       assertThatThrownBy(() -> client.start("order", "id", "{}"))
@@ -177,7 +177,7 @@ class RemoteClientTest {
   }
 
   @Test
-  void startAtANodeThatHangsIsUnknown() {
+  void aStartOnAHangingNodeHasAnUnknownOutcome() {
     node(A).thenHang();
     try (RaftoralClient client = expiringClient(A)) {
       assertThatThrownBy(() -> client.start("order", "id", "{}"))
@@ -186,7 +186,7 @@ class RemoteClientTest {
   }
 
   @Test
-  void whileANodeHangsTheOthersAreAsked() {
+  void requestsGoToOtherNodesWhileOneHangs() {
     node(A).thenAnswer(new Answer.Started(1), B).thenAnswer(new Answer.Started(2), B);
     node(B).thenHang();
     try (RaftoralClient client = client(Duration.ofMinutes(1), A)) {
@@ -199,7 +199,7 @@ class RemoteClientTest {
   }
 
   @Test
-  void refusalsThatMayPassAreTriedAgainAndOthersAreNot() {
+  void onlyTransientRejectionsAreRetried() {
     node(A)
         .thenRefuse(Refusal.NO_LEADER)
         .thenRefuse(Refusal.OVERLOADED)
@@ -214,7 +214,7 @@ class RemoteClientTest {
   }
 
   @Test
-  void aRefusalThatDoesNotPassInTimeIsWhatTheCallerSees() {
+  void aTransientRejectionIsThrownIfItOutlastsTheTimeout() {
     node(A).thenRefuse(Refusal.NO_LEADER);
     try (RaftoralClient client = expiringClient(A)) {
       RefusedException e =
@@ -224,7 +224,7 @@ class RemoteClientTest {
   }
 
   @Test
-  void theLastRefusalIsToldThoughALaterAttemptHadNoAnswer() {
+  void theLastRejectionIsReportedEvenIfALaterAttemptGotNoResponse() {
     List<Consumer<RaftoralClient>> requests =
         List.of(
             client -> client.start("order", "id", "{}"),
@@ -251,7 +251,7 @@ class RemoteClientTest {
   }
 
   @Test
-  void theLeaderThatWasNamedIsAskedNext() {
+  void theNextAttemptFollowsTheLeaderHint() {
     node(A).thenAnswer(new Answer.Started(1), B);
     node(B).thenAnswer(new Answer.Started(2), B);
     try (RaftoralClient client = client(Duration.ofMinutes(1), A)) {
@@ -264,7 +264,7 @@ class RemoteClientTest {
   }
 
   @Test
-  void aHintThatLeadsNowhereIsForgotten() {
+  void anUnreachableLeaderHintIsDiscarded() {
     node(A).thenAnswer(new Answer.Started(1), B);
     node(B).thenDown();
     try (RaftoralClient client = client(Duration.ofMinutes(1), A)) {
@@ -275,7 +275,7 @@ class RemoteClientTest {
   }
 
   @Test
-  void aHintThatCannotBeReadIsIgnored() {
+  void aMalformedLeaderHintIsIgnored() {
     node(A).thenAnswer(new Answer.Started(1), "nonsense");
     try (RaftoralClient client = client(Duration.ofMinutes(1), A)) {
       client.start("order", "1", "{}");
@@ -296,7 +296,7 @@ class RemoteClientTest {
   }
 
   @Test
-  void resultThatDoesNotComeInTimeIsUnknownAndSaysThatTheRunGoesOn() {
+  void aResultTimeoutIsAnUnknownOutcomeAndSaysThatTheRunContinues() {
     node(A).thenAnswer(new Answer.StillRunning()).thenBreak();
     try (RaftoralClient client = client(Duration.ofMinutes(1), A)) {
       assertThatThrownBy(() -> client.handle("id").result(Duration.ofMillis(50)))
@@ -332,7 +332,7 @@ class RemoteClientTest {
   }
 
   @Test
-  void answersOfAnotherKindAreNotMistakenForSuccess() {
+  void responsesOfTheWrongTypeAreNotMistakenForSuccess() {
     node(A).thenAnswer(new Answer.Started(1));
     try (RaftoralClient client = client(Duration.ofMinutes(1), A)) {
       assertThatThrownBy(() -> client.describe("id"))
@@ -342,7 +342,7 @@ class RemoteClientTest {
   }
 
   @Test
-  void closingReleasesWhoeverWaits() throws Exception {
+  void closingUnblocksWaitingCallers() throws Exception {
     node(A).thenHang();
     RaftoralClient client = client(Duration.ofMinutes(1), A);
     CompletableFuture<Throwable> thrown = thrownBy(() -> client.start("order", "id", "{}"));
@@ -358,7 +358,7 @@ class RemoteClientTest {
   }
 
   @Test
-  void interruptingReleasesWhoeverWaits() throws Exception {
+  void anInterruptUnblocksAWaitingCaller() throws Exception {
     node(A).thenHang();
     try (RaftoralClient client = client(Duration.ofMinutes(1), A)) {
       CompletableFuture<Boolean> interrupted = new CompletableFuture<>();
@@ -394,7 +394,7 @@ class RemoteClientTest {
   }
 
   @Test
-  void addressesOfOtherMachinesHaveToBeAllowed() {
+  void nonLoopbackAddressesMustBeAllowedExplicitly() {
     ClientOptions options = ClientOptions.of(List.of("192.0.2.1:7101"));
     assertThatThrownBy(() -> RemoteClient.connect(options, this::open))
         .isInstanceOf(ConfigurationException.class)
@@ -404,7 +404,7 @@ class RemoteClientTest {
   }
 
   @Test
-  void aRequestThatIsTooLargeIsNotSentToOneNodeAfterTheOther() {
+  void anOversizedRequestIsNotRetriedOnOtherNodes() {
     node(A)
         .then(
             (request, timeout) ->

@@ -21,7 +21,7 @@ class WatchedChannelTest {
       ClientCodec.encode(new ClientCodec.Reply(new Answer.Accepted(), ""));
 
   @Test
-  void whatANodeWasAskedThatHangsFailsLongBeforeItsTimeIsOver() {
+  void aRequestToAHangingNodeFailsLongBeforeItsTimeout() {
     try (WatchedChannel channel = new WatchedChannel(new FakeNode().thenHang(), LITTLE)) {
       CompletableFuture<byte[]> told = channel.request(QUESTION, LONG);
       assertThat(told.handle((answer, failure) -> failure).orTimeout(1, TimeUnit.MINUTES).join())
@@ -35,7 +35,7 @@ class WatchedChannelTest {
   }
 
   @Test
-  void aNodeThatSaysThatItIsThereIsWaitedFor() throws Exception {
+  void aSlowNodeThatRespondsToProbesIsAwaited() throws Exception {
     CountDownLatch pulses = new CountDownLatch(5);
     CompletableFuture<byte[]> slow = new CompletableFuture<>();
     FakeNode node =

@@ -20,7 +20,7 @@ class EnvelopesTest {
   }
 
   @Test
-  void aValueIsSealedOnceAndOpenedWhoeverHasTheKey() {
+  void aValueIsEncryptedOnceAndAnyKeyHolderCanDecryptIt() {
     byte[] sealed = envelopes.seal(json("\"Ada\""));
     assertThat(Payloads.text(sealed)).startsWith("encrypted(k1:").doesNotContain("Ada");
     assertThat(laterKey.seal(sealed)).isSameAs(sealed);
@@ -30,7 +30,7 @@ class EnvelopesTest {
   }
 
   @Test
-  void whoeverLacksCodecOrKeyIsToldWhichKey() {
+  void aMissingCodecOrKeyIsReportedWithTheKeyId() {
     byte[] sealed = laterKey.seal(json("1"));
     assertThatThrownBy(() -> Envelopes.NONE.open("the input", sealed)).hasMessageContaining("the input is encrypted (key k2, 46 bytes)");
     assertThatThrownBy(() -> envelopes.open("the input", sealed)).hasMessageContaining("encryption key k2 is missing");
@@ -52,7 +52,7 @@ class EnvelopesTest {
   }
 
   @Test
-  void peopleSeeValuesOrThatTheyAreEncrypted() {
+  void valuesAreDisplayedDecryptedOrMarkedAsEncrypted() {
     String value = Payloads.text(envelopes.seal(json("{\"name\":\"Ada\"}")));
     assertThat(envelopes.show(value)).isEqualTo("{\"name\":\"Ada\"}");
     assertThat(Envelopes.NONE.show(value)).isEqualTo("\"encrypted (key k1, 59 bytes)\"");
@@ -63,7 +63,7 @@ class EnvelopesTest {
   }
 
   @Test
-  void whatOnlyLooksLikeAnEnvelopeStaysAsItIs() {
+  void aValueThatOnlyResemblesAnEnvelopeIsUnchanged() {
     assertThat(envelopes.showText("an encrypted(ish) text")).isEqualTo("an encrypted(ish) text");
     assertThat(envelopes.open("x", envelopes.seal("encrypted(k7:AAAA)"))).isEqualTo("encrypted(k7:AAAA)");
   }

@@ -33,7 +33,7 @@ class JsonMatchTest {
         "\"PT9M\" | \"PT10M\"",
         "\"2026-02-01\" | \"2026-10-01\""
       })
-  void lessIsLessByWhatTheValuesAre(String less, String more) {
+  void valuesAreOrderedAccordingToTheirType(String less, String more) {
     assertThat(Stream.of(Comparison.values()).filter(comparison -> matches(less, comparison, more)))
         .containsExactly(Comparison.NOT_EQUAL, Comparison.LESS, Comparison.AT_MOST);
     assertThat(Stream.of(Comparison.values()).filter(comparison -> matches(more, comparison, less)))
@@ -50,7 +50,7 @@ class JsonMatchTest {
         "\"2026-01-01T01:00:00+01:00\" | \"2026-01-01T00:00:00Z\"",
         "\"PT60S\" | \"PT1M\""
       })
-  void whatIsTheSameIsNeitherLessNorGreater(String one, String other) {
+  void equalValuesAreNeitherLessNorGreater(String one, String other) {
     assertThat(Stream.of(Comparison.values()).filter(comparison -> matches(one, comparison, other)))
         .containsExactly(Comparison.EQUAL, Comparison.AT_MOST, Comparison.AT_LEAST);
   }
@@ -67,7 +67,7 @@ class JsonMatchTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"true", "null", "[1]", "{}"})
-  void whatHasNoOrderIsRefusedWhereOneIsNeeded(String json) {
+  void unorderedValuesAreRejectedInRangeComparisons(String json) {
     assertThatThrownBy(() -> JsonMatch.of(Comparison.AT_LEAST, json))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage(json + " cannot be ordered; >= compares numbers, times, durations and strings");
@@ -85,7 +85,7 @@ class JsonMatchTest {
         "{\"a\":1,\"b\":[2]} | { \"b\": [2.0], \"a\": 1 }",
         "null | null"
       })
-  void whatMeansTheSameMatches(String wanted, String json) {
+  void equivalentJsonMatches(String wanted, String json) {
     assertThat(matches(wanted, json)).isTrue();
   }
 
@@ -100,20 +100,20 @@ class JsonMatchTest {
         "{} | null",
         "\"a\" | \"A\""
       })
-  void whatDoesNotDoesNot(String wanted, String json) {
+  void differentJsonDoesNotMatch(String wanted, String json) {
     assertThat(matches(wanted, json)).isFalse();
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"", "paid", "1 2", "{"})
-  void whatIsNoJsonIsRefused(String text) {
+  void invalidJsonIsRejected(String text) {
     assertThatThrownBy(() -> JsonMatch.of(Comparison.EQUAL, text))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("not valid JSON");
   }
 
   @Test
-  void numbersThatWouldFillTheMemoryAreComparedAllTheSame() {
+  void hugeNumbersAreComparedWithoutExhaustingMemory() {
     assertThat(matches("1e999999999", "1")).isFalse();
   }
 }

@@ -34,7 +34,7 @@ class OneDigitTest {
 
   @ParameterizedTest
   @EnumSource(Reading.class)
-  void theShortestJsonIsReadAfterTheJvmHasCompiledForLongerOnes(Reading reading) throws IOException, InterruptedException {
+  void oneDigitJsonIsParsedAfterJitCompilationForLongerInputs(Reading reading) throws IOException, InterruptedException {
     String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
     List<String> command =
         List.of(java, "-Xbatch", "-XX:-TieredCompilation", "-cp", System.getProperty("java.class.path"), Program.class.getName(), reading.name());

@@ -124,7 +124,7 @@ class PayloadsTest {
   record Bag(Set<String> set, Map<String, Integer> map) {}
 
   @Test
-  void theOrderOfSetsAndMapsDoesNotShow() {
+  void iterationOrderOfSetsAndMapsDoesNotAffectTheJson() {
     Map<String, Integer> map = new LinkedHashMap<>();
     Map<String, Integer> other = new LinkedHashMap<>();
     map.put("a", 1);
@@ -175,7 +175,7 @@ class PayloadsTest {
   }
 
   @Test
-  void aPlainTextIsWhatJacksonWritesForEveryCharacterOrNothing() {
+  void theStringFastPathMatchesJacksonOrDeclinesForEveryCharacter() {
     int plain = 0;
     for (int c = 0; c <= Character.MAX_VALUE; c++) {
       byte[] json = Payloads.plainJson("ab" + (char) c + "yz");
@@ -192,7 +192,7 @@ class PayloadsTest {
   }
 
   @Test
-  void plainTextsHaveAnyLength() {
+  void theStringFastPathHandlesAnyLength() {
     assertThat(Payloads.plainJson("")).isEqualTo("\"\"".getBytes(StandardCharsets.US_ASCII));
     assertThat(Payloads.plainJson("x".repeat(10_000))).hasSize(10_002);
     assertThat(Payloads.plainJson("x".repeat(10_000) + "\n")).isNull();
@@ -200,7 +200,7 @@ class PayloadsTest {
   }
 
   @Test
-  void plainTextsAreReadAsTheyAreWrittenAndNothingElseIs() {
+  void theStringFastPathDecodesOnlyItsOwnOutput() {
     for (int length = 0; length < 40; length++) {
       String text = "abcdefgh ".repeat(5).substring(0, length);
       byte[] json = ("\"" + text + "\"").getBytes(StandardCharsets.US_ASCII);
@@ -230,7 +230,7 @@ class PayloadsTest {
 
   /** In words of JSON, not in those of the library that reads it. */
   @Test
-  void whatIsWrittenInPlaceOfSomethingElseIsNamed() {
+  void aTypeMismatchNamesTheExpectedAndActualTypes() {
     Map<String, String> messages =
         Map.of(
             "\"{\\\"steps\\\": 1}\"",

@@ -182,7 +182,7 @@ class PresentPayloadsTest {
 
   @ParameterizedTest
   @MethodSource("values")
-  void whatGoesInComesOutEqual(Case each) {
+  void valuesSurviveARoundTrip(Case each) {
     byte[] sent = requests.encode("value", each.type(), each.value());
     Object received = runs.decode("value", each.type(), sent);
     assertThat(received).isEqualTo(each.value());
@@ -193,7 +193,7 @@ class PresentPayloadsTest {
   }
 
   @Test
-  void aValueSentByItsOwnClassIsReadByTheSealedTypeAboveIt() {
+  void aValueWrittenAsItsOwnClassIsReadAsItsSealedSupertype() {
     byte[] json = requests.encode("signal", Event.Card.class, new Event.Card(5));
     assertThat(runs.decode("signal", Event.class, json)).isEqualTo(new Event.Card(5));
     assertThat(Payloads.of(Format.FIRST).decode("signal", Event.class, json)).isEqualTo(new Event.Card(5));
@@ -201,7 +201,7 @@ class PresentPayloadsTest {
   }
 
   @Test
-  void enumsOfAnOlderReleaseAreReadByTheirTexts() {
+  void enumsOfAnOlderReleaseAreReadByTheirStringForm() {
     Payloads old = Payloads.of(Format.FIRST);
     byte[] text = old.encode("room", Room.class, Room.SUITE);
     assertThat(Payloads.text(text)).isEqualTo("\"the suite\"");
@@ -214,7 +214,7 @@ class PresentPayloadsTest {
 
   /** A client does not know whether a node of release 0.1.0 will read it. */
   @Test
-  void requestsHaveTextsThatEveryReleaseReads() {
+  void requestsEncodeEnumsInAFormThatEveryReleaseReads() {
     byte[] json = requests.encode("sign", Event.Sign.class, Event.Sign.GO);
     assertThat(Payloads.text(json)).isEqualTo("\"go on\"");
     assertThat(Payloads.of(Format.FIRST).decode("sign", Event.Sign.class, json)).isEqualTo(Event.Sign.GO);
@@ -253,7 +253,7 @@ class PresentPayloadsTest {
   }
 
   @Test
-  void severalValuesTravelAsOneArray() {
+  void severalValuesAreEncodedAsOneArray() {
     Payloads.Parts parts = new Payloads.Parts(List.of(Event.class, BigDecimal.class, String.class));
     @Nullable Object[] values = {new Event.Card(1), new BigDecimal("1.50"), null};
     byte[] json = requests.encode("arguments", parts, values);
@@ -270,7 +270,7 @@ class PresentPayloadsTest {
   record Found(int x) implements Open {}
 
   @Test
-  void aClassThatCouldNotBeFoundAgainIsRefusedWhenItIsWritten() {
+  void aClassThatCannotBeResolvedOnReadIsRejectedOnWrite() {
     assertThatThrownBy(() -> requests.encode("the signal", Wide.class, new Found(1)))
         .isInstanceOf(PayloadException.class)
         .hasMessageContaining("would not be found again");
@@ -335,7 +335,7 @@ class PresentPayloadsTest {
 
   @ParameterizedTest
   @MethodSource("lost")
-  void whatWouldComeBackAsSomethingElseIsRefused(Case each) {
+  void aValueThatARoundTripWouldChangeIsRejected(Case each) {
     for (Payloads one : List.of(runs, requests)) {
       assertThatThrownBy(() -> one.encode("the value", each.type(), each.value()))
           .isInstanceOf(PayloadException.class)
@@ -345,7 +345,7 @@ class PresentPayloadsTest {
   }
 
   @Test
-  void whereNothingCouldBeReadBackTheTypeSaysSo() {
+  void typesThatCannotBeDeserializedAreReported() {
     assertThat(runs.unreadable(new TypeRef<Map<Point, String>>() {}.type())).contains("Point").contains("@JsonKey");
     assertThat(runs.unreadable(new TypeRef<List<Map<Point, String>>>() {}.type())).contains("Point");
     for (Type fine : List.of(int.class, Point.class, Object.class, List.class, Void.class, Event.class)) {
@@ -362,7 +362,7 @@ class PresentPayloadsTest {
   }
 
   @Test
-  void whatJsonKeepsInPartIsWrittenIfThatIsAllThereIs() {
+  void partlySerializableTypesAreAcceptedOnlyIfNothingIsLost() {
     Payloads payloads = Payloads.of(Format.NEWEST);
     byte[] json = payloads.encode("it", Kept.class, kept(0, "UTC", Optional.of("x")));
     Kept back = (Kept) Objects.requireNonNull(payloads.decode("it", Kept.class, json));

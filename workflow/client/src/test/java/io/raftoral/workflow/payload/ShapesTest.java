@@ -51,7 +51,7 @@ class ShapesTest {
   }
 
   @Test
-  void whatASealedTypePermitsIsToldByItsName() {
+  void permittedSubtypesAreIdentifiedByName() {
     JsonNode variants = shape(Order.class).at("/$defs/Pay/oneOf");
     assertThat(variants.valueStream().map(one -> one.at("/properties/@type/const").asString())).containsExactly("Card", "Bill");
     assertThat(variants.at("/1/properties/days/type").asString()).isEqualTo("integer");
@@ -63,7 +63,7 @@ class ShapesTest {
   }
 
   @Test
-  void plainValuesAreWhatTheyAre() {
+  void simpleTypesMapToTheirJsonTypes() {
     assertThat(Shapes.of(String.class)).isEqualTo("{\"type\":\"string\"}");
     assertThat(Shapes.of(Void.class)).isEqualTo("{\"type\":\"null\"}");
     assertThat(Shapes.of(Object.class)).isEqualTo("{}");

@@ -73,7 +73,7 @@ class ValuePrintTest {
   }
 
   /** Equal values, made in several ways. */
-  static Stream<List<Object>> same() {
+  static Stream<List<Object>> equivalentValuesHaveTheSameFingerprint() {
     List<String> names = IntStream.range(0, 100).mapToObj(Integer::toString).toList();
     List<String> backwards = new ArrayList<>(names);
     Collections.reverse(backwards);
@@ -95,11 +95,11 @@ class ValuePrintTest {
 
   @ParameterizedTest
   @MethodSource
-  void same(List<Object> values) {
+  void equivalentValuesHaveTheSameFingerprint(List<Object> values) {
     assertThat(values.stream().map(ValuePrint::of).distinct()).singleElement().isNotEqualTo(ValuePrint.NONE);
   }
 
-  static Stream<List<Object>> other() {
+  static Stream<List<Object>> differentValuesHaveDifferentFingerprints() {
     String text = "x".repeat(1 << 20);
     List<Integer> long1 = IntStream.range(0, 100_000).boxed().toList();
     List<Integer> long2 = IntStream.range(0, 100_001).boxed().toList();
@@ -123,11 +123,11 @@ class ValuePrintTest {
 
   @ParameterizedTest
   @MethodSource
-  void other(List<Object> values) {
+  void differentValuesHaveDifferentFingerprints(List<Object> values) {
     assertThat(values.stream().map(ValuePrint::of).distinct()).hasSize(2).doesNotContain(ValuePrint.NONE);
   }
 
-  static Stream<Object> incomparable() {
+  static Stream<Object> incomparableValuesHaveNoFingerprint() {
     List<Object> itself = new ArrayList<>();
     itself.add(itself);
     return Stream.of(
@@ -149,12 +149,12 @@ class ValuePrintTest {
 
   @ParameterizedTest
   @MethodSource
-  void incomparable(Object value) {
+  void incomparableValuesHaveNoFingerprint(Object value) {
     assertThat(ValuePrint.of(value)).isEqualTo(ValuePrint.NONE);
   }
 
   @Test
-  void nothingIsAValueToo() {
+  void nullHasItsOwnFingerprint() {
     assertThat(ValuePrint.of(null)).isNotEqualTo(ValuePrint.NONE).isNotEqualTo(ValuePrint.of("a"));
   }
 }

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 /** A failure with its causes in one sentence. */
 class FailureTextTest {
   @Test
-  void aCauseThatIsTheMessageIsSaidOnce() {
+  void aCauseThatRepeatsTheMessageIsPrintedOnce() {
     IOException refused = new IOException("refused", new IllegalStateException("closed"));
     assertThat(Result.Failure.of(new UncheckedIOException(refused)).causes())
         .isEqualTo(

@@ -55,7 +55,7 @@ class JsonTest {
   }
 
   @Test
-  void whatIsNoObjectIsRefused() {
+  void aBodyThatIsNotAnObjectIsRejected() {
     for (String body : List.of("null", "[]", "1", "\"x\"")) {
       refused(body, "the body must be a JSON object");
     }
@@ -67,7 +67,7 @@ class JsonTest {
   }
 
   @Test
-  void aFieldThatDoesNotFitIsNamed() {
+  void anInvalidFieldIsNamedInTheError() {
     refused(
         "{\"di\": 1}",
         "the body has an unknown field \"di\"; the valid fields are [filter, id, input, position]");
@@ -84,7 +84,7 @@ class JsonTest {
   }
 
   @Test
-  void valuesKeepTheirSpelling() {
+  void valuesKeepTheirExactJsonText() {
     assertThat(Json.record("{\"input\": {\"price\": 1.50}}", Outer.class).input())
         .hasToString("{\"price\":1.50}");
   }

@@ -77,7 +77,7 @@ class RouterTest {
   }
 
   @Test
-  void onLoopbackEverybodyMay() {
+  void loopbackRequestsNeedNoAuthentication() {
     assertThat(open.handle(request("GET", "/api/runs/a%2Fb%20c")).status()).isEqualTo(200);
     assertThat(text(open.handle(request("GET", "/api/runs/a%2Fb%20c")))).contains("a/b c");
     assertThat(open.handle(request("POST", "/api/runs/a/cancel")).status()).isEqualTo(200);
@@ -96,7 +96,7 @@ class RouterTest {
   }
 
   @Test
-  void requestsOfOtherPagesAreRefused() {
+  void crossOriginRequestsAreRejected() {
     List<String[]> foreign =
         List.of(
             new String[] {"Origin", "http://evil.example"},
@@ -127,7 +127,7 @@ class RouterTest {
   }
 
   @Test
-  void proxiesAreToldNotToCollectEvents() {
+  void eventStreamsDisableProxyBuffering() {
     assertThat(open.handle(request("GET", "/api/events")).headers())
         .containsEntry("X-Accel-Buffering", "no");
     assertThat(open.handle(request("GET", "/api/runs/a")).headers())
@@ -135,7 +135,7 @@ class RouterTest {
   }
 
   @Test
-  void aNameThatSomebodyElseLetsPointHereIsRefused() {
+  void dnsRebindingIsRejected() {
     assertThat(open.handle(request("GET", "/api/runs/a", "Host", "evil.example:7180")).status())
         .isEqualTo(421);
     assertThat(open.handle(request("GET", "/", "Host", "evil.example:7180")).status())
@@ -152,7 +152,7 @@ class RouterTest {
   }
 
   @Test
-  void aTokenSaysWhoAsksAndWhatTheyMay(@TempDir Path directory) throws IOException {
+  void aTokenDeterminesTheCallersIdentityAndPermissions(@TempDir Path directory) throws IOException {
     Path file = directory.resolve("tokens");
     Files.writeString(
         file, "# people\noperator mia " + OPERATOR + "\n\nreader wall " + READER + "\n");
@@ -194,7 +194,7 @@ class RouterTest {
   }
 
   @Test
-  void aFileOfTokensReadsAlikeHoweverWindowsSavesIt(@TempDir Path directory) throws IOException {
+  void aTokenFileIsReadInEveryWindowsUnicodeEncoding(@TempDir Path directory) throws IOException {
     Path file = directory.resolve("tokens");
     for (Charset charset :
         List.of(StandardCharsets.UTF_8, StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE)) {
@@ -208,7 +208,7 @@ class RouterTest {
   }
 
   @Test
-  void aFileOfTokensThatCannotBeMeantIsRefusedWithItsLine(@TempDir Path directory)
+  void anInvalidTokenFileIsRejectedWithTheLineNumber(@TempDir Path directory)
       throws IOException {
     Path file = directory.resolve("tokens");
     for (String text :
@@ -226,7 +226,7 @@ class RouterTest {
   }
 
   @Test
-  void whatIsNotThereSaysSo() {
+  void unknownRoutesMethodsAndParametersAreRejected() {
     assertThat(open.handle(request("GET", "/api/nothing")).status()).isEqualTo(404);
     assertThat(open.handle(request("DELETE", "/api/runs/a")).headers())
         .containsEntry("Allow", "GET");

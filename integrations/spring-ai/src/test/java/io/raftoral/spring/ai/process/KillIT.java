@@ -184,7 +184,7 @@ class KillIT {
   }
 
   @Test
-  void whateverIsInFlightWhenTheOwnerIsKilledIsRepeatedAndNothingElse() {
+  void onlyInFlightCallsAreRepeatedWhenTheOwnerIsKilled() {
     addresses.keySet().forEach(this::start);
     awaitAll();
     String answer = answer(-1);

@@ -66,7 +66,7 @@ class OllamaTest {
     }
 
     @Test
-    void theAgentsWholeConversationIsUnderstood() {
+    void anAgentCompletesAConversationWithOllama() {
       agentIsUnderstood(client, shop, true);
     }
   }
@@ -84,7 +84,7 @@ class OllamaTest {
     }
 
     @Test
-    void theAgentsWholeConversationIsUnderstood() {
+    void anAgentCompletesAConversationWithOllama() {
       agentIsUnderstood(client, shop, false);
     }
   }

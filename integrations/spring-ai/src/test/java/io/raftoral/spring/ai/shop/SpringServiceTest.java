@@ -98,7 +98,7 @@ class SpringServiceTest {
   }
 
   @Test
-  void agentsRunOneAfterTheOtherWithTheBuilderThatTheApplicationHas() {
+  void successiveAgentsUseTheApplicationsChatClientBuilder() {
     for (String id : new String[] {"s-1", "s-2"}) {
       PROVIDER.reset();
       var run = client.start(SupportAgent::run, id, "my money, please");
@@ -121,7 +121,7 @@ class SpringServiceTest {
   }
 
   @Test
-  void whoFollowsARunHearsTheModelWhileItSpeaks() {
+  void aSubscriberReceivesTheResponseWhileItStreams() {
     var run = client.start(SupportAgent::run, "l-1", "say it slowly");
     Flux<AnswerPart> heard =
         Flux.fromStream(() -> AnswerStream.of(client, "l-1"))
@@ -151,14 +151,14 @@ class SpringServiceTest {
   }
 
   @Test
-  void theSettingsOfAgentsAreKnown(CapturedOutput output) {
+  void agentPropertiesAreRecognized(CapturedOutput output) {
     assertThat(output).contains("Node n1 of cluster");
     assertThat(output.getAll().lines().filter(line -> line.contains("is not a Raftoral property")))
         .noneMatch(line -> line.contains("raftoral.ai."));
   }
 
   @Test
-  void theApplicationsOwnChatsAreAsTheyWere() {
+  void chatsOutsideWorkflowsAreUnaffected() {
     AssistantMessage before = new AssistantMessage("hello");
     ChatClient.ChatClientRequestSpec question =
         others.build().prompt("hi").messages(before, before, new UserMessage("and?"));

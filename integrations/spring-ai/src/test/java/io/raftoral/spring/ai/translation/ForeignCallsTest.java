@@ -110,14 +110,14 @@ class ForeignCallsTest {
   }
 
   @Test
-  void aToolThatAsksOnAndOnIsStoppedByTheBudget() {
+  void theBudgetStopsAToolThatKeepsCallingAModel() {
     assertThatThrownBy(client.start(Writer::run, "w", "on and on")::result)
         .hasMessageContaining("(3 of 3 calls)");
     assertThat(PROVIDER.requests()).hasSize(MAX_CALLS);
   }
 
   @Test
-  void outsideOfWorkflowsNothingCounts() {
+  void callsOutsideWorkflowsAreNotCounted() {
     assertThat(translator.translate("on and on")).isEqualTo("never");
     assertThat(TOLD).isEmpty();
   }

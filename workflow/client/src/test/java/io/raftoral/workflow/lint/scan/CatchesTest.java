@@ -52,7 +52,7 @@ class CatchesTest {
   }
 
   @Test
-  void anExceptionThatHoldsWhatIsNoValueIsAnErrorWhereTheEffectIsCalled() {
+  void anExceptionWithAnUnserializableFieldIsAnErrorAtTheEffectCall() {
     assertThat(said())
         .singleElement()
         .satisfies(
@@ -68,7 +68,7 @@ class CatchesTest {
   }
 
   @Test
-  void whoWantsWarningsGetsOne() {
+  void theErrorCanBeDowngradedToAWarning() {
     assertThat(said("-Araftoral.lint=warning"))
         .singleElement()
         .satisfies(each -> assertThat(each.getKind()).isNotEqualTo(Diagnostic.Kind.ERROR));

@@ -23,7 +23,7 @@ class CompilationLintTest {
   @TempDir private Path directory;
 
   @Test
-  void bothLintsFindTheSame() throws IOException {
+  void compileTimeAndRegistrationLintReportTheSameFindings() throws IOException {
     List<Program> programs = new ArrayList<>(Programs.read("nondeterministic.txt"));
     for (Program innocent : Programs.read("innocent.txt")) {
       programs.add(new Program("I" + innocent.name(), "", innocent.body()));
@@ -56,7 +56,7 @@ class CompilationLintTest {
   }
 
   @Test
-  void errorsOfTheLintFailTheBuildAtTheirLineAndAreFoundAgainByTheNextOne() {
+  void lintErrorsFailTheBuildAtTheirLineAndAgainOnRebuild() {
     Program clock =
         new Program(
             "Late", "", "public String run() {\n  return \"\"\n    + Instant\n      .now();\n}");
@@ -108,7 +108,7 @@ class CompilationLintTest {
   }
 
   @Test
-  void whatCannotBeWovenIsSaidAtItsDeclaration() {
+  void aWeavingErrorIsReportedAtTheDeclaration() {
     Program bad =
         new Program(
             "Bad",
@@ -144,7 +144,7 @@ class CompilationLintTest {
   }
 
   @Test
-  void workflowIsCheckedAgainWhenOnlyWhatItCallsIsCompiled() throws IOException {
+  void aWorkflowIsRecheckedWhenOnlyItsCalleeIsRecompiled() throws IOException {
     Program workflow =
         new Program("Caller", "", "public long run() { return new Callee().now(); }");
     Program harmless = new Program("Callee", "", "public long now() { return 1; }");
@@ -173,7 +173,7 @@ class CompilationLintTest {
   }
 
   @Test
-  void settingThatCannotBeReadIsAnError() {
+  void anInvalidSettingIsAnError() {
     Program fine = new Program("Fine", "", "public void run() {}");
     List<String> options = new ArrayList<>(PROCESSOR);
     options.add("-Araftoral.lint=clocks=off");

@@ -103,7 +103,7 @@ class DefaultLocaleTest {
   }
 
   @Test
-  void everyPublicMethodThatAsksForADefaultIsKnown() throws IOException {
+  void theLintKnowsEveryJdkMethodThatUsesTheDefaultLocaleOrTimeZone() throws IOException {
     read();
     Map<String, Integer> distance = new TreeMap<>();
     Deque<String> open = new ArrayDeque<>(DEFAULTS);

@@ -49,7 +49,7 @@ class LostValuesTest {
   }
 
   @Test
-  void everyPlaceOfAWorkflowClassIsLookedAt() {
+  void everyValueTypeOfAWorkflowClassIsChecked() {
     assertThat(
             lost(
                 """
@@ -78,7 +78,7 @@ class LostValuesTest {
   }
 
   @Test
-  void everyCallOfThePlainApiIsLookedAt() {
+  void everyPlainApiCallIsChecked() {
     assertThat(
             lost(
                 """
@@ -105,7 +105,7 @@ class LostValuesTest {
   }
 
   @Test
-  void whatComesBackIsNotAccused() throws IOException {
+  void typesThatSurviveARoundTripAreNotReported() throws IOException {
     assertThat(
             lost(
                 """
@@ -131,7 +131,7 @@ class LostValuesTest {
   }
 
   @Test
-  void sideEffectsAreLostThatNobodyCallsAndSoAreCatchesOfWhatTheyThrow() {
+  void uncalledSideEffectsAndIneffectiveCatchesAreReported() {
     assertThat(
             lost(
                 """
@@ -172,7 +172,7 @@ class LostValuesTest {
   }
 
   @Test
-  void whileJavacCompilesItIsAnErrorAtTheCall() {
+  void aFindingIsACompileErrorAtTheCall() {
     String body =
         TYPES
             + "public void run() {}\nstatic void plain(WorkflowContext context) {\n  context.receive(\"a\", Animal.class);\n}";

@@ -32,7 +32,7 @@ class MessagesTest {
         "LocalDate.now();| use Workflow.now().atZone(ZoneId.of(",
         "Clock.systemUTC();| use Workflow.now()"
       })
-  void theFixIsTheOneThatIsMeant(String statement, String fix) {
+  void eachFindingSuggestsTheMatchingFix(String statement, String fix) {
     assertThat(messages("public void run() throws Exception { " + statement + " }"))
         .singleElement()
         .asString()
@@ -40,7 +40,7 @@ class MessagesTest {
   }
 
   @Test
-  void aFindingInAHelperNamesTheWayThere() {
+  void aFindingInAHelperShowsTheCallPath() {
     assertThat(
             messages(
                 """
@@ -86,7 +86,7 @@ class MessagesTest {
   }
 
   @Test
-  void aSuppressionCoversWhatTheMethodCallsIfItSaysSo() {
+  void aSuppressionOptionallyCoversCallees() {
     String helper =
         "static class Timer { long now() { return System.nanoTime(); } } public void run() { measure(); }";
     assertThat(
@@ -102,7 +102,7 @@ class MessagesTest {
   }
 
   @Test
-  void aServiceThatOnlyComputesIsAllowedOnItsType() {
+  void aPureServiceCanBeAllowedOnItsType() {
     String service =
         "interface Taxes { int rate(String country); } private final Taxes taxes; W(Taxes taxes) { this.taxes = taxes; }";
     String run = "public int run(String country) { return taxes.rate(country); }";

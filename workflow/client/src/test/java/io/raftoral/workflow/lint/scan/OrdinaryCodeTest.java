@@ -31,7 +31,7 @@ class OrdinaryCodeTest {
   private static final int LINES_PER_FALSE_ALARM = 1_000;
 
   @Test
-  void theRaftCoreIsHardlyAccusedOfAnything() throws IOException, URISyntaxException {
+  void theRaftCoreCausesFewFalsePositives() throws IOException, URISyntaxException {
     List<String> classes = coreClasses();
     ClassIndex index = new ClassIndex(ClassSource.of(RawNode.class.getClassLoader()));
 

@@ -38,7 +38,7 @@ class PayloadTypesTest {
         "record Order(String id, Supplier<String> name) {} public void run(Order order) {}",
         "static class Order { List<Line> lines; } static class Line { Order order; } public void run(Order order) {}"
       })
-  void whatIsNoValueIsRefused(String body) {
+  void unserializableTypesAreRejected(String body) {
     assertThat(said(body))
         .singleElement()
         .asString()
@@ -55,7 +55,7 @@ class PayloadTypesTest {
         "static class Person { public Person boss; public List<Person> team; } public Person run(Person p) { return p; }",
         "public Map<String, List<Optional<Instant>>> run(UUID id, BigDecimal sum, DayOfWeek day) { return Map.of(); }"
       })
-  void valuesAreNot(String body) {
+  void serializableTypesAreAccepted(String body) {
     assertThat(said(body)).isEmpty();
   }
 
@@ -71,7 +71,7 @@ class PayloadTypesTest {
         "java.util.concurrent.Flow.Publisher<String>",
         "List<Future<String>>"
       })
-  void promisesAreToBeWaitedForWithinTheEffect(String type) {
+  void futuresMustBeAwaitedInsideTheEffect(String type) {
     assertThat(said("public void run() {}\n@SideEffect\n" + type + " pay() { return null; }"))
         .singleElement()
         .asString()
@@ -81,7 +81,7 @@ class PayloadTypesTest {
   }
 
   @Test
-  void placeIsTheMemberThatDeclaresIt() {
+  void anErrorIsReportedAtTheDeclaringMember() {
     assertThat(said("public void run() {}\n@SideEffect\nStream<String> lines() { return null; }"))
         .singleElement()
         .asString()

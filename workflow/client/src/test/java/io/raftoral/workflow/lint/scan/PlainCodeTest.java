@@ -17,7 +17,7 @@ class PlainCodeTest {
   @TempDir private Path directory;
 
   @Test
-  void nonDeterministicOnesAreFound() throws IOException {
+  void nonDeterministicWorkflowsAreReported() throws IOException {
     List<Program> programs = Programs.read("plain-nondeterministic.txt");
     Programs.assertCompiles(Programs.compile(directory, programs, List.of("-proc:none")));
     List<String> missed = new ArrayList<>();
@@ -31,7 +31,7 @@ class PlainCodeTest {
   }
 
   @Test
-  void innocentOnesAreLeftAlone() throws IOException {
+  void deterministicWorkflowsAreAccepted() throws IOException {
     List<Program> programs = Programs.read("plain-innocent.txt");
     Programs.assertCompiles(Programs.compile(directory, programs, List.of("-proc:none")));
     List<String> accused = new ArrayList<>();

@@ -44,7 +44,7 @@ class RuleFileTest {
   }
 
   @Test
-  void answersOfLibrariesAreValuesThoughTheirPackagesAreForbidden() {
+  void libraryResponseTypesAreAllowedEvenInForbiddenPackages() {
     assertThat(rule("", "io/grpc/ManagedChannel", "shutdown", "()V")).isEqualTo(Rule.NETWORK);
     assertThat(rule("", "io/grpc/Status", "getCode", "()V")).isNull();
     assertThat(
@@ -59,14 +59,14 @@ class RuleFileTest {
   }
 
   @Test
-  void aByteOrderMarkAndLineEndsOfWindowsBelongToNoRule() {
+  void aByteOrderMarkAndWindowsLineEndingsAreIgnored() {
     String file = "\ufeffclock com.acme.Ticks\r\nrandom com.acme.Dice\r\n";
     assertThat(rule(file, "com/acme/Ticks", "now", "()J")).isEqualTo(Rule.CLOCK);
     assertThat(rule(file, "com/acme/Dice", "roll", "()I")).isEqualTo(Rule.RANDOM);
   }
 
   @Test
-  void aLineThatCannotBeReadIsNamed() {
+  void aMalformedLineIsReported() {
     assertThatThrownBy(() -> rule("\nclocks com.acme.Ticks", "a/B", "c", "()V"))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("lint.rules, line 2: \"clocks com.acme.Ticks\" is not a valid rule")

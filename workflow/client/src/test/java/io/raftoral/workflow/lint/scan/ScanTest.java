@@ -16,7 +16,7 @@ class ScanTest {
   @TempDir private Path directory;
 
   @Test
-  void nonDeterministicProgramsAreFound() throws IOException {
+  void nonDeterministicProgramsAreReported() throws IOException {
     List<Program> programs = Programs.read("nondeterministic.txt");
     Programs.assertCompiles(Programs.compile(directory, programs, List.of("-proc:none")));
     List<String> missed = new ArrayList<>();
@@ -32,7 +32,7 @@ class ScanTest {
   }
 
   @Test
-  void innocentProgramsAreLeftAlone() throws IOException {
+  void deterministicProgramsAreAccepted() throws IOException {
     List<Program> programs = Programs.read("innocent.txt");
     Programs.assertCompiles(Programs.compile(directory, programs, List.of("-proc:none")));
     List<String> accused = new ArrayList<>();

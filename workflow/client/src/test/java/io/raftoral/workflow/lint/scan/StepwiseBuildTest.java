@@ -63,7 +63,7 @@ class StepwiseBuildTest {
   }
 
   @Test
-  void aFindingInAnotherModuleIsAnErrorWithItsPlaceInTheText() {
+  void aFindingInAnotherModuleIsAnErrorWithItsLocationInTheMessage() {
     modules.write("text", "com/acme/text/Codes", CLOCK);
 
     Outcome shop = compileAll();
@@ -87,7 +87,7 @@ class StepwiseBuildTest {
   }
 
   @Test
-  void rulesOfTheModuleAndOfOthersCount() throws IOException {
+  void rulesOfTheModuleAndItsDependenciesApply() throws IOException {
     for (String module : List.of("shop", "text")) {
       Path rules = modules.classes(module).resolve("META-INF/raftoral/lint.rules");
       Files.createDirectories(rules.getParent());

@@ -48,14 +48,14 @@ class TeamWorkflowsTest {
   }
 
   @Test
-  void nonDeterministicOnesAreFound() throws IOException {
+  void nonDeterministicWorkflowsAreReported() throws IOException {
     assertThat(missed("teams-nondeterministic.txt")).isEmpty();
     assertThat(missed("later-nondeterministic.txt")).isEmpty();
     assertThat(missed("kinds-nondeterministic.txt")).isEmpty();
   }
 
   @Test
-  void innocentOnesAreLeftAlone() throws IOException {
+  void deterministicWorkflowsAreAccepted() throws IOException {
     assertThat(accused("teams-innocent.txt")).isEmpty();
     assertThat(accused("later-innocent.txt")).isEmpty();
     assertThat(accused("kinds-innocent.txt")).isEmpty();
@@ -63,7 +63,7 @@ class TeamWorkflowsTest {
 
   /** So that a service which runs comes up after an upgrade. */
   @Test
-  void whatRelease010AcceptedIsAtMostAWarningAtRegistration() throws IOException {
+  void codeThatRelease010AcceptedCausesAtMostAWarningAtRegistration() throws IOException {
     Map<String, Set<String>> accepted = new TreeMap<>();
     for (String line : Programs.text("accepted-by-0.1.0.txt").lines().filter(each -> !each.startsWith("#")).toList()) {
       String[] parts = line.split(" ", 2);
