@@ -514,7 +514,7 @@
             <!-- Tests that are slow or need other programs. ./mvnw verify -Dall includes them. -->
             <excludes>
               <exclude>**/compatibility/MixedClusterTest.java</exclude>
-              <exclude>**/compatibility/KeptFilesTest.java</exclude>
+              <exclude>**/compatibility/ReleaseFixturesTest.java</exclude>
               <exclude>**/process/KillTest.java</exclude>
               <exclude>**/storm/*CommandTest.java</exclude>
               <exclude>**/PowerCutWhereLoopMountsAreAllowedTest.java</exclude>

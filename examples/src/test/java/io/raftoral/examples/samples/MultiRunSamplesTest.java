@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests the samples for child workflows, continue-as-new, schedules and money transfers. */
-class ManyRunsTest {
+class MultiRunSamplesTest {
   /** Names of the side effects that were executed. */
   private final List<String> effects = new ArrayList<>();
 

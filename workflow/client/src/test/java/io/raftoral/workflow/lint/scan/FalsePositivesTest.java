@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
  * Measures the lint's false positives on the Raft core. The simulator shows that this code is
  * deterministic, so every finding is false.
  */
-class OrdinaryCodeTest {
+class FalsePositivesTest {
   /** A false alarm in so many lines that are executed would be one too many for a workflow of a thousand. */
   private static final int LINES_PER_FALSE_ALARM = 1_000;
 

@@ -36,7 +36,7 @@ import tools.jackson.databind.JsonNode;
  * Tests each HTTP resource with valid and invalid input. Every response must match {@code
  * openapi.yaml}.
  */
-class InterfaceTest {
+class HttpApiTest {
   record Order(String item, int cents) {}
 
   record Decision(boolean approved) {}
@@ -221,7 +221,7 @@ class InterfaceTest {
             .collect(
                 Collectors.toMap(
                     route -> route.method() + " " + route.template(),
-                    InterfaceTest::parameters,
+                    HttpApiTest::parameters,
                     (one, other) -> one,
                     TreeMap::new));
     assertThat(served).isEqualTo(documented);
@@ -404,7 +404,7 @@ class InterfaceTest {
     JsonNode result = console.get("/runs/" + id + "/result").json();
     assertThat(result.at("/failure/message").asString()).isEqualTo("nobody pays -1");
     assertThat(console.get("/runs/" + id).json().at("/failure/trace").asString())
-        .contains("InterfaceTest.java");
+        .contains("HttpApiTest.java");
   }
 
   @Test

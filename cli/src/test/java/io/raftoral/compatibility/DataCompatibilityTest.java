@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Runs the current code on each release's unmodified data and program, with open runs of every
  * kind. See {@link Fixtures}.
  */
-class KeptDataTest {
+class DataCompatibilityTest {
   @TempDir private Path directory;
 
   static Iterable<Release> releases() {

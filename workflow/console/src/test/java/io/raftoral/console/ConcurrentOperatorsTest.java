@@ -28,7 +28,7 @@ import tools.jackson.databind.JsonNode;
 
 /** Tests five operators who act on the same runs concurrently. */
 @Timeout(120)
-class TogetherTest {
+class ConcurrentOperatorsTest {
   private static final List<String> PEOPLE = List.of("mia", "jonas", "li", "sam", "eva");
   private static final int ROUNDS = 5;
 

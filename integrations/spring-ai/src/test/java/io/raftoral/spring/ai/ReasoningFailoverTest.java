@@ -22,7 +22,7 @@ import org.springframework.ai.chat.client.ChatClient;
  * Tests that reasoning survives a failover during a tool call. The provider rejects requests that
  * omit earlier reasoning.
  */
-class ThoughtsTest {
+class ReasoningFailoverTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void reasoningAndSignaturesSurviveAFullClusterCrash(boolean aloud) {

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** With certificates, what a node says of itself is taken from that node alone. */
 @Timeout(120)
-class OwnWordTest {
+class NodeImpersonationTest {
   private static final Duration DAY = Duration.ofDays(1);
   private static final WorkflowType<String, String> GREETING =
       WorkflowType.of(

@@ -41,7 +41,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests that values survive a round trip in the current payload format. */
-class PresentPayloadsTest {
+class CurrentPayloadFormatTest {
   private final Payloads runs = Payloads.of(Format.NEWEST);
   private final Payloads requests = Payloads.ofRequests();
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
  * rolling upgrade. {@code -Dspelling=write} regenerates the expected bytes. Use it only to add
  * values, never to change existing ones.
  */
-class SpellingTest {
+class JsonStabilityTest {
   private static final Path SPELLED = Path.of("src/test/resources/spelled.txt");
 
   @Test

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** How the lint judges workflows as teams write them: orders, payments, onboarding, with helpers, records and services. */
-class TeamWorkflowsTest {
+class RealisticWorkflowsTest {
   @TempDir private Path directory;
 
   private List<String> missed(String file) throws IOException {

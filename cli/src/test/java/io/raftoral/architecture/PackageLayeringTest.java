@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** Checks the package layering of the workflow modules, as defined in docs/architecture.md. */
-class RoomsTest {
+class PackageLayeringTest {
 
   /** Lowest first. */
   private static final List<String> ENGINE_LAYERS =

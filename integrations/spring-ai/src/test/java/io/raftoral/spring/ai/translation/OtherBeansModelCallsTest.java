@@ -32,7 +32,7 @@ import org.springframework.test.context.DynamicPropertySource;
 /** Tests that model calls made by other beans count against the budget. */
 @SpringBootTest
 @AutoConfigureRaftoral
-class ForeignCallsTest {
+class OtherBeansModelCallsTest {
   private static final int MAX_CALLS = 3;
   private static final List<ModelAnswer> TOLD = new CopyOnWriteArrayList<>();
   private static final ScriptedProvider PROVIDER =

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Checks the fixtures against the released jars. {@code -Draftoral.compatibility=VERSION}
  * regenerates those of one release.
  */
-class KeptFilesTest {
+class ReleaseFixturesTest {
   private static final String MADE_ANEW = "raftoral.compatibility";
 
   static List<Release> releases() {

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the lint on three modules that are compiled separately, and then incrementally. */
-class StepwiseBuildTest {
+class IncrementalBuildTest {
   private static final String HARMLESS = "package com.acme.text; public class Codes { public static String of(String s) { return s; } }";
   private static final String CLOCK =
       """
