@@ -24,12 +24,14 @@ import org.junit.jupiter.api.Test;
 
 /** Checks that the files, headings, decision records and classes cited by docs and code exist. */
 class DocumentationTest {
-  private static final Path ROOT = Path.of(System.getProperty("raftoral.root")).toAbsolutePath().normalize();
+  private static final Path ROOT =
+      Path.of(System.getProperty("raftoral.root")).toAbsolutePath().normalize();
   private static final Pattern FENCE = Pattern.compile("(?ms)^ {0,3}```.*?^ {0,3}```$");
   private static final Pattern CODE = Pattern.compile("`[^`\n]*`");
   private static final Pattern LINK = Pattern.compile("(?<!\\\\)\\[[^\\[\\]]*]\\(([^()\\s]+)\\)");
   private static final Pattern HEADING = Pattern.compile("(?m)^#{1,6} +(.+?) *$");
-  private static final Pattern PAGE = Pattern.compile("\\b(?:docs|simulation|examples|benchmarks)/[\\w/-]+\\.md\\b");
+  private static final Pattern PAGE =
+      Pattern.compile("\\b(?:docs|simulation|examples|benchmarks)/[\\w/-]+\\.md\\b");
   private static final Pattern RECORD = Pattern.compile("/decisions/(\\d{4})-[\\w-]+\\.md$");
   private static final Pattern DECISION = Pattern.compile("(?i)\\bdecisions?[ /](\\d{4})\\b");
 
@@ -39,7 +41,8 @@ class DocumentationTest {
   private static final Pattern NAME = Pattern.compile("\\b([A-Z]\\w+)");
 
   /** Pages that also name classes of other systems. */
-  private static final Set<String> NAMES_OF_OTHERS = Set.of("docs/raft-core.md", "docs/compare-api.md", "docs/spec/README.md");
+  private static final Set<String> NAMES_OF_OTHERS =
+      Set.of("docs/raft-core.md", "docs/compare-api.md", "docs/spec/README.md");
 
   private static final Pattern SOURCE = Pattern.compile("/(\\w+)/(\\w+)\\.java$");
 
@@ -54,12 +57,16 @@ class DocumentationTest {
           @Override
           public FileVisitResult preVisitDirectory(Path dir, BasicFileAttributes attributes) {
             String name = String.valueOf(dir.getFileName());
-            boolean foreign = name.equals("target") || name.startsWith(".") || name.equals("node_modules");
-            return foreign && !dir.equals(ROOT) ? FileVisitResult.SKIP_SUBTREE : FileVisitResult.CONTINUE;
+            boolean foreign =
+                name.equals("target") || name.startsWith(".") || name.equals("node_modules");
+            return foreign && !dir.equals(ROOT)
+                ? FileVisitResult.SKIP_SUBTREE
+                : FileVisitResult.CONTINUE;
           }
 
           @Override
-          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
+          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
+              throws IOException {
             String name = file.toString();
             if (name.endsWith(".md")) {
               PAGES.put(file, FENCE.matcher(Files.readString(file)).replaceAll(""));
@@ -117,10 +124,12 @@ class DocumentationTest {
     SOURCES.forEach(
         (source, text) -> {
           for (MatchResult page : PAGE.matcher(text).results().toList()) {
-            if (!Files.exists(ROOT.resolve(page.group()))) broken.add(ROOT.relativize(source) + ": " + page.group());
+            if (!Files.exists(ROOT.resolve(page.group())))
+              broken.add(ROOT.relativize(source) + ": " + page.group());
           }
           for (String decision : groups(DECISION, text)) {
-            if (!decisions.contains(decision)) broken.add(ROOT.relativize(source) + ": decision " + decision);
+            if (!decisions.contains(decision))
+              broken.add(ROOT.relativize(source) + ": decision " + decision);
           }
         });
     assertThat(broken).as("pages and decisions that are not there").isEmpty();
@@ -143,7 +152,8 @@ class DocumentationTest {
           for (MatchResult named : CLASS.matcher(text).results().toList()) {
             boolean known =
                 named.group(1) == null
-                    ? words.contains(named.group(2)) || NAMES_OF_OTHERS.contains(ROOT.relativize(page).toString())
+                    ? words.contains(named.group(2))
+                        || NAMES_OF_OTHERS.contains(ROOT.relativize(page).toString())
                     : packages.getOrDefault(named.group(2), Set.of()).contains(named.group(1));
             if (!known) {
               unknown.add(ROOT.relativize(page) + ": " + named.group().substring(1));

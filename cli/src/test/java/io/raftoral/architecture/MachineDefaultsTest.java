@@ -25,7 +25,11 @@ import org.junit.jupiter.api.Test;
 class MachineDefaultsTest {
   /** A call with one of these does not depend on the machine. */
   private static final Set<String> GIVEN =
-      Set.of(Locale.class.getName(), ZoneId.class.getName(), Clock.class.getName(), Charset.class.getName());
+      Set.of(
+          Locale.class.getName(),
+          ZoneId.class.getName(),
+          Clock.class.getName(),
+          Charset.class.getName());
 
   /** What asks for a default unless it is given the value: class, and its methods. */
   private record Asking(String owner, String methods) {
@@ -38,7 +42,8 @@ class MachineDefaultsTest {
       List.of(
           new Asking("java\\.lang\\.String", "format|formatted|toLowerCase|toUpperCase|getBytes"),
           new Asking("java\\.io\\.Print(Stream|Writer)", "format|printf"),
-          new Asking("java\\.io\\.(InputStreamReader|OutputStreamWriter|FileReader|FileWriter)", "<init>"),
+          new Asking(
+              "java\\.io\\.(InputStreamReader|OutputStreamWriter|FileReader|FileWriter)", "<init>"),
           new Asking("java\\.util\\.(Formatter|Scanner)", "<init>"),
           new Asking("java\\.io\\.ByteArrayOutputStream", "toString"),
           new Asking("java\\.lang\\.Process", "(input|error)Reader|outputWriter"),
@@ -54,7 +59,8 @@ class MachineDefaultsTest {
         @Override
         public boolean test(JavaAccess<?> access) {
           return access.getTarget() instanceof CodeUnitAccessTarget target
-              && target.getRawParameterTypes().stream().noneMatch(type -> GIVEN.contains(type.getFullName()))
+              && target.getRawParameterTypes().stream()
+                  .noneMatch(type -> GIVEN.contains(type.getFullName()))
               && (ASKING.stream().anyMatch(asking -> asking.matches(target)) || decodes(target));
         }
       };
@@ -69,7 +75,10 @@ class MachineDefaultsTest {
   }
 
   private static final ArchRule RULE =
-      noClasses().should().accessTargetWhere(ASKS_THE_MACHINE).because("it has to work alike everywhere: name it");
+      noClasses()
+          .should()
+          .accessTargetWhere(ASKS_THE_MACHINE)
+          .because("it has to work alike everywhere: name it");
 
   @Test
   void productionCodeSpecifiesLocaleTimeZoneAndCharset() {
@@ -79,7 +88,11 @@ class MachineDefaultsTest {
             .withImportOption(location -> !location.contains("-tests.jar"))
             .withImportOption(location -> !location.contains("/proto/v1/"))
             .importPackages(
-                "io.raftoral.raft", "io.raftoral.proto", "io.raftoral.transport", "io.raftoral.storage", "io.raftoral.workflow"));
+                "io.raftoral.raft",
+                "io.raftoral.proto",
+                "io.raftoral.transport",
+                "io.raftoral.storage",
+                "io.raftoral.workflow"));
   }
 
   /** What the rule is for. */

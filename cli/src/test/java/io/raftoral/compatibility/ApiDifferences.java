@@ -40,14 +40,18 @@ final class ApiDifferences {
     options.setClassPathMode(ClassPathMode.TWO_SEPARATE_CLASSPATHS);
     List<String> thirdParty =
         Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
-            .filter(entry -> entry.endsWith(".jar") && !new File(entry).getName().startsWith("raftoral-"))
+            .filter(
+                entry ->
+                    entry.endsWith(".jar") && !new File(entry).getName().startsWith("raftoral-"))
             .toList();
     options.setOldClassPath(thirdParty);
     options.setNewClassPath(thirdParty);
     // Spring Boot itself is not there.
     options.getIgnoreMissingClasses().setIgnoreAllMissingClasses(true);
     new JarArchiveComparator(options)
-        .compare(new JApiCmpArchive(before, "before", "before.jar"), new JApiCmpArchive(after, "after", "after.jar"))
+        .compare(
+            new JApiCmpArchive(before, "before", "before.jar"),
+            new JApiCmpArchive(after, "after", "after.jar"))
         .forEach(differences::addClass);
     differences.addShapes(StubJar.shapes(before), StubJar.shapes(after));
     return differences.found;
@@ -61,7 +65,8 @@ final class ApiDifferences {
       // Nobody has a subclass that would lack the method.
       found.remove("METHOD_ABSTRACT_ADDED_IN_IMPLEMENTED_INTERFACE " + name);
     }
-    type.getInterfaces().forEach(each -> add(name + " implements " + each.getFullyQualifiedName(), each));
+    type.getInterfaces()
+        .forEach(each -> add(name + " implements " + each.getFullyQualifiedName(), each));
     type.getGenericTemplates().forEach(each -> add(name + "<" + each.getName() + ">", each));
     type.getFields().forEach(each -> add(name + "." + each.getName(), each));
     type.getConstructors().forEach(each -> addBehavior(name + ".<init>", each));
@@ -81,7 +86,9 @@ final class ApiDifferences {
   }
 
   private static String parameters(JApiBehavior behavior) {
-    return behavior.getParameters().stream().map(JApiParameter::getType).collect(Collectors.joining(", ", "(", ")"));
+    return behavior.getParameters().stream()
+        .map(JApiParameter::getType)
+        .collect(Collectors.joining(", ", "(", ")"));
   }
 
   private void add(String name, JApiCompatibility element) {
@@ -100,17 +107,26 @@ final class ApiDifferences {
             return; // removed, which japicmp reports
           }
           // japicmp does not know defaults.
-          now.optional().forEach(each -> found.remove("METHOD_ABSTRACT_ADDED_TO_CLASS " + name + "." + each + "()"));
+          now.optional()
+              .forEach(
+                  each ->
+                      found.remove("METHOD_ABSTRACT_ADDED_TO_CLASS " + name + "." + each + "()"));
           now.constants().stream()
               .filter(constant -> !old.constants().contains(constant))
               .forEach(constant -> found.add("ENUM_CONSTANT_ADDED " + name + "." + constant));
           if (!old.permitted().isEmpty()) {
             now.permitted().stream()
                 .filter(subclass -> !old.permitted().contains(subclass))
-                .forEach(subclass -> found.add("SEALED_SUBCLASS_ADDED " + name + " permits " + subclass));
+                .forEach(
+                    subclass ->
+                        found.add("SEALED_SUBCLASS_ADDED " + name + " permits " + subclass));
           }
-          if (!now.components().stream().limit(old.components().size()).toList().equals(old.components())) {
-            found.add("RECORD_COMPONENTS_MOVED " + name + old.components() + " now " + now.components());
+          if (!now.components().stream()
+              .limit(old.components().size())
+              .toList()
+              .equals(old.components())) {
+            found.add(
+                "RECORD_COMPONENTS_MOVED " + name + old.components() + " now " + now.components());
           }
         });
   }

@@ -75,13 +75,16 @@ class ApiDifferencesTest {
 
   private SortedSet<String> differences(String old, String changed) throws IOException {
     assertThat(BEFORE).contains(old);
-    return ApiDifferences.between(api("before", BEFORE), api("after", BEFORE.replace(old, changed)));
+    return ApiDifferences.between(
+        api("before", BEFORE), api("after", BEFORE.replace(old, changed)));
   }
 
   private byte[] api(String name, String source) throws IOException {
     Path folder = Files.createDirectory(directory.resolve(name));
     Path file = Files.writeString(folder.resolve("Desk.java"), source);
-    int exitCode = ToolProvider.getSystemJavaCompiler().run(null, null, null, "-d", folder.toString(), file.toString());
+    int exitCode =
+        ToolProvider.getSystemJavaCompiler()
+            .run(null, null, null, "-d", folder.toString(), file.toString());
     assertThat(exitCode).isZero();
     try (URLClassLoader classes = new URLClassLoader(new URL[] {folder.toUri().toURL()}, null)) {
       return ApiStubs.jar(classes, List.of("io/raftoral/sample/Desk"));

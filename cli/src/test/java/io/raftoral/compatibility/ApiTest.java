@@ -18,7 +18,9 @@ class ApiTest {
   }
 
   static List<Release> releasesWithIntegrations() {
-    return Release.all().stream().filter(release -> Files.exists(release.kept("integrations.jar"))).toList();
+    return Release.all().stream()
+        .filter(release -> Files.exists(release.kept("integrations.jar")))
+        .toList();
   }
 
   @ParameterizedTest
@@ -27,7 +29,9 @@ class ApiTest {
     byte[] before = Files.readAllBytes(release.kept("api.jar"));
 
     assertThat(ApiDifferences.between(before, Api.today(before)))
-        .as("what would break programs of release %s; give back what is missing, and see docs/compatibility.md", release)
+        .as(
+            "what would break programs of release %s; give back what is missing, and see docs/compatibility.md",
+            release)
         .isEmpty();
   }
 
@@ -36,6 +40,8 @@ class ApiTest {
   void theReleasedTransactionAndAgentApisRemainCompatible(Release release) throws IOException {
     byte[] before = Files.readAllBytes(release.kept("integrations.jar"));
 
-    assertThat(ApiDifferences.between(before, Api.today(before))).as("what would break programs of release %s", release).isEmpty();
+    assertThat(ApiDifferences.between(before, Api.today(before)))
+        .as("what would break programs of release %s", release)
+        .isEmpty();
   }
 }

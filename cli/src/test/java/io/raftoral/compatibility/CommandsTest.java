@@ -30,7 +30,8 @@ class CommandsTest {
     for (String line : Files.readAllLines(release.kept("commands.txt"))) {
       Synopsis before = Synopsis.parse(line);
       Synopsis now = today.get(before.command());
-      assertThat(now == null ? List.of(before.command() + " is gone") : now.breaks(before)).isEmpty();
+      assertThat(now == null ? List.of(before.command() + " is gone") : now.breaks(before))
+          .isEmpty();
     }
   }
 
@@ -52,10 +53,12 @@ class CommandsTest {
 
   @Test
   void compatibleChangesPass() {
-    Synopsis before = Synopsis.parse("raftoral x [-h] [--json] --id=NAME (--data=DIR | --backup=FILE) ID");
+    Synopsis before =
+        Synopsis.parse("raftoral x [-h] [--json] --id=NAME (--data=DIR | --backup=FILE) ID");
 
     assertThat(
-            Synopsis.parse("raftoral x [-hV] [--json] [--more] [--id=NAME] (--backup=FILE | --data=DIR) ID [TYPE]")
+            Synopsis.parse(
+                    "raftoral x [-hV] [--json] [--more] [--id=NAME] (--backup=FILE | --data=DIR) ID [TYPE]")
                 .breaks(before))
         .isEmpty();
   }

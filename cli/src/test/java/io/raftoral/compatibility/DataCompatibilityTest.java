@@ -24,17 +24,21 @@ class DataCompatibilityTest {
   }
 
   static Stream<Arguments> directories() {
-    return Release.all().stream().flatMap(release -> release.directories().stream().map(data -> Arguments.of(release, data)));
+    return Release.all().stream()
+        .flatMap(
+            release -> release.directories().stream().map(data -> Arguments.of(release, data)));
   }
 
   @ParameterizedTest
   @MethodSource("directories")
-  void anOldDataDirectoryOpensAndItsRunsFinishWithTheSameResults(Release release, String data) throws IOException {
+  void anOldDataDirectoryOpensAndItsRunsFinishWithTheSameResults(Release release, String data)
+      throws IOException {
     Zip.extract(release.kept(data), directory);
 
     try (Program program = new Program(release);
         RaftoralNode node = program.node(directory).start()) {
-      assertThat(program.picture(node.client())).containsAll(Files.readAllLines(release.kept("picture.txt")));
+      assertThat(program.picture(node.client()))
+          .containsAll(Files.readAllLines(release.kept("picture.txt")));
       assertThat(program.ends(node.client())).isEqualTo(Ends.kept(release));
     }
   }
@@ -57,7 +61,8 @@ class DataCompatibilityTest {
         RaftoralNode node = program.node(directory).start()) {
       program.open(node.client(), "today ", 0);
 
-      assertThat(Ends.statuses(program.finish(node.client(), "today "))).isEqualTo(Ends.statuses(release, "today "));
+      assertThat(Ends.statuses(program.finish(node.client(), "today ")))
+          .isEqualTo(Ends.statuses(release, "today "));
     }
   }
 }

@@ -48,10 +48,17 @@ final class HttpInterface {
   /** What of {@code before} is gone, or is needed now and was not before. */
   static List<String> breaks(Collection<String> before, Collection<String> now) {
     List<String> breaks = new ArrayList<>();
-    before.stream().filter(line -> !line.contains(" needs ") && !now.contains(line)).forEach(line -> breaks.add("gone: " + line));
-    Set<String> operations = before.stream().map(HttpInterface::operation).collect(Collectors.toSet());
+    before.stream()
+        .filter(line -> !line.contains(" needs ") && !now.contains(line))
+        .forEach(line -> breaks.add("gone: " + line));
+    Set<String> operations =
+        before.stream().map(HttpInterface::operation).collect(Collectors.toSet());
     now.stream()
-        .filter(line -> line.contains(" needs ") && operations.contains(operation(line)) && !before.contains(line))
+        .filter(
+            line ->
+                line.contains(" needs ")
+                    && operations.contains(operation(line))
+                    && !before.contains(line))
         .filter(line -> before.stream().anyMatch(known -> known.startsWith(holder(line))))
         .forEach(line -> breaks.add("new: " + line));
     return breaks;
@@ -62,11 +69,15 @@ final class HttpInterface {
     return words[0] + " " + words[1];
   }
 
-  /** What takes the part that is needed: it does not count in one that is new itself, and may be left out. */
+  /**
+   * What takes the part that is needed: it does not count in one that is new itself, and may be
+   * left out.
+   */
   private static String holder(String need) {
     String part = need.substring(need.lastIndexOf(' ') + 1);
     int dot = part.lastIndexOf('.');
-    return operation(need) + (part.startsWith("body.") ? " takes " + part.substring(0, dot) + " " : " ");
+    return operation(need)
+        + (part.startsWith("body.") ? " takes " + part.substring(0, dot) + " " : " ");
   }
 
   private void addOperation(String operation, JsonNode common, JsonNode described) {
@@ -76,21 +87,33 @@ final class HttpInterface {
     for (JsonNode each : parameters) {
       JsonNode parameter = resolved(each);
       String name = parameter.path("in").asString() + "." + parameter.path("name").asString();
-      addTaken(operation, name, parameter.path("required").asBoolean(false), parameter.path("schema"), new HashSet<>());
+      addTaken(
+          operation,
+          name,
+          parameter.path("required").asBoolean(false),
+          parameter.path("schema"),
+          new HashSet<>());
     }
     JsonNode body = resolved(described.path("requestBody"));
     for (Map.Entry<String, JsonNode> content : body.path("content").properties()) {
-      addTaken(operation, "body", body.path("required").asBoolean(false), content.getValue().path("schema"), new HashSet<>());
+      addTaken(
+          operation,
+          "body",
+          body.path("required").asBoolean(false),
+          content.getValue().path("schema"),
+          new HashSet<>());
     }
     for (Map.Entry<String, JsonNode> answer : described.path("responses").properties()) {
-      for (Map.Entry<String, JsonNode> content : resolved(answer.getValue()).path("content").properties()) {
+      for (Map.Entry<String, JsonNode> content :
+          resolved(answer.getValue()).path("content").properties()) {
         String answers = operation + " answers " + answer.getKey() + " " + content.getKey();
         addGiven(answers, "", content.getValue().path("schema"), new HashSet<>());
       }
     }
   }
 
-  private void addTaken(String operation, String name, boolean required, JsonNode declared, Set<String> above) {
+  private void addTaken(
+      String operation, String name, boolean required, JsonNode declared, Set<String> above) {
     if (required) {
       lines.add(operation + " needs " + name);
     }
@@ -104,7 +127,11 @@ final class HttpInterface {
       return; // holds itself
     }
     for (Map.Entry<String, JsonNode> property : schema.path("properties").properties()) {
-      boolean needed = schema.path("required").valueStream().anyMatch(each -> each.asString().equals(property.getKey()));
+      boolean needed =
+          schema
+              .path("required")
+              .valueStream()
+              .anyMatch(each -> each.asString().equals(property.getKey()));
       addTaken(operation, name + "." + property.getKey(), needed, property.getValue(), above);
     }
     if (schema.has("items")) {
@@ -121,7 +148,11 @@ final class HttpInterface {
       return; // holds itself
     }
     for (Map.Entry<String, JsonNode> property : schema.path("properties").properties()) {
-      addGiven(answers, (name.isEmpty() ? "" : name + ".") + property.getKey(), property.getValue(), above);
+      addGiven(
+          answers,
+          (name.isEmpty() ? "" : name + ".") + property.getKey(),
+          property.getValue(),
+          above);
     }
     if (schema.has("items")) {
       addGiven(answers, name + "[]", schema.path("items"), above);

@@ -30,13 +30,16 @@ class HttpInterfaceTest {
       """;
 
   static List<Release> releases() {
-    return Release.all().stream().filter(release -> Files.exists(release.kept("http.txt"))).toList();
+    return Release.all().stream()
+        .filter(release -> Files.exists(release.kept("http.txt")))
+        .toList();
   }
 
   @ParameterizedTest
   @MethodSource("releases")
   void releasedPathsAndFieldsStillExist(Release release) throws IOException {
-    try (InputStream today = Objects.requireNonNull(HttpInterface.class.getResourceAsStream("/" + HttpInterface.FILE))) {
+    try (InputStream today =
+        Objects.requireNonNull(HttpInterface.class.getResourceAsStream("/" + HttpInterface.FILE))) {
       List<String> before = Files.readAllLines(release.kept("http.txt"));
 
       assertThat(HttpInterface.breaks(before, HttpInterface.lines(today.readAllBytes()))).isEmpty();
@@ -62,13 +65,22 @@ class HttpInterfaceTest {
   void additionsAreCompatible() {
     assertThat(breaks("id: {type: string}", "id: {type: string}, at: {type: string}")).isEmpty();
     assertThat(breaks("[NEW, ANY]", "[NEW, ANY, OLD]")).isEmpty();
-    assertThat(breaks("{how: ", "{at: {type: object, required: [day], properties: {day: {type: string}}}, how: ")).isEmpty();
-    assertThat(breaks("  /runs:", "  /more: {get: {parameters: [{name: id, in: query, required: true}]}}\n  /runs:")).isEmpty();
+    assertThat(
+            breaks(
+                "{how: ",
+                "{at: {type: object, required: [day], properties: {day: {type: string}}}, how: "))
+        .isEmpty();
+    assertThat(
+            breaks(
+                "  /runs:",
+                "  /more: {get: {parameters: [{name: id, in: query, required: true}]}}\n  /runs:"))
+        .isEmpty();
   }
 
   private static List<String> breaks(String old, String changed) {
     assertThat(BEFORE).contains(old);
     return HttpInterface.breaks(
-        HttpInterface.lines(BEFORE.getBytes(UTF_8)), HttpInterface.lines(BEFORE.replace(old, changed).getBytes(UTF_8)));
+        HttpInterface.lines(BEFORE.getBytes(UTF_8)),
+        HttpInterface.lines(BEFORE.replace(old, changed).getBytes(UTF_8)));
   }
 }

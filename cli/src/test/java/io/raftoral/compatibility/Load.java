@@ -41,7 +41,9 @@ final class Load implements AutoCloseable {
   /** Waits until so many more have ended well. */
   void awaitMore(int count) {
     int enough = done() + count;
-    Awaitility.await("the load to go on").atMost(Duration.ofMinutes(1)).until(() -> done() >= enough);
+    Awaitility.await("the load to go on")
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> done() >= enough);
   }
 
   private void run() {

@@ -20,7 +20,8 @@ class MetersTest {
 
   @ParameterizedTest
   @MethodSource("releases")
-  void metersKeepTheirNamesUnitsAndTags(Release release, @TempDir Path directory) throws IOException {
+  void metersKeepTheirNamesUnitsAndTags(Release release, @TempDir Path directory)
+      throws IOException {
     assertThat(Meters.all(directory)).containsAll(Files.readAllLines(release.kept("meters.txt")));
   }
 }

@@ -20,13 +20,17 @@ class SpringTest {
   static final String PROPERTIES = "META-INF/spring-configuration-metadata.json";
 
   static List<Release> releases() {
-    return Release.all().stream().filter(release -> Files.exists(release.kept("spring.jar"))).toList();
+    return Release.all().stream()
+        .filter(release -> Files.exists(release.kept("spring.jar")))
+        .toList();
   }
 
   /** A property a line, with its type. */
   static List<String> properties(byte[] metadata) {
     return new JsonMapper()
-        .readTree(metadata).path("properties").valueStream()
+        .readTree(metadata)
+        .path("properties")
+        .valueStream()
         .map(property -> property.path("name").asString() + " " + property.path("type").asString())
         .sorted()
         .toList();
@@ -36,7 +40,8 @@ class SpringTest {
   @MethodSource("releases")
   void releasedPropertiesStillExist(Release release) throws IOException {
     List<String> today = new ArrayList<>();
-    for (URL metadata : Collections.list(SpringTest.class.getClassLoader().getResources(PROPERTIES))) {
+    for (URL metadata :
+        Collections.list(SpringTest.class.getClassLoader().getResources(PROPERTIES))) {
       try (InputStream in = metadata.openStream()) {
         today.addAll(properties(in.readAllBytes()));
       }
@@ -49,7 +54,9 @@ class SpringTest {
   @ParameterizedTest
   @MethodSource("releases")
   void releasedClassesRemainCompatible(Release release) throws IOException {
-    assumeTrue(SpringTest.class.getResource("/" + PROPERTIES) != null, "the modules for Spring Boot were not built");
+    assumeTrue(
+        SpringTest.class.getResource("/" + PROPERTIES) != null,
+        "the modules for Spring Boot were not built");
     byte[] before = Files.readAllBytes(release.kept("spring.jar"));
 
     assertThat(ApiDifferences.between(before, Api.today(before))).isEmpty();

@@ -16,13 +16,17 @@ import java.util.zip.ZipOutputStream;
 final class Zip {
   private Zip() {}
 
-  /** Writes all files below a directory to an archive, but for the logs in which RocksDB tells people what it does. */
+  /**
+   * Writes all files below a directory to an archive, but for the logs in which RocksDB tells
+   * people what it does.
+   */
   static void pack(Path directory, Path archive) throws IOException {
     try (OutputStream file = Files.newOutputStream(archive);
         ZipOutputStream out = new ZipOutputStream(file);
         Stream<Path> found = Files.walk(directory)) {
       out.setLevel(Deflater.BEST_COMPRESSION);
-      List<Path> files = found.filter(Files::isRegularFile).filter(each -> !isTalk(each)).sorted().toList();
+      List<Path> files =
+          found.filter(Files::isRegularFile).filter(each -> !isTalk(each)).sorted().toList();
       for (Path each : files) {
         ZipEntry entry = new ZipEntry(directory.relativize(each).toString().replace('\\', '/'));
         entry.setTimeLocal(ApiStubs.ANY_TIME);

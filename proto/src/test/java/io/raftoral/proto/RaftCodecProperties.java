@@ -17,7 +17,8 @@ import net.jqwik.api.ShrinkingMode;
 class RaftCodecProperties {
 
   @Property(tries = 2_000, edgeCases = EdgeCasesMode.NONE, shrinking = ShrinkingMode.OFF)
-  void everyMessageSurvivesARoundTrip(@ForAll MessageKind kind, @ForAll long seed) throws DecodeException {
+  void everyMessageSurvivesARoundTrip(@ForAll MessageKind kind, @ForAll long seed)
+      throws DecodeException {
     Message message = new RecordArbitraries(new Random(seed)).message(kind);
     byte[] bytes = RaftCodec.encode(message);
 
@@ -40,7 +41,10 @@ class RaftCodecProperties {
     assertSame(RaftCodec.decodeMessage(generated.toByteArray()), message);
   }
 
-  /** Flips, cuts and inserts at random: either the result is a valid message or a {@link DecodeException} says no. */
+  /**
+   * Flips, cuts and inserts at random: either the result is a valid message or a {@link
+   * DecodeException} says no.
+   */
   @Property(tries = 5_000, edgeCases = EdgeCasesMode.NONE, shrinking = ShrinkingMode.OFF)
   void corruptedBytesAreDecodedOrRejectedCleanly(@ForAll MessageKind kind, @ForAll long seed) {
     Random random = new Random(seed);
@@ -80,7 +84,8 @@ class RaftCodecProperties {
       Message.ForwardedProposal got = (Message.ForwardedProposal) actual;
       assertThat(got.from()).isEqualTo(wanted.from());
       assertThat(got.to()).isEqualTo(wanted.to());
-      assertThat(got.data().toArray(byte[][]::new)).isDeepEqualTo(wanted.data().toArray(byte[][]::new));
+      assertThat(got.data().toArray(byte[][]::new))
+          .isDeepEqualTo(wanted.data().toArray(byte[][]::new));
     } else {
       assertThat(actual).isEqualTo(expected);
     }

@@ -34,12 +34,16 @@ class SchemaStyleTest {
   @ParameterizedTest
   @MethodSource("files")
   void valuesOfAnEnumBeginWithItsName(FileDescriptor file) {
-    Stream<EnumDescriptor> nested = messages(file).flatMap(message -> message.getEnumTypes().stream());
+    Stream<EnumDescriptor> nested =
+        messages(file).flatMap(message -> message.getEnumTypes().stream());
     assertThat(Stream.concat(file.getEnumTypes().stream(), nested))
         .allSatisfy(
             type -> {
-              String prefix = type.getName().replaceAll("(?<=[a-z0-9])(?=[A-Z])", "_").toUpperCase(Locale.ROOT) + "_";
-              assertThat(type.getValues()).allMatch(value -> value.getName().startsWith(prefix), "begins with " + prefix);
+              String prefix =
+                  type.getName().replaceAll("(?<=[a-z0-9])(?=[A-Z])", "_").toUpperCase(Locale.ROOT)
+                      + "_";
+              assertThat(type.getValues())
+                  .allMatch(value -> value.getName().startsWith(prefix), "begins with " + prefix);
             });
   }
 
@@ -58,6 +62,7 @@ class SchemaStyleTest {
   }
 
   private static Stream<Descriptor> withNested(Descriptor message) {
-    return Stream.concat(Stream.of(message), message.getNestedTypes().stream().flatMap(SchemaStyleTest::withNested));
+    return Stream.concat(
+        Stream.of(message), message.getNestedTypes().stream().flatMap(SchemaStyleTest::withNested));
   }
 }

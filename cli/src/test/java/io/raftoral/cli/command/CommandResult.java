@@ -12,7 +12,9 @@ record CommandResult(int exitCode, String out, String err) {
   static CommandResult of(String... args) {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
-    int exitCode = new RaftoralCli(Screen.plain(new PrintWriter(out), new PrintWriter(err)), Map.of()).run(args);
+    int exitCode =
+        new RaftoralCli(Screen.plain(new PrintWriter(out), new PrintWriter(err)), Map.of())
+            .run(args);
     return new CommandResult(exitCode, out.toString(), err.toString());
   }
 }

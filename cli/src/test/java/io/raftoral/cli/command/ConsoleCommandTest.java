@@ -32,7 +32,12 @@ class ConsoleCommandTest {
   @Test
   void aStandaloneConsoleShowsItsCluster() throws Exception {
     try (RaftoralNode node =
-            Raftoral.node("n1").cluster("shop").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(directory).start();
+            Raftoral.node("n1")
+                .cluster("shop")
+                .listen("127.0.0.1:0")
+                .peers("n1=127.0.0.1:0")
+                .dataDir(directory)
+                .start();
         HttpClient http = HttpClient.newHttpClient()) {
       StringWriter out = new StringWriter();
       Thread command =
@@ -40,13 +45,16 @@ class ConsoleCommandTest {
               .start(
                   () ->
                       new RaftoralCli(
-                              Screen.plain(new PrintWriter(out, true), new PrintWriter(out, true)), Map.of())
+                              Screen.plain(new PrintWriter(out, true), new PrintWriter(out, true)),
+                              Map.of())
                           .run("console", "--listen", "127.0.0.1:0", "--peers", node.address()));
       await().until(() -> URL.matcher(out.toString()).find());
       Matcher url = URL.matcher(out.toString());
       assertThat(url.find()).isTrue();
-      HttpRequest session = HttpRequest.newBuilder(URI.create(url.group() + "/api/v1/session")).build();
-      assertThat(http.send(session, BodyHandlers.ofString()).body()).contains("\"shop\"", "\"node\":null");
+      HttpRequest session =
+          HttpRequest.newBuilder(URI.create(url.group() + "/api/v1/session")).build();
+      assertThat(http.send(session, BodyHandlers.ofString()).body())
+          .contains("\"shop\"", "\"node\":null");
       command.interrupt();
       command.join();
     }
@@ -55,7 +63,8 @@ class ConsoleCommandTest {
   @Test
   void certificatesForAConsoleNameItsHosts() {
     CommandResult made =
-        CommandResult.of("certs", "--out", directory.toString(), "--console", "ops.example.com,127.0.0.1");
+        CommandResult.of(
+            "certs", "--out", directory.toString(), "--console", "ops.example.com,127.0.0.1");
     assertThat(made.exitCode()).as(made.err()).isZero();
     assertThat(made.out()).contains("console.pem", "ops.example.com");
     assertThat(Files.exists(directory.resolve("console.key"))).isTrue();
@@ -65,7 +74,16 @@ class ConsoleCommandTest {
   void aNonLoopbackConsoleRequiresCertificates() {
     CommandResult refused =
         CommandResult.of(
-            "node", "--id", "n1", "--listen", "127.0.0.1:0", "--peers", "n1=127.0.0.1:0", "--data", directory.toString(), "--console",
+            "node",
+            "--id",
+            "n1",
+            "--listen",
+            "127.0.0.1:0",
+            "--peers",
+            "n1=127.0.0.1:0",
+            "--data",
+            directory.toString(),
+            "--console",
             "0.0.0.0:7180");
     assertThat(refused.exitCode()).isEqualTo(ExitCode.USAGE);
     assertThat(refused.err()).contains("--console-tls");

@@ -15,9 +15,12 @@ class FailuresTest {
     assertThat(CommandFailures.exitCode(new UsageException("x"))).isEqualTo(2);
     assertThat(CommandFailures.exitCode(new ConfigurationException("x"))).isEqualTo(2);
     assertThat(CommandFailures.exitCode(new PayloadException("x"))).isEqualTo(2);
-    assertThat(CommandFailures.exitCode(new RefusedException(RefusedException.Code.NO_LEADER, "x"))).isEqualTo(3);
+    assertThat(CommandFailures.exitCode(new RefusedException(RefusedException.Code.NO_LEADER, "x")))
+        .isEqualTo(3);
     assertThat(CommandFailures.exitCode(new RequestOutcomeUnknownException("x"))).isEqualTo(4);
-    assertThat(CommandFailures.exitCode(new WorkflowFailedException("w", "java.io.IOException", "x"))).isEqualTo(1);
+    assertThat(
+            CommandFailures.exitCode(new WorkflowFailedException("w", "java.io.IOException", "x")))
+        .isEqualTo(1);
     assertThat(CommandFailures.exitCode(new IllegalStateException("x"))).isEqualTo(1);
   }
 }

@@ -11,7 +11,21 @@ import org.junit.jupiter.api.Test;
 class StatusCommandTest {
   private static NodeStatus node(String name, long index, String digest) {
     return new NodeStatus(
-        name, "127.0.0.1:7101", true, "follower", 1, "n1", false, index, index, index, digest, 0, 0, -1, List.of());
+        name,
+        "127.0.0.1:7101",
+        true,
+        "follower",
+        1,
+        "n1",
+        false,
+        index,
+        index,
+        index,
+        digest,
+        0,
+        0,
+        -1,
+        List.of());
   }
 
   private static List<String> differences(NodeStatus... nodes) {
@@ -28,7 +42,8 @@ class StatusCommandTest {
 
   @Test
   void digestsAtOtherIndexesAndTimedOutDigestsAreIgnored() {
-    assertThat(differences(node("n1", 68, "a"), node("n2", 67, "b"), node("n3", 68, "a"))).isEmpty();
+    assertThat(differences(node("n1", 68, "a"), node("n2", 67, "b"), node("n3", 68, "a")))
+        .isEmpty();
     assertThat(differences(node("n1", 68, "a"), node("n2", 68, ""))).isEmpty();
   }
 }

@@ -2,8 +2,8 @@ package io.raftoral.cli.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftoral.workflow.RunDescription.Checkpoint;
 import io.raftoral.workflow.RunDescription;
+import io.raftoral.workflow.RunDescription.Checkpoint;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
 import java.time.Instant;
@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Test;
 class LostCheckpointsTest {
   @Test
   void presentCheckpointsAreNotReportedAsLost() {
-    assertThat(LostCheckpoints.missing(run(3, checkpoint(1, 2), checkpoint(2, 2), checkpoint(3, 3)), seen(1, 2, 2, 2))).isEmpty();
+    assertThat(
+            LostCheckpoints.missing(
+                run(3, checkpoint(1, 2), checkpoint(2, 2), checkpoint(3, 3)), seen(1, 2, 2, 2)))
+        .isEmpty();
   }
 
   @Test
@@ -33,7 +36,10 @@ class LostCheckpointsTest {
 
   @Test
   void checkpointsBeforeTheReturnedJournalTailCountAsPresent() {
-    assertThat(LostCheckpoints.missing(run(500, checkpoint(499, 2), checkpoint(500, 2)), seen(7, 1, 499, 2))).isEmpty();
+    assertThat(
+            LostCheckpoints.missing(
+                run(500, checkpoint(499, 2), checkpoint(500, 2)), seen(7, 1, 499, 2)))
+        .isEmpty();
   }
 
   private static Checkpoint checkpoint(long position, long term) {
@@ -49,7 +55,8 @@ class LostCheckpointsTest {
   }
 
   private static RunDescription run(long length, Checkpoint... journal) {
-    RunSummary summary = new RunSummary("A", 1, "t", 1, RunStatus.RUNNING, Instant.EPOCH, null, length);
+    RunSummary summary =
+        new RunSummary("A", 1, "t", 1, RunStatus.RUNNING, Instant.EPOCH, null, length);
     return new RunDescription(summary, "null", null, null, null, Map.of(), List.of(journal), null);
   }
 }

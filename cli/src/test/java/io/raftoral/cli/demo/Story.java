@@ -34,7 +34,9 @@ final class Story {
     orders.add(new Order("A", "Žofie Nováková", "Teapot", 1, 1, 0, false, 0, null));
     orders.add(new Order("B", "山田 太郎", "Pen", 1, 1, 0, true, 0, null));
     ends.put("A", new OrderEnd.Receipt(new OrderReceipt("A", OrderStatus.SHIPPED, "P", "T", "")));
-    ends.put("B", new OrderEnd.Receipt(new OrderReceipt("B", OrderStatus.CANCELLED, null, null, "refused")));
+    ends.put(
+        "B",
+        new OrderEnd.Receipt(new OrderReceipt("B", OrderStatus.CANCELLED, null, null, "refused")));
     periods.add(new ActivePeriod("n1", 2, nanos(100), nanos(500), true));
     periods.add(new ActivePeriod("n2", 3, nanos(600), ActivePeriod.OPEN, false));
     call("A", "reserve-stock", "A/1", "n1", 2, 200);
@@ -50,8 +52,11 @@ final class Story {
   }
 
   void call(String order, String step, String key, String node, long term, long atMs) {
-    boolean effective = calls.stream().noneMatch(entry -> entry.call().idempotencyKey().equals(key));
-    calls.add(new MemoryLedger.Entry(new ServiceCall(PREFIX + order, step, 1, key, term, node), nanos(atMs), effective));
+    boolean effective =
+        calls.stream().noneMatch(entry -> entry.call().idempotencyKey().equals(key));
+    calls.add(
+        new MemoryLedger.Entry(
+            new ServiceCall(PREFIX + order, step, 1, key, term, node), nanos(atMs), effective));
   }
 
   Evidence evidence() {
@@ -75,7 +80,8 @@ final class Story {
   }
 
   static NodeStatus status(String node, long index, String digest) {
-    return new NodeStatus(node, "127.0.0.1:1", true, "follower", 3, "n2", false, index, index, index, digest, 0, 2);
+    return new NodeStatus(
+        node, "127.0.0.1:1", true, "follower", 3, "n2", false, index, index, index, digest, 0, 2);
   }
 
   static NodeStatus unreachable(String node) {

@@ -15,7 +15,8 @@ class SaleKillsTest {
   private final List<Long> killedAtSeconds = new ArrayList<>();
 
   /** A sale with a kill every ten seconds, whose nodes take so long to come back. */
-  private SaleKills sale(long lastsSeconds, long... downSeconds) throws IOException, InterruptedException {
+  private SaleKills sale(long lastsSeconds, long... downSeconds)
+      throws IOException, InterruptedException {
     return SaleKills.onABeat(
         Duration.ofSeconds(10),
         new SaleKills.Scene() {

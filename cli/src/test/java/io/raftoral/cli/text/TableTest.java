@@ -35,12 +35,14 @@ class TableTest {
     row("A-1", "Žofie Nováková", "a teapot with a very long name", 1);
 
     assertThat(table.render(40, false))
-        .containsExactly("order  what was bought             calls", "A-1    a teapot with a very long…      1");
+        .containsExactly(
+            "order  what was bought             calls", "A-1    a teapot with a very long…      1");
   }
 
   @Test
   void aColumnThatMustNotBeTruncatedIsOmittedIfItDoesNotFit() {
-    ScreenTable times = new ScreenTable(List.of(Column.text("run"), new Column("ended", Fit.WHOLE, false)));
+    ScreenTable times =
+        new ScreenTable(List.of(Column.text("run"), new Column("ended", Fit.WHOLE, false)));
     times.row(List.of(Cell.of("c-1"), Cell.of("2026-12-20T07:56:07Z")));
 
     assertThat(times.render(25, false)).containsExactly("run  ended", "c-1  2026-12-20T07:56:07Z");
@@ -53,13 +55,15 @@ class TableTest {
 
     for (int width = 36; width < 160; width++) {
       int limit = width;
-      assertThat(table.render(width, false)).allSatisfy(line -> assertThat(DisplayWidth.of(line)).isLessThanOrEqualTo(limit));
+      assertThat(table.render(width, false))
+          .allSatisfy(line -> assertThat(DisplayWidth.of(line)).isLessThanOrEqualTo(limit));
     }
   }
 
   @Test
   void coloursDoNotDisturbTheAlignment() {
-    table.row(List.of(new Cell("A-1", Tone.BAD), Cell.of("x"), Cell.of("y"), new Cell("1", Tone.GOOD)));
+    table.row(
+        List.of(new Cell("A-1", Tone.BAD), Cell.of("x"), Cell.of("y"), new Cell("1", Tone.GOOD)));
 
     assertThat(table.render(100, true).getLast())
         .isEqualTo("\033[1;31mA-1\033[0m    x         y                    \033[32m1\033[0m");
@@ -69,7 +73,9 @@ class TableTest {
   void controlCharactersInDataDoNotReachTheTerminal() {
     row("A\033[2J", "new\nline", "tab\t", 1);
 
-    assertThat(String.join("", table.render(100, false))).doesNotContain("\033", "\n", "\t").contains("A·[2J");
+    assertThat(String.join("", table.render(100, false)))
+        .doesNotContain("\033", "\n", "\t")
+        .contains("A·[2J");
   }
 
   @Test

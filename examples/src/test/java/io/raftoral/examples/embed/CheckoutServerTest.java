@@ -34,7 +34,9 @@ class CheckoutServerTest {
     }
     try (CheckoutServer server = start()) {
       assertThat(order(server, "42", "1999").join().body()).as("charged once").isEqualTo(receipt);
-      assertThat(order(server, "42", "1").join().statusCode()).as("another price for the same order").isEqualTo(409);
+      assertThat(order(server, "42", "1").join().statusCode())
+          .as("another price for the same order")
+          .isEqualTo(409);
       assertThat(order(server, "43", "much").join().statusCode()).isEqualTo(400);
     }
   }
@@ -43,8 +45,11 @@ class CheckoutServerTest {
     return new CheckoutServer(new CheckoutService("n1", "127.0.0.1:0", "n1=127.0.0.1:0", data), 0);
   }
 
-  private CompletableFuture<HttpResponse<String>> order(CheckoutServer server, String id, String cents) {
+  private CompletableFuture<HttpResponse<String>> order(
+      CheckoutServer server, String id, String cents) {
     URI uri = URI.create("http://127.0.0.1:" + server.port() + "/orders/" + id);
-    return http.sendAsync(HttpRequest.newBuilder(uri).POST(BodyPublishers.ofString(cents)).build(), BodyHandlers.ofString());
+    return http.sendAsync(
+        HttpRequest.newBuilder(uri).POST(BodyPublishers.ofString(cents)).build(),
+        BodyHandlers.ofString());
   }
 }

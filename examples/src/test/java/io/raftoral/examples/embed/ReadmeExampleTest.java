@@ -22,9 +22,13 @@ class ReadmeExampleTest {
   void theDocsMatchTheCompiledExample(String name) throws IOException {
     Path root = Path.of(System.getProperty("raftoral.root"));
     String source =
-        Files.readString(root.resolve("examples/src/main/java/io/raftoral/examples/embed/" + name + ".java"));
-    String shown = source.substring(source.indexOf("// README begin\n") + 16, source.indexOf("// README end"));
-    String pages = Files.readString(root.resolve("README.md")) + Files.readString(root.resolve("docs/workflows.md"));
+        Files.readString(
+            root.resolve("examples/src/main/java/io/raftoral/examples/embed/" + name + ".java"));
+    String shown =
+        source.substring(source.indexOf("// README begin\n") + 16, source.indexOf("// README end"));
+    String pages =
+        Files.readString(root.resolve("README.md"))
+            + Files.readString(root.resolve("docs/workflows.md"));
     assertThat(pages).contains(shown.stripTrailing().stripIndent());
   }
 
@@ -38,8 +42,10 @@ class ReadmeExampleTest {
             .register(EmbeddingExample.CHECKOUT)
             .register(Checkout.class)
             .start()) {
-      var plain = node.client().start(EmbeddingExample.CHECKOUT, "order-41", new Order("order-41", 1999));
-      TypedRun<Checkout, String> run = node.client().start(Checkout::run, "order-42", new Order("order-42", 1999));
+      var plain =
+          node.client().start(EmbeddingExample.CHECKOUT, "order-41", new Order("order-41", 1999));
+      TypedRun<Checkout, String> run =
+          node.client().start(Checkout::run, "order-42", new Order("order-42", 1999));
       assertThat(run.query(Checkout::status)).isIn("NEW", "PAID");
       assertThat(run.result()).startsWith("receipt for 1999 cents");
       assertThat(run.query(Checkout::status)).isEqualTo("PAID");

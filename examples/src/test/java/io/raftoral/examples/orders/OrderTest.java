@@ -26,7 +26,8 @@ class OrderTest {
 
   @Test
   void emptyAndOverlongStringsAreRejected() {
-    assertThatThrownBy(() -> new Order("", "B", "C", 1, 1, 0, false, 0, null)).hasMessage("id must not be empty");
+    assertThatThrownBy(() -> new Order("", "B", "C", 1, 1, 0, false, 0, null))
+        .hasMessage("id must not be empty");
     assertThatThrownBy(() -> new Order("é".repeat(101), "B", "C", 1, 1, 0, false, 0, null))
         .hasMessage("id must have at most 200 bytes of UTF-8, but has 202");
   }
@@ -35,7 +36,8 @@ class OrderTest {
   void storySummarizesTheOrdersScenario() {
     assertThat(new Order("A", "B", "C", 1, 1, 0, false, 0, null).story()).isEqualTo("plain");
     assertThat(new Order("A", "B", "C", 1, 1, 0, false, 5, null).story()).isEqualTo("waits");
-    assertThat(new Order("A", "B", "C", 1, 1, 2, false, 5, null).story()).isEqualTo("waits, declined 2×");
+    assertThat(new Order("A", "B", "C", 1, 1, 2, false, 5, null).story())
+        .isEqualTo("waits, declined 2×");
     assertThat(new Order("A", "B", "C", 1, 1, 0, true, 0, null).story()).isEqualTo("refused");
   }
 }

@@ -19,12 +19,14 @@ class RawNodeExampleTest {
   void theDocsMatchTheReadyLoopAndTheSingleNodeOutput() throws IOException {
     String docs = Files.readString(ROOT.resolve("docs/raft-core.md"));
     String source =
-        Files.readString(ROOT.resolve("examples/src/main/java/io/raftoral/examples/rawnode/MemoryNode.java"));
+        Files.readString(
+            ROOT.resolve("examples/src/main/java/io/raftoral/examples/rawnode/MemoryNode.java"));
     int loop = source.indexOf("    while (raft.hasReady())");
     List<String> out = new ArrayList<>();
     MemoryNode.alone(out::add);
 
-    assertThat(docs).contains(source.substring(loop, source.indexOf("\n  }\n", loop)).stripIndent());
+    assertThat(docs)
+        .contains(source.substring(loop, source.indexOf("\n  }\n", loop)).stripIndent());
     assertThat(docs).contains(String.join("\n", out));
   }
 
@@ -39,7 +41,8 @@ class RawNodeExampleTest {
 
     assertThat(first).isCompletedWithValue(2L);
     assertThat(second).isCompletedWithValue(3L);
-    assertThat(cluster.nodes).allSatisfy(node -> assertThat(node.state).containsExactly("x=1", "y=2"));
+    assertThat(cluster.nodes)
+        .allSatisfy(node -> assertThat(node.state).containsExactly("x=1", "y=2"));
   }
 
   @Test
@@ -55,7 +58,9 @@ class RawNodeExampleTest {
   void aClientIsNotifiedWhenANewLeaderOverwritesItsCommand() {
     List<Message> network = new ArrayList<>();
     List<MemoryNode> nodes =
-        Stream.of(1L, 2L, 3L).map(id -> new MemoryNode(id, List.of(1L, 2L, 3L), network::add, line -> {})).toList();
+        Stream.of(1L, 2L, 3L)
+            .map(id -> new MemoryNode(id, List.of(1L, 2L, 3L), network::add, line -> {}))
+            .toList();
     MemoryNode old = nodes.get(0);
     MemoryNode successor = nodes.get(1);
     old.raft.campaign();

@@ -48,11 +48,17 @@ class MultiRunSamplesTest {
 
   @Test
   void moneyIsTransferredOrRefunded() {
-    var moved = cluster.client().start(MoneyTransfer::run, "t1", new MoneyTransfer.Transfer("ann", "bob", 500));
+    var moved =
+        cluster
+            .client()
+            .start(MoneyTransfer::run, "t1", new MoneyTransfer.Transfer("ann", "bob", 500));
     assertThat(moved.result().deposit()).startsWith("500 cents to bob");
     assertThat(effects).containsExactly("withdraw", "deposit");
 
-    var refused = cluster.client().start(MoneyTransfer::run, "t2", new MoneyTransfer.Transfer("ann", "closed-1", 500));
+    var refused =
+        cluster
+            .client()
+            .start(MoneyTransfer::run, "t2", new MoneyTransfer.Transfer("ann", "closed-1", 500));
     assertThatThrownBy(refused::result)
         .isInstanceOf(WorkflowFailedException.class)
         .hasMessageContaining("account closed-1 takes no money");
@@ -63,13 +69,15 @@ class MultiRunSamplesTest {
   void noTransferIsLostWhenAllNodesDieAtAnyStep() {
     cluster
         .everyStepOf(MoneyTransfer::run, "t", new MoneyTransfer.Transfer("ann", "closed-1", 500))
-        .withCheck(run -> assertThat(effects).contains("withdraw", "giveBack").doesNotContain("deposit"))
+        .withCheck(
+            run -> assertThat(effects).contains("withdraw", "giveBack").doesNotContain("deposit"))
         .survives(Disaster.COLD_RESTART);
   }
 
   @Test
   void parcelTrackingContinuesAsNewEveryHundredPolls() {
-    var run = cluster.client().start(ParcelWatch::run, "p", new ParcelWatch.Watch("a piano", 250, 0));
+    var run =
+        cluster.client().start(ParcelWatch::run, "p", new ParcelWatch.Watch("a piano", 250, 0));
     cluster.advance(Duration.ofHours(10));
     cluster.restartAll();
 
@@ -77,13 +85,15 @@ class MultiRunSamplesTest {
     assertThat(effects).hasSize(250);
     assertThat(cluster.client().list(RunFilter.ALL).runs())
         .extracting(each -> each.status())
-        .containsExactlyInAnyOrder(RunStatus.CONTINUED_AS_NEW, RunStatus.CONTINUED_AS_NEW, RunStatus.COMPLETED);
+        .containsExactlyInAnyOrder(
+            RunStatus.CONTINUED_AS_NEW, RunStatus.CONTINUED_AS_NEW, RunStatus.COMPLETED);
   }
 
   @Test
   void everySubscriberGetsTheNewsletterThoughTheLeaderDies() {
     int subscribers = 500;
-    var run = cluster.client().start(Newsletter::run, "n", new Newsletter.Issue("spring", subscribers));
+    var run =
+        cluster.client().start(Newsletter::run, "n", new Newsletter.Issue("spring", subscribers));
     while (effects.size() < subscribers / 2) {
       cluster.advance(Duration.ofMillis(1));
     }
@@ -96,13 +106,15 @@ class MultiRunSamplesTest {
 
   @Test
   void aNightlyCleanupThatTakes36HoursSkipsEverySecondNight() {
-    assertThat(nights(OverlapPolicy.SKIP)).containsExactly("2026-01-01", "2026-01-03", "2026-01-05");
+    assertThat(nights(OverlapPolicy.SKIP))
+        .containsExactly("2026-01-01", "2026-01-03", "2026-01-05");
   }
 
   @Test
   void aNightlyCleanupThatTakes36HoursIsCancelledByTheNextOne() {
     assertThat(nights(OverlapPolicy.CANCEL_OTHER)).hasSize(5);
-    assertThat(cluster.describe("cleanup@2026-01-04T02:00:00Z").summary().status()).isEqualTo(RunStatus.CANCELLED);
+    assertThat(cluster.describe("cleanup@2026-01-04T02:00:00Z").summary().status())
+        .isEqualTo(RunStatus.CANCELLED);
   }
 
   /** On which days of the first five of 2026 a run began. */

@@ -18,7 +18,8 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.json.JsonMapper;
 
 class LedgerTest {
-  private static final ServiceCall CALL = new ServiceCall("Žofie/1", "charge", 2, "c/ž/1/4", 7, "n1");
+  private static final ServiceCall CALL =
+      new ServiceCall("Žofie/1", "charge", 2, "c/ž/1/4", 7, "n1");
 
   @Test
   void anInterruptedEffectLeavesTheFileUsable(@TempDir Path directory) throws IOException {
@@ -40,7 +41,9 @@ class LedgerTest {
       ledger.record(new ServiceCall("Žofie/1", "charge", 2, "c/ž/1/4", 8, "n2"));
       ledger.record(new ServiceCall("Žofie/1", "charge", 3, "c/w/1/5", 8, "n2"));
 
-      assertThat(ledger.entries()).extracting(MemoryLedger.Entry::effective).containsExactly(true, false, true);
+      assertThat(ledger.entries())
+          .extracting(MemoryLedger.Entry::effective)
+          .containsExactly(true, false, true);
     }
   }
 
@@ -55,7 +58,10 @@ class LedgerTest {
 
     List<String> lines = Files.readAllLines(file);
     assertThat(lines).hasSize(2);
-    assertThat(lines).allSatisfy(line -> assertThat(JsonMapper.shared().readValue(line, ServiceCall.class)).isEqualTo(CALL));
+    assertThat(lines)
+        .allSatisfy(
+            line ->
+                assertThat(JsonMapper.shared().readValue(line, ServiceCall.class)).isEqualTo(CALL));
   }
 
   @Test
@@ -70,7 +76,8 @@ class LedgerTest {
     List<String> bodies = new CopyOnWriteArrayList<>();
     AtomicInteger status = new AtomicInteger(503);
     HttpServer server = server(bodies, status);
-    try (HttpLedger ledger = new HttpLedger("http://127.0.0.1:" + server.getAddress().getPort() + "/effects")) {
+    try (HttpLedger ledger =
+        new HttpLedger("http://127.0.0.1:" + server.getAddress().getPort() + "/effects")) {
       ledger.record(CALL);
     } finally {
       server.stop(0);
@@ -87,7 +94,8 @@ class LedgerTest {
   void aCallThatTheServerRejectsIsNotRetried() throws Exception {
     List<String> bodies = new CopyOnWriteArrayList<>();
     HttpServer server = server(bodies, new AtomicInteger(422));
-    try (HttpLedger ledger = new HttpLedger("http://127.0.0.1:" + server.getAddress().getPort() + "/")) {
+    try (HttpLedger ledger =
+        new HttpLedger("http://127.0.0.1:" + server.getAddress().getPort() + "/")) {
       assertThatThrownBy(() -> ledger.record(CALL))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("answered with status 422 to charge of Žofie/1");
@@ -100,13 +108,16 @@ class LedgerTest {
   @Test
   void anAddressHasToBeHttp() {
     for (String url : List.of("ftp://127.0.0.1/", "127.0.0.1:80", "http:///nowhere")) {
-      assertThatThrownBy(() -> new HttpLedger(url)).isInstanceOf(IllegalArgumentException.class).hasMessageContaining(url);
+      assertThatThrownBy(() -> new HttpLedger(url))
+          .isInstanceOf(IllegalArgumentException.class)
+          .hasMessageContaining(url);
     }
   }
 
   /** Answers once with {@code status}; a 503 is followed by 204. */
   private static HttpServer server(List<String> bodies, AtomicInteger status) throws IOException {
-    HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    HttpServer server =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext(
         "/",
         exchange -> {

@@ -97,8 +97,7 @@ class AnswerStreamTest {
   }
 
   @Test
-  void chunksArriveBeforeTheResponseIsRecordedAndRestartAfterANodeFailure(
-      @TempDir Path directory) {
+  void chunksArriveBeforeTheResponseIsRecordedAndRestartAfterANodeFailure(@TempDir Path directory) {
     try (RaftoralClient client = RaftoralClient.connect(List.of(address), Duration.ofSeconds(30))) {
       Iterator<AnswerPart> parts;
       try (RaftoralNode node = node(directory)) {

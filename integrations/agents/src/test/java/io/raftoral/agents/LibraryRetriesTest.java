@@ -22,7 +22,12 @@ class LibraryRetriesTest {
   record Caching(Map<String, Object> cache) implements Model {}
 
   private final LibraryRetries retries =
-      new LibraryRetries("com.acme.", List.of(Model.class), UnaryOperator.identity(), UnaryOperator.identity(), "switch them off");
+      new LibraryRetries(
+          "com.acme.",
+          List.of(Model.class),
+          UnaryOperator.identity(),
+          UnaryOperator.identity(),
+          "switch them off");
 
   /** A model whose map has so many values, each read from a supplier. */
   private static Model caching(int size, Supplier<Object> value) {

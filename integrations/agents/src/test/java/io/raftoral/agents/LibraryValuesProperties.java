@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  * Checks that the libraries' untyped metadata maps survive a round trip through the journal's JSON.
  */
 class LibraryValuesProperties {
-  private static final LibraryValues VALUES = new LibraryValues(LibraryValuesProperties.class.getClassLoader());
+  private static final LibraryValues VALUES =
+      new LibraryValues(LibraryValuesProperties.class.getClassLoader());
   private static final Payloads JOURNAL = Payloads.ofRequests();
 
   /** As Anthropic's library keeps them: a private record whose components may be null. */
@@ -41,8 +42,11 @@ class LibraryValuesProperties {
   private record Recorded(Map<String, @Nullable Object> values) {}
 
   private static Map<String, Object> throughTheJournal(Map<String, Object> values) {
-    byte[] json = JOURNAL.encode("the test's values", Recorded.class, new Recorded(VALUES.writeAll(values)));
-    Recorded recorded = (Recorded) Objects.requireNonNull(JOURNAL.decode("the test's values", Recorded.class, json));
+    byte[] json =
+        JOURNAL.encode("the test's values", Recorded.class, new Recorded(VALUES.writeAll(values)));
+    Recorded recorded =
+        (Recorded)
+            Objects.requireNonNull(JOURNAL.decode("the test's values", Recorded.class, json));
     return VALUES.readAll(recorded.values);
   }
 
@@ -70,7 +74,8 @@ class LibraryValuesProperties {
 
   @Provide
   Arbitrary<Map<String, Object>> maps() {
-    Arbitrary<String> texts = Arbitraries.strings().withCharRange(' ', '~').withChars('é', '☃', '\n').ofMaxLength(12);
+    Arbitrary<String> texts =
+        Arbitraries.strings().withCharRange(' ', '~').withChars('é', '☃', '\n').ofMaxLength(12);
     Arbitrary<Object> plain =
         Arbitraries.oneOf(
             texts,
@@ -98,13 +103,17 @@ class LibraryValuesProperties {
             () -> plain,
             () -> plain.list().ofMaxSize(3).map(list -> list),
             () -> plain.list().ofMaxSize(2).map(list -> new Thought("why", null, list)),
-            () -> Arbitraries.maps(plain.filter(key -> !(key instanceof byte[])), plain).ofMaxSize(3).map(map -> map));
+            () ->
+                Arbitraries.maps(plain.filter(key -> !(key instanceof byte[])), plain)
+                    .ofMaxSize(3)
+                    .map(map -> map));
     return Arbitraries.maps(texts, nested).ofMaxSize(5);
   }
 
   @Example
   void keysThatResembleReservedOnesArePreserved() {
-    Map<String, Object> values = Map.of("nested", Map.of("$long", "no number"), "$record", List.of("no", "record"));
+    Map<String, Object> values =
+        Map.of("nested", Map.of("$long", "no number"), "$record", List.of("no", "record"));
     assertThat(throughTheJournal(values)).isEqualTo(values);
   }
 
@@ -117,8 +126,11 @@ class LibraryValuesProperties {
             return "a connection";
           }
         };
-    Map<String, Object> values = Map.of("of", List.of(connection), "thought", new Thought("x", null, List.of()));
-    assertThat(throughTheJournal(values)).isEqualTo(Map.of("of", List.of("a connection"), "thought", new Thought("x", null, List.of())));
+    Map<String, Object> values =
+        Map.of("of", List.of(connection), "thought", new Thought("x", null, List.of()));
+    assertThat(throughTheJournal(values))
+        .isEqualTo(
+            Map.of("of", List.of("a connection"), "thought", new Thought("x", null, List.of())));
   }
 
   @Example
@@ -134,7 +146,8 @@ class LibraryValuesProperties {
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("com.acme.Gone")
         .hasMessageContaining("until the run has ended");
-    assertThatThrownBy(() -> VALUES.read(Map.of("$record", List.of("java.lang.ProcessBuilder", Map.of()))))
+    assertThatThrownBy(
+            () -> VALUES.read(Map.of("$record", List.of("java.lang.ProcessBuilder", Map.of()))))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("ProcessBuilder");
   }

@@ -32,9 +32,23 @@ class ModelCallsTest {
           String.class,
           (context, question) -> {
             try {
-              String first = ModelCalls.DEFAULT.ask(List.of(ModelInput.of("user", question)), () -> say("first")).messages().getFirst().text();
-              String found = (String) new ToolCalls(Set.of("read")).call(question, "{}", LargeMedia.NONE, () -> tool(question));
-              return first + " " + found + " " + ModelCalls.DEFAULT.ask(List.of(ModelInput.ofTool(question, "1", found)), () -> say("second")).model();
+              String first =
+                  ModelCalls.DEFAULT
+                      .ask(List.of(ModelInput.of("user", question)), () -> say("first"))
+                      .messages()
+                      .getFirst()
+                      .text();
+              String found =
+                  (String)
+                      new ToolCalls(Set.of("read"))
+                          .call(question, "{}", LargeMedia.NONE, () -> tool(question));
+              return first
+                  + " "
+                  + found
+                  + " "
+                  + ModelCalls.DEFAULT
+                      .ask(List.of(ModelInput.ofTool(question, "1", found)), () -> say("second"))
+                      .model();
             } catch (OutcomeUnknownException unknown) {
               return "a person looks at it";
             } catch (SideEffectFailedException failed) {
@@ -43,7 +57,8 @@ class ModelCallsTest {
           });
 
   @RegisterExtension
-  final SimulatedCluster cluster = SimulatedCluster.of(3).register(agent).reset(calls::clear).build();
+  final SimulatedCluster cluster =
+      SimulatedCluster.of(3).register(agent).reset(calls::clear).build();
 
   private ModelAnswer say(String text) {
     calls.add(text);
@@ -51,7 +66,11 @@ class ModelCallsTest {
       throw fault.get();
     }
     return new ModelAnswer(
-        "m", "", ModelAnswer.Tokens.NONE, List.of(new ModelAnswer.Message(text, List.of(), null, Map.of(), Map.of())), Map.of());
+        "m",
+        "",
+        ModelAnswer.Tokens.NONE,
+        List.of(new ModelAnswer.Message(text, List.of(), null, Map.of(), Map.of())),
+        Map.of());
   }
 
   private String tool(String name) {
@@ -92,7 +111,8 @@ class ModelCallsTest {
   void aNonRetryableErrorFailsImmediately() {
     fault = () -> new ProviderFailureTest.Refusal(400, Map.of());
     faults = 1;
-    assertThat(cluster.start(agent, "a", "read").result()).isEqualTo(ModelRefusedException.class.getName());
+    assertThat(cluster.start(agent, "a", "read").result())
+        .isEqualTo(ModelRefusedException.class.getName());
     assertThat(calls).containsExactly("first");
   }
 }

@@ -10,11 +10,20 @@ import org.junit.jupiter.api.Test;
 import tools.jackson.databind.json.JsonMapper;
 
 class ModelInputTest {
-  private static final String[] TEXTS = {"short", "word ".repeat(3_000), "\u0001".repeat(900), "☃\uD83D\uDE00".repeat(700), "\"\\".repeat(2_000), ""};
+  private static final String[] TEXTS = {
+    "short",
+    "word ".repeat(3_000),
+    "\u0001".repeat(900),
+    "☃\uD83D\uDE00".repeat(700),
+    "\"\\".repeat(2_000),
+    ""
+  };
 
   @Test
   void anOversizedInputIsTruncatedInItsLongestParts() {
-    List<ModelInput> brief = ModelInput.brief(List.of(ModelInput.of("system", TEXTS[1]), ModelInput.of("user", "my orders?")));
+    List<ModelInput> brief =
+        ModelInput.brief(
+            List.of(ModelInput.of("system", TEXTS[1]), ModelInput.of("user", "my orders?")));
     assertThat(brief.get(0).text()).hasSizeGreaterThan(2_000).endsWith("…");
     assertThat(brief.get(1).text()).isEqualTo("my orders?");
   }
@@ -26,10 +35,18 @@ class ModelInputTest {
       List<ModelInput> news = new ArrayList<>();
       for (int n = random.nextInt(60); n > 0; n--) {
         String text = TEXTS[random.nextInt(TEXTS.length)];
-        news.add(random.nextBoolean() ? ModelInput.of("user", text) : ModelInput.ofTool(text, text, text));
+        news.add(
+            random.nextBoolean()
+                ? ModelInput.of("user", text)
+                : ModelInput.ofTool(text, text, text));
       }
-      byte[] json = JsonMapper.shared().writeValueAsString(ModelInput.brief(news)).getBytes(StandardCharsets.UTF_8);
-      assertThat(json.length).as(String.valueOf(news.size())).isLessThanOrEqualTo(ModelInput.MAX_BYTES);
+      byte[] json =
+          JsonMapper.shared()
+              .writeValueAsString(ModelInput.brief(news))
+              .getBytes(StandardCharsets.UTF_8);
+      assertThat(json.length)
+          .as(String.valueOf(news.size()))
+          .isLessThanOrEqualTo(ModelInput.MAX_BYTES);
     }
   }
 }

@@ -44,24 +44,34 @@ class ProviderFailureTest {
   }
 
   private static ProviderFailure failure(int status, String header, String value) {
-    return ProviderFailure.of(new IllegalStateException("wrapped", new Refusal(status, Map.of(header, List.of(value)))));
+    return ProviderFailure.of(
+        new IllegalStateException("wrapped", new Refusal(status, Map.of(header, List.of(value)))));
   }
 
   @Test
   void theRetryDelayIsReadFromHeaders() {
-    assertThat(failure(429, "retry-after", "20")).isEqualTo(new ProviderFailure(429, Duration.ofSeconds(20)));
-    assertThat(failure(503, "retry-after-ms", "1500.5")).isEqualTo(new ProviderFailure(503, Duration.ofMillis(1500)));
+    assertThat(failure(429, "retry-after", "20"))
+        .isEqualTo(new ProviderFailure(429, Duration.ofSeconds(20)));
+    assertThat(failure(503, "retry-after-ms", "1500.5"))
+        .isEqualTo(new ProviderFailure(503, Duration.ofMillis(1500)));
     assertThat(failure(429, "retry-after", "soon")).isEqualTo(new ProviderFailure(429, null));
-    String date = DateTimeFormatter.RFC_1123_DATE_TIME.format(Instant.now().plusSeconds(600).atOffset(ZoneOffset.UTC));
-    assertThat(failure(429, "retry-after", date).delay()).isBetween(Duration.ofSeconds(500), Duration.ofSeconds(600));
+    String date =
+        DateTimeFormatter.RFC_1123_DATE_TIME.format(
+            Instant.now().plusSeconds(600).atOffset(ZoneOffset.UTC));
+    assertThat(failure(429, "retry-after", date).delay())
+        .isBetween(Duration.ofSeconds(500), Duration.ofSeconds(600));
   }
 
   @Test
   void theRetryDelayIsReadFromTheMessageIfThereAreNoHeaders() {
-    assertThat(ProviderFailure.inText("Rate limit reached. Please try again in 1m2.5s. Visit …")).isEqualTo(Duration.ofMillis(62_500));
-    assertThat(ProviderFailure.inText("Please try again in 370ms.")).isEqualTo(Duration.ofMillis(370));
-    assertThat(ProviderFailure.inText("please try again in 2h5m0s")).isEqualTo(Duration.ofMinutes(125));
-    assertThat(ProviderFailure.inText("{\"@type\": \"RetryInfo\", \"retryDelay\": \"34s\"}")).isEqualTo(Duration.ofSeconds(34));
+    assertThat(ProviderFailure.inText("Rate limit reached. Please try again in 1m2.5s. Visit …"))
+        .isEqualTo(Duration.ofMillis(62_500));
+    assertThat(ProviderFailure.inText("Please try again in 370ms."))
+        .isEqualTo(Duration.ofMillis(370));
+    assertThat(ProviderFailure.inText("please try again in 2h5m0s"))
+        .isEqualTo(Duration.ofMinutes(125));
+    assertThat(ProviderFailure.inText("{\"@type\": \"RetryInfo\", \"retryDelay\": \"34s\"}"))
+        .isEqualTo(Duration.ofSeconds(34));
     assertThat(ProviderFailure.inText("please try again in a while")).isNull();
     assertThat(ProviderFailure.inText("no such model")).isNull();
   }
@@ -71,9 +81,13 @@ class ProviderFailureTest {
     IOException reset = new IOException("connection reset");
     assertThat(ProviderFailure.of(reset).told(reset)).isSameAs(reset);
     Refusal wrongKey = new Refusal(401, Map.of());
-    assertThat(ProviderFailure.of(wrongKey).told(wrongKey)).isInstanceOf(ModelRefusedException.class).hasMessageContaining("401");
+    assertThat(ProviderFailure.of(wrongKey).told(wrongKey))
+        .isInstanceOf(ModelRefusedException.class)
+        .hasMessageContaining("401");
     Refusal busy = new Refusal(429, Map.of("retry-after", List.of("999999999")));
     assertThat(ProviderFailure.of(busy).told(busy))
-        .isInstanceOfSatisfying(RetryLaterException.class, later -> assertThat(later.delay()).isEqualTo(ProviderFailure.MAX_DELAY));
+        .isInstanceOfSatisfying(
+            RetryLaterException.class,
+            later -> assertThat(later.delay()).isEqualTo(ProviderFailure.MAX_DELAY));
   }
 }

@@ -48,7 +48,11 @@ class ProvidedToolsTest {
 
     public Agent(ChatModel model, Server server) {
       DurableServices durable = DurableServices.DEFAULT;
-      helper = durable.builder(Helper.class, model, new Clock()).toolProvider(durable.provider(server)).build();
+      helper =
+          durable
+              .builder(Helper.class, model, new Clock())
+              .toolProvider(durable.provider(server))
+              .build();
     }
 
     public String run(String question) {
@@ -90,20 +94,32 @@ class ProvidedToolsTest {
       if (failures.getAndDecrement() > 0) {
         throw new IllegalStateException("the server is down");
       }
-      JsonObjectSchema to = JsonObjectSchema.builder().addStringProperty("to", "who gets it").build();
+      JsonObjectSchema to =
+          JsonObjectSchema.builder().addStringProperty("to", "who gets it").build();
       return ToolProviderResult.builder()
-          .add(ToolSpecification.builder().name("write").parameters(to).build(), (call, memory) -> "letter " + letters.incrementAndGet())
+          .add(
+              ToolSpecification.builder().name("write").parameters(to).build(),
+              (call, memory) -> "letter " + letters.incrementAndGet())
           .build();
     }
   }
 
   private final Server server = new Server();
-  private final ScriptedProvider provider = ScriptedProvider.start(0, request -> request.turn() == 0 ? tool(request.lastMessage(), "{}") : text("done"));
+  private final ScriptedProvider provider =
+      ScriptedProvider.start(
+          0, request -> request.turn() == 0 ? tool(request.lastMessage(), "{}") : text("done"));
 
   @RegisterExtension
   final SimulatedCluster cluster =
       SimulatedCluster.of(3)
-          .register(Agent.class, OpenAiChatModel.builder().baseUrl(provider.baseUrl()).apiKey("none").modelName("m").build(), server)
+          .register(
+              Agent.class,
+              OpenAiChatModel.builder()
+                  .baseUrl(provider.baseUrl())
+                  .apiKey("none")
+                  .modelName("m")
+                  .build(),
+              server)
           .effectsMayBlock()
           .build();
 
@@ -127,7 +143,8 @@ class ProvidedToolsTest {
   @Test
   void aToolIsNotRepeatedAfterItsNodeCrashes() {
     cluster.killLeader(EffectMoment.DURING, "tool write");
-    assertThatThrownBy(cluster.start(Agent::run, "a", "write")::result).hasMessageContaining(OutcomeUnknownException.class.getName());
+    assertThatThrownBy(cluster.start(Agent::run, "a", "write")::result)
+        .hasMessageContaining(OutcomeUnknownException.class.getName());
     assertThat(provider.requests()).hasSize(1);
   }
 
@@ -139,7 +156,9 @@ class ProvidedToolsTest {
 
   @Test
   void aHangingToolListingTimesOut() {
-    DurableServices impatient = new DurableServices(new ModelCalls(RetryPolicy.NONE, Duration.ofSeconds(1)), ToolCalls.AT_MOST_ONCE);
+    DurableServices impatient =
+        new DurableServices(
+            new ModelCalls(RetryPolicy.NONE, Duration.ofSeconds(1)), ToolCalls.AT_MOST_ONCE);
     ToolProvider silent =
         request -> {
           try {
@@ -148,8 +167,12 @@ class ProvidedToolsTest {
             throw new IllegalStateException(overdue);
           }
         };
-    try (VirtualCluster own = SimulatedCluster.of(1).register(Waiter.class, impatient, new ChatModel() {}, silent).open()) {
-      assertThatThrownBy(own.start(Waiter::run, "w", "write")::result).hasMessageContaining("effect tools failed: " + TimeoutException.class.getName());
+    try (VirtualCluster own =
+        SimulatedCluster.of(1)
+            .register(Waiter.class, impatient, new ChatModel() {}, silent)
+            .open()) {
+      assertThatThrownBy(own.start(Waiter::run, "w", "write")::result)
+          .hasMessageContaining("effect tools failed: " + TimeoutException.class.getName());
     }
   }
 }

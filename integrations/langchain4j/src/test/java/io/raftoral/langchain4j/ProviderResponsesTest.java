@@ -51,18 +51,28 @@ import software.amazon.awssdk.http.apache.ApacheHttpClient;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.bedrockruntime.BedrockRuntimeClient;
 
-/** Budgets, incomplete responses, reasoning and timeouts, with the providers' own clients against a loopback server. */
+/**
+ * Budgets, incomplete responses, reasoning and timeouts, with the providers' own clients against a
+ * loopback server.
+ */
 class ProviderResponsesTest {
   private static final int ATTEMPTS = 2;
-  private static final String USAGE = "{'prompt_tokens':1000,'completion_tokens':8000,'total_tokens':9000}";
-  private static final String GEMINI_USAGE = "'promptTokenCount':1000,'candidatesTokenCount':10,'thoughtsTokenCount':7990,'totalTokenCount':9000";
-  private static final String BEDROCK_USAGE = "'inputTokens':1000,'outputTokens':8000,'totalTokens':9000";
+  private static final String USAGE =
+      "{'prompt_tokens':1000,'completion_tokens':8000,'total_tokens':9000}";
+  private static final String GEMINI_USAGE =
+      "'promptTokenCount':1000,'candidatesTokenCount':10,'thoughtsTokenCount':7990,'totalTokenCount':9000";
+  private static final String BEDROCK_USAGE =
+      "'inputTokens':1000,'outputTokens':8000,'totalTokens':9000";
   private static final String PARTIAL = openAiChunk("'content':'We will refund 1'", "null");
   private static final String STOP = openAiChunk("", "'stop'");
   private static final String IN_EFFECT = "in a side effect";
 
   /** 1,000 input and 8,000 output tokens cost 0.081. */
-  private static final Prices PRICES = new Prices("USD", Map.of("m", new Prices.Price(BigDecimal.ONE, BigDecimal.TEN, new BigDecimal("0.1"), null)));
+  private static final Prices PRICES =
+      new Prices(
+          "USD",
+          Map.of(
+              "m", new Prices.Price(BigDecimal.ONE, BigDecimal.TEN, new BigDecimal("0.1"), null)));
 
   /** Holds a conversation of several turns, and returns the last answer. */
   @DistributedWorkflow
@@ -78,7 +88,10 @@ class ProviderResponsesTest {
       List<ChatMessage> messages = new ArrayList<>();
       for (int i = 0; i < turns; i++) {
         messages.add(UserMessage.from(question));
-        messages.add(question.equals(IN_EFFECT) ? AiMessage.from(ask(question)) : model.chat(messages).aiMessage());
+        messages.add(
+            question.equals(IN_EFFECT)
+                ? AiMessage.from(ask(question))
+                : model.chat(messages).aiMessage());
         messages = new ArrayList<>(DurableServices.DEFAULT.log(messages).messages());
       }
       return ((AiMessage) messages.getLast()).text();
@@ -107,11 +120,18 @@ class ProviderResponsesTest {
             .endpointOverride(URI.create(provider.url()))
             .region(Region.US_EAST_1)
             .defaultsMode(DefaultsMode.LEGACY)
-            .credentialsProvider(StaticCredentialsProvider.create(AwsBasicCredentials.create("dummy", "dummy")))
+            .credentialsProvider(
+                StaticCredentialsProvider.create(AwsBasicCredentials.create("dummy", "dummy")))
             .httpClientBuilder(ApacheHttpClient.builder().socketTimeout(clientTimeout))
             .overrideConfiguration(config -> config.apiCallTimeout(clientTimeout))
             .build();
-    return BedrockChatModel.builder().client(client).region(Region.US_EAST_1).modelId("m").returnThinking(true).sendThinking(true).build();
+    return BedrockChatModel.builder()
+        .client(client)
+        .region(Region.US_EAST_1)
+        .modelId("m")
+        .returnThinking(true)
+        .sendThinking(true)
+        .build();
   }
 
   private ChatModel model(DurableServices durable, String kind) {
@@ -120,14 +140,56 @@ class ProviderResponsesTest {
     return switch (kind) {
       case "OpenAI" ->
           durable.model(
-              OpenAiChatModel.builder().httpClientBuilder(http).baseUrl(url).apiKey("dummy").modelName("m").returnThinking(true).sendThinking(true).logResponses(true).build());
+              OpenAiChatModel.builder()
+                  .httpClientBuilder(http)
+                  .baseUrl(url)
+                  .apiKey("dummy")
+                  .modelName("m")
+                  .returnThinking(true)
+                  .sendThinking(true)
+                  .logResponses(true)
+                  .build());
       case "OpenAI stream" ->
           durable.model(
-              OpenAiStreamingChatModel.builder().httpClientBuilder(http).baseUrl(url).apiKey("dummy").modelName("m").returnThinking(true).sendThinking(true).build());
-      case "Gemini" -> durable.model(GoogleAiGeminiChatModel.builder().httpClientBuilder(http).baseUrl(url).apiKey("dummy").modelName("m").build());
-      case "Gemini stream" -> durable.model(GoogleAiGeminiStreamingChatModel.builder().httpClientBuilder(http).baseUrl(url).apiKey("dummy").modelName("m").build());
-      case "Anthropic" -> durable.model(AnthropicChatModel.builder().httpClientBuilder(http).baseUrl(url).apiKey("dummy").modelName("m").build());
-      case "Ollama" -> durable.model(OllamaChatModel.builder().httpClientBuilder(http).baseUrl(url).modelName("m").build());
+              OpenAiStreamingChatModel.builder()
+                  .httpClientBuilder(http)
+                  .baseUrl(url)
+                  .apiKey("dummy")
+                  .modelName("m")
+                  .returnThinking(true)
+                  .sendThinking(true)
+                  .build());
+      case "Gemini" ->
+          durable.model(
+              GoogleAiGeminiChatModel.builder()
+                  .httpClientBuilder(http)
+                  .baseUrl(url)
+                  .apiKey("dummy")
+                  .modelName("m")
+                  .build());
+      case "Gemini stream" ->
+          durable.model(
+              GoogleAiGeminiStreamingChatModel.builder()
+                  .httpClientBuilder(http)
+                  .baseUrl(url)
+                  .apiKey("dummy")
+                  .modelName("m")
+                  .build());
+      case "Anthropic" ->
+          durable.model(
+              AnthropicChatModel.builder()
+                  .httpClientBuilder(http)
+                  .baseUrl(url)
+                  .apiKey("dummy")
+                  .modelName("m")
+                  .build());
+      case "Ollama" ->
+          durable.model(
+              OllamaChatModel.builder()
+                  .httpClientBuilder(http)
+                  .baseUrl(url)
+                  .modelName("m")
+                  .build());
       default -> durable.model(bedrockModel());
     };
   }
@@ -136,20 +198,33 @@ class ProviderResponsesTest {
   private static String complete(String kind) {
     return switch (kind) {
       case "OpenAI" -> openAi("'content':'ok'", "stop", USAGE).replace("'model':'m',", "");
-      case "OpenAI stream" -> events(openAiChunk("'content':'ok'", "null"), STOP, "{'choices':[],'usage':" + USAGE + "}", "[DONE]");
+      case "OpenAI stream" ->
+          events(
+              openAiChunk("'content':'ok'", "null"),
+              STOP,
+              "{'choices':[],'usage':" + USAGE + "}",
+              "[DONE]");
       case "Gemini" -> gemini("{'text':'ok'}", "STOP", GEMINI_USAGE);
       case "Gemini stream" -> events(complete("Gemini"));
-      case "Anthropic" -> "{'id':'a','model':'m','content':[{'type':'text','text':'ok'}],'stop_reason':'end_turn','usage':{'input_tokens':1000,'output_tokens':8000}}";
-      case "Ollama" -> "{'model':'m','message':{'role':'assistant','content':'ok'},'done':true,'done_reason':'stop','prompt_eval_count':1000,'eval_count':8000}";
+      case "Anthropic" ->
+          "{'id':'a','model':'m','content':[{'type':'text','text':'ok'}],'stop_reason':'end_turn','usage':{'input_tokens':1000,'output_tokens':8000}}";
+      case "Ollama" ->
+          "{'model':'m','message':{'role':'assistant','content':'ok'},'done':true,'done_reason':'stop','prompt_eval_count':1000,'eval_count':8000}";
       default -> bedrock("{'text':'ok'}", "end_turn", BEDROCK_USAGE);
     };
   }
 
   private String run(String kind, int turns) {
-    RetryPolicy retry = new RetryPolicy(ATTEMPTS, Duration.ofSeconds(1), Duration.ofSeconds(1), List.of(), List.of(), 0);
-    ModelCalls calls = new ModelCalls(retry, Duration.ofMinutes(10)).withBudgets(new Budgets(PRICES, budget, null)).withListener(charged::add);
+    RetryPolicy retry =
+        new RetryPolicy(
+            ATTEMPTS, Duration.ofSeconds(1), Duration.ofSeconds(1), List.of(), List.of(), 0);
+    ModelCalls calls =
+        new ModelCalls(retry, Duration.ofMinutes(10))
+            .withBudgets(new Budgets(PRICES, budget, null))
+            .withListener(charged::add);
     ChatModel model = model(new DurableServices(calls, ToolCalls.AT_MOST_ONCE), kind);
-    try (VirtualCluster cluster = SimulatedCluster.of(3).register(Conversation.class, model).effectsMayBlock().open()) {
+    try (VirtualCluster cluster =
+        SimulatedCluster.of(3).register(Conversation.class, model).effectsMayBlock().open()) {
       return cluster.start(Conversation::run, "a", question, turns).result();
     }
   }
@@ -159,7 +234,8 @@ class ProviderResponsesTest {
   void aCostBudgetStopsEveryProviderAfterTheSameNumberOfCalls(String kind) {
     provider.respond(complete(kind));
     budget = new Budget(0, 0, new BigDecimal("0.10"));
-    assertThatThrownBy(() -> run(kind, 30)).hasMessageContaining("2 calls, 18000 tokens and 0.162 USD");
+    assertThatThrownBy(() -> run(kind, 30))
+        .hasMessageContaining("2 calls, 18000 tokens and 0.162 USD");
     assertThat(provider.requests).hasSize(2);
   }
 
@@ -176,16 +252,27 @@ class ProviderResponsesTest {
   void cacheReadsHaveTheirOwnPrice(String kind) {
     provider.respond(
         kind.equals("Gemini")
-            ? gemini("{'text':'ok'}", "STOP", "'promptTokenCount':51000,'cachedContentTokenCount':50000,'candidatesTokenCount':100,'totalTokenCount':51100")
-            : bedrock("{'text':'ok'}", "end_turn", "'inputTokens':1000,'outputTokens':100,'cacheReadInputTokens':50000,'totalTokens':51100"));
+            ? gemini(
+                "{'text':'ok'}",
+                "STOP",
+                "'promptTokenCount':51000,'cachedContentTokenCount':50000,'candidatesTokenCount':100,'totalTokenCount':51100")
+            : bedrock(
+                "{'text':'ok'}",
+                "end_turn",
+                "'inputTokens':1000,'outputTokens':100,'cacheReadInputTokens':50000,'totalTokens':51100"));
     run(kind, 1);
-    assertThat(charged).extracting(ModelAnswer::cost).containsExactly(new ModelAnswer.Cost(new BigDecimal("0.007"), "USD"));
+    assertThat(charged)
+        .extracting(ModelAnswer::cost)
+        .containsExactly(new ModelAnswer.Cost(new BigDecimal("0.007"), "USD"));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"OpenAI", "OpenAI stream"})
   void aResponseWithoutUsageIsNotFree(String kind) {
-    provider.respond(kind.equals("OpenAI") ? openAi("'content':'ok'", "stop", "") : events(PARTIAL, STOP, "[DONE]"));
+    provider.respond(
+        kind.equals("OpenAI")
+            ? openAi("'content':'ok'", "stop", "")
+            : events(PARTIAL, STOP, "[DONE]"));
     budget = new Budget(0, 1_000_000, null);
     assertThatThrownBy(() -> run(kind, 30)).hasMessageContaining("without token usage");
     assertThat(provider.requests).hasSize(1);
@@ -194,7 +281,12 @@ class ProviderResponsesTest {
   @ParameterizedTest
   @ValueSource(strings = {"OpenAI stream", "Gemini stream"})
   void aStreamWithoutAFinishReasonIsAFailedAttempt(String kind) {
-    provider.respond(events(kind.equals("OpenAI stream") ? PARTIAL : gemini("{'text':'We will refund 1'}", "", GEMINI_USAGE)), complete(kind));
+    provider.respond(
+        events(
+            kind.equals("OpenAI stream")
+                ? PARTIAL
+                : gemini("{'text':'We will refund 1'}", "", GEMINI_USAGE)),
+        complete(kind));
     assertThat(run(kind, 1)).isEqualTo("ok");
     assertThat(provider.requests).hasSize(2);
   }
@@ -203,7 +295,8 @@ class ProviderResponsesTest {
   void aTruncatedStreamFailsInsideASideEffect() {
     provider.respond(events(PARTIAL));
     question = IN_EFFECT;
-    assertThatThrownBy(() -> run("OpenAI stream", 1)).hasMessageContaining("without a finish reason");
+    assertThatThrownBy(() -> run("OpenAI stream", 1))
+        .hasMessageContaining("without a finish reason");
   }
 
   @ParameterizedTest
@@ -224,12 +317,18 @@ class ProviderResponsesTest {
   @ParameterizedTest
   @ValueSource(strings = {"OpenAI", "OpenAI stream", "Bedrock"})
   void aToolCallThatWasCutOffFailsWithoutARetry(String kind) {
-    String call = "'tool_calls':[{'index':0,'id':'t','type':'function','function':{'name':'refund','arguments':'{'}}]";
+    String call =
+        "'tool_calls':[{'index':0,'id':'t','type':'function','function':{'name':'refund','arguments':'{'}}]";
     provider.respond(
         switch (kind) {
           case "OpenAI" -> openAi(call, "length", USAGE);
-          case "OpenAI stream" -> events(openAiChunk(call, "null"), openAiChunk("", "'length'"), "[DONE]");
-          default -> bedrock("{'toolUse':{'toolUseId':'t','name':'refund','input':{}}}", "max_tokens", BEDROCK_USAGE);
+          case "OpenAI stream" ->
+              events(openAiChunk(call, "null"), openAiChunk("", "'length'"), "[DONE]");
+          default ->
+              bedrock(
+                  "{'toolUse':{'toolUseId':'t','name':'refund','input':{}}}",
+                  "max_tokens",
+                  BEDROCK_USAGE);
         });
     assertThatThrownBy(() -> run(kind, 1)).hasMessageContaining("while it requested tool refund");
     assertThat(provider.requests).hasSize(1);
@@ -240,14 +339,21 @@ class ProviderResponsesTest {
   @ValueSource(strings = {"OpenAI", "OpenAI stream"})
   void deepSeekReasoningIsSentBack(String kind) {
     String message = "'content':'ok','reasoning_content':'two orders'";
-    provider.respond(kind.equals("OpenAI") ? openAi(message, "stop", USAGE) : events(openAiChunk(message, "null"), STOP, "[DONE]"));
+    provider.respond(
+        kind.equals("OpenAI")
+            ? openAi(message, "stop", USAGE)
+            : events(openAiChunk(message, "null"), STOP, "[DONE]"));
     run(kind, 2);
     assertThat(provider.requests.getLast()).contains("reasoning_content", "two orders");
   }
 
   @Test
   void bedrockReasoningIsSentBack() {
-    provider.respond(bedrock("{'reasoningContent':{'reasoningText':{'text':'two orders','signature':'signed'}}},{'text':'ok'}", "end_turn", BEDROCK_USAGE));
+    provider.respond(
+        bedrock(
+            "{'reasoningContent':{'reasoningText':{'text':'two orders','signature':'signed'}}},{'text':'ok'}",
+            "end_turn",
+            BEDROCK_USAGE));
     run("Bedrock", 2);
     assertThat(provider.requests.getLast()).contains("two orders", "signed");
   }

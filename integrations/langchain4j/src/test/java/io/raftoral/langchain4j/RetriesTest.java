@@ -36,7 +36,10 @@ class RetriesTest {
   private static final int ATTEMPTS = 2;
   private static final DurableServices DURABLE =
       new DurableServices(
-          new ModelCalls(new RetryPolicy(ATTEMPTS, Duration.ofSeconds(1), Duration.ofSeconds(1), List.of(), List.of(), 0), Duration.ofMinutes(1)),
+          new ModelCalls(
+              new RetryPolicy(
+                  ATTEMPTS, Duration.ofSeconds(1), Duration.ofSeconds(1), List.of(), List.of(), 0),
+              Duration.ofMinutes(1)),
           ToolCalls.AT_MOST_ONCE);
 
   /** Asks once. */
@@ -77,11 +80,15 @@ class RetriesTest {
   }
 
   private OpenAiChatModel.OpenAiChatModelBuilder openAi() {
-    return OpenAiChatModel.builder().baseUrl(provider.baseUrl()).apiKey("none").modelName("scripted");
+    return OpenAiChatModel.builder()
+        .baseUrl(provider.baseUrl())
+        .apiKey("none")
+        .modelName("scripted");
   }
 
   private static String ask(ChatModel durable, String question) {
-    try (VirtualCluster cluster = SimulatedCluster.of(3).register(Asker.class, durable).effectsMayBlock().open()) {
+    try (VirtualCluster cluster =
+        SimulatedCluster.of(3).register(Asker.class, durable).effectsMayBlock().open()) {
       return cluster.start(Asker::run, "a", question).result();
     }
   }
@@ -93,10 +100,29 @@ class RetriesTest {
     ChatModel model =
         switch (kind) {
           case "OpenAI" -> DURABLE.model(openAi().build());
-          case "Anthropic" -> DURABLE.model(AnthropicChatModel.builder().baseUrl(url).apiKey("none").modelName("claude").build());
-          case "Ollama" -> DURABLE.model(OllamaChatModel.builder().baseUrl(url).modelName("qwen3").build());
-          case "Gemini" -> DURABLE.model(GoogleAiGeminiChatModel.builder().baseUrl(url).apiKey("none").modelName("gemini").build());
-          default -> DURABLE.model(OpenAiStreamingChatModel.builder().baseUrl(url).apiKey("none").modelName("scripted").build());
+          case "Anthropic" ->
+              DURABLE.model(
+                  AnthropicChatModel.builder()
+                      .baseUrl(url)
+                      .apiKey("none")
+                      .modelName("claude")
+                      .build());
+          case "Ollama" ->
+              DURABLE.model(OllamaChatModel.builder().baseUrl(url).modelName("qwen3").build());
+          case "Gemini" ->
+              DURABLE.model(
+                  GoogleAiGeminiChatModel.builder()
+                      .baseUrl(url)
+                      .apiKey("none")
+                      .modelName("gemini")
+                      .build());
+          default ->
+              DURABLE.model(
+                  OpenAiStreamingChatModel.builder()
+                      .baseUrl(url)
+                      .apiKey("none")
+                      .modelName("scripted")
+                      .build());
         };
     assertThatThrownBy(() -> ask(model, "hello")).hasMessageContaining("scripted error 503");
     assertThat(provider.requests()).hasSize(ATTEMPTS);
@@ -105,7 +131,8 @@ class RetriesTest {
   @Test
   void theModelKeepsItsRetriesForTheRestOfTheApplication() {
     ChatModel model = openAi().maxRetries(1).build();
-    assertThatThrownBy(() -> ask(DURABLE.model(model), "hello")).hasMessageContaining("scripted error 503");
+    assertThatThrownBy(() -> ask(DURABLE.model(model), "hello"))
+        .hasMessageContaining("scripted error 503");
     provider.reset();
     assertThatThrownBy(() -> model.chat("hello")).isInstanceOf(InternalServerException.class);
     assertThat(provider.requests()).hasSize(2);
@@ -119,15 +146,22 @@ class RetriesTest {
 
   @Test
   void aWrappedModelIsRejectedUntilItsRetriesAreDisabled() {
-    assertThatThrownBy(() -> DURABLE.model(new Fallback(List.of(openAi().maxRetries(0).build(), openAi().build()))))
+    assertThatThrownBy(
+            () ->
+                DURABLE.model(
+                    new Fallback(List.of(openAi().maxRetries(0).build(), openAi().build()))))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContainingAll(Fallback.class.getName(), "OpenAiChatModel", "maxRetries(0)");
-    assertThatThrownBy(() -> ask(DURABLE.model(new Fallback(List.of(openAi().maxRetries(0).build()))), "hello")).hasMessageContaining("503");
+    assertThatThrownBy(
+            () ->
+                ask(DURABLE.model(new Fallback(List.of(openAi().maxRetries(0).build()))), "hello"))
+        .hasMessageContaining("503");
     assertThat(provider.requests()).hasSize(ATTEMPTS);
   }
 
   @Test
   void aSubclassIsRefusedSinceACopyWouldNotShareItsFields() {
-    assertThatThrownBy(() -> DURABLE.model(new OpenAiChatModel(openAi()) {})).hasMessageContaining("maxRetries(0)");
+    assertThatThrownBy(() -> DURABLE.model(new OpenAiChatModel(openAi()) {}))
+        .hasMessageContaining("maxRetries(0)");
   }
 }

@@ -10,7 +10,9 @@ import io.raftoral.workflow.annotation.SideEffect;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** Transactions in workflow code, which every replica would make, are found before anything runs. */
+/**
+ * Transactions in workflow code, which every replica would make, are found before anything runs.
+ */
 class MisplacedTransactionsTest {
   private final Transactions transactions = Transactions.of(H2OnceTest.database("misplaced"));
 
@@ -81,7 +83,8 @@ class MisplacedTransactionsTest {
         .hasMessageNotContaining("EffectUses");
     assertThatThrownBy(() -> register(StartsInPlace.class, transactions))
         .isInstanceOf(ConfigurationException.class)
-        .hasMessageContaining("Transactions.start() in MisplacedTransactionsTest.StartsInPlace.run");
+        .hasMessageContaining(
+            "Transactions.start() in MisplacedTransactionsTest.StartsInPlace.run");
     assertThatCode(() -> register(Pays.class, transactions, shop)).doesNotThrowAnyException();
   }
 }

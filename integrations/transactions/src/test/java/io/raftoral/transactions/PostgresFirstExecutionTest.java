@@ -72,7 +72,8 @@ class PostgresFirstExecutionTest extends PostgresOnceTest {
     assertThat(new Database(source()).number("SELECT count(*) FROM accounts")).isEqualTo(3);
   }
 
-  // What follows needs the key to be taken first, or a request to commit that can be lost by itself.
+  // What follows needs the key to be taken first, or a request to commit that can be lost by
+  // itself.
 
   @Override
   void theWaitingNodeRunsTheBodyIfTheFirstOneFails() {}

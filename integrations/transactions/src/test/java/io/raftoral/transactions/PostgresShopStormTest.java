@@ -14,6 +14,15 @@ class PostgresShopStormTest {
     ShopStorm.Books books = ShopStorm.run(ORDERS, line -> {});
     assertThat(books)
         .isEqualTo(
-            new ShopStorm.Books(ORDERS, ORDERS, ORDERS, 0, books.wanted(), books.wanted(), books.wanted(), ORDERS, 0));
+            new ShopStorm.Books(
+                ORDERS,
+                ORDERS,
+                ORDERS,
+                0,
+                books.wanted(),
+                books.wanted(),
+                books.wanted(),
+                ORDERS,
+                0));
   }
 }

@@ -33,7 +33,10 @@ abstract class ServerOnceContract extends OnceContract {
   /** A query for the number of the connection that asks. */
   abstract String ownNumber();
 
-  /** A statement that gives those of connections that are opened later so many milliseconds each; 0 for any time. */
+  /**
+   * A statement that gives those of connections that are opened later so many milliseconds each; 0
+   * for any time.
+   */
   abstract String timeLimit(int ms);
 
   @Override
@@ -50,7 +53,16 @@ abstract class ServerOnceContract extends OnceContract {
   private int runsUntilCommitted(TransactionBody<@Nullable Void, RuntimeException> inFirstRun) {
     Database database = new Database(pool);
     Transactions transactions = Transactions.of(pool);
-    EffectContext effect = new EffectContext("o-2", "cut", 1, "cut", "shop/o-2/1/" + System.nanoTime(), 1, "n1", EffectProgress.NONE);
+    EffectContext effect =
+        new EffectContext(
+            "o-2",
+            "cut",
+            1,
+            "cut",
+            "shop/o-2/1/" + System.nanoTime(),
+            1,
+            "n1",
+            EffectProgress.NONE);
     AtomicInteger runs = new AtomicInteger();
     int outcome =
         transactions.<Integer, RuntimeException>step(

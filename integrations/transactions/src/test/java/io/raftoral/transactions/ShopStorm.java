@@ -47,7 +47,15 @@ final class ShopStorm implements AutoCloseable {
    * @param receipts the sum of what the workflows have returned
    */
   record Books(
-      long orders, long payments, long parcels, long twice, long wanted, long tills, long receipts, long workflows, long failedStarts) {}
+      long orders,
+      long payments,
+      long parcels,
+      long twice,
+      long wanted,
+      long tills,
+      long receipts,
+      long workflows,
+      long failedStarts) {}
 
   /** How much harm was done. */
   record Harm(int nodesKilled, int connectionsCut, int databaseKilled) {}
@@ -57,7 +65,8 @@ final class ShopStorm implements AutoCloseable {
   private final DatabaseServer server = DatabaseServer.postgres();
   private final HikariDataSource pool = Pools.of(server, CUSTOMERS + 4);
   private final Transactions transactions = Transactions.of(pool);
-  private final List<String> addresses = Stream.generate(() -> "127.0.0.1:" + FreePorts.next()).limit(NODES).toList();
+  private final List<String> addresses =
+      Stream.generate(() -> "127.0.0.1:" + FreePorts.next()).limit(NODES).toList();
   private final Process[] nodes = new Process[NODES];
   private final AtomicInteger taken = new AtomicInteger();
 
@@ -68,8 +77,10 @@ final class ShopStorm implements AutoCloseable {
 
   public static void main(String[] arguments) throws Exception {
     long startedNanos = System.nanoTime();
-    Books books = run(arguments.length == 0 ? 10_000 : Integer.parseInt(arguments[0]), System.out::println);
-    System.out.println(books + " after " + (System.nanoTime() - startedNanos) / 1_000_000_000 + " s");
+    Books books =
+        run(arguments.length == 0 ? 10_000 : Integer.parseInt(arguments[0]), System.out::println);
+    System.out.println(
+        books + " after " + (System.nanoTime() - startedNanos) / 1_000_000_000 + " s");
     System.exit(0);
   }
 
@@ -84,7 +95,11 @@ final class ShopStorm implements AutoCloseable {
       storm.open();
       for (int i = 0; i < CUSTOMERS; i++) {
         int first = i;
-        customers.execute(() -> IntStream.range(0, orders).filter(number -> number % CUSTOMERS == first).forEach(storm::order));
+        customers.execute(
+            () ->
+                IntStream.range(0, orders)
+                    .filter(number -> number % CUSTOMERS == first)
+                    .forEach(storm::order));
       }
       narrator.tell(storm.harm(narrator).toString());
       return storm.books();
@@ -99,21 +114,37 @@ final class ShopStorm implements AutoCloseable {
         "CREATE TABLE payments (number int, cents int)",
         "CREATE TABLE parcels (number int, cents int)",
         "CREATE TABLE tills (id int PRIMARY KEY, cents bigint)",
-        "INSERT INTO tills SELECT id, 0 FROM generate_series(0, " + (ShopNode.TILLS - 1) + ") AS id");
+        "INSERT INTO tills SELECT id, 0 FROM generate_series(0, "
+            + (ShopNode.TILLS - 1)
+            + ") AS id");
     for (int i = 0; i < NODES; i++) {
       startNode(i);
     }
   }
 
   private void startNode(int index) throws IOException {
-    String peers = IntStream.range(0, NODES).mapToObj(i -> "n" + i + "=" + addresses.get(i)).collect(Collectors.joining(","));
+    String peers =
+        IntStream.range(0, NODES)
+            .mapToObj(i -> "n" + i + "=" + addresses.get(i))
+            .collect(Collectors.joining(","));
     nodes[index] =
         new ProcessBuilder(
-                ProcessHandle.current().info().command().orElse("java"), "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
-                "--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow",
-                "-cp", System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
+                ProcessHandle.current().info().command().orElse("java"),
+                "-Xmx256m",
+                "-XX:+UseSerialGC",
+                "-XX:TieredStopAtLevel=1",
+                "--enable-native-access=ALL-UNNAMED",
+                "--sun-misc-unsafe-memory-access=allow",
+                "-cp",
+                System.getProperty(
+                    "surefire.test.class.path", System.getProperty("java.class.path")),
                 ShopNode.class.getName(),
-                "n" + index, addresses.get(index), peers, directory.resolve("n" + index).toString(), server.url(), server.user())
+                "n" + index,
+                addresses.get(index),
+                peers,
+                directory.resolve("n" + index).toString(),
+                server.url(),
+                server.user())
             .redirectErrorStream(true)
             .redirectOutput(ProcessBuilder.Redirect.appendTo(log(index)))
             .start();
@@ -123,11 +154,15 @@ final class ShopStorm implements AutoCloseable {
     return directory.resolve("n" + index + ".log").toFile();
   }
 
-  /** Stores an order and starts its workflow, as the handler of a request does that its caller repeats until it has an answer. */
+  /**
+   * Stores an order and starts its workflow, as the handler of a request does that its caller
+   * repeats until it has an answer.
+   */
   private void order(int number) {
     while (true) {
       try {
-        transactions.<@Nullable Void, RuntimeException>inTransaction(connection -> store(connection, number));
+        transactions.<@Nullable Void, RuntimeException>inTransaction(
+            connection -> store(connection, number));
         taken.incrementAndGet();
         return;
       } catch (RuntimeException again) {
@@ -141,8 +176,10 @@ final class ShopStorm implements AutoCloseable {
   private @Nullable Void store(Connection connection, int number) throws SQLException {
     if (Database.read(connection, "SELECT count(*) FROM orders WHERE number = " + number) == 0) {
       int cents = 100 + number % 900;
-      ShopNode.update(connection, "INSERT INTO orders (number, cents) VALUES (?, ?)", number, cents);
-      transactions.start(ShopNode.checkout(null), "order-" + number, new ShopNode.Order(number, cents));
+      ShopNode.update(
+          connection, "INSERT INTO orders (number, cents) VALUES (?, ?)", number, cents);
+      transactions.start(
+          ShopNode.checkout(null), "order-" + number, new ShopNode.Order(number, cents));
     }
     return null;
   }
@@ -156,8 +193,10 @@ final class ShopStorm implements AutoCloseable {
     long doneAtLastKill = 0;
     for (int second = 1; !isThrough(); second++) {
       Thread.sleep(1_000);
-      // On a machine with much to do, a node may take longer to come back, and without a majority nothing would be tested.
-      if (second - lastKill >= KILL_EVERY && count("payments") + count("parcels") > doneAtLastKill) {
+      // On a machine with much to do, a node may take longer to come back, and without a majority
+      // nothing would be tested.
+      if (second - lastKill >= KILL_EVERY
+          && count("payments") + count("parcels") > doneAtLastKill) {
         int victim = killed++ % NODES;
         nodes[victim].destroyForcibly().waitFor();
         startNode(victim);
@@ -171,7 +210,15 @@ final class ShopStorm implements AutoCloseable {
         restarted++;
         server.kill();
         server.start();
-        narrator.tell(second + " s: " + taken + " orders taken, " + count("payments") + " paid, " + count("parcels") + " sent");
+        narrator.tell(
+            second
+                + " s: "
+                + taken
+                + " orders taken, "
+                + count("payments")
+                + " paid, "
+                + count("parcels")
+                + " sent");
       }
     }
     return new Harm(killed, cut, restarted);
@@ -225,12 +272,14 @@ final class ShopStorm implements AutoCloseable {
       for (Future<Integer> each : results) {
         receipts += each.get();
       }
-      List<RunSummary> runs = client.stream(RunFilter.ALL).filter(run -> run.status() == RunStatus.COMPLETED).toList();
+      List<RunSummary> runs =
+          client.stream(RunFilter.ALL).filter(run -> run.status() == RunStatus.COMPLETED).toList();
       return new Books(
           count("orders"),
           count("payments"),
           count("parcels"),
-          ask("SELECT 2 * count(*) FROM payments") - ask("SELECT count(DISTINCT number) FROM payments")
+          ask("SELECT 2 * count(*) FROM payments")
+              - ask("SELECT count(DISTINCT number) FROM payments")
               - ask("SELECT count(DISTINCT number) FROM parcels"),
           ask("SELECT 2 * sum(cents) FROM orders"),
           ask("SELECT sum(cents) FROM tills"),

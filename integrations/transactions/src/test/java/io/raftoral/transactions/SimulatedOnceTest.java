@@ -24,47 +24,63 @@ class SimulatedOnceTest {
   private final Transactions transactions = Transactions.of(database.source());
 
   private final WorkflowType<Order, Integer> checkout =
-      WorkflowType.of("checkout", 1, Order.class, Integer.class, (context, order) -> {
-        ReplicatedVar<Integer> paid = context.replicated("paid", Integer.class, 0);
-        for (int part = 0; part < 2; part++) {
-          Receipt receipt =
-              context.sideEffect("book", Receipt.class, effect -> book(order))
-                  .withRetry(RetryPolicy.exponential(3, Duration.ofSeconds(1)))
-                  .call();
-          paid.set(paid.get() + receipt.cents());
-          context.sleep(Duration.ofHours(1));
-        }
-        return paid.get();
-      });
+      WorkflowType.of(
+          "checkout",
+          1,
+          Order.class,
+          Integer.class,
+          (context, order) -> {
+            ReplicatedVar<Integer> paid = context.replicated("paid", Integer.class, 0);
+            for (int part = 0; part < 2; part++) {
+              Receipt receipt =
+                  context
+                      .sideEffect("book", Receipt.class, effect -> book(order))
+                      .withRetry(RetryPolicy.exponential(3, Duration.ofSeconds(1)))
+                      .call();
+              paid.set(paid.get() + receipt.cents());
+              context.sleep(Duration.ofHours(1));
+            }
+            return paid.get();
+          });
 
   @RegisterExtension
-  final SimulatedCluster cluster = SimulatedCluster.of(3).register(checkout).reset(this::clear).build();
+  final SimulatedCluster cluster =
+      SimulatedCluster.of(3).register(checkout).reset(this::clear).build();
 
   private void clear() {
     transactions.createTables();
     database.execute(
-        "DROP TABLE IF EXISTS payments", "CREATE TABLE payments (order_id varchar(100), cents int)", "DELETE FROM raftoral_steps");
+        "DROP TABLE IF EXISTS payments",
+        "CREATE TABLE payments (order_id varchar(100), cents int)",
+        "DELETE FROM raftoral_steps");
   }
 
   private Receipt book(Order order) {
     return transactions.once(
         Receipt.class,
         connection -> {
-          Database.update(connection, "INSERT INTO payments VALUES ('" + order.id() + "', " + order.cents() + ")");
-          return new Receipt((int) Database.read(connection, "SELECT count(*) FROM payments"), order.cents());
+          Database.update(
+              connection,
+              "INSERT INTO payments VALUES ('" + order.id() + "', " + order.cents() + ")");
+          return new Receipt(
+              (int) Database.read(connection, "SELECT count(*) FROM payments"), order.cents());
         });
   }
 
   private void paidInTwoParts() {
     assertThat(database.number("SELECT count(*) FROM payments")).isEqualTo(2);
     assertThat(database.number("SELECT sum(cents) FROM payments")).isEqualTo(14);
-    assertThat(database.number("SELECT count(*) FROM raftoral_steps WHERE outcome IS NOT NULL")).isEqualTo(2);
+    assertThat(database.number("SELECT count(*) FROM raftoral_steps WHERE outcome IS NOT NULL"))
+        .isEqualTo(2);
   }
 
   @ParameterizedTest
   @EnumSource(Disaster.class)
   void eachPaymentCommitsOnceDespiteAFaultAtAnyStep(Disaster disaster) {
-    cluster.everyStepOf(checkout, "o-1", new Order("o-1", 7)).withCheck(run -> paidInTwoParts()).survives(disaster);
+    cluster
+        .everyStepOf(checkout, "o-1", new Order("o-1", 7))
+        .withCheck(run -> paidInTwoParts())
+        .survives(disaster);
   }
 
   @ParameterizedTest
@@ -79,7 +95,9 @@ class SimulatedOnceTest {
   void keysOfRealEffectsNameTheirRun() {
     var run = cluster.start(checkout, "a/ö b", new Order("o-1", 7));
     run.result();
-    long steps = database.number("SELECT count(*) FROM raftoral_steps WHERE operation_key LIKE '%/a/%c3%b6%20b/%'");
+    long steps =
+        database.number(
+            "SELECT count(*) FROM raftoral_steps WHERE operation_key LIKE '%/a/%c3%b6%20b/%'");
     assertThat(steps).isEqualTo(2);
   }
 }

@@ -27,7 +27,8 @@ class WorkersTest {
       workers.execute(() -> done.add(1));
       workers.execute(begun::release);
       try {
-        assertThatThrownBy(() -> workers.execute(() -> done.add(0))).isInstanceOf(RejectedExecutionException.class);
+        assertThatThrownBy(() -> workers.execute(() -> done.add(0)))
+            .isInstanceOf(RejectedExecutionException.class);
       } finally {
         mayEnd.release();
       }

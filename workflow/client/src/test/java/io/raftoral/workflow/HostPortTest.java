@@ -26,9 +26,27 @@ class HostPortTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "", ":", "7101", "localhost", "localhost:", ":7101", "localhost:70000", "localhost:65536", "localhost:-1",
-        "localhost:+1", "localhost:1x", "localhost:٣", "::1:7101", "[::1]", "[localhost]:1", "[]:1", "[::1:7101",
-        "a b:1", "http://localhost:1", "localhost:000001", "n1=localhost:1"
+        "",
+        ":",
+        "7101",
+        "localhost",
+        "localhost:",
+        ":7101",
+        "localhost:70000",
+        "localhost:65536",
+        "localhost:-1",
+        "localhost:+1",
+        "localhost:1x",
+        "localhost:٣",
+        "::1:7101",
+        "[::1]",
+        "[localhost]:1",
+        "[]:1",
+        "[::1:7101",
+        "a b:1",
+        "http://localhost:1",
+        "localhost:000001",
+        "n1=localhost:1"
       })
   void malformedAddressesAreRefusedWithSettingAndValue(String text) {
     assertThatThrownBy(() -> HostPort.parse("listen", text))

@@ -49,7 +49,10 @@ class KeyReloadTest {
     return Files.setLastModifiedTime(file, FileTime.fromMillis(++version * 1000));
   }
 
-  /** Checks that a new value is encrypted and that other nodes can read it. Returns the ID of its key. */
+  /**
+   * Checks that a new value is encrypted and that other nodes can read it. Returns the ID of its
+   * key.
+   */
   private static String keyInUse(AesGcm codec) {
     assertThat(codec.encodes()).isTrue();
     ValueCodec.Encoded encoded = codec.encode(VALUE);
@@ -58,10 +61,23 @@ class KeyReloadTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", " \t\n", "\r\n\r\n", "# no keys yet\n", "\ufeff", "\ufeff# none\r\n", "\0\0\0\0", "encrypt k1 \n", "encr"})
+  @ValueSource(
+      strings = {
+        "",
+        " \t\n",
+        "\r\n\r\n",
+        "# no keys yet\n",
+        "\ufeff",
+        "\ufeff# none\r\n",
+        "\0\0\0\0",
+        "encrypt k1 \n",
+        "encr"
+      })
   void aFileWithoutKeysIsRejectedAtStartupAndIgnoredLater(String broken) throws IOException {
     Path file = write(broken);
-    assertThatThrownBy(() -> AesGcm.withKeysIn(file)).isInstanceOf(ConfigurationException.class).hasMessageContaining(file.toString());
+    assertThatThrownBy(() -> AesGcm.withKeysIn(file))
+        .isInstanceOf(ConfigurationException.class)
+        .hasMessageContaining(file.toString());
 
     AesGcm codec = AesGcm.withKeysIn(write("encrypt k1 " + K1 + "\n"));
     write(broken);
@@ -72,9 +88,11 @@ class KeyReloadTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"\n", "\r\n"})
-  void noPrefixOfARewrittenFileCausesPlaintextOrAnUnreadableValue(String newline) throws IOException {
+  void noPrefixOfARewrittenFileCausesPlaintextOrAnUnreadableValue(String newline)
+      throws IOException {
     AesGcm codec = AesGcm.withKeysIn(write("encrypt k1 " + K1 + newline));
-    String rotated = "# rotated" + newline + "decrypt k1 " + K1 + newline + "encrypt k2 " + K2 + newline;
+    String rotated =
+        "# rotated" + newline + "decrypt k1 " + K1 + newline + "encrypt k2 " + K2 + newline;
     for (int length = 0; length <= rotated.length(); length++) {
       write(rotated.substring(0, length));
       assertThat(keyInUse(codec)).as("after %d characters", length).isIn("k1", "k2");
@@ -96,7 +114,9 @@ class KeyReloadTest {
   void aReplacementWithTheSameSizeAndTimeIsLoaded() throws IOException {
     Path file = write("encrypt k1 " + K1 + "\ndecrypt k2 " + K2 + "\n");
     AesGcm codec = AesGcm.withKeysIn(file);
-    Path next = Files.writeString(directory.resolve("next"), "decrypt k1 " + K1 + "\nencrypt k2 " + K2 + "\n");
+    Path next =
+        Files.writeString(
+            directory.resolve("next"), "decrypt k1 " + K1 + "\nencrypt k2 " + K2 + "\n");
     Files.setLastModifiedTime(next, Files.getLastModifiedTime(file));
     Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
     assertThat(keyInUse(codec)).isEqualTo("k2");
@@ -122,7 +142,9 @@ class KeyReloadTest {
       System.setErr(original);
     }
     String text = log.toString(StandardCharsets.UTF_8);
-    assertThat(text.lines().filter(line -> line.contains("Still using the last valid"))).hasSize(2).allMatch(line -> line.contains("WARN"));
+    assertThat(text.lines().filter(line -> line.contains("Still using the last valid")))
+        .hasSize(2)
+        .allMatch(line -> line.contains("WARN"));
     assertThat(text).contains(file.toString()).doesNotContain(K1, K2);
   }
 
@@ -139,7 +161,9 @@ class KeyReloadTest {
     for (Supplier<EncryptionKeys> broken : brokenSuppliers) {
       AtomicReference<Supplier<EncryptionKeys>> supplier = new AtomicReference<>(broken);
       AesGcm codec = AesGcm.of(() -> supplier.get().get());
-      assertThatThrownBy(() -> Envelopes.of(codec).seal(VALUE)).isInstanceOf(PayloadException.class).hasMessageContaining("key supplier");
+      assertThatThrownBy(() -> Envelopes.of(codec).seal(VALUE))
+          .isInstanceOf(PayloadException.class)
+          .hasMessageContaining("key supplier");
       supplier.set(() -> FIRST);
       ValueCodec.Encoded before = codec.encode(VALUE);
       supplier.set(broken);
@@ -150,6 +174,8 @@ class KeyReloadTest {
 
   @Test
   void anEmptyFixedKeySetIsRejected() {
-    assertThatThrownBy(() -> AesGcm.of(EncryptionKeys.NONE)).isInstanceOf(ConfigurationException.class).hasMessageContaining("no keys");
+    assertThatThrownBy(() -> AesGcm.of(EncryptionKeys.NONE))
+        .isInstanceOf(ConfigurationException.class)
+        .hasMessageContaining("no keys");
   }
 }

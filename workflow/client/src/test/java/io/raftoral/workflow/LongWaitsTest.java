@@ -43,7 +43,8 @@ class LongWaitsTest {
 
   @Test
   void givesUpWhenNoNodeAnswersForFiveMinutes() {
-    assertThatThrownBy(() -> LongWaits.untilEnd(this::silent)).isInstanceOf(RequestOutcomeUnknownException.class);
+    assertThatThrownBy(() -> LongWaits.untilEnd(this::silent))
+        .isInstanceOf(RequestOutcomeUnknownException.class);
     assertThat(waited()).isEqualTo(Duration.ofMinutes(5));
   }
 
@@ -51,7 +52,8 @@ class LongWaitsTest {
   void endsAtOnceWhenTheThreadIsInterrupted() {
     Thread.currentThread().interrupt();
     try {
-      assertThatThrownBy(() -> LongWaits.untilEnd(this::silent)).isInstanceOf(RequestOutcomeUnknownException.class);
+      assertThatThrownBy(() -> LongWaits.untilEnd(this::silent))
+          .isInstanceOf(RequestOutcomeUnknownException.class);
       assertThat(waits).hasSize(1);
     } finally {
       assertThat(Thread.interrupted()).isTrue();

@@ -15,7 +15,8 @@ class RestartPointTest {
     return entry("", ++position, kind, name, value);
   }
 
-  private static HistoryEntry entry(String branch, long position, String kind, String name, String value) {
+  private static HistoryEntry entry(
+      String branch, long position, String kind, String name, String value) {
     return new HistoryEntry(branch, position, Instant.EPOCH, kind, name, value, 1);
   }
 

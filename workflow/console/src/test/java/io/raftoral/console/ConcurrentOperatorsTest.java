@@ -45,7 +45,8 @@ class ConcurrentOperatorsTest {
           String.class,
           String.class,
           (context, name) -> {
-            String _ = context.sideEffect("charge", String.class, _ -> count("charge " + name)).call();
+            String _ =
+                context.sideEffect("charge", String.class, _ -> count("charge " + name)).call();
             String _ =
                 context
                     .sideEffect(
@@ -71,8 +72,13 @@ class ConcurrentOperatorsTest {
   @BeforeAll
   static void open(@TempDir Path directory) throws IOException {
     Path tokens = directory.resolve("tokens");
-    Files.write(tokens, PEOPLE.stream().map(each -> "operator " + each + " " + token(each)).toList());
-    console = TestConsole.open(directory.resolve("n1"), List.of(ORDER), ConsoleOptions.on("127.0.0.1:0").withTokens(tokens));
+    Files.write(
+        tokens, PEOPLE.stream().map(each -> "operator " + each + " " + token(each)).toList());
+    console =
+        TestConsole.open(
+            directory.resolve("n1"),
+            List.of(ORDER),
+            ConsoleOptions.on("127.0.0.1:0").withTokens(tokens));
   }
 
   @AfterAll
@@ -92,8 +98,12 @@ class ConcurrentOperatorsTest {
     return console.get("/runs/" + id, as("li")).json();
   }
 
-  /** Everybody does something at once. Returns who has done it; the others were refused because it was another run by then. */
-  private static List<String> together(Function<String, TestConsole.Reply> action) throws Exception {
+  /**
+   * Everybody does something at once. Returns who has done it; the others were refused because it
+   * was another run by then.
+   */
+  private static List<String> together(Function<String, TestConsole.Reply> action)
+      throws Exception {
     CyclicBarrier start = new CyclicBarrier(PEOPLE.size());
     List<Future<TestConsole.Reply>> replies = new ArrayList<>();
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -121,7 +131,10 @@ class ConcurrentOperatorsTest {
 
   /** What people have done to a run, as everybody sees it. */
   private static List<String> told(JsonNode run) {
-    return run.get("actions").valueStream().map(each -> each.get("by").asString() + " " + each.get("kind").asString()).toList();
+    return run.get("actions")
+        .valueStream()
+        .map(each -> each.get("by").asString() + " " + each.get("kind").asString())
+        .toList();
   }
 
   @Test
@@ -130,19 +143,28 @@ class ConcurrentOperatorsTest {
       String id = "order-" + round;
       String path = "/runs/" + id;
       REFUSED.add(id);
-      console.post("/runs", "{\"type\": \"order\", \"id\": \"" + id + "\", \"input\": \"" + id + "\"}", as("mia"));
+      console.post(
+          "/runs",
+          "{\"type\": \"order\", \"id\": \"" + id + "\", \"input\": \"" + id + "\"}",
+          as("mia"));
       await().until(() -> run(id).get("status").asString().equals("FAILED"));
       REFUSED.remove(id);
       String failed = "?run=" + run(id).get("run").asLong();
 
-      List<String> restarted = together(person -> console.post(path + "/restart" + failed, "{}", as(person)));
+      List<String> restarted =
+          together(person -> console.post(path + "/restart" + failed, "{}", as(person)));
       assertThat(restarted).hasSize(1);
       await().until(() -> DONE.getOrDefault("ship " + id, 0) == 1);
       assertThat(told(run(id))).containsExactly(restarted.getFirst() + " restart");
 
       // Pages that still show the run that had failed.
-      assertThat(together(person -> console.post(path + "/terminate" + failed, "{}", as(person)))).isEmpty();
-      assertThat(together(person -> console.post(path + "/signals/decision" + failed, "\"no\"", as(person)))).isEmpty();
+      assertThat(together(person -> console.post(path + "/terminate" + failed, "{}", as(person))))
+          .isEmpty();
+      assertThat(
+              together(
+                  person ->
+                      console.post(path + "/signals/decision" + failed, "\"no\"", as(person))))
+          .isEmpty();
       assertThat(run(id).get("status").asString()).isEqualTo("RUNNING");
 
       String seen = "?run=" + run(id).get("run").asLong();
@@ -150,12 +172,22 @@ class ConcurrentOperatorsTest {
           together(
               person ->
                   person.equals("mia") || person.equals("jonas")
-                      ? console.post(path + "/signals/decision" + seen, "\"by " + person + "\"", as(person))
-                      : console.post(path + "/terminate" + seen, "{\"reason\": \"by " + person + "\"}", as(person)));
+                      ? console.post(
+                          path + "/signals/decision" + seen, "\"by " + person + "\"", as(person))
+                      : console.post(
+                          path + "/terminate" + seen,
+                          "{\"reason\": \"by " + person + "\"}",
+                          as(person)));
       JsonNode result = console.get(path + "/result", as("sam")).json();
-      String by = result.get("status").asString().equals("COMPLETED") ? result.get("result").asString() : result.at("/failure/message").asString();
+      String by =
+          result.get("status").asString().equals("COMPLETED")
+              ? result.get("result").asString()
+              : result.at("/failure/message").asString();
       assertThat(ended).contains(by.replace("by ", ""));
-      assertThat(told(run(id)).stream().map(each -> each.replaceAll(" .*", "")).collect(Collectors.toSet()))
+      assertThat(
+              told(run(id)).stream()
+                  .map(each -> each.replaceAll(" .*", ""))
+                  .collect(Collectors.toSet()))
           .containsAll(ended)
           .hasSize(ended.contains(restarted.getFirst()) ? ended.size() : ended.size() + 1);
       assertThat(DONE).containsEntry("charge " + id, 1).containsEntry("ship " + id, 1);

@@ -17,13 +17,30 @@ class CsvTest {
     "amount Amount, amount values.Amount"
   })
   void everyColumnHasItsOwnHeading(String searchable, String headings) {
-    String head = new String(new Csv(List.of(searchable.split(" "))).head(), StandardCharsets.UTF_8);
-    assertThat(head.replace("\"", "")).isEqualTo("\uFEFFworkflow,run,type,version,status,started,ended,parent,error," + headings.replace(' ', ',') + "\r\n");
+    String head =
+        new String(new Csv(List.of(searchable.split(" "))).head(), StandardCharsets.UTF_8);
+    assertThat(head.replace("\"", ""))
+        .isEqualTo(
+            "\uFEFFworkflow,run,type,version,status,started,ended,parent,error,"
+                + headings.replace(' ', ',')
+                + "\r\n");
   }
 
   @ParameterizedTest
   @ValueSource(
-      strings = {"=1+1", "+49 30 1", "-1", "@SUM(A1)", "\t=1", "\r=1", " =1", "=HYPERLINK(\"http://x\")\nmore", "0815", "12345678901234567890", "1E5"})
+      strings = {
+        "=1+1",
+        "+49 30 1",
+        "-1",
+        "@SUM(A1)",
+        "\t=1",
+        "\r=1",
+        " =1",
+        "=HYPERLINK(\"http://x\")\nmore",
+        "0815",
+        "12345678901234567890",
+        "1E5"
+      })
   void valuesThatASpreadsheetWouldInterpretAreEscaped(String value) {
     assertThat(Csv.text(value)).isEqualTo("'" + value);
   }

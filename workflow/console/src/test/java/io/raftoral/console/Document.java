@@ -25,7 +25,8 @@ final class Document {
   private static final Set<String> METHODS = Set.of("get", "post", "put", "delete");
 
   private final JsonNode root;
-  private final SchemaRegistry schemas = SchemaRegistry.withDefaultDialect(SpecificationVersion.DRAFT_2020_12);
+  private final SchemaRegistry schemas =
+      SchemaRegistry.withDefaultDialect(SpecificationVersion.DRAFT_2020_12);
 
   private Document(JsonNode root) {
     this.root = root;
@@ -73,14 +74,22 @@ final class Document {
       operation = root.at("/paths/~1session/get");
     }
     JsonNode responses = operation.get("responses");
-    JsonNode response = resolved(responses.has(String.valueOf(status)) ? responses.get(String.valueOf(status)) : responses.get("default"));
+    JsonNode response =
+        resolved(
+            responses.has(String.valueOf(status))
+                ? responses.get(String.valueOf(status))
+                : responses.get("default"));
     String media = String.valueOf(type).split(";", 2)[0];
     JsonNode content = response.path("content").get(media);
-    assertThat(content).as("%s %s: %s with status %s and type %s", method, path, body, status, type).isNotNull();
+    assertThat(content)
+        .as("%s %s: %s with status %s and type %s", method, path, body, status, type)
+        .isNotNull();
     if (media.contains("json")) {
       for (String each : media.contains("ndjson") ? body.lines().toList() : List.of(body)) {
         List<String> errors = new ArrayList<>();
-        schema(content.get("schema")).validate(JsonMapper.shared().readTree(each)).forEach(error -> errors.add(error.toString()));
+        schema(content.get("schema"))
+            .validate(JsonMapper.shared().readTree(each))
+            .forEach(error -> errors.add(error.toString()));
         assertThat(errors).as("%s %s: %s", method, path, each).isEmpty();
       }
     }

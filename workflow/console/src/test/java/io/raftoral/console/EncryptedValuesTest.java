@@ -24,16 +24,26 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(60)
 class EncryptedValuesTest {
   private static final WorkflowType<String, String> GREETING =
-      WorkflowType.of("greeting", 1, String.class, String.class, (context, name) -> {
-        context.replicated("name", String.class, "").set(name);
-        var _ = context.sideEffect("model", String.class, effect -> "I am " + name).call();
-        return "hello " + name;
-      });
+      WorkflowType.of(
+          "greeting",
+          1,
+          String.class,
+          String.class,
+          (context, name) -> {
+            context.replicated("name", String.class, "").set(name);
+            var _ = context.sideEffect("model", String.class, effect -> "I am " + name).call();
+            return "hello " + name;
+          });
 
   @TempDir private Path directory;
 
-  private static String get(RaftoralNode node, String path) throws IOException, InterruptedException {
-    String console = node.client().clusterStatus().nodes().stream().map(NodeStatus::console).findFirst().orElseThrow();
+  private static String get(RaftoralNode node, String path)
+      throws IOException, InterruptedException {
+    String console =
+        node.client().clusterStatus().nodes().stream()
+            .map(NodeStatus::console)
+            .findFirst()
+            .orElseThrow();
     HttpRequest request = HttpRequest.newBuilder(URI.create(console + "/api/v1" + path)).build();
     return HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString()).body();
   }
@@ -52,8 +62,18 @@ class EncryptedValuesTest {
             .console(may ? options.withValues() : options)
             .start()) {
       assertThat(node.client().start(GREETING, "g", "Ada").result()).isEqualTo("hello Ada");
-      for (String path : new String[] {"/runs/g", "/runs/g/journal", "/runs/g/result", "/runs/g/variables/name", "/runs/g/conversation"}) {
-        assertThat(get(node, path)).as(path).contains(may ? "Ada" : "\"encrypted (key k1, ").doesNotContain(may ? "encrypted" : "Ada");
+      for (String path :
+          new String[] {
+            "/runs/g",
+            "/runs/g/journal",
+            "/runs/g/result",
+            "/runs/g/variables/name",
+            "/runs/g/conversation"
+          }) {
+        assertThat(get(node, path))
+            .as(path)
+            .contains(may ? "Ada" : "\"encrypted (key k1, ")
+            .doesNotContain(may ? "encrypted" : "Ada");
       }
     }
   }

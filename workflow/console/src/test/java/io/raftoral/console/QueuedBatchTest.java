@@ -37,7 +37,11 @@ class QueuedBatchTest {
           1,
           String.class,
           String.class,
-          (context, bank) -> context.sideEffect("pay", String.class, QueuedBatchTest::payUntilInterrupted).withLimit(bank).call());
+          (context, bank) ->
+              context
+                  .sideEffect("pay", String.class, QueuedBatchTest::payUntilInterrupted)
+                  .withLimit(bank)
+                  .call());
 
   private static TestConsole console;
 
@@ -69,25 +73,51 @@ class QueuedBatchTest {
     String bank = orders + "-bank";
     client.queues().put(orders, QueueLimits.atMost(3).withRunningPerKey(1));
     client.queues().put(bank, QueueLimits.atMost(1));
-    // Ten orders of one customer after the other, so that some that have begun are younger than some that wait.
+    // Ten orders of one customer after the other, so that some that have begun are younger than
+    // some that wait.
     List<String> ids = IntStream.range(0, 30).mapToObj(i -> orders + "-" + i).toList();
     for (int i = 0; i < ids.size(); i++) {
-      client.with(StartOptions.DEFAULT.withQueue(QueueEntry.in(orders).withKey("customer-" + i / 10))).start(ORDER, ids.get(i), bank);
+      client
+          .with(StartOptions.DEFAULT.withQueue(QueueEntry.in(orders).withKey("customer-" + i / 10)))
+          .start(ORDER, ids.get(i), bank);
     }
-    await().atMost(Duration.ofMinutes(1)).until(() -> client.queues().describe(bank), queue -> queue.running() == 1 && queue.waiting() == 2);
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(
+            () -> client.queues().describe(bank),
+            queue -> queue.running() == 1 && queue.waiting() == 2);
     await().atMost(Duration.ofMinutes(1)).until(() -> PAYING.stream().anyMatch(ids::contains));
 
     String meant =
         by.equals("ids")
             ? "\"ids\": " + ids.stream().collect(Collectors.joining("\", \"", "[\"", "\"]"))
             : "\"filter\": {\"idPrefix\": \"" + orders + "\"}";
-    String batch = "/batches/" + console.post("/batches", "{\"action\": \"" + action + "\", " + meant + "}").json().get("batch").asString();
-    JsonNode over = await().atMost(Duration.ofMinutes(1)).until(() -> console.get(batch).json(), view -> view.get("state").asString().equals("FINISHED"));
+    String batch =
+        "/batches/"
+            + console
+                .post("/batches", "{\"action\": \"" + action + "\", " + meant + "}")
+                .json()
+                .get("batch")
+                .asString();
+    JsonNode over =
+        await()
+            .atMost(Duration.ofMinutes(1))
+            .until(
+                () -> console.get(batch).json(),
+                view -> view.get("state").asString().equals("FINISHED"));
 
     assertThat(over.get("done").asInt()).isEqualTo(30);
-    QueueDescription left = await().atMost(Duration.ofMinutes(1)).until(() -> client.queues().describe(orders), queue -> queue.running() + queue.waiting() == 0);
+    QueueDescription left =
+        await()
+            .atMost(Duration.ofMinutes(1))
+            .until(
+                () -> client.queues().describe(orders),
+                queue -> queue.running() + queue.waiting() == 0);
     assertThat(left.begun()).as("orders that have begun").isEqualTo(3);
-    await().atMost(Duration.ofMinutes(1)).until(() -> client.queues().describe(bank), queue -> queue.running() + queue.waiting() == 0);
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(
+            () -> client.queues().describe(bank), queue -> queue.running() + queue.waiting() == 0);
     assertThat(PAYING).filteredOn(ids::contains).hasSize(1);
   }
 }

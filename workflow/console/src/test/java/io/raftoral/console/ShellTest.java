@@ -27,9 +27,19 @@ class ShellTest {
   @Test
   @DisabledOnOs(OS.WINDOWS)
   void quotedArgumentsSurviveShellParsing() throws IOException, InterruptedException {
-    for (String text : List.of("a b", "$(touch x)`id`", "it's \"quoted\"", "line\nbreak", "\u202e<script>", "\\", "*?[a]", "")) {
+    for (String text :
+        List.of(
+            "a b",
+            "$(touch x)`id`",
+            "it's \"quoted\"",
+            "line\nbreak",
+            "\u202e<script>",
+            "\\",
+            "*?[a]",
+            "")) {
       Process shell = new ProcessBuilder("sh", "-c", "printf %s " + Shell.quote(text)).start();
-      assertThat(new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8)).isEqualTo(text);
+      assertThat(new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+          .isEqualTo(text);
       assertThat(shell.waitFor()).isZero();
     }
   }

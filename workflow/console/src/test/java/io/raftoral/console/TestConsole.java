@@ -31,7 +31,8 @@ final class TestConsole implements AutoCloseable {
 
   final RaftoralNode node;
   final ConsoleProvider.Console console;
-  private final HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  private final HttpClient http =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
   private TestConsole(RaftoralNode node, ConsoleProvider.Console console) {
     this.node = node;
@@ -43,16 +44,27 @@ final class TestConsole implements AutoCloseable {
   }
 
   static TestConsole open(Path directory, List<WorkflowType<?, ?>> types, ConsoleOptions options) {
-    var builder = Raftoral.node("n1").cluster("test").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(directory).label("gpu", "eu");
+    var builder =
+        Raftoral.node("n1")
+            .cluster("test")
+            .listen("127.0.0.1:0")
+            .peers("n1=127.0.0.1:0")
+            .dataDir(directory)
+            .label("gpu", "eu");
     types.forEach(builder::register);
     RaftoralNode node = builder.start();
-    ConsoleProvider.Home home = new ConsoleProvider.Home("test", "n1", "127.0.0.1", directory.resolve("console"), null);
+    ConsoleProvider.Home home =
+        new ConsoleProvider.Home("test", "n1", "127.0.0.1", directory.resolve("console"), null);
     return new TestConsole(node, new ConsoleStarter().open(options, node.client(), home));
   }
 
   /** A console that asks through {@code client}; the node is closed with it. */
   static TestConsole beside(RaftoralNode node, RaftoralClient client) {
-    return new TestConsole(node, new ConsoleStarter().open(ConsoleOptions.on("127.0.0.1:0"), client, new ConsoleProvider.Home("test", null)));
+    return new TestConsole(
+        node,
+        new ConsoleStarter()
+            .open(
+                ConsoleOptions.on("127.0.0.1:0"), client, new ConsoleProvider.Home("test", null)));
   }
 
   RaftoralClient client() {
@@ -99,7 +111,8 @@ final class TestConsole implements AutoCloseable {
 
   /** The lines of a stream without an end. */
   Stream<String> lines(String path) throws IOException, InterruptedException {
-    HttpRequest request = HttpRequest.newBuilder(URI.create(console.url() + ConsoleServer.BASE + path)).build();
+    HttpRequest request =
+        HttpRequest.newBuilder(URI.create(console.url() + ConsoleServer.BASE + path)).build();
     return http.send(request, BodyHandlers.ofLines()).body();
   }
 

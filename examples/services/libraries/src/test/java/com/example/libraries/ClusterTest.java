@@ -36,7 +36,8 @@ class ClusterTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   @Test
-  void aWorkflowRunsOnThreeTlsNodesAndSurvivesTheLossOfOne(@TempDir Path directory) throws Exception {
+  void aWorkflowRunsOnThreeTlsNodesAndSurvivesTheLossOfOne(@TempDir Path directory)
+      throws Exception {
     Certificates.write(directory);
     List<String> addresses = Addresses.free(4);
     String console = addresses.removeLast();

@@ -36,7 +36,8 @@ class JsonStabilityTest {
 
   private static String spelled(Payloads payloads, Values.Value each) {
     try {
-      return new String(payloads.encodeStable("value", each.type(), each.value()), StandardCharsets.UTF_8);
+      return new String(
+          payloads.encodeStable("value", each.type(), each.value()), StandardCharsets.UTF_8);
     } catch (PayloadException e) {
       return "refused";
     }

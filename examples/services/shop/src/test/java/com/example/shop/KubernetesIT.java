@@ -32,7 +32,9 @@ class KubernetesIT {
     for (String kind : List.of("StatefulSet", "Deployment")) {
       JsonNode pods = only(objects, kind);
       JsonNode labels = pods.at("/spec/template/metadata/labels");
-      assertThat(labels.properties()).as(kind).containsAll(pods.at("/spec/selector/matchLabels").properties());
+      assertThat(labels.properties())
+          .as(kind)
+          .containsAll(pods.at("/spec/selector/matchLabels").properties());
       templates.put(kind, labels);
     }
     for (JsonNode object : objects) {
@@ -52,7 +54,8 @@ class KubernetesIT {
     JsonNode scaled = only(objects, "HorizontalPodAutoscaler").at("/spec/scaleTargetRef");
     assertThat(scaled.path("kind").stringValue()).isEqualTo("Deployment");
     assertThat(scaled.path("name")).isEqualTo(only(objects, "Deployment").at("/metadata/name"));
-    assertThat(objects).anyMatch(each -> each.at("/metadata/name").equals(nodes.at("/spec/serviceName")));
+    assertThat(objects)
+        .anyMatch(each -> each.at("/metadata/name").equals(nodes.at("/spec/serviceName")));
   }
 
   @Test
@@ -66,16 +69,19 @@ class KubernetesIT {
     List<Instance> started = new ArrayList<>();
     try (HttpClient http = HttpClient.newHttpClient()) {
       for (int i = 0; i < majority; i++) {
-        Map<String, String> environment = environment(container.path("env"), "shop-" + i, ports.subList(count, 2 * count));
+        Map<String, String> environment =
+            environment(container.path("env"), "shop-" + i, ports.subList(count, 2 * count));
         started.add(Instance.start(PackagedIT.JAR, directory, ports.get(i), environment));
       }
       for (Instance pod : started) {
         assertProbes(http, pod, container);
       }
-      assertThat(started.getLast().send(http, "PUT", "/orders/o-1?cents=4200").body()).endsWith(" L-o-1");
+      assertThat(started.getLast().send(http, "PUT", "/orders/o-1?cents=4200").body())
+          .endsWith(" L-o-1");
 
       JsonNode client = only(objects, "Deployment").at("/spec/template/spec/containers/0");
-      Map<String, String> environment = environment(client.path("env"), "shop-0", ports.subList(count, 2 * count));
+      Map<String, String> environment =
+          environment(client.path("env"), "shop-0", ports.subList(count, 2 * count));
       started.add(Instance.start(PackagedIT.JAR, directory, ports.getLast(), environment));
       assertProbes(http, started.getLast(), client);
       assertThat(started.getLast().send(http, "GET", "/orders/o-1").body()).isEqualTo("SHIPPED");
@@ -87,7 +93,8 @@ class KubernetesIT {
     }
   }
 
-  private static void assertProbes(HttpClient http, Instance pod, JsonNode container) throws Exception {
+  private static void assertProbes(HttpClient http, Instance pod, JsonNode container)
+      throws Exception {
     pod.awaitReady(http);
     for (String probe : List.of("startupProbe", "livenessProbe", "readinessProbe")) {
       String path = container.path(probe).at("/httpGet/path").stringValue();
@@ -96,7 +103,8 @@ class KubernetesIT {
   }
 
   private static JsonNode only(List<JsonNode> objects, String kind) {
-    List<JsonNode> found = objects.stream().filter(each -> each.path("kind").stringValue().equals(kind)).toList();
+    List<JsonNode> found =
+        objects.stream().filter(each -> each.path("kind").stringValue().equals(kind)).toList();
     assertThat(found).as(kind).hasSize(1);
     return found.getFirst();
   }
@@ -110,11 +118,15 @@ class KubernetesIT {
     }
   }
 
-  /** What Kubernetes would set, with addresses and a volume of this machine in place of those of a pod. */
+  /**
+   * What Kubernetes would set, with addresses and a volume of this machine in place of those of a
+   * pod.
+   */
   private Map<String, String> environment(JsonNode declared, String pod, List<Integer> ports) {
     Map<String, String> environment = new LinkedHashMap<>();
     for (JsonNode variable : declared) {
-      boolean name = variable.at("/valueFrom/fieldRef/fieldPath").stringValue("").equals("metadata.name");
+      boolean name =
+          variable.at("/valueFrom/fieldRef/fieldPath").stringValue("").equals("metadata.name");
       String value = name ? pod : variable.path("value").stringValue();
       for (int i = 0; i < ports.size(); i++) {
         value = value.replace("shop-" + i + ".shop-nodes:7101", "127.0.0.1:" + ports.get(i));
@@ -122,7 +134,9 @@ class KubernetesIT {
       String listen = "127.0.0.1:" + ports.get(Integer.parseInt(pod.substring("shop-".length())));
       environment.put(
           variable.path("name").stringValue(),
-          value.replace("0.0.0.0:7101", listen).replace("/data", directory.resolve(pod).toString()));
+          value
+              .replace("0.0.0.0:7101", listen)
+              .replace("/data", directory.resolve(pod).toString()));
     }
     return environment;
   }

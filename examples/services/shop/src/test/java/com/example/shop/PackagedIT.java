@@ -19,11 +19,17 @@ class PackagedIT {
 
   @Test
   void theExtractedLayoutRuns() throws Exception {
-    List<String> extract = List.of("-Djarmode=tools", "-jar", JAR.toString(), "extract", "--destination", "extracted");
-    assertThat(Instance.java(directory, directory.resolve("extract.log"), extract).waitFor()).isZero();
+    List<String> extract =
+        List.of("-Djarmode=tools", "-jar", JAR.toString(), "extract", "--destination", "extracted");
+    assertThat(Instance.java(directory, directory.resolve("extract.log"), extract).waitFor())
+        .isZero();
     Path jar = directory.resolve("extracted/shop.jar");
     Instance service =
-        Instance.start(jar, directory, Instance.freePorts(1).getFirst(), "--raftoral.peers.shop-0=127.0.0.1:0");
+        Instance.start(
+            jar,
+            directory,
+            Instance.freePorts(1).getFirst(),
+            "--raftoral.peers.shop-0=127.0.0.1:0");
     try (HttpClient http = HttpClient.newHttpClient()) {
       service.awaitReady(http);
       assertThat(service.send(http, "PUT", "/orders/o-1?cents=4200").body()).endsWith(" L-o-1");

@@ -37,7 +37,10 @@ class RollingRestartIT {
   private final AtomicBoolean over = new AtomicBoolean();
   private final Queue<Long> millis = new ConcurrentLinkedQueue<>();
 
-  /** A label that is missing would be an effect that was interrupted, and whose outcome nobody knows. */
+  /**
+   * A label that is missing would be an effect that was interrupted, and whose outcome nobody
+   * knows.
+   */
   @Test
   void everyOrderOfARollingRestartIsPaidAndShipped() throws Exception {
     List<Integer> ports = Instance.freePorts(2 * INSTANCES);
@@ -65,7 +68,8 @@ class RollingRestartIT {
         orders += each.get();
       }
       System.out.printf(
-          "%d orders, the slowest took %d ms%n", orders, millis.stream().mapToLong(Long::longValue).max().orElse(0));
+          "%d orders, the slowest took %d ms%n",
+          orders, millis.stream().mapToLong(Long::longValue).max().orElse(0));
       assertThat(orders).isGreaterThan(CUSTOMERS);
     } finally {
       over.set(true);
@@ -82,10 +86,14 @@ class RollingRestartIT {
     for (int i = 0; i < INSTANCES; i++) {
       properties.add("--raftoral.peers.shop-" + i + "=127.0.0.1:" + ports.get(INSTANCES + i));
     }
-    return Instance.start(PackagedIT.JAR, directory, ports.get(number), properties.toArray(String[]::new));
+    return Instance.start(
+        PackagedIT.JAR, directory, ports.get(number), properties.toArray(String[]::new));
   }
 
-  /** One order after the other; a customer that an instance does not serve asks the next one, for the same order. */
+  /**
+   * One order after the other; a customer that an instance does not serve asks the next one, for
+   * the same order.
+   */
   private int order(HttpClient http, int customer) {
     AtomicInteger instance = new AtomicInteger(customer);
     int orders = 0;
@@ -100,7 +108,10 @@ class RollingRestartIT {
               .pollInterval(Duration.ofMillis(10))
               .ignoreExceptionsInstanceOf(IOException.class) // It restarts.
               .until(
-                  () -> instances.get(instance.getAndIncrement() % INSTANCES).send(http, "PUT", "/orders/" + id + "?cents=1"),
+                  () ->
+                      instances
+                          .get(instance.getAndIncrement() % INSTANCES)
+                          .send(http, "PUT", "/orders/" + id + "?cents=1"),
                   response -> response.statusCode() != 503);
       millis.add((System.nanoTime() - begun) / 1_000_000);
       assertThat(answer.body()).endsWith(" L-" + id);

@@ -21,7 +21,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.springframework.ai.chat.client.ChatClient;
 import org.springframework.ai.chat.model.ChatModel;
 
-/** An agent that calls a model fourteen times and five tools, and whose node dies at each of its steps. */
+/**
+ * An agent that calls a model fourteen times and five tools, and whose node dies at each of its
+ * steps.
+ */
 class AgentCrashTest {
   private static final int CALLS = 14;
 
@@ -32,14 +35,19 @@ class AgentCrashTest {
   @RegisterExtension
   final SimulatedCluster cluster =
       SimulatedCluster.of(3)
-          .register(SupportAgent.class, DurableChat.DEFAULT.clients(ChatClient.builder(model)), shop)
+          .register(
+              SupportAgent.class, DurableChat.DEFAULT.clients(ChatClient.builder(model)), shop)
           .reset(this::reset)
           .effectsMayBlock()
           .build();
 
   private static ScriptedReply[] script() {
     ScriptedReply[] replies = new ScriptedReply[CALLS];
-    Arrays.setAll(replies, turn -> text("thinking about step " + turn).andTool("orders", "{\"customer\": \"c" + turn + "\"}"));
+    Arrays.setAll(
+        replies,
+        turn ->
+            text("thinking about step " + turn)
+                .andTool("orders", "{\"customer\": \"c" + turn + "\"}"));
     replies[5] = tool("refund", "{\"order\": \"ada-1\", \"cents\": 1999}");
     // The model asks for the same again, as models do.
     replies[9] = tool("refund", "{\"order\": \"ada-1\", \"cents\": 1999}");
@@ -65,9 +73,14 @@ class AgentCrashTest {
         .withCheck(
             run -> {
               Map<Integer, Long> calls =
-                  provider.requests().stream().collect(Collectors.groupingBy(ScriptedRequest::turn, TreeMap::new, Collectors.counting()));
+                  provider.requests().stream()
+                      .collect(
+                          Collectors.groupingBy(
+                              ScriptedRequest::turn, TreeMap::new, Collectors.counting()));
               assertThat(calls.keySet()).hasSize(CALLS);
-              assertThat(calls.values().stream().mapToLong(each -> each - 1).sum()).as("repeated calls").isLessThanOrEqualTo(1);
+              assertThat(calls.values().stream().mapToLong(each -> each - 1).sum())
+                  .as("repeated calls")
+                  .isLessThanOrEqualTo(1);
               assertThat(shop.refunds()).isEqualTo(Map.of("refund-ada-1", 1_999));
             })
         .survives(Disaster.LEADER_CRASH);

@@ -52,7 +52,8 @@ class McpToolsTest {
   }
 
   private final List<String> calls = new CopyOnWriteArrayList<>();
-  private final ScriptedProvider provider = ScriptedProvider.start(tool("weather", "{\"city\": \"Oslo\"}"), text("Take an umbrella."));
+  private final ScriptedProvider provider =
+      ScriptedProvider.start(tool("weather", "{\"city\": \"Oslo\"}"), text("Take an umbrella."));
   private HttpServer server;
   private McpSyncClient client;
 
@@ -61,7 +62,12 @@ class McpToolsTest {
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext("/mcp", this::serve);
     server.start();
-    client = McpClient.sync(HttpClientStreamableHttpTransport.builder("http://127.0.0.1:" + server.getAddress().getPort()).build()).build();
+    client =
+        McpClient.sync(
+                HttpClientStreamableHttpTransport.builder(
+                        "http://127.0.0.1:" + server.getAddress().getPort())
+                    .build())
+            .build();
     client.initialize();
   }
 
@@ -123,7 +129,8 @@ class McpToolsTest {
   @Test
   void anMcpToolIsCalledOnceOnThreeNodes() {
     try (VirtualCluster cluster = cluster()) {
-      assertThat(cluster.start(Agent::run, "a", "Do I need an umbrella in Oslo?").result()).isEqualTo("Take an umbrella.");
+      assertThat(cluster.start(Agent::run, "a", "Do I need an umbrella in Oslo?").result())
+          .isEqualTo("Take an umbrella.");
       assertThat(calls).containsExactly("Oslo");
       assertThat(provider.requests().getLast().lastMessage()).contains("rain");
     }
@@ -147,7 +154,9 @@ class McpToolsTest {
       server.stop(0);
       cluster.restartAll();
       assertThat(run.result()).isEqualTo("Take an umbrella.");
-      assertThat(cluster.start(Agent::run, "b", "And in Rome?").result()).as("the model is told that the tool fails").isEqualTo("Take an umbrella.");
+      assertThat(cluster.start(Agent::run, "b", "And in Rome?").result())
+          .as("the model is told that the tool fails")
+          .isEqualTo("Take an umbrella.");
     }
   }
 }

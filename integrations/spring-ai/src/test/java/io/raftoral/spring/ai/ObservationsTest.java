@@ -33,20 +33,34 @@ class ObservationsTest {
   private final List<String> observed = new CopyOnWriteArrayList<>();
   private final ObservationRegistry registry = registry();
   private final ScriptedReply[] script = {
-    tool("orders", "{\"customer\": \"ada\"}"), tool("refund", "{\"order\": \"ada-1\", \"cents\": 5}"), text("done")
+    tool("orders", "{\"customer\": \"ada\"}"),
+    tool("refund", "{\"order\": \"ada-1\", \"cents\": 5}"),
+    text("done")
   };
   private final ScriptedProvider provider =
-      ScriptedProvider.start(0, request -> request.lastMessage().equals(GREETING) ? text(GREETING) : script[request.turn()]);
+      ScriptedProvider.start(
+          0,
+          request ->
+              request.lastMessage().equals(GREETING) ? text(GREETING) : script[request.turn()]);
   private final ChatModel model =
       OpenAiChatModel.builder()
-          .options(OpenAiChatOptions.builder().baseUrl(provider.baseUrl()).apiKey("none").model("scripted").maxRetries(0).build())
+          .options(
+              OpenAiChatOptions.builder()
+                  .baseUrl(provider.baseUrl())
+                  .apiKey("none")
+                  .model("scripted")
+                  .maxRetries(0)
+                  .build())
           .observationRegistry(registry)
           .build();
   private final ChatClient.Builder clients = ChatClient.builder(model, registry, null, null);
 
   @RegisterExtension
   final SimulatedCluster cluster =
-      SimulatedCluster.of(3).register(SupportAgent.class, DurableChat.DEFAULT.clients(clients), new Shop()).effectsMayBlock().build();
+      SimulatedCluster.of(3)
+          .register(SupportAgent.class, DurableChat.DEFAULT.clients(clients), new Shop())
+          .effectsMayBlock()
+          .build();
 
   private ObservationRegistry registry() {
     ObservationRegistry made = ObservationRegistry.create();

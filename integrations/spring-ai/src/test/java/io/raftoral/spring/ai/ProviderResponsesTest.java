@@ -54,17 +54,27 @@ import org.springframework.ai.ollama.api.OllamaChatOptions;
 import org.springframework.ai.openai.OpenAiChatModel;
 import org.springframework.ai.openai.OpenAiChatOptions;
 
-/** Budgets, incomplete responses, reasoning and timeouts, with the providers' own clients against a loopback server. */
+/**
+ * Budgets, incomplete responses, reasoning and timeouts, with the providers' own clients against a
+ * loopback server.
+ */
 class ProviderResponsesTest {
   private static final int ATTEMPTS = 2;
-  private static final String USAGE = "{'prompt_tokens':1000,'completion_tokens':8000,'total_tokens':9000}";
-  private static final String GEMINI_USAGE = "'promptTokenCount':1000,'candidatesTokenCount':10,'thoughtsTokenCount':7990,'totalTokenCount':9000";
-  private static final String BEDROCK_USAGE = "'inputTokens':1000,'outputTokens':8000,'totalTokens':9000";
+  private static final String USAGE =
+      "{'prompt_tokens':1000,'completion_tokens':8000,'total_tokens':9000}";
+  private static final String GEMINI_USAGE =
+      "'promptTokenCount':1000,'candidatesTokenCount':10,'thoughtsTokenCount':7990,'totalTokenCount':9000";
+  private static final String BEDROCK_USAGE =
+      "'inputTokens':1000,'outputTokens':8000,'totalTokens':9000";
   private static final String PARTIAL = openAiChunk("'content':'We will refund 1'", "null");
   private static final String STOP = openAiChunk("", "'stop'");
 
   /** 1,000 input and 8,000 output tokens cost 0.081. */
-  private static final Prices PRICES = new Prices("USD", Map.of("m", new Prices.Price(BigDecimal.ONE, BigDecimal.TEN, new BigDecimal("0.1"), null)));
+  private static final Prices PRICES =
+      new Prices(
+          "USD",
+          Map.of(
+              "m", new Prices.Price(BigDecimal.ONE, BigDecimal.TEN, new BigDecimal("0.1"), null)));
 
   /** Holds a conversation of several turns, and returns the last answer. */
   @DistributedWorkflow
@@ -88,7 +98,8 @@ class ProviderResponsesTest {
               case "stream" -> chat.prompt(prompt).stream().chatResponse().blockLast();
               case "model" -> model.call(prompt);
               case "model stream" -> model.stream(prompt).blockLast();
-              default -> new ChatResponse(List.of(new Generation(new AssistantMessage(streamInEffect()))));
+              default ->
+                  new ChatResponse(List.of(new Generation(new AssistantMessage(streamInEffect()))));
             };
         messages.add(Objects.requireNonNull(response).getResults().getFirst().getOutput());
         messages = new ArrayList<>(Transcript.of(messages).messages());
@@ -98,7 +109,9 @@ class ProviderResponsesTest {
 
     @SideEffect
     String streamInEffect() {
-      return String.join("", Objects.requireNonNull(chat.prompt("question").stream().content().collectList().block()));
+      return String.join(
+          "",
+          Objects.requireNonNull(chat.prompt("question").stream().content().collectList().block()));
     }
   }
 
@@ -118,30 +131,65 @@ class ProviderResponsesTest {
 
   private ChatModel model(String kind, String url) {
     return switch (kind) {
-      case "OpenAI" -> OpenAiChatModel.builder().options(OpenAiChatOptions.builder().baseUrl(url).apiKey("dummy").model("m").timeout(clientTimeout).build()).build();
+      case "OpenAI" ->
+          OpenAiChatModel.builder()
+              .options(
+                  OpenAiChatOptions.builder()
+                      .baseUrl(url)
+                      .apiKey("dummy")
+                      .model("m")
+                      .timeout(clientTimeout)
+                      .build())
+              .build();
       case "Anthropic" ->
           AnthropicChatModel.builder()
-              .options(AnthropicChatOptions.builder().baseUrl(url).apiKey("dummy").model("m").maxTokens(100).timeout(clientTimeout).build())
+              .options(
+                  AnthropicChatOptions.builder()
+                      .baseUrl(url)
+                      .apiKey("dummy")
+                      .model("m")
+                      .maxTokens(100)
+                      .timeout(clientTimeout)
+                      .build())
               .build();
       case "Gemini" -> {
         HttpOptions http =
-            HttpOptions.builder().baseUrl(url).timeout((int) clientTimeout.toMillis()).retryOptions(HttpRetryOptions.builder().initialDelay(0.0)).build();
+            HttpOptions.builder()
+                .baseUrl(url)
+                .timeout((int) clientTimeout.toMillis())
+                .retryOptions(HttpRetryOptions.builder().initialDelay(0.0))
+                .build();
         yield GoogleGenAiChatModel.builder()
             .genAiClient(Client.builder().vertexAI(false).apiKey("dummy").httpOptions(http).build())
             .options(GoogleGenAiChatOptions.builder().model("m").build())
             .build();
       }
-      case "Ollama" -> OllamaChatModel.builder().ollamaApi(OllamaApi.builder().baseUrl(url).build()).options(OllamaChatOptions.builder().model("m").build()).build();
+      case "Ollama" ->
+          OllamaChatModel.builder()
+              .ollamaApi(OllamaApi.builder().baseUrl(url).build())
+              .options(OllamaChatOptions.builder().model("m").build())
+              .build();
       default -> new BedrockModel(url);
     };
   }
 
   private String run(ChatModel model, String api, int turns) {
-    RetryPolicy retry = new RetryPolicy(ATTEMPTS, Duration.ofSeconds(1), Duration.ofSeconds(1), List.of(), List.of(), 0);
-    ModelCalls calls = new ModelCalls(retry, Duration.ofMinutes(10)).withBudgets(new Budgets(PRICES, budget, null)).withListener(charged::add);
+    RetryPolicy retry =
+        new RetryPolicy(
+            ATTEMPTS, Duration.ofSeconds(1), Duration.ofSeconds(1), List.of(), List.of(), 0);
+    ModelCalls calls =
+        new ModelCalls(retry, Duration.ofMinutes(10))
+            .withBudgets(new Budgets(PRICES, budget, null))
+            .withListener(charged::add);
     DurableChat durable = new DurableChat(calls, ToolCalls.AT_MOST_ONCE);
     try (VirtualCluster cluster =
-        SimulatedCluster.of(3).register(Conversation.class, durable.clients(ChatClient.builder(model)), durable.model(model)).effectsMayBlock().open()) {
+        SimulatedCluster.of(3)
+            .register(
+                Conversation.class,
+                durable.clients(ChatClient.builder(model)),
+                durable.model(model))
+            .effectsMayBlock()
+            .open()) {
       return cluster.start(Conversation::run, "a", api, turns).result();
     }
   }
@@ -157,80 +205,121 @@ class ProviderResponsesTest {
           default -> bedrock("{'text':'ok'}", "end_turn", BEDROCK_USAGE);
         });
     budget = new Budget(0, 0, new BigDecimal("0.10"));
-    assertThatThrownBy(() -> run(model(kind), api, 30)).hasMessageContaining("2 calls, 18000 tokens and 0.162 USD");
+    assertThatThrownBy(() -> run(model(kind), api, 30))
+        .hasMessageContaining("2 calls, 18000 tokens and 0.162 USD");
     assertThat(provider.requests).hasSize(2);
   }
 
   @Test
   void bedrockCacheReadsArePricedInAdditionToTheInput() {
-    provider.respond(bedrock("{'text':'ok'}", "end_turn", "'inputTokens':1000,'outputTokens':100,'cacheReadInputTokens':50000,'totalTokens':51100"));
+    provider.respond(
+        bedrock(
+            "{'text':'ok'}",
+            "end_turn",
+            "'inputTokens':1000,'outputTokens':100,'cacheReadInputTokens':50000,'totalTokens':51100"));
     run(model("Bedrock"), "client", 1);
-    assertThat(charged).extracting(ModelAnswer::cost).containsExactly(new ModelAnswer.Cost(new BigDecimal("0.007"), "USD"));
+    assertThat(charged)
+        .extracting(ModelAnswer::cost)
+        .containsExactly(new ModelAnswer.Cost(new BigDecimal("0.007"), "USD"));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"client", "stream", "stream in effect"})
   void aResponseWithoutUsageIsNotFree(String api) {
-    provider.respond(api.equals("client") ? openAi("'content':'ok'", "stop", "") : events(PARTIAL, STOP, "[DONE]"));
+    provider.respond(
+        api.equals("client")
+            ? openAi("'content':'ok'", "stop", "")
+            : events(PARTIAL, STOP, "[DONE]"));
     budget = new Budget(0, 0, BigDecimal.ONE);
-    assertThatThrownBy(() -> run(model("OpenAI"), api, 30)).hasMessageContaining("without token usage");
+    assertThatThrownBy(() -> run(model("OpenAI"), api, 30))
+        .hasMessageContaining("without token usage");
     assertThat(provider.requests).hasSize(1);
   }
 
   @ParameterizedTest
-  @CsvSource({"OpenAI,stream", "OpenAI,model stream", "Gemini,stream", "Anthropic,stream", "Ollama,stream"})
+  @CsvSource({
+    "OpenAI,stream",
+    "OpenAI,model stream",
+    "Gemini,stream",
+    "Anthropic,stream",
+    "Ollama,stream"
+  })
   void aStreamWithoutAFinishReasonIsAFailedAttempt(String kind, String api) {
     provider.respond(
         switch (kind) {
           case "OpenAI" -> events(PARTIAL);
           case "Gemini" -> events(gemini("{'text':'We will refund 1'}", "", GEMINI_USAGE));
           case "Anthropic" -> MockProvider.truncatedAnthropicStream("We will refund 1");
-          default -> "{'model':'m','message':{'role':'assistant','content':'We will refund 1'},'done':false}\n";
+          default ->
+              "{'model':'m','message':{'role':'assistant','content':'We will refund 1'},'done':false}\n";
         });
-    assertThatThrownBy(() -> run(model(kind), api, 1)).hasMessageContaining("without a finish reason");
+    assertThatThrownBy(() -> run(model(kind), api, 1))
+        .hasMessageContaining("without a finish reason");
     assertThat(provider.requests).hasSize(ATTEMPTS);
   }
 
   @Test
   void aTruncatedStreamFailsInsideASideEffect() {
     provider.respond(events(PARTIAL));
-    assertThatThrownBy(() -> run(model("OpenAI"), "stream in effect", 1)).hasStackTraceContaining("without a finish reason");
+    assertThatThrownBy(() -> run(model("OpenAI"), "stream in effect", 1))
+        .hasStackTraceContaining("without a finish reason");
   }
 
   @Test
   void theRetryOfATruncatedStreamIsRecordedEvenIfAChunkFollowsTheFinishReason() {
-    provider.respond(events(PARTIAL), events(PARTIAL, openAiChunk("'content':'9.99'", "null"), STOP, openAiChunk("", "null"), "[DONE]"));
+    provider.respond(
+        events(PARTIAL),
+        events(
+            PARTIAL,
+            openAiChunk("'content':'9.99'", "null"),
+            STOP,
+            openAiChunk("", "null"),
+            "[DONE]"));
     budget = new Budget(0, 0, BigDecimal.ONE);
     assertThat(run(model("OpenAI"), "stream", 1)).isEqualTo("We will refund 19.99");
   }
 
   @Test
   void everyPartOfAGeminiChunkIsKept() {
-    provider.respond(events(gemini("{'text':'We will '}", "", GEMINI_USAGE), gemini("{'text':'refund 1'},{'text':'9.99'}", "STOP", GEMINI_USAGE)));
+    provider.respond(
+        events(
+            gemini("{'text':'We will '}", "", GEMINI_USAGE),
+            gemini("{'text':'refund 1'},{'text':'9.99'}", "STOP", GEMINI_USAGE)));
     assertThat(run(model("Gemini"), "stream", 1)).isEqualTo("We will refund 19.99");
   }
 
   @ParameterizedTest
   @CsvSource({"OpenAI,client", "OpenAI,model", "Gemini,client"})
   void aResponseWithoutChoicesIsAFailedAttempt(String kind, String api) {
-    provider.respond(kind.equals("OpenAI") ? "{'id':'a','created':0,'model':'m','choices':[]}" : "{'modelVersion':'m','candidates':[]}");
+    provider.respond(
+        kind.equals("OpenAI")
+            ? "{'id':'a','created':0,'model':'m','choices':[]}"
+            : "{'modelVersion':'m','candidates':[]}");
     assertThatThrownBy(() -> run(model(kind), api, 1)).hasMessageContaining("has no choices");
     assertThat(provider.requests).hasSize(ATTEMPTS);
   }
 
   @Test
   void failedAttemptsThatReportUsageAreCharged() {
-    provider.respond(gemini("", "MALFORMED_FUNCTION_CALL", GEMINI_USAGE), gemini("{'text':'ok'}", "STOP", GEMINI_USAGE));
+    provider.respond(
+        gemini("", "MALFORMED_FUNCTION_CALL", GEMINI_USAGE),
+        gemini("{'text':'ok'}", "STOP", GEMINI_USAGE));
     budget = new Budget(0, 0, new BigDecimal("0.10"));
-    assertThatThrownBy(() -> run(model("Gemini"), "client", 2)).hasMessageContaining("0.162 of 0.10");
+    assertThatThrownBy(() -> run(model("Gemini"), "client", 2))
+        .hasMessageContaining("0.162 of 0.10");
     assertThat(provider.requests).hasSize(2);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"length", "content_filter"})
   void aToolCallThatWasCutOffFailsWithoutARetry(String finish) {
-    provider.respond(openAi("'tool_calls':[{'id':'t','type':'function','function':{'name':'refund','arguments':'{'}}]", finish, USAGE));
-    assertThatThrownBy(() -> run(model("OpenAI"), "client", 1)).hasMessageContaining("while it requested tool refund");
+    provider.respond(
+        openAi(
+            "'tool_calls':[{'id':'t','type':'function','function':{'name':'refund','arguments':'{'}}]",
+            finish,
+            USAGE));
+    assertThatThrownBy(() -> run(model("OpenAI"), "client", 1))
+        .hasMessageContaining("while it requested tool refund");
     assertThat(provider.requests).hasSize(1);
   }
 
@@ -238,13 +327,16 @@ class ProviderResponsesTest {
   void textThatReachedTheTokenLimitIsRecordedWithItsFinishReason() {
     provider.respond(openAi("'content':'Yes'", "length", USAGE));
     assertThat(run(model("OpenAI"), "client", 1)).isEqualTo("Yes");
-    assertThat(charged).singleElement().satisfies(answer -> assertThat(answer.messages().getFirst().finish()).isEqualTo("LENGTH"));
+    assertThat(charged)
+        .singleElement()
+        .satisfies(answer -> assertThat(answer.messages().getFirst().finish()).isEqualTo("LENGTH"));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"client", "model"})
   void reasoningInAMessageSubclassIsSentBack(String api) {
-    String reasoning = "{'reasoningContent':{'reasoningText':{'text':'two orders','signature':'signed'}}},{'reasoningContent':{'redactedContent':'c2VjcmV0'}}";
+    String reasoning =
+        "{'reasoningContent':{'reasoningText':{'text':'two orders','signature':'signed'}}},{'reasoningContent':{'redactedContent':'c2VjcmV0'}}";
     provider.respond(bedrock(reasoning + ",{'text':'ok'}", "end_turn", BEDROCK_USAGE));
     run(model("Bedrock"), api, 2);
     assertThat(provider.requests.getLast()).contains("two orders", "signed", "c2VjcmV0");
@@ -259,7 +351,8 @@ class ProviderResponsesTest {
         {'model':'m','message':{'role':'assistant','content':'ok'},'done':true,'done_reason':'stop','eval_count':3}
         """);
     assertThat(run(model("Ollama"), "stream", 1)).isEqualTo("ok");
-    assertThat(charged.getFirst().messages().getFirst().metadata()).containsEntry("thinking", "two orders");
+    assertThat(charged.getFirst().messages().getFirst().metadata())
+        .containsEntry("thinking", "two orders");
   }
 
   private static final class OpaqueMessage extends AssistantMessage {
@@ -273,15 +366,28 @@ class ProviderResponsesTest {
 
   @Test
   void aMessageSubclassThatCannotBeRecordedIsRejected() {
-    assertThatThrownBy(() -> run(prompt -> new ChatResponse(List.of(new Generation(new OpaqueMessage()))), "client", 1))
-        .hasMessageContainingAll("ModelRefusedException", OpaqueMessage.class.getName(), "field state");
+    assertThatThrownBy(
+            () ->
+                run(
+                    prompt -> new ChatResponse(List.of(new Generation(new OpaqueMessage()))),
+                    "client",
+                    1))
+        .hasMessageContainingAll(
+            "ModelRefusedException", OpaqueMessage.class.getName(), "field state");
   }
 
   @ParameterizedTest
-  @CsvSource({"OpenAI,client", "OpenAI,stream", "OpenAI,model", "Anthropic,client", "Anthropic,stream"})
+  @CsvSource({
+    "OpenAI,client",
+    "OpenAI,stream",
+    "OpenAI,model",
+    "Anthropic,client",
+    "Anthropic,stream"
+  })
   void theAttemptTimeoutReplacesAShorterRequestTimeout(String kind, String api) {
     clientTimeout = Duration.ofMillis(200);
-    try (ScriptedProvider slow = ScriptedProvider.start(ScriptedReply.text("ok").withDelay(clientTimeout.multipliedBy(3)))) {
+    try (ScriptedProvider slow =
+        ScriptedProvider.start(ScriptedReply.text("ok").withDelay(clientTimeout.multipliedBy(3)))) {
       assertThat(run(model(kind, slow.baseUrl()), api, 1)).isEqualTo("ok");
       assertThat(slow.requests()).hasSize(1);
     }
@@ -300,7 +406,8 @@ class ProviderResponsesTest {
   void googlesClientRetriesOnlyOutsideWorkflows() {
     provider.status = 503;
     ChatModel model = model("Gemini");
-    assertThatThrownBy(() -> run(model, "client", 1)).hasMessageContaining("Failed to generate content");
+    assertThatThrownBy(() -> run(model, "client", 1))
+        .hasMessageContaining("Failed to generate content");
     assertThat(provider.requests).hasSize(ATTEMPTS);
     provider.requests.clear();
     assertThatThrownBy(() -> model.call("question")).hasStackTraceContaining("503");

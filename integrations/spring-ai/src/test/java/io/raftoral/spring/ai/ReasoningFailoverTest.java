@@ -29,20 +29,33 @@ class ReasoningFailoverTest {
     try (ScriptedProvider provider =
         ScriptedProvider.start(
             tool("orders", "{\"customer\": \"ada\"}").withThinking("I need her orders"),
-            tool("refund", "{\"order\": \"ada-1\", \"cents\": 5}").withThinking("The first one is broken"),
+            tool("refund", "{\"order\": \"ada-1\", \"cents\": 5}")
+                .withThinking("The first one is broken"),
             text("done").withThinking("That is all"))) {
       AnthropicChatOptions options =
-          AnthropicChatOptions.builder().baseUrl(provider.baseUrl()).apiKey("none").model("claude").maxTokens(100).maxRetries(0).build();
-      ChatClient.Builder clients = ChatClient.builder(AnthropicChatModel.builder().options(options).build());
+          AnthropicChatOptions.builder()
+              .baseUrl(provider.baseUrl())
+              .apiKey("none")
+              .model("claude")
+              .maxTokens(100)
+              .maxRetries(0)
+              .build();
+      ChatClient.Builder clients =
+          ChatClient.builder(AnthropicChatModel.builder().options(options).build());
       DurableChat durable = new DurableChat(ModelCalls.DEFAULT, ToolCalls.AT_MOST_ONCE, aloud);
       try (VirtualCluster cluster =
-          SimulatedCluster.of(3).register(SupportAgent.class, durable.clients(clients), new Shop()).effectsMayBlock().open()) {
+          SimulatedCluster.of(3)
+              .register(SupportAgent.class, durable.clients(clients), new Shop())
+              .effectsMayBlock()
+              .open()) {
         var run = cluster.start(SupportAgent::run, "s", "my money, please");
         cluster.advance(Duration.ofDays(1));
         cluster.restartAll();
         cluster.client().handle("s", String.class).signal("approve", "ada-1");
         assertThat(run.result()).isEqualTo("done");
-        assertThat(provider.requests()).hasSize(3).allMatch(asked -> asked.body().path("stream").asBoolean(false) == aloud);
+        assertThat(provider.requests())
+            .hasSize(3)
+            .allMatch(asked -> asked.body().path("stream").asBoolean(false) == aloud);
       }
     }
   }

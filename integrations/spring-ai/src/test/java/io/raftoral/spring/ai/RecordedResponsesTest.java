@@ -37,16 +37,29 @@ class RecordedResponsesTest {
   private static final Payloads JOURNAL = Payloads.ofRequests();
 
   static ChatResponse throughTheJournal(ChatResponse response) {
-    byte[] json = JOURNAL.encode("the test's answer", ModelAnswer.class, RecordedResponses.write(response, new Prompt("")));
+    byte[] json =
+        JOURNAL.encode(
+            "the test's answer",
+            ModelAnswer.class,
+            RecordedResponses.write(response, new Prompt("")));
     return RecordedResponses.read(
-        (ModelAnswer) Objects.requireNonNull(JOURNAL.decode("the test's answer", ModelAnswer.class, json)));
+        (ModelAnswer)
+            Objects.requireNonNull(JOURNAL.decode("the test's answer", ModelAnswer.class, json)));
   }
 
   @Test
   void aStreamedResponseKeepsItsCachedTokenCount() {
     ChatResponse first = new ChatResponse(List.of(new Generation(new AssistantMessage("two"))));
-    ChatResponse last = new ChatResponse(List.of(), ChatResponseMetadata.builder().usage(new DefaultUsage(150, 5, 155, null, 100L, null)).build());
-    assertThat(RecordedResponses.write(ModelStep.whole(Flux.just(first, last), said -> {}), new Prompt("")).tokens())
+    ChatResponse last =
+        new ChatResponse(
+            List.of(),
+            ChatResponseMetadata.builder()
+                .usage(new DefaultUsage(150, 5, 155, null, 100L, null))
+                .build());
+    assertThat(
+            RecordedResponses.write(
+                    ModelStep.whole(Flux.just(first, last), said -> {}), new Prompt(""))
+                .tokens())
         .isEqualTo(new ModelAnswer.Tokens(150, 5, 155, 100, 0));
   }
 
@@ -60,7 +73,8 @@ class RecordedResponsesTest {
       assertThat(read.getMetadata().getId()).isEqualTo(response.getMetadata().getId());
       assertThat(read.getMetadata().getModel()).isEqualTo(response.getMetadata().getModel());
       assertThat(read.getMetadata().getUsage()).isEqualTo(response.getMetadata().getUsage());
-      assertThat(read.getMetadata().entrySet()).containsExactlyInAnyOrderElementsOf(response.getMetadata().entrySet());
+      assertThat(read.getMetadata().entrySet())
+          .containsExactlyInAnyOrderElementsOf(response.getMetadata().entrySet());
     }
   }
 
@@ -70,20 +84,42 @@ class RecordedResponsesTest {
       AssistantMessage message =
           AssistantMessage.builder()
               .content(random.nextInt(4) == 0 ? null : "said " + random.nextInt() + " ☃\n")
-              .properties(Map.of("index", random.nextLong(), "refusal", "", "annotations", List.of(Map.of("at", random.nextDouble()))))
-              .toolCalls(random.nextBoolean() ? List.of() : List.of(new AssistantMessage.ToolCall("c1", "function", "orders", "{\"a\": 1}")))
+              .properties(
+                  Map.of(
+                      "index",
+                      random.nextLong(),
+                      "refusal",
+                      "",
+                      "annotations",
+                      List.of(Map.of("at", random.nextDouble()))))
+              .toolCalls(
+                  random.nextBoolean()
+                      ? List.of()
+                      : List.of(
+                          new AssistantMessage.ToolCall("c1", "function", "orders", "{\"a\": 1}")))
               .build();
       ChatGenerationMetadata metadata =
           random.nextBoolean()
               ? ChatGenerationMetadata.NULL
-              : ChatGenerationMetadata.builder().finishReason("STOP").metadata("audio", random.nextInt()).contentFilter("mild").build();
+              : ChatGenerationMetadata.builder()
+                  .finishReason("STOP")
+                  .metadata("audio", random.nextInt())
+                  .contentFilter("mild")
+                  .build();
       generations.add(new Generation(message, metadata));
     }
     ChatResponseMetadata metadata =
         ChatResponseMetadata.builder()
             .id("a" + random.nextInt())
             .model("m")
-            .usage(new DefaultUsage(random.nextInt(1_000), random.nextInt(1_000), 2_000, null, random.nextBoolean() ? null : 7L, null))
+            .usage(
+                new DefaultUsage(
+                    random.nextInt(1_000),
+                    random.nextInt(1_000),
+                    2_000,
+                    null,
+                    random.nextBoolean() ? null : 7L,
+                    null))
             .keyValue("created", random.nextLong())
             .build();
     return new ChatResponse(generations, metadata);
@@ -91,18 +127,38 @@ class RecordedResponsesTest {
 
   @Test
   void mediaAndBytesSurviveARoundTrip() {
-    Media image = Media.builder().mimeType(MimeTypeUtils.IMAGE_PNG).data(new byte[] {1, -2}).id("i").name("cat").build();
+    Media image =
+        Media.builder()
+            .mimeType(MimeTypeUtils.IMAGE_PNG)
+            .data(new byte[] {1, -2})
+            .id("i")
+            .name("cat")
+            .build();
     AssistantMessage message =
-        AssistantMessage.builder().media(List.of(image)).properties(Map.of("thoughtSignatures", List.of(new byte[] {3, 4}))).build();
-    AssistantMessage read = throughTheJournal(new ChatResponse(List.of(new Generation(message)))).getResults().getFirst().getOutput();
-    assertThat(read.getMedia()).singleElement().satisfies(media -> assertThat(media.getDataAsByteArray()).containsExactly(1, -2));
-    assertThat(read.getMedia()).extracting(Media::getMimeType, Media::getId, Media::getName).containsExactly(tuple(MimeTypeUtils.IMAGE_PNG, "i", "cat"));
+        AssistantMessage.builder()
+            .media(List.of(image))
+            .properties(Map.of("thoughtSignatures", List.of(new byte[] {3, 4})))
+            .build();
+    AssistantMessage read =
+        throughTheJournal(new ChatResponse(List.of(new Generation(message))))
+            .getResults()
+            .getFirst()
+            .getOutput();
+    assertThat(read.getMedia())
+        .singleElement()
+        .satisfies(media -> assertThat(media.getDataAsByteArray()).containsExactly(1, -2));
+    assertThat(read.getMedia())
+        .extracting(Media::getMimeType, Media::getId, Media::getName)
+        .containsExactly(tuple(MimeTypeUtils.IMAGE_PNG, "i", "cat"));
     // As Gemini's library wants them.
     assertThat((List<?>) read.getMetadata().get("thoughtSignatures"))
         .satisfiesExactly(signature -> assertThat((byte[]) signature).containsExactly(3, 4));
   }
 
-  /** Its own library makes the next request: that has the thoughts only if they are the library's own objects. */
+  /**
+   * Its own library makes the next request: that has the thoughts only if they are the library's
+   * own objects.
+   */
   @Test
   void anthropicReasoningIsSentBack() throws Exception {
     String answer =
@@ -114,11 +170,13 @@ class RecordedResponsesTest {
                      {"type": "tool_use", "id": "t1", "name": "orders", "input": {"customer": "ada"}}]}
         """;
     List<String> requests = new ArrayList<>();
-    HttpServer provider = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    HttpServer provider =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     provider.createContext(
         "/",
         exchange -> {
-          requests.add(new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8));
+          requests.add(
+              new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8));
           exchange.getResponseHeaders().add("Content-Type", "application/json");
           byte[] bytes = answer.getBytes(StandardCharsets.UTF_8);
           exchange.sendResponseHeaders(200, bytes.length);
@@ -139,11 +197,16 @@ class RecordedResponsesTest {
       UserMessage question = new UserMessage("my orders?");
       ChatResponse read = throughTheJournal(model.call(new Prompt(List.of(question), options)));
       AssistantMessage said = read.getResults().getFirst().getOutput();
-      assertThat(said.getToolCalls()).extracting(AssistantMessage.ToolCall::name).containsExactly("orders");
+      assertThat(said.getToolCalls())
+          .extracting(AssistantMessage.ToolCall::name)
+          .containsExactly("orders");
       Message tools =
-          ToolResponseMessage.builder().responses(Arrays.asList(new ToolResponseMessage.ToolResponse("t1", "orders", "[]"))).build();
+          ToolResponseMessage.builder()
+              .responses(Arrays.asList(new ToolResponseMessage.ToolResponse("t1", "orders", "[]")))
+              .build();
       model.call(new Prompt(List.of(question, said, tools), options));
-      assertThat(requests.getLast()).contains("she has two orders", "c2lnbmVk", "redacted_thinking", "c2VjcmV0");
+      assertThat(requests.getLast())
+          .contains("she has two orders", "c2lnbmVk", "redacted_thinking", "c2VjcmV0");
     } finally {
       provider.stop(0);
     }

@@ -42,7 +42,10 @@ class RetriesTest {
   private static final int ATTEMPTS = 2;
   private static final DurableChat DURABLE =
       new DurableChat(
-          new ModelCalls(new RetryPolicy(ATTEMPTS, Duration.ofSeconds(1), Duration.ofSeconds(1), List.of(), List.of(), 0), Duration.ofMinutes(1)),
+          new ModelCalls(
+              new RetryPolicy(
+                  ATTEMPTS, Duration.ofSeconds(1), Duration.ofSeconds(1), List.of(), List.of(), 0),
+              Duration.ofMinutes(1)),
           ToolCalls.AT_MOST_ONCE);
 
   /** Asks once, in one way or another. */
@@ -92,29 +95,61 @@ class RetriesTest {
   private ChatModel model(String kind) {
     String url = provider.baseUrl();
     return switch (kind) {
-      case "OpenAI" -> OpenAiChatModel.builder().options(OpenAiChatOptions.builder().baseUrl(url).apiKey("none").model("m").maxRetries(1).build()).build();
+      case "OpenAI" ->
+          OpenAiChatModel.builder()
+              .options(
+                  OpenAiChatOptions.builder()
+                      .baseUrl(url)
+                      .apiKey("none")
+                      .model("m")
+                      .maxRetries(1)
+                      .build())
+              .build();
       case "Anthropic" ->
           AnthropicChatModel.builder()
-              .options(AnthropicChatOptions.builder().baseUrl(url).apiKey("none").model("m").maxTokens(100).maxRetries(1).build())
+              .options(
+                  AnthropicChatOptions.builder()
+                      .baseUrl(url)
+                      .apiKey("none")
+                      .model("m")
+                      .maxTokens(100)
+                      .maxRetries(1)
+                      .build())
               .build();
       default ->
           OllamaChatModel.builder()
               .ollamaApi(OllamaApi.builder().baseUrl(url).build())
               .options(OllamaChatOptions.builder().model("m").build())
-              .retryTemplate(new RetryTemplate(org.springframework.core.retry.RetryPolicy.builder().maxRetries(1).delay(Duration.ZERO).build()))
+              .retryTemplate(
+                  new RetryTemplate(
+                      org.springframework.core.retry.RetryPolicy.builder()
+                          .maxRetries(1)
+                          .delay(Duration.ZERO)
+                          .build()))
               .build();
     };
   }
 
   private static String ask(ChatModel model, String way) {
     try (VirtualCluster cluster =
-        SimulatedCluster.of(3).register(Asker.class, DURABLE.clients(ChatClient.builder(model)), DURABLE.model(model)).effectsMayBlock().open()) {
+        SimulatedCluster.of(3)
+            .register(Asker.class, DURABLE.clients(ChatClient.builder(model)), DURABLE.model(model))
+            .effectsMayBlock()
+            .open()) {
       return cluster.start(Asker::run, "a", way).result();
     }
   }
 
   @ParameterizedTest
-  @CsvSource({"OpenAI,client", "OpenAI,stream", "OpenAI,model", "Anthropic,client", "Anthropic,stream", "Ollama,client", "Ollama,stream"})
+  @CsvSource({
+    "OpenAI,client",
+    "OpenAI,stream",
+    "OpenAI,model",
+    "Anthropic,client",
+    "Anthropic,stream",
+    "Ollama,client",
+    "Ollama,stream"
+  })
   void eachAttemptIsOneRequest(String kind, String way) {
     assertThatThrownBy(() -> ask(model(kind), way)).hasMessageContaining("503");
     assertThat(provider.requests()).hasSize(ATTEMPTS);
@@ -140,7 +175,8 @@ class RetriesTest {
   @CsvSource({"Anthropic,client", "Ollama,client", "Ollama,stream"})
   void aCallToAnUnknownModelIsNotRetried(String kind, String way) {
     reply = error(404);
-    assertThatThrownBy(() -> ask(model(kind), way)).hasMessageContaining(ModelRefusedException.class.getName());
+    assertThatThrownBy(() -> ask(model(kind), way))
+        .hasMessageContaining(ModelRefusedException.class.getName());
     assertThat(provider.requests()).hasSize(1);
   }
 
@@ -150,7 +186,10 @@ class RetriesTest {
     assertThatThrownBy(() -> DURABLE.clients(ChatClient.builder(new Logged(model(kind)))))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContainingAll(Logged.class.getName(), "spring.ai.openai.max-retries");
-    assertThatThrownBy(() -> DURABLE.model((ChatModel) new ProxyFactory(model(kind)).getProxy())).hasMessageContaining("max-retries");
-    assertThat(DURABLE.model(new Logged(SupportAgentTest.model(provider)))).as("one without retries").isNotNull();
+    assertThatThrownBy(() -> DURABLE.model((ChatModel) new ProxyFactory(model(kind)).getProxy()))
+        .hasMessageContaining("max-retries");
+    assertThat(DURABLE.model(new Logged(SupportAgentTest.model(provider))))
+        .as("one without retries")
+        .isNotNull();
   }
 }

@@ -33,14 +33,21 @@ class SupportAgentTest {
   @RegisterExtension
   final SimulatedCluster cluster =
       SimulatedCluster.of(3)
-          .register(SupportAgent.class, DurableChat.DEFAULT.clients(ChatClient.builder(model)), shop)
+          .register(
+              SupportAgent.class, DurableChat.DEFAULT.clients(ChatClient.builder(model)), shop)
           .reset(provider::reset)
           .effectsMayBlock()
           .build();
 
   static ChatModel model(ScriptedProvider provider) {
     return OpenAiChatModel.builder()
-        .options(OpenAiChatOptions.builder().baseUrl(provider.baseUrl()).apiKey("none").model("scripted").maxRetries(0).build())
+        .options(
+            OpenAiChatOptions.builder()
+                .baseUrl(provider.baseUrl())
+                .apiKey("none")
+                .model("scripted")
+                .maxRetries(0)
+                .build())
         .build();
   }
 
@@ -53,7 +60,11 @@ class SupportAgentTest {
   void aToolAwaitsApprovalForDaysAndSurvivesAFullClusterCrash() {
     SimulatedRun<String> run = cluster.start(SupportAgent::run, "s", "I want my money back");
     cluster.advance(Duration.ofDays(2));
-    assertThat(provider.requests()).extracting(ScriptedRequest::lastMessage).containsExactly("I want my money back", "[{\"id\":\"ada-1\",\"cents\":1999},{\"id\":\"ada-2\",\"cents\":500}]");
+    assertThat(provider.requests())
+        .extracting(ScriptedRequest::lastMessage)
+        .containsExactly(
+            "I want my money back",
+            "[{\"id\":\"ada-1\",\"cents\":1999},{\"id\":\"ada-2\",\"cents\":500}]");
     cluster.restartAll();
     cluster.client().handle("s", String.class).signal("approve", "ada-1");
     assertThat(run.result()).isEqualTo("You have your money back.");
@@ -63,7 +74,8 @@ class SupportAgentTest {
 
   @Test
   void noRefundIsPaidWithoutApproval() {
-    assertThat(cluster.start(SupportAgent::run, "s", "I want my money back").result()).isEqualTo("You have your money back.");
+    assertThat(cluster.start(SupportAgent::run, "s", "I want my money back").result())
+        .isEqualTo("You have your money back.");
     assertThat(provider.requests().getLast().lastMessage()).contains("refused");
     assertThat(shop.refunds()).isEmpty();
   }

@@ -61,11 +61,20 @@ class ToolBudgetTest {
   @ParameterizedTest
   @ValueSource(strings = {"translate", "own"})
   void theRunFailsAtTheToolSoThatARestartRepeatsIt(String name) {
-    DurableChat chat = new DurableChat(ModelCalls.DEFAULT.withBudgets(new Budgets(Prices.NONE, new Budget(1, 0, null), null)), ToolCalls.AT_MOST_ONCE);
+    DurableChat chat =
+        new DurableChat(
+            ModelCalls.DEFAULT.withBudgets(new Budgets(Prices.NONE, new Budget(1, 0, null), null)),
+            ToolCalls.AT_MOST_ONCE);
     try (ScriptedProvider provider = ScriptedProvider.start(tool(name, "{}"))) {
       ChatModel model = SupportAgentTest.model(provider);
       try (VirtualCluster cluster =
-          SimulatedCluster.of(1).register(Writer.class, chat.clients(ChatClient.builder(model)), new Translator(chat.model(model))).effectsMayBlock().open()) {
+          SimulatedCluster.of(1)
+              .register(
+                  Writer.class,
+                  chat.clients(ChatClient.builder(model)),
+                  new Translator(chat.model(model)))
+              .effectsMayBlock()
+              .open()) {
         assertThatThrownBy(cluster.start(Writer::run, "w", "go")::result)
             .hasMessageContaining(BudgetExceededException.class.getName())
             .hasMessageNotContaining("effect model failed");

@@ -53,12 +53,16 @@ class TranscriptTest {
       if (question.isEmpty()) {
         return memory.get(ID).size();
       }
-      chat.prompt(question.get()).advisors(advisors -> advisors.param(ChatMemory.CONVERSATION_ID, ID)).call().content();
+      chat.prompt(question.get())
+          .advisors(advisors -> advisors.param(ChatMemory.CONVERSATION_ID, ID))
+          .call()
+          .content();
       return Workflow.continueAsNew(Transcript.of(memory.get(ID)));
     }
   }
 
-  private final ScriptedProvider provider = ScriptedProvider.start(text("first").withThinking("I thought"), text("next"));
+  private final ScriptedProvider provider =
+      ScriptedProvider.start(text("first").withThinking("I thought"), text("next"));
 
   @RegisterExtension
   final SimulatedCluster cluster =
@@ -97,29 +101,53 @@ class TranscriptTest {
     }
     assertThat(talk.result()).as("three questions, three answers, and a thought").isEqualTo(7);
     assertThat(provider.requests()).hasSize(3);
-    assertThat(provider.requests().getLast().body().toString()).contains("question 1", "I thought", "first", "question 2", "next", "question 3");
+    assertThat(provider.requests().getLast().body().toString())
+        .contains("question 1", "I thought", "first", "question 2", "next", "question 3");
   }
 
   @Test
   void messagesOfAllKindsSurviveARoundTrip() {
-    Media image = Media.builder().mimeType(MimeTypeUtils.IMAGE_PNG).data(new byte[] {1, -2}).id("i").name("cat").build();
+    Media image =
+        Media.builder()
+            .mimeType(MimeTypeUtils.IMAGE_PNG)
+            .data(new byte[] {1, -2})
+            .id("i")
+            .name("cat")
+            .build();
     // How large ones travel.
-    Media reference = Media.builder().mimeType(MimeTypeUtils.IMAGE_PNG).data(URI.create("https://example.com/cat.png")).id("r").name("far").build();
+    Media reference =
+        Media.builder()
+            .mimeType(MimeTypeUtils.IMAGE_PNG)
+            .data(URI.create("https://example.com/cat.png"))
+            .id("r")
+            .name("far")
+            .build();
     List<Message> messages =
         List.of(
             UserMessage.builder().text("and this?").media(reference).build(),
             SystemMessage.builder().text("be kind").metadata(Map.of("n", 5L)).build(),
-            UserMessage.builder().text("what is it?").media(image).metadata(Map.of("from", "ada")).build(),
+            UserMessage.builder()
+                .text("what is it?")
+                .media(image)
+                .metadata(Map.of("from", "ada"))
+                .build(),
             AssistantMessage.builder()
                 .content("")
                 .properties(Map.of("signature", "s"))
                 .toolCalls(List.of(new AssistantMessage.ToolCall("c1", "function", "look", "{}")))
                 .build(),
-            ToolResponseMessage.builder().responses(List.of(new ToolResponseMessage.ToolResponse("c1", "look", "a cat"))).build(),
+            ToolResponseMessage.builder()
+                .responses(List.of(new ToolResponseMessage.ToolResponse("c1", "look", "a cat")))
+                .build(),
             new AssistantMessage("a cat"));
     Payloads journal = Payloads.ofRequests();
     byte[] json = journal.encode("the test's input", Transcript.class, Transcript.of(messages));
-    Transcript read = (Transcript) Objects.requireNonNull(journal.decode("the test's input", Transcript.class, json));
-    assertThat(read.messages()).usingRecursiveComparison().withEqualsForType(MimeType::equals, MimeType.class).isEqualTo(messages);
+    Transcript read =
+        (Transcript)
+            Objects.requireNonNull(journal.decode("the test's input", Transcript.class, json));
+    assertThat(read.messages())
+        .usingRecursiveComparison()
+        .withEqualsForType(MimeType::equals, MimeType.class)
+        .isEqualTo(messages);
   }
 }

@@ -33,11 +33,16 @@ class LogsTest {
 
   private static final WorkflowType<String, String> ORDER =
       WorkflowType.of(
-              "order", 1, String.class, String.class,
+              "order",
+              1,
+              String.class,
+              String.class,
               (run, input) -> {
                 say("workflow");
                 run.sideEffect("charge", String.class, call -> careless("effect")).call();
-                run.all(List.<Callable<String>>of(() -> run.sideEffect("ship", String.class, call -> say("beside")).call()));
+                run.all(
+                    List.<Callable<String>>of(
+                        () -> run.sideEffect("ship", String.class, call -> say("beside")).call()));
                 return say("after");
               })
           .withQuery("state", String.class, (run, none) -> careless("query"));
@@ -48,7 +53,12 @@ class LogsTest {
     lines.start();
     BANK.addAppender(lines);
     try (RaftoralNode node =
-        Raftoral.node("n1").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(directory).register(ORDER).start()) {
+        Raftoral.node("n1")
+            .listen("127.0.0.1:0")
+            .peers("n1=127.0.0.1:0")
+            .dataDir(directory)
+            .register(ORDER)
+            .start()) {
       var _ = node.client().start(ORDER, "o-1", "").result();
       var _ = node.client().handle("o-1").query("state", String.class);
     } finally {

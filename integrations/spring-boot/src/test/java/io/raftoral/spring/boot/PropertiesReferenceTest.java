@@ -36,12 +36,22 @@ class PropertiesReferenceTest {
     StringBuilder table = new StringBuilder();
     try (InputStream metadata =
         Objects.requireNonNull(
-            RaftoralProperties.class.getResourceAsStream("/META-INF/spring-configuration-metadata.json"))) {
+            RaftoralProperties.class.getResourceAsStream(
+                "/META-INF/spring-configuration-metadata.json"))) {
       for (JsonNode each : new JsonMapper().readTree(metadata).get("properties")) {
         JsonNode value = each.get("defaultValue");
         String shown = value == null || value.isArray() ? "" : "`" + value.asString() + "`";
-        String text = Objects.requireNonNull(each.get("description"), () -> "no description: " + each).asString();
-        table.append("| `").append(each.get("name").asString()).append("` | ").append(shown).append(" | ").append(text).append(" |\n");
+        String text =
+            Objects.requireNonNull(each.get("description"), () -> "no description: " + each)
+                .asString();
+        table
+            .append("| `")
+            .append(each.get("name").asString())
+            .append("` | ")
+            .append(shown)
+            .append(" | ")
+            .append(text)
+            .append(" |\n");
       }
     }
     return table.toString();

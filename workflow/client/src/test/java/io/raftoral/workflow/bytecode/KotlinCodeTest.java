@@ -9,8 +9,10 @@ import org.junit.jupiter.api.Test;
 class KotlinCodeTest {
   @Test
   void aMethodIsFoundByItsSourceName() {
-    assertThat(List.of("keyOf", "keyOf-Zx_-9aQ", "keyOf$shop_test", "keyOf-Zx_-9aQ$shop")).allMatch(each -> KotlinCode.isNamed(each, "keyOf"));
-    assertThat(List.of("key", "keyOfOrder", "keyOf$lambda$0", "keyOf$lambda-0")).noneMatch(each -> KotlinCode.isNamed(each, "keyOf"));
+    assertThat(List.of("keyOf", "keyOf-Zx_-9aQ", "keyOf$shop_test", "keyOf-Zx_-9aQ$shop"))
+        .allMatch(each -> KotlinCode.isNamed(each, "keyOf"));
+    assertThat(List.of("key", "keyOfOrder", "keyOf$lambda$0", "keyOf$lambda-0"))
+        .noneMatch(each -> KotlinCode.isNamed(each, "keyOf"));
     assertThat(KotlinCode.isNamed("$keyOf", "")).isFalse();
   }
 }

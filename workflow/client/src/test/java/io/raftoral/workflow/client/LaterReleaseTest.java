@@ -11,7 +11,6 @@ import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.Request;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -29,10 +28,15 @@ class LaterReleaseTest {
                 ClientProto.RunReplica.newBuilder()
                     .setNode("n1")
                     .setState("QUARANTINED")
-                    .setProblem(ClientProto.RunProblem.newBuilder().setKind("POISONED").setMessage("ask a doctor")))
+                    .setProblem(
+                        ClientProto.RunProblem.newBuilder()
+                            .setKind("POISONED")
+                            .setMessage("ask a doctor")))
             .addReplicas(ClientProto.RunReplica.newBuilder().setNode("n2").setState("ACTIVE"));
 
-    assertThat(decode(ClientProto.Answer.newBuilder().setReplicas(replicas), Answer.Replicas.class).replicas())
+    assertThat(
+            decode(ClientProto.Answer.newBuilder().setReplicas(replicas), Answer.Replicas.class)
+                .replicas())
         .containsExactly(
             new RunReplica(
                 "n1",
@@ -45,18 +49,30 @@ class LaterReleaseTest {
   void anUnknownRunStatusMapsToRunningOrFailed() throws Exception {
     ClientProto.RunPage.Builder page =
         ClientProto.RunPage.newBuilder()
-            .addRuns(ClientProto.RunSummary.newBuilder().setWorkflowId("paused").setStatusValue(LATER))
-            .addRuns(ClientProto.RunSummary.newBuilder().setWorkflowId("expired").setStatusValue(LATER).setEndedAtMs(7))
-            .addRuns(ClientProto.RunSummary.newBuilder().setWorkflowId("done").setStatus(ClientProto.RunStatus.RUN_STATUS_COMPLETED));
+            .addRuns(
+                ClientProto.RunSummary.newBuilder().setWorkflowId("paused").setStatusValue(LATER))
+            .addRuns(
+                ClientProto.RunSummary.newBuilder()
+                    .setWorkflowId("expired")
+                    .setStatusValue(LATER)
+                    .setEndedAtMs(7))
+            .addRuns(
+                ClientProto.RunSummary.newBuilder()
+                    .setWorkflowId("done")
+                    .setStatus(ClientProto.RunStatus.RUN_STATUS_COMPLETED));
 
-    assertThat(decode(ClientProto.Answer.newBuilder().setPage(page), Answer.Listed.class).page().runs())
+    assertThat(
+            decode(ClientProto.Answer.newBuilder().setPage(page), Answer.Listed.class)
+                .page()
+                .runs())
         .extracting(run -> run.workflowId() + " " + run.status())
         .containsExactly("paused RUNNING", "expired FAILED", "done COMPLETED");
   }
 
   @Test
   void anUnknownKindOfOutcomeMapsToFailed() throws Exception {
-    ClientProto.Ended.Builder ended = ClientProto.Ended.newBuilder().setStatusValue(LATER).setFailureMessage("expired");
+    ClientProto.Ended.Builder ended =
+        ClientProto.Ended.newBuilder().setStatusValue(LATER).setFailureMessage("expired");
 
     assertThat(decode(ClientProto.Answer.newBuilder().setEnded(ended), Answer.Failed.class))
         .isEqualTo(new Answer.Failed(null, "", "expired"));
@@ -66,45 +82,73 @@ class LaterReleaseTest {
   void anUnknownMemberStandingMapsToLearner() throws Exception {
     ClientProto.Members.Builder members =
         ClientProto.Members.newBuilder()
-            .addNodes(ClientProto.Member.newBuilder().setId(4).setName("n4").setAddress("h:1").setStanding("WITNESS"));
+            .addNodes(
+                ClientProto.Member.newBuilder()
+                    .setId(4)
+                    .setName("n4")
+                    .setAddress("h:1")
+                    .setStanding("WITNESS"));
 
-    assertThat(decode(ClientProto.Answer.newBuilder().setMembers(members), Answer.Members.class).roster().nodes())
+    assertThat(
+            decode(ClientProto.Answer.newBuilder().setMembers(members), Answer.Members.class)
+                .roster()
+                .nodes())
         .containsExactly(new Roster.Node(4, "n4", "h:1", Roster.Standing.LEARNER));
   }
 
   @Test
   void standingsKeepTheNamesThatOlderReleasesKnow() {
-    assertThat(Roster.Standing.values()).extracting(Enum::name).containsExactly("VOTER", "LEARNER", "REMOVED");
+    assertThat(Roster.Standing.values())
+        .extracting(Enum::name)
+        .containsExactly("VOTER", "LEARNER", "REMOVED");
   }
 
   @Test
   void aScheduleWithAnUnknownPolicyCanBeShownButNotCreated() throws Exception {
     WorkflowProto.Schedule.Builder schedule =
-        WorkflowProto.Schedule.newBuilder().setId("s").setType("order").setEveryMs(1000).setOverlapValue(LATER);
+        WorkflowProto.Schedule.newBuilder()
+            .setId("s")
+            .setType("order")
+            .setEveryMs(1000)
+            .setOverlapValue(LATER);
 
-    ClientProto.Schedules.Builder listed = ClientProto.Schedules.newBuilder().addSchedules(schedule);
-    assertThat(decode(ClientProto.Answer.newBuilder().setSchedules(listed), Answer.Schedules.class).schedules())
+    ClientProto.Schedules.Builder listed =
+        ClientProto.Schedules.newBuilder().addSchedules(schedule);
+    assertThat(
+            decode(ClientProto.Answer.newBuilder().setSchedules(listed), Answer.Schedules.class)
+                .schedules())
         .extracting(each -> each.overlap())
         .containsExactly(OverlapPolicy.SKIP);
 
-    WorkflowProto.CreateSchedule.Builder create = WorkflowProto.CreateSchedule.newBuilder().setSchedule(schedule);
+    WorkflowProto.CreateSchedule.Builder create =
+        WorkflowProto.CreateSchedule.newBuilder().setSchedule(schedule);
     assertThatThrownBy(
-            () -> ClientCodec.decodeCall(ClientProto.Request.newBuilder().setCreateSchedule(create).build().toByteArray()))
+            () ->
+                ClientCodec.decodeCall(
+                    ClientProto.Request.newBuilder()
+                        .setCreateSchedule(create)
+                        .build()
+                        .toByteArray()))
         .isInstanceOf(InvalidProtocolBufferException.class)
-        .hasMessageContaining("what a schedule does when runs overlap is not known to this release");
+        .hasMessageContaining(
+            "what a schedule does when runs overlap is not known to this release");
   }
 
   @Test
   void aFilterWithAnUnknownStatusIsRejected() {
-    ClientProto.ListRuns.Builder list = ClientProto.ListRuns.newBuilder().setPageSize(1).setStatusValue(LATER);
+    ClientProto.ListRuns.Builder list =
+        ClientProto.ListRuns.newBuilder().setPageSize(1).setStatusValue(LATER);
 
     assertThatThrownBy(
-            () -> ClientCodec.decodeCall(ClientProto.Request.newBuilder().setListRuns(list).build().toByteArray()))
+            () ->
+                ClientCodec.decodeCall(
+                    ClientProto.Request.newBuilder().setListRuns(list).build().toByteArray()))
         .as("without the filter, the answer would be runs that nobody asked for")
         .isInstanceOf(InvalidProtocolBufferException.class);
   }
 
-  private static <A extends Answer> A decode(ClientProto.Answer.Builder answer, Class<A> type) throws Exception {
+  private static <A extends Answer> A decode(ClientProto.Answer.Builder answer, Class<A> type)
+      throws Exception {
     return type.cast(ClientCodec.decodeReply(answer.build().toByteArray()).answer());
   }
 }

@@ -86,7 +86,12 @@ class CurrentPayloadFormatTest {
     }
   }
 
-  record Trip(ZonedDateTime start, OffsetDateTime end, Room room, Map<Room, Set<Point>> points, Object anything) {}
+  record Trip(
+      ZonedDateTime start,
+      OffsetDateTime end,
+      Room room,
+      Map<Room, Set<Point>> points,
+      Object anything) {}
 
   record Point(int x, int y) {}
 
@@ -160,8 +165,11 @@ class CurrentPayloadFormatTest {
         new Case(BigInteger.class, BigInteger.TEN.pow(1200)),
         new Case(new TypeRef<List<Event>>() {}.type(), List.of(new Event.Card(1), Event.Sign.STOP)),
         new Case(
-            new TypeRef<Map<LocalDate, List<Room>>>() {}.type(), Map.of(LocalDate.EPOCH, List.of(Room.DOUBLE))),
-        new Case(new TypeRef<Box<Event>>() {}.type(), new Box<Event>(new Event.Card(1), Optional.of(new Event.Card(2)))),
+            new TypeRef<Map<LocalDate, List<Room>>>() {}.type(),
+            Map.of(LocalDate.EPOCH, List.of(Room.DOUBLE))),
+        new Case(
+            new TypeRef<Box<Event>>() {}.type(),
+            new Box<Event>(new Event.Card(1), Optional.of(new Event.Card(2)))),
         new Case(String.class, "cut within an emoji \ud83d"),
         new Case(String.class, "\ude00 whole \ud83d\ude00 \"quoted\" \\ \u0000 ?"),
         new Case(new TypeRef<List<String>>() {}.type(), Arrays.asList("\ud83d", null, "")),
@@ -196,8 +204,10 @@ class CurrentPayloadFormatTest {
   void aValueWrittenAsItsOwnClassIsReadAsItsSealedSupertype() {
     byte[] json = requests.encode("signal", Event.Card.class, new Event.Card(5));
     assertThat(runs.decode("signal", Event.class, json)).isEqualTo(new Event.Card(5));
-    assertThat(Payloads.of(Format.FIRST).decode("signal", Event.class, json)).isEqualTo(new Event.Card(5));
-    assertThat(Payloads.of(Format.FIRST).decode("signal", Event.Card.class, json)).isEqualTo(new Event.Card(5));
+    assertThat(Payloads.of(Format.FIRST).decode("signal", Event.class, json))
+        .isEqualTo(new Event.Card(5));
+    assertThat(Payloads.of(Format.FIRST).decode("signal", Event.Card.class, json))
+        .isEqualTo(new Event.Card(5));
   }
 
   @Test
@@ -207,7 +217,8 @@ class CurrentPayloadFormatTest {
     assertThat(Payloads.text(text)).isEqualTo("\"the suite\"");
     assertThat(runs.decode("room", Room.class, text)).isEqualTo(Room.SUITE);
     assertThat(Payloads.text(runs.encode("room", Room.class, Room.SUITE))).isEqualTo("\"SUITE\"");
-    assertThatThrownBy(() -> runs.decode("room", Room.class, old.encode("room", Room.class, Room.DOUBLE)))
+    assertThatThrownBy(
+            () -> runs.decode("room", Room.class, old.encode("room", Room.class, Room.DOUBLE)))
         .isInstanceOf(PayloadException.class)
         .hasMessageContaining("room");
   }
@@ -217,7 +228,8 @@ class CurrentPayloadFormatTest {
   void requestsEncodeEnumsInAFormThatEveryReleaseReads() {
     byte[] json = requests.encode("sign", Event.Sign.class, Event.Sign.GO);
     assertThat(Payloads.text(json)).isEqualTo("\"go on\"");
-    assertThat(Payloads.of(Format.FIRST).decode("sign", Event.Sign.class, json)).isEqualTo(Event.Sign.GO);
+    assertThat(Payloads.of(Format.FIRST).decode("sign", Event.Sign.class, json))
+        .isEqualTo(Event.Sign.GO);
   }
 
   record Stay(String guest, List<Event.Sign> signs) {}
@@ -243,7 +255,8 @@ class CurrentPayloadFormatTest {
 
   @Test
   void wholeNumbersAreExactOrRefused() {
-    assertThat(runs.decode("price", Price.class, json("{\"cents\":5.0,\"total\":1e3}"))).isEqualTo(new Price(5, 1000));
+    assertThat(runs.decode("price", Price.class, json("{\"cents\":5.0,\"total\":1e3}")))
+        .isEqualTo(new Price(5, 1000));
     for (String wrong : List.of("19.99", "3000000000", "1e10", "1e999999999", "4294967297.0")) {
       assertThatThrownBy(() -> runs.decode("price", Price.class, json("{\"cents\":" + wrong + "}")))
           .as(wrong)
@@ -260,7 +273,8 @@ class CurrentPayloadFormatTest {
     assertThat((Object[]) runs.decode("arguments", parts, json)).isEqualTo(values);
     assertThatThrownBy(() -> runs.decode("the arguments", parts, json("[{\"@type\":\"Card\"},1]")))
         .hasMessageContaining("the arguments has 2 elements, but there are 3 parameters");
-    assertThatThrownBy(() -> runs.decode("the arguments", parts, json("{}"))).hasMessageContaining("JSON array");
+    assertThatThrownBy(() -> runs.decode("the arguments", parts, json("{}")))
+        .hasMessageContaining("JSON array");
   }
 
   static non-sealed interface Open extends Wide {}
@@ -326,7 +340,8 @@ class CurrentPayloadFormatTest {
         new Case(Cage.class, new Cage(new Bird())),
         new Case(new TypeRef<List<Animal>>() {}.type(), List.of(new Bird())),
         new Case(new TypeRef<Map<String, Animal>>() {}.type(), Map.of("a", new Bird())),
-        new Case(new TypeRef<Box<Animal>>() {}.type(), new Box<Animal>(new Bird(), Optional.empty())),
+        new Case(
+            new TypeRef<Box<Animal>>() {}.type(), new Box<Animal>(new Bird(), Optional.empty())),
         new Case(Path.class, Path.of("a:b")),
         new Case(Object.class, itself));
   }
@@ -339,16 +354,25 @@ class CurrentPayloadFormatTest {
     for (Payloads one : List.of(runs, requests)) {
       assertThatThrownBy(() -> one.encode("the value", each.type(), each.value()))
           .isInstanceOf(PayloadException.class)
-          .satisfies(refused -> assertThat(refused.getMessage()).startsWith("the value cannot be written").hasSizeLessThan(600));
-      assertThatThrownBy(() -> one.encodeStable("the value", each.type(), each.value())).isInstanceOf(PayloadException.class);
+          .satisfies(
+              refused ->
+                  assertThat(refused.getMessage())
+                      .startsWith("the value cannot be written")
+                      .hasSizeLessThan(600));
+      assertThatThrownBy(() -> one.encodeStable("the value", each.type(), each.value()))
+          .isInstanceOf(PayloadException.class);
     }
   }
 
   @Test
   void typesThatCannotBeDeserializedAreReported() {
-    assertThat(runs.unreadable(new TypeRef<Map<Point, String>>() {}.type())).contains("Point").contains("@JsonKey");
-    assertThat(runs.unreadable(new TypeRef<List<Map<Point, String>>>() {}.type())).contains("Point");
-    for (Type fine : List.of(int.class, Point.class, Object.class, List.class, Void.class, Event.class)) {
+    assertThat(runs.unreadable(new TypeRef<Map<Point, String>>() {}.type()))
+        .contains("Point")
+        .contains("@JsonKey");
+    assertThat(runs.unreadable(new TypeRef<List<Map<Point, String>>>() {}.type()))
+        .contains("Point");
+    for (Type fine :
+        List.of(int.class, Point.class, Object.class, List.class, Void.class, Event.class)) {
       assertThat(runs.unreadable(fine)).isNull();
     }
   }

@@ -13,7 +13,8 @@ import org.junit.jupiter.api.Test;
 class EnvelopesTest {
   private static final EncryptionKeys KEYS = EncryptionKeys.NONE.withEncrypting("k1", new byte[16]);
   private final Envelopes envelopes = Envelopes.of(AesGcm.of(KEYS));
-  private final Envelopes laterKey = Envelopes.of(AesGcm.of(KEYS.withEncrypting("k2", new byte[32])));
+  private final Envelopes laterKey =
+      Envelopes.of(AesGcm.of(KEYS.withEncrypting("k2", new byte[32])));
 
   private static byte[] json(String json) {
     return json.getBytes(StandardCharsets.UTF_8);
@@ -32,19 +33,23 @@ class EnvelopesTest {
   @Test
   void aMissingCodecOrKeyIsReportedWithTheKeyId() {
     byte[] sealed = laterKey.seal(json("1"));
-    assertThatThrownBy(() -> Envelopes.NONE.open("the input", sealed)).hasMessageContaining("the input is encrypted (key k2, 46 bytes)");
-    assertThatThrownBy(() -> envelopes.open("the input", sealed)).hasMessageContaining("encryption key k2 is missing");
+    assertThatThrownBy(() -> Envelopes.NONE.open("the input", sealed))
+        .hasMessageContaining("the input is encrypted (key k2, 46 bytes)");
+    assertThatThrownBy(() -> envelopes.open("the input", sealed))
+        .hasMessageContaining("encryption key k2 is missing");
     assertThatThrownBy(() -> Payloads.ofRequests().decode("the result", Integer.class, sealed))
         .isInstanceOf(PayloadException.class)
         .hasMessageContaining("value codec");
-    assertThatThrownBy(() -> envelopes.open("the input", json("encrypted(oops"))).hasMessageContaining("neither JSON nor");
+    assertThatThrownBy(() -> envelopes.open("the input", json("encrypted(oops")))
+        .hasMessageContaining("neither JSON nor");
   }
 
   @Test
   void inputsAreComparedWithoutAKey() {
     byte[] one = envelopes.sealInput(json("1"));
     assertThat(Envelopes.compare(one, envelopes.sealInput(json("1")))).isEqualTo(Comparison.SAME);
-    assertThat(Envelopes.compare(one, envelopes.sealInput(json("2")))).isEqualTo(Comparison.DIFFERENT);
+    assertThat(Envelopes.compare(one, envelopes.sealInput(json("2"))))
+        .isEqualTo(Comparison.DIFFERENT);
     assertThat(Envelopes.compare(one, laterKey.sealInput(json("1")))).isEqualTo(Comparison.UNKNOWN);
     assertThat(Envelopes.compare(one, json("1"))).isEqualTo(Comparison.UNKNOWN);
     assertThat(Envelopes.compare(json("1"), json("1"))).isEqualTo(Comparison.SAME);
@@ -56,15 +61,22 @@ class EnvelopesTest {
     String value = Payloads.text(envelopes.seal(json("{\"name\":\"Ada\"}")));
     assertThat(envelopes.show(value)).isEqualTo("{\"name\":\"Ada\"}");
     assertThat(Envelopes.NONE.show(value)).isEqualTo("\"encrypted (key k1, 59 bytes)\"");
-    String trace = "shop.Declined: " + envelopes.seal("card $1 of Ada") + "\n\tat shop.Bank.charge(Bank.java:7)";
-    assertThat(envelopes.showText(trace)).isEqualTo("shop.Declined: card $1 of Ada\n\tat shop.Bank.charge(Bank.java:7)");
-    assertThat(Envelopes.NONE.showText(trace)).startsWith("shop.Declined: encrypted (key k1, 59 bytes)\n\tat");
-    assertThat(envelopes.showText(trace.substring(0, 40) + "…")).isEqualTo("shop.Declined: encrypted (key k1, too long to be shown)…");
+    String trace =
+        "shop.Declined: "
+            + envelopes.seal("card $1 of Ada")
+            + "\n\tat shop.Bank.charge(Bank.java:7)";
+    assertThat(envelopes.showText(trace))
+        .isEqualTo("shop.Declined: card $1 of Ada\n\tat shop.Bank.charge(Bank.java:7)");
+    assertThat(Envelopes.NONE.showText(trace))
+        .startsWith("shop.Declined: encrypted (key k1, 59 bytes)\n\tat");
+    assertThat(envelopes.showText(trace.substring(0, 40) + "…"))
+        .isEqualTo("shop.Declined: encrypted (key k1, too long to be shown)…");
   }
 
   @Test
   void aValueThatOnlyResemblesAnEnvelopeIsUnchanged() {
     assertThat(envelopes.showText("an encrypted(ish) text")).isEqualTo("an encrypted(ish) text");
-    assertThat(envelopes.open("x", envelopes.seal("encrypted(k7:AAAA)"))).isEqualTo("encrypted(k7:AAAA)");
+    assertThat(envelopes.open("x", envelopes.seal("encrypted(k7:AAAA)")))
+        .isEqualTo("encrypted(k7:AAAA)");
   }
 }

@@ -34,10 +34,18 @@ class OneDigitTest {
 
   @ParameterizedTest
   @EnumSource(Reading.class)
-  void oneDigitJsonIsParsedAfterJitCompilationForLongerInputs(Reading reading) throws IOException, InterruptedException {
+  void oneDigitJsonIsParsedAfterJitCompilationForLongerInputs(Reading reading)
+      throws IOException, InterruptedException {
     String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
     List<String> command =
-        List.of(java, "-Xbatch", "-XX:-TieredCompilation", "-cp", System.getProperty("java.class.path"), Program.class.getName(), reading.name());
+        List.of(
+            java,
+            "-Xbatch",
+            "-XX:-TieredCompilation",
+            "-cp",
+            System.getProperty("java.class.path"),
+            Program.class.getName(),
+            reading.name());
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
     String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
 

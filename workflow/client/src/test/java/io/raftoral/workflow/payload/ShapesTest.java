@@ -20,7 +20,8 @@ class ShapesTest {
 
   record Item(String name, int count, Size size, Optional<String> note) {}
 
-  record Order(List<Item> items, Map<String, BigDecimal> prices, Instant due, boolean gift, Pay pay) {}
+  record Order(
+      List<Item> items, Map<String, BigDecimal> prices, Instant due, boolean gift, Pay pay) {}
 
   sealed interface Pay {}
 
@@ -45,7 +46,8 @@ class ShapesTest {
     assertThat(order.at("/gift/type").asString()).isEqualTo("boolean");
     JsonNode item = shape.at("/$defs/Item");
     assertThat(item.at("/properties/count/type").asString()).isEqualTo("integer");
-    assertThat(item.at("/properties/size/enum").valueStream().map(JsonNode::asString)).containsExactly("SMALL", "LARGE");
+    assertThat(item.at("/properties/size/enum").valueStream().map(JsonNode::asString))
+        .containsExactly("SMALL", "LARGE");
     assertThat(item.at("/properties/note/oneOf")).hasSize(2);
     assertThat(item.get("required").valueStream().map(JsonNode::asString)).containsExactly("count");
   }
@@ -53,13 +55,15 @@ class ShapesTest {
   @Test
   void permittedSubtypesAreIdentifiedByName() {
     JsonNode variants = shape(Order.class).at("/$defs/Pay/oneOf");
-    assertThat(variants.valueStream().map(one -> one.at("/properties/@type/const").asString())).containsExactly("Card", "Bill");
+    assertThat(variants.valueStream().map(one -> one.at("/properties/@type/const").asString()))
+        .containsExactly("Card", "Bill");
     assertThat(variants.at("/1/properties/days/type").asString()).isEqualTo("integer");
   }
 
   @Test
   void aTypeMayContainItself() {
-    assertThat(shape(Tree.class).at("/$defs/Tree/properties/children/items/$ref").asString()).isEqualTo("#/$defs/Tree");
+    assertThat(shape(Tree.class).at("/$defs/Tree/properties/children/items/$ref").asString())
+        .isEqualTo("#/$defs/Tree");
   }
 
   @Test
@@ -68,6 +72,10 @@ class ShapesTest {
     assertThat(Shapes.of(Void.class)).isEqualTo("{\"type\":\"null\"}");
     assertThat(Shapes.of(Object.class)).isEqualTo("{}");
     assertThat(shape(int[].class).at("/items/type").asString()).isEqualTo("integer");
-    assertThat(JsonMapper.shared().readTree(Shapes.of(new Payloads.Parts(List.of(String.class, Item.class)))).get("prefixItems")).hasSize(2);
+    assertThat(
+            JsonMapper.shared()
+                .readTree(Shapes.of(new Payloads.Parts(List.of(String.class, Item.class))))
+                .get("prefixItems"))
+        .hasSize(2);
   }
 }

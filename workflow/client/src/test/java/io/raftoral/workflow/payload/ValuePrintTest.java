@@ -23,9 +23,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.api.Test;
 
 /** Tests which values have a fingerprint, and when fingerprints are equal. */
 class ValuePrintTest {
@@ -34,7 +34,8 @@ class ValuePrintTest {
   record Order(String id, Money price, List<String> items) {}
 
   /** The order of a later release. */
-  record LaterOrder(String id, Money price, List<String> items, @Nullable String note, int priority) {}
+  record LaterOrder(
+      String id, Money price, List<String> items, @Nullable String note, int priority) {}
 
   record Traced(String id, @JsonIgnore long createdNanos) {}
 
@@ -83,7 +84,14 @@ class ValuePrintTest {
     return Stream.of(
         List.of(new String("text"), "text"),
         List.of(order("o", "1.50", "a"), order("o", "1.5", "a")),
-        List.of(order("o", "1", "a"), new LaterOrder("o", new Money(BigDecimal.ONE, TimeUnit.DAYS), new ArrayList<>(List.of("a")), null, 0)),
+        List.of(
+            order("o", "1", "a"),
+            new LaterOrder(
+                "o",
+                new Money(BigDecimal.ONE, TimeUnit.DAYS),
+                new ArrayList<>(List.of("a")),
+                null,
+                0)),
         List.of(new LinkedHashSet<>(names), new LinkedHashSet<>(backwards)),
         List.of(new HashSet<>(names), Set.copyOf(names)),
         List.of(map, Map.of("a", 1, "b", 2)),
@@ -96,7 +104,9 @@ class ValuePrintTest {
   @ParameterizedTest
   @MethodSource
   void equivalentValuesHaveTheSameFingerprint(List<Object> values) {
-    assertThat(values.stream().map(ValuePrint::of).distinct()).singleElement().isNotEqualTo(ValuePrint.NONE);
+    assertThat(values.stream().map(ValuePrint::of).distinct())
+        .singleElement()
+        .isNotEqualTo(ValuePrint.NONE);
   }
 
   static Stream<List<Object>> differentValuesHaveDifferentFingerprints() {
@@ -107,14 +117,17 @@ class ValuePrintTest {
         List.of("a", "b"),
         List.of(order("o", "1.50"), order("o", "1.51")),
         List.of(order("o", "1", "a", "b"), order("o", "1", "b", "a")),
-        List.of(new Money(BigDecimal.ONE, TimeUnit.DAYS), new Money(BigDecimal.ONE, TimeUnit.HOURS)),
+        List.of(
+            new Money(BigDecimal.ONE, TimeUnit.DAYS), new Money(BigDecimal.ONE, TimeUnit.HOURS)),
         List.of(Map.of("a", 1, "b", 2), Map.of("a", 2, "b", 1)),
         List.of(address("Bonn"), address("Rom")),
         List.of(new byte[] {1, 2}, new byte[] {2, 1}),
         List.of(new int[] {1, 2}, new int[] {2, 1}),
         List.of(text + "a", text + "b"),
         List.of(long1, long2),
-        List.of(UUID.fromString("00000000-0000-0001-0000-000000000000"), UUID.fromString("00000000-0000-0000-0000-000000000001")),
+        List.of(
+            UUID.fromString("00000000-0000-0001-0000-000000000000"),
+            UUID.fromString("00000000-0000-0000-0000-000000000001")),
         List.of(Instant.ofEpochMilli(1), Instant.ofEpochMilli(2)),
         List.of(LocalDate.EPOCH, LocalDate.EPOCH.plusDays(1)),
         List.of(Duration.ofSeconds(1), Duration.ofSeconds(2)),
@@ -124,7 +137,9 @@ class ValuePrintTest {
   @ParameterizedTest
   @MethodSource
   void differentValuesHaveDifferentFingerprints(List<Object> values) {
-    assertThat(values.stream().map(ValuePrint::of).distinct()).hasSize(2).doesNotContain(ValuePrint.NONE);
+    assertThat(values.stream().map(ValuePrint::of).distinct())
+        .hasSize(2)
+        .doesNotContain(ValuePrint.NONE);
   }
 
   static Stream<Object> incomparableValuesHaveNoFingerprint() {

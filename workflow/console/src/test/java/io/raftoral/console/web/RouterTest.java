@@ -152,7 +152,8 @@ class RouterTest {
   }
 
   @Test
-  void aTokenDeterminesTheCallersIdentityAndPermissions(@TempDir Path directory) throws IOException {
+  void aTokenDeterminesTheCallersIdentityAndPermissions(@TempDir Path directory)
+      throws IOException {
     Path file = directory.resolve("tokens");
     Files.writeString(
         file, "# people\noperator mia " + OPERATOR + "\n\nreader wall " + READER + "\n");
@@ -208,8 +209,7 @@ class RouterTest {
   }
 
   @Test
-  void anInvalidTokenFileIsRejectedWithTheLineNumber(@TempDir Path directory)
-      throws IOException {
+  void anInvalidTokenFileIsRejectedWithTheLineNumber(@TempDir Path directory) throws IOException {
     Path file = directory.resolve("tokens");
     for (String text :
         List.of(

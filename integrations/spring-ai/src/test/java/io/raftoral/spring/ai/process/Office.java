@@ -19,7 +19,10 @@ import java.util.function.Consumer;
 record Office(String url) {
   String call(String what) {
     try (HttpClient http = HttpClient.newHttpClient()) {
-      HttpRequest request = HttpRequest.newBuilder(URI.create(url)).POST(HttpRequest.BodyPublishers.ofString(what)).build();
+      HttpRequest request =
+          HttpRequest.newBuilder(URI.create(url))
+              .POST(HttpRequest.BodyPublishers.ofString(what))
+              .build();
       return http.send(request, HttpResponse.BodyHandlers.ofString()).body();
     } catch (IOException failed) {
       throw new UncheckedIOException(failed);
@@ -41,7 +44,8 @@ record Office(String url) {
           "/",
           exchange -> {
             try (exchange) {
-              String what = new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
+              String what =
+                  new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
               done.add(what);
               log.accept(what);
               byte[] answer = (what + " is done").getBytes(StandardCharsets.UTF_8);

@@ -61,11 +61,21 @@ final class OllamaServer implements AutoCloseable {
       if (!refusal.isEmpty()) {
         refusals.add(refusal);
         ObjectNode error = JSON.createObjectNode();
-        error.putObject("error").put("message", refusal).put("type", "invalid_request_error").putNull("param").putNull("code");
+        error
+            .putObject("error")
+            .put("message", refusal)
+            .put("type", "invalid_request_error")
+            .putNull("param")
+            .putNull("code");
         send(exchange, 400, "application/json", error.toString());
         return;
       }
-      long results = request.get("messages").valueStream().filter(each -> each.path("role").asString().equals("tool")).count();
+      long results =
+          request
+              .get("messages")
+              .valueStream()
+              .filter(each -> each.path("role").asString().equals("tool"))
+              .count();
       boolean streams = request.path("stream").asBoolean(false);
       Consumer<ObjectNode> says =
           switch ((int) results) {
@@ -88,14 +98,20 @@ final class OllamaServer implements AutoCloseable {
       } else {
         ObjectNode answer = frame(request, "chat.completion");
         ObjectNode choice = answer.putArray("choices").addObject().put("index", 0);
-        says.accept(choice.putObject("message").put("role", "assistant").put("content", "").put("reasoning", "Let me see."));
+        says.accept(
+            choice
+                .putObject("message")
+                .put("role", "assistant")
+                .put("content", "")
+                .put("reasoning", "Let me see."));
         choice.put("finish_reason", end);
         send(exchange, 200, "application/json", counted(answer).toString());
       }
     }
   }
 
-  private static void send(HttpExchange exchange, int status, String type, String body) throws IOException {
+  private static void send(HttpExchange exchange, int status, String type, String body)
+      throws IOException {
     byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
     exchange.getResponseHeaders().set("Content-Type", type);
     exchange.sendResponseHeaders(status, bytes.length);
@@ -112,7 +128,11 @@ final class OllamaServer implements AutoCloseable {
   }
 
   private static ObjectNode counted(ObjectNode answer) {
-    answer.putObject("usage").put("prompt_tokens", 200).put("completion_tokens", 20).put("total_tokens", 220);
+    answer
+        .putObject("usage")
+        .put("prompt_tokens", 200)
+        .put("completion_tokens", 20)
+        .put("total_tokens", 220);
     return answer;
   }
 
@@ -125,7 +145,13 @@ final class OllamaServer implements AutoCloseable {
   }
 
   private static void calls(ObjectNode message, String tool, String arguments) {
-    ObjectNode call = message.putArray("tool_calls").addObject().put("id", "call_" + tool).put("index", 0).put("type", "function");
+    ObjectNode call =
+        message
+            .putArray("tool_calls")
+            .addObject()
+            .put("id", "call_" + tool)
+            .put("index", 0)
+            .put("type", "function");
     call.putObject("function").put("name", tool).put("arguments", arguments);
   }
 
@@ -151,11 +177,14 @@ final class OllamaServer implements AutoCloseable {
     }
     for (JsonNode tool : request.path("tools")) {
       JsonNode parameters = tool.path("function").path("parameters");
-      if (!parameters.path("type").asString("").equals("object") || !parameters.path("properties").isObject()) {
+      if (!parameters.path("type").asString("").equals("object")
+          || !parameters.path("properties").isObject()) {
         return "a tool needs parameters: " + tool;
       }
     }
     String effort = request.path("reasoning_effort").asString("none");
-    return List.of("high", "medium", "low", "none").contains(effort) ? "" : "invalid reasoning value: " + effort;
+    return List.of("high", "medium", "low", "none").contains(effort)
+        ? ""
+        : "invalid reasoning value: " + effort;
   }
 }

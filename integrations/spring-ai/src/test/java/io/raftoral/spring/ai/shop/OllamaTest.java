@@ -50,7 +50,10 @@ class OllamaTest {
         .as("tokens, which budgets need")
         .hasSize(3)
         .allMatch(each -> each.value().contains("\"input\":200"));
-    assertThat(OLLAMA.requests().stream().filter(each -> each.path("stream").asBoolean(false) == streams)).hasSize(3);
+    assertThat(
+            OLLAMA.requests().stream()
+                .filter(each -> each.path("stream").asBoolean(false) == streams))
+        .hasSize(3);
   }
 
   @Nested

@@ -12,7 +12,8 @@ public class Writer {
   private final Translator translator;
   private final RetrievalAugmentationAdvisor documents;
 
-  public Writer(ChatClient.Builder chat, Translator translator, RetrievalAugmentationAdvisor documents) {
+  public Writer(
+      ChatClient.Builder chat, Translator translator, RetrievalAugmentationAdvisor documents) {
     this.chat = chat.build();
     this.translator = translator;
     this.documents = documents;
@@ -22,7 +23,8 @@ public class Writer {
     return String.valueOf(
         switch (way) {
           case "in an effect" -> translate();
-          case "in an advisor" -> chat.prompt(Translator.QUESTION).advisors(documents).call().content();
+          case "in an advisor" ->
+              chat.prompt(Translator.QUESTION).advisors(documents).call().content();
           case "aloud" -> chat.prompt("client").tools(translator).stream().content().blockLast();
           default -> chat.prompt(way).tools(translator).call().content();
         });

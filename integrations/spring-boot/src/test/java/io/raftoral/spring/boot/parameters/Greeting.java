@@ -16,7 +16,10 @@ public class Greeting {
 
   /** The one that is meant. */
   @Autowired
-  public Greeting(@Qualifier("quiet") String word, @Value("${whom}") String whom, ObjectProvider<Runnable> nobody) {
+  public Greeting(
+      @Qualifier("quiet") String word,
+      @Value("${whom}") String whom,
+      ObjectProvider<Runnable> nobody) {
     this.word = word;
     this.whom = whom;
     this.nobody = nobody;

@@ -32,8 +32,14 @@ import org.junit.jupiter.api.Test;
 class DefaultLocaleTest {
   private static final List<String> PACKAGES =
       List.of(
-          "java.base/java/io", "java.base/java/lang", "java.base/java/text", "java.base/java/time",
-          "java.base/java/time/chrono", "java.base/java/time/format", "java.base/java/util", "java.sql/java/sql");
+          "java.base/java/io",
+          "java.base/java/lang",
+          "java.base/java/text",
+          "java.base/java/time",
+          "java.base/java/time/chrono",
+          "java.base/java/time/format",
+          "java.base/java/util",
+          "java.sql/java/sql");
 
   private static final List<String> DEFAULTS =
       List.of(
@@ -43,7 +49,10 @@ class DefaultLocaleTest {
           "java/util/TimeZone.getDefaultRef()Ljava/util/TimeZone;",
           "java/time/ZoneId.systemDefault()Ljava/time/ZoneId;");
 
-  /** Calls on the way to a default; those that are further away ask for it in errors and special cases. */
+  /**
+   * Calls on the way to a default; those that are further away ask for it in errors and special
+   * cases.
+   */
   private static final int MAX_CALLS = 2;
 
   private static final Pattern HARMLESS =
@@ -77,11 +86,18 @@ class DefaultLocaleTest {
     }
     for (ClassModel model : models.values()) {
       for (MethodModel method : model.methods()) {
-        method.code().ifPresent(code -> code.forEach(element -> {
-          if (element instanceof InvokeInstruction call) {
-            callers.computeIfAbsent(target(call), key -> new TreeSet<>()).add(key(model, method));
-          }
-        }));
+        method
+            .code()
+            .ifPresent(
+                code ->
+                    code.forEach(
+                        element -> {
+                          if (element instanceof InvokeInstruction call) {
+                            callers
+                                .computeIfAbsent(target(call), key -> new TreeSet<>())
+                                .add(key(model, method));
+                          }
+                        }));
       }
     }
   }
@@ -118,15 +134,22 @@ class DefaultLocaleTest {
       }
     }
     List<String> all =
-        distance.keySet().stream().filter(this::isPublic).filter(each -> !HARMLESS.matcher(each).matches()).toList();
+        distance.keySet().stream()
+            .filter(this::isPublic)
+            .filter(each -> !HARMLESS.matcher(each).matches())
+            .toList();
     List<String> unknown =
         all.stream()
-            .filter(each -> {
-              int start = each.indexOf('(');
-              int dot = each.lastIndexOf('.', start);
-              return KnownCalls.SHIPPED.broken(each.substring(0, dot), each.substring(dot + 1, start), each.substring(start))
-                  == null;
-            })
+            .filter(
+                each -> {
+                  int start = each.indexOf('(');
+                  int dot = each.lastIndexOf('.', start);
+                  return KnownCalls.SHIPPED.broken(
+                          each.substring(0, dot),
+                          each.substring(dot + 1, start),
+                          each.substring(start))
+                      == null;
+                })
             .toList();
 
     assertThat(all).hasSizeGreaterThan(100);

@@ -27,7 +27,10 @@ import org.junit.jupiter.api.Test;
  * deterministic, so every finding is false.
  */
 class FalsePositivesTest {
-  /** A false alarm in so many lines that are executed would be one too many for a workflow of a thousand. */
+  /**
+   * A false alarm in so many lines that are executed would be one too many for a workflow of a
+   * thousand.
+   */
   private static final int LINES_PER_FALSE_ALARM = 1_000;
 
   @Test
@@ -36,12 +39,16 @@ class FalsePositivesTest {
     ClassIndex index = new ClassIndex(ClassSource.of(RawNode.class.getClassLoader()));
 
     List<Finding> alarms =
-        Scan.ofAll(index, classes).stream().filter(each -> each.rule().severity() == Severity.ERROR).toList();
+        Scan.ofAll(index, classes).stream()
+            .filter(each -> each.rule().severity() == Severity.ERROR)
+            .toList();
 
     long lines = classes.stream().mapToLong(name -> executedLines(index, name)).sum();
     String shown = alarms.stream().map(Finding::message).collect(Collectors.joining("\n"));
     assertThat(lines).isGreaterThan(1_500);
-    assertThat(alarms.size()).as("%d lines%n%s", lines, shown).isLessThanOrEqualTo((int) (lines / LINES_PER_FALSE_ALARM));
+    assertThat(alarms.size())
+        .as("%d lines%n%s", lines, shown)
+        .isLessThanOrEqualTo((int) (lines / LINES_PER_FALSE_ALARM));
   }
 
   private static List<String> coreClasses() throws IOException, URISyntaxException {
@@ -58,7 +65,9 @@ class FalsePositivesTest {
     try (Stream<Path> files = Files.walk(root)) {
       return files
           .map(file -> root.relativize(file).toString().replace('\\', '/'))
-          .filter(file -> file.endsWith(".class") && !file.contains("/driver/") && !file.contains("-info"))
+          .filter(
+              file ->
+                  file.endsWith(".class") && !file.contains("/driver/") && !file.contains("-info"))
           .map(file -> file.substring(0, file.length() - ".class".length()))
           .sorted()
           .toList();
@@ -68,11 +77,16 @@ class FalsePositivesTest {
   private static long executedLines(ClassIndex index, String name) {
     Set<Integer> lines = new TreeSet<>();
     for (MethodModel method : Objects.requireNonNull(index.find(name)).methods()) {
-      method.code().ifPresent(code -> code.forEach(element -> {
-        if (element instanceof LineNumber number) {
-          lines.add(number.line());
-        }
-      }));
+      method
+          .code()
+          .ifPresent(
+              code ->
+                  code.forEach(
+                      element -> {
+                        if (element instanceof LineNumber number) {
+                          lines.add(number.line());
+                        }
+                      }));
     }
     return lines.size();
   }

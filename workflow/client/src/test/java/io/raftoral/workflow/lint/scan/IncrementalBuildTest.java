@@ -13,7 +13,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the lint on three modules that are compiled separately, and then incrementally. */
 class IncrementalBuildTest {
-  private static final String HARMLESS = "package com.acme.text; public class Codes { public static String of(String s) { return s; } }";
+  private static final String HARMLESS =
+      "package com.acme.text; public class Codes { public static String of(String s) { return s; } }";
   private static final String CLOCK =
       """
       package com.acme.text;
@@ -68,7 +69,9 @@ class IncrementalBuildTest {
 
     Outcome shop = compileAll();
 
-    assertThat(shop.output()).contains("[clock] System.nanoTime() in Codes.of (Codes.java:4)").doesNotContain("Exception");
+    assertThat(shop.output())
+        .contains("[clock] System.nanoTime() in Codes.of (Codes.java:4)")
+        .doesNotContain("Exception");
     assertThat(shop.code()).isEqualTo(1);
     assertThat(modules.classes("shop").resolve("com/acme/shop/Checkout.class")).doesNotExist();
   }
@@ -91,12 +94,14 @@ class IncrementalBuildTest {
     for (String module : List.of("shop", "text")) {
       Path rules = modules.classes(module).resolve("META-INF/raftoral/lint.rules");
       Files.createDirectories(rules.getParent());
-      Files.writeString(rules, module.equals("shop") ? "clock com.acme.text.Codes#of" : "pure com.acme.orders.*");
+      Files.writeString(
+          rules, module.equals("shop") ? "clock com.acme.text.Codes#of" : "pure com.acme.orders.*");
     }
 
     Outcome shop = compileAll();
 
-    assertThat(shop.output()).contains("[clock] Codes.of() in Labels.label (Labels.java:1), called by Checkout.run");
+    assertThat(shop.output())
+        .contains("[clock] Codes.of() in Labels.label (Labels.java:1), called by Checkout.run");
     assertThat(shop.code()).isEqualTo(1);
   }
 }

@@ -36,7 +36,8 @@ class PlainCodeTest {
     Programs.assertCompiles(Programs.compile(directory, programs, List.of("-proc:none")));
     List<String> accused = new ArrayList<>();
     for (Program program : programs) {
-      Programs.scanPlain(directory, program.name()).forEach(each -> accused.add(program.name() + ": " + each.message()));
+      Programs.scanPlain(directory, program.name())
+          .forEach(each -> accused.add(program.name() + ": " + each.message()));
     }
     assertThat(accused).isEmpty();
   }

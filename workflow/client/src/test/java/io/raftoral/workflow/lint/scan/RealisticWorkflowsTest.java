@@ -17,7 +17,10 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** How the lint judges workflows as teams write them: orders, payments, onboarding, with helpers, records and services. */
+/**
+ * How the lint judges workflows as teams write them: orders, payments, onboarding, with helpers,
+ * records and services.
+ */
 class RealisticWorkflowsTest {
   @TempDir private Path directory;
 
@@ -65,17 +68,25 @@ class RealisticWorkflowsTest {
   @Test
   void codeThatRelease010AcceptedCausesAtMostAWarningAtRegistration() throws IOException {
     Map<String, Set<String>> accepted = new TreeMap<>();
-    for (String line : Programs.text("accepted-by-0.1.0.txt").lines().filter(each -> !each.startsWith("#")).toList()) {
+    for (String line :
+        Programs.text("accepted-by-0.1.0.txt")
+            .lines()
+            .filter(each -> !each.startsWith("#"))
+            .toList()) {
       String[] parts = line.split(" ", 2);
       accepted.computeIfAbsent(parts[0], file -> new TreeSet<>()).add(parts[1]);
     }
     List<String> refused = new ArrayList<>();
     for (Map.Entry<String, Set<String>> file : accepted.entrySet()) {
       Path classes = Files.createDirectory(directory.resolve(file.getKey()));
-      Programs.assertCompiles(Programs.compile(classes, Programs.read(file.getKey() + ".txt"), List.of("-proc:none")));
+      Programs.assertCompiles(
+          Programs.compile(classes, Programs.read(file.getKey() + ".txt"), List.of("-proc:none")));
       for (String name : file.getValue()) {
         Programs.scan(classes, name).stream()
-            .filter(each -> LintPolicy.DEFAULT.atRegistration(each.rule(), each.isWarnOnly()) == Severity.ERROR)
+            .filter(
+                each ->
+                    LintPolicy.DEFAULT.atRegistration(each.rule(), each.isWarnOnly())
+                        == Severity.ERROR)
             .forEach(each -> refused.add(name + ": " + each));
       }
     }

@@ -37,7 +37,8 @@ class ScanTest {
     Programs.assertCompiles(Programs.compile(directory, programs, List.of("-proc:none")));
     List<String> accused = new ArrayList<>();
     for (Program program : programs) {
-      Programs.scan(directory, program.name()).forEach(each -> accused.add(program.body() + " -> " + each.message()));
+      Programs.scan(directory, program.name())
+          .forEach(each -> accused.add(program.body() + " -> " + each.message()));
     }
     assertThat(programs).hasSizeGreaterThan(55);
     assertThat(accused).isEmpty();
