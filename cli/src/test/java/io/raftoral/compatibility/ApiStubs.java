@@ -146,7 +146,7 @@ final class ApiStubs {
       field.findAttribute(Attributes.signature()).ifPresent(signature -> types.add(signature.signature().stringValue()));
     }
     stub.findAttribute(Attributes.permittedSubclasses())
-        .ifPresent(sealed -> sealed.permittedSubclasses().forEach(each -> names.add(each.asInternalName())));
+        .ifPresent(attribute -> attribute.permittedSubclasses().forEach(each -> names.add(each.asInternalName())));
     String self = stub.thisClass().asInternalName();
     stub.findAttribute(Attributes.innerClasses()).stream()
         .flatMap(attribute -> attribute.classes().stream())
