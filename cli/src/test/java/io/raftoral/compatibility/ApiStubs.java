@@ -49,8 +49,10 @@ import java.util.zip.ZipOutputStream;
  */
 final class ApiStubs {
   private static final ClassFile PARSER = ClassFile.of();
-  private static final ClassFile WRITER = ClassFile.of(ClassFile.ConstantPoolSharingOption.NEW_POOL);
+  private static final ClassFile WRITER =
+      ClassFile.of(ClassFile.ConstantPoolSharingOption.NEW_POOL);
   private static final Pattern OWN_CLASS = Pattern.compile("L(io/raftoral/[\\w/$]+)");
+
   /** The time of all entries: the same content gives the same archive. */
   static final LocalDateTime ANY_TIME = LocalDateTime.of(1980, 1, 1, 0, 0);
 
@@ -63,8 +65,8 @@ final class ApiStubs {
   }
 
   /**
-   * The API around {@code names} (internal names, with slashes) as a jar. The same classes give the same bytes. A name that
-   * does not exist, or that no program can see, is left out.
+   * The API around {@code names} (internal names, with slashes) as a jar. The same classes give the
+   * same bytes. A name that does not exist, or that no program can see, is left out.
    */
   static byte[] jar(ClassLoader classes, Collection<String> names) {
     ApiStubs api = new ApiStubs(classes);
@@ -87,8 +89,15 @@ final class ApiStubs {
     byte[] stub = stub(model);
     stubs.put(name, stub);
     // Supertypes have members that programs see, even where they cannot name the type.
-    model.superclass().map(ClassEntry::asInternalName).filter(ApiStubs::isOwn).ifPresent(wanted::add);
-    model.interfaces().stream().map(ClassEntry::asInternalName).filter(ApiStubs::isOwn).forEach(wanted::add);
+    model
+        .superclass()
+        .map(ClassEntry::asInternalName)
+        .filter(ApiStubs::isOwn)
+        .ifPresent(wanted::add);
+    model.interfaces().stream()
+        .map(ClassEntry::asInternalName)
+        .filter(ApiStubs::isOwn)
+        .forEach(wanted::add);
     mentioned(PARSER.parse(stub)).forEach(this::wantIfVisible);
   }
 
@@ -133,24 +142,34 @@ final class ApiStubs {
   private static Set<String> mentioned(ClassModel stub) {
     Set<String> names = new TreeSet<>();
     List<String> types = new ArrayList<>();
-    stub.findAttribute(Attributes.signature()).ifPresent(signature -> types.add(signature.signature().stringValue()));
+    stub.findAttribute(Attributes.signature())
+        .ifPresent(signature -> types.add(signature.signature().stringValue()));
     for (MethodModel method : stub.methods()) {
       types.add(method.methodType().stringValue());
-      method.findAttribute(Attributes.signature()).ifPresent(signature -> types.add(signature.signature().stringValue()));
+      method
+          .findAttribute(Attributes.signature())
+          .ifPresent(signature -> types.add(signature.signature().stringValue()));
       method
           .findAttribute(Attributes.exceptions())
-          .ifPresent(thrown -> thrown.exceptions().forEach(each -> names.add(each.asInternalName())));
+          .ifPresent(
+              thrown -> thrown.exceptions().forEach(each -> names.add(each.asInternalName())));
     }
     for (FieldModel field : stub.fields()) {
       types.add(field.fieldType().stringValue());
-      field.findAttribute(Attributes.signature()).ifPresent(signature -> types.add(signature.signature().stringValue()));
+      field
+          .findAttribute(Attributes.signature())
+          .ifPresent(signature -> types.add(signature.signature().stringValue()));
     }
     stub.findAttribute(Attributes.permittedSubclasses())
-        .ifPresent(attribute -> attribute.permittedSubclasses().forEach(each -> names.add(each.asInternalName())));
+        .ifPresent(
+            attribute ->
+                attribute.permittedSubclasses().forEach(each -> names.add(each.asInternalName())));
     String self = stub.thisClass().asInternalName();
     stub.findAttribute(Attributes.innerClasses()).stream()
         .flatMap(attribute -> attribute.classes().stream())
-        .filter(info -> info.outerClass().map(outer -> outer.asInternalName().equals(self)).orElse(false))
+        .filter(
+            info ->
+                info.outerClass().map(outer -> outer.asInternalName().equals(self)).orElse(false))
         .forEach(info -> names.add(info.innerClass().asInternalName()));
     for (String type : types) {
       Matcher matcher = OWN_CLASS.matcher(type);
@@ -169,9 +188,12 @@ final class ApiStubs {
         builder -> {
           for (ClassElement element : model) {
             switch (element) {
-              case AccessFlags _, ClassFileVersion _, Superclass _, Interfaces _ -> builder.with(element);
-              case SignatureAttribute _, RecordAttribute _, PermittedSubclassesAttribute _ -> builder.with(element);
-              case InnerClassesAttribute _, RuntimeVisibleAnnotationsAttribute _ -> builder.with(element);
+              case AccessFlags _, ClassFileVersion _, Superclass _, Interfaces _ ->
+                  builder.with(element);
+              case SignatureAttribute _, RecordAttribute _, PermittedSubclassesAttribute _ ->
+                  builder.with(element);
+              case InnerClassesAttribute _, RuntimeVisibleAnnotationsAttribute _ ->
+                  builder.with(element);
               case MethodModel method when isSeen(method.flags()) ->
                   builder.withMethod(
                       method.methodName(),
@@ -181,7 +203,9 @@ final class ApiStubs {
                           method.forEach(
                               part -> {
                                 switch (part) {
-                                  case SignatureAttribute _, ExceptionsAttribute _, AnnotationDefaultAttribute _ ->
+                                  case SignatureAttribute _,
+                                      ExceptionsAttribute _,
+                                      AnnotationDefaultAttribute _ ->
                                       copy.with(part);
                                   default -> {} // code, and what belongs to it
                                 }
@@ -195,7 +219,8 @@ final class ApiStubs {
                         field.forEach(
                             part -> {
                               switch (part) {
-                                case SignatureAttribute _, ConstantValueAttribute _ -> copy.with(part);
+                                case SignatureAttribute _, ConstantValueAttribute _ ->
+                                    copy.with(part);
                                 default -> {} // annotations
                               }
                             });
@@ -207,7 +232,8 @@ final class ApiStubs {
   }
 
   private static boolean isSeen(AccessFlags flags) {
-    return (flags.has(AccessFlag.PUBLIC) || flags.has(AccessFlag.PROTECTED)) && !flags.has(AccessFlag.SYNTHETIC);
+    return (flags.has(AccessFlag.PUBLIC) || flags.has(AccessFlag.PROTECTED))
+        && !flags.has(AccessFlag.SYNTHETIC);
   }
 
   private static byte[] zip(Map<String, byte[]> stubs) {

@@ -57,7 +57,7 @@ class RelayTest {
     "n2, UNREACHABLE, true,  true",
     "n3, MUTE,        true,  true"
   })
-  void cutHoldsBackItsDirectionUntilItIsHealed(
+  void aOneWayPartitionDelaysTrafficUntilItIsHealed(
       String node, LinkCut cut, boolean callerIsHeard, boolean callerHears) throws IOException {
     Socket caller = call(greeting("n2"));
     Socket called = accept(greeting("n2"));
