@@ -100,10 +100,10 @@ final class Candidate implements Role {
     }
     ballots.putIfAbsent(voter, granted);
     if (!granted) {
-      Amnesia amnesia = core.amnesia();
-      if (amnesia != null && commit > 0) {
+      DataLossRecovery dataLossRecovery = core.dataLossRecovery();
+      if (dataLossRecovery != null && commit > 0) {
         // The voter has data, so this node must not bootstrap the group.
-        amnesia.noteLog(commit);
+        dataLossRecovery.noteLog(commit);
         core.becomeFollower(core.term(), Message.NOBODY);
       }
       core.elections().learnCommit(commit, commitTerm);
@@ -128,7 +128,7 @@ final class Candidate implements Role {
    * A candidate without data bootstraps the group if it wins, which may need more than a majority.
    */
   private boolean satisfiesBootstrapPolicy() {
-    if (core.amnesia() == null) {
+    if (core.dataLossRecovery() == null) {
       return true;
     }
     return switch (core.founding().policy()) {

@@ -216,7 +216,7 @@ final class Elections {
   void start() {
     if (mayCampaign()) {
       // A node without data always runs a pre-vote, to discover peers that have data.
-      if (core.config().preVote() || core.amnesia() != null) {
+      if (core.config().preVote() || core.dataLossRecovery() != null) {
         askAround();
       } else {
         campaign(false);
@@ -229,7 +229,7 @@ final class Elections {
    * to be replaced.
    */
   void campaignForTransfer() {
-    if (mayCampaign() && core.amnesia() == null) {
+    if (mayCampaign() && core.dataLossRecovery() == null) {
       campaign(true);
     }
   }
@@ -239,10 +239,10 @@ final class Elections {
    * recovering from data loss.
    */
   private boolean isPromotable() {
-    Amnesia amnesia = core.amnesia();
+    DataLossRecovery dataLossRecovery = core.dataLossRecovery();
     return core.membership().isVoter(core.id())
         && !core.log().hasPendingSnapshot()
-        && (amnesia == null || amnesia.isBlank());
+        && (dataLossRecovery == null || dataLossRecovery.isBlank());
   }
 
   /**
@@ -296,7 +296,7 @@ final class Elections {
 
   /** Raises the term and asks for votes. */
   void campaign(boolean transfer) {
-    if (core.amnesia() != null) {
+    if (core.dataLossRecovery() != null) {
       core.founding().begin();
     }
     core.becomeCandidate();
@@ -374,7 +374,7 @@ final class Elections {
         waitAnew();
       }
       core.voteFor(request.from());
-      if (core.amnesia() != null) {
+      if (core.dataLossRecovery() != null) {
         core.founding().learn(request.founding(), true);
       }
       core.send(
@@ -430,8 +430,9 @@ final class Elections {
   }
 
   private boolean remembersEnoughFor(long candidatesLastIndex, long founding) {
-    Amnesia amnesia = core.amnesia();
-    return amnesia == null || amnesia.allowsVoteFor(candidatesLastIndex, founding);
+    DataLossRecovery dataLossRecovery = core.dataLossRecovery();
+    return dataLossRecovery == null
+        || dataLossRecovery.allowsVoteFor(candidatesLastIndex, founding);
   }
 
   /**

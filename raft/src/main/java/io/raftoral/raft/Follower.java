@@ -73,8 +73,8 @@ final class Follower implements Role {
       }
       case Message.TimeoutNow ignored -> core.elections().campaignForTransfer();
       case Message.ReadIndexResponse m -> {
-        Amnesia amnesia = core.amnesia();
-        if (amnesia == null || !amnesia.answered(m)) {
+        DataLossRecovery dataLossRecovery = core.dataLossRecovery();
+        if (dataLossRecovery == null || !dataLossRecovery.answered(m)) {
           readConfirmed(m);
         }
       }
@@ -116,15 +116,15 @@ final class Follower implements Role {
     leader = from;
     goneWhileBound = false;
     core.elections().heardFromLeader(promised);
-    Amnesia amnesia = core.amnesia();
-    return amnesia == null || amnesia.mayAnswer(from, held);
+    DataLossRecovery dataLossRecovery = core.dataLossRecovery();
+    return dataLossRecovery == null || dataLossRecovery.mayAnswer(from, held);
   }
 
   /** Called when the log or commit index may have advanced. */
   private void progressed() {
-    Amnesia amnesia = core.amnesia();
-    if (amnesia != null) {
-      amnesia.progressed();
+    DataLossRecovery dataLossRecovery = core.dataLossRecovery();
+    if (dataLossRecovery != null) {
+      dataLossRecovery.progressed();
     }
   }
 

@@ -33,7 +33,7 @@ final class MessageGate {
     }
     if (isAnswer(message)
         && !core.membership().contains(message.from())
-        && core.amnesia() == null) {
+        && core.dataLossRecovery() == null) {
       // Ignore responses from non-members, which may have been removed since responding. A node
       // that lost its data is exempt: it contacts any leader, and does not know who has joined.
       return;
@@ -79,9 +79,9 @@ final class MessageGate {
       }
       case Message.PreVoteResponse response -> {
         if (!response.granted()) {
-          Amnesia amnesia = core.amnesia();
-          if (amnesia != null) {
-            amnesia.noteLog(response.commit());
+          DataLossRecovery dataLossRecovery = core.dataLossRecovery();
+          if (dataLossRecovery != null) {
+            dataLossRecovery.noteLog(response.commit());
           }
           core.becomeFollower(response.term(), Message.NOBODY);
         }

@@ -23,7 +23,7 @@ import java.util.List;
 final class Outbox {
 
   /** Messages to this node itself, which are delivered once Ready {@code number} is durable. */
-  private record Pledge(long number, List<Message> messages) {}
+  private record PendingSelfMessages(long number, List<Message> messages) {}
 
   private final long self;
   private boolean remembersTerm;
@@ -33,7 +33,7 @@ final class Outbox {
   private List<Message> afterPersist = new ArrayList<>();
   private List<Message> toSelf = new ArrayList<>();
   private List<ReadState> confirmedReads = new ArrayList<>();
-  private final Deque<Pledge> pledges = new ArrayDeque<>();
+  private final Deque<PendingSelfMessages> pledges = new ArrayDeque<>();
 
   Outbox(long self, boolean remembersTerm) {
     this.self = self;
@@ -126,7 +126,7 @@ final class Outbox {
       firstTermNumber = number;
     }
     if (!toSelf.isEmpty()) {
-      pledges.addLast(new Pledge(number, toSelf));
+      pledges.addLast(new PendingSelfMessages(number, toSelf));
       toSelf = new ArrayList<>();
     }
     List<Message> taken = afterPersist;
@@ -143,7 +143,7 @@ final class Outbox {
       remembersTerm = true;
     }
     List<Message> due = List.of();
-    for (Pledge pledge = pledges.peekFirst();
+    for (PendingSelfMessages pledge = pledges.peekFirst();
         pledge != null && pledge.number <= number;
         pledge = pledges.peekFirst()) {
       pledges.removeFirst();

@@ -29,7 +29,7 @@ final class RaftCore {
   private final RaftLog log;
   private final Outbox outbox;
   private final Elections elections;
-  private final Founding founding;
+  private final BootstrapLineage founding;
   private final MessageGate gate = new MessageGate(this);
 
   /**
@@ -47,7 +47,7 @@ final class RaftCore {
   private long quietTicks;
   private long term;
   private long vote;
-  private @Nullable Amnesia amnesia;
+  private @Nullable DataLossRecovery dataLossRecovery;
   private Role role;
 
   /** Starts as a follower from the state in {@code storage}. */
@@ -57,7 +57,7 @@ final class RaftCore {
     this.tracer = tracer;
     this.term = hardState.term();
     this.vote = hardState.votedFor();
-    this.amnesia = hardState.amnesic() ? new Amnesia(this) : null;
+    this.dataLossRecovery = hardState.amnesic() ? new DataLossRecovery(this) : null;
     this.log =
         new RaftLog(
             this::violation,
@@ -77,7 +77,7 @@ final class RaftCore {
     }
     // Start at a random ticket, so that responses from before a restart do not match new reads.
     this.readTicket = random.nextLong() >>> 1;
-    this.founding = new Founding(this, hardState.founding(), readTicket);
+    this.founding = new BootstrapLineage(this, hardState.founding(), readTicket);
     this.role = new Follower(this, Message.NOBODY);
     if (log.lastTerm() > term && log.lastIndex() >= log.firstIndex()) {
       throw violation(
@@ -97,11 +97,11 @@ final class RaftCore {
   }
 
   /** Returns the state of recovery from data loss, or null if this node is not recovering. */
-  @Nullable Amnesia amnesia() {
-    return amnesia;
+  @Nullable DataLossRecovery dataLossRecovery() {
+    return dataLossRecovery;
   }
 
-  Founding founding() {
+  BootstrapLineage founding() {
     return founding;
   }
 
@@ -206,7 +206,7 @@ final class RaftCore {
    * up.
    */
   void endAmnesia() {
-    amnesia = null;
+    dataLossRecovery = null;
   }
 
   void appendOwn(List<Entry> entries) {
@@ -397,7 +397,7 @@ final class RaftCore {
   }
 
   private long storedVote() {
-    return amnesia == null ? vote : ~vote;
+    return dataLossRecovery == null ? vote : ~vote;
   }
 
   /** Whether {@link #softState()} would equal {@code other}. */

@@ -19,7 +19,8 @@ import java.util.TreeMap;
  * <p>A leader does not know the commit index until it has committed an entry of its own term.
  * Earlier reads are parked until then.
  *
- * <p>A member that has lost its data uses a read to request readmission; see {@link Amnesia}.
+ * <p>A member that has lost its data uses a read to request readmission; see {@link
+ * DataLossRecovery}.
  */
 final class Reads {
   /** The maximum number of pending reads, including parked ones. Further reads are rejected. */
@@ -41,7 +42,7 @@ final class Reads {
    */
   private record Readmission(long context, long index) {}
 
-  private record Beat(long tick, long firstRound) {}
+  private record HeartbeatTick(long tick, long firstRound) {}
 
   private final RaftCore core;
   private final Leader leader;
@@ -49,7 +50,7 @@ final class Reads {
   private final Deque<Waiting> waiting = new ArrayDeque<>();
   private final SortedMap<Long, Readmission> readmissions = new TreeMap<>();
   // The first round of each recent tick, oldest first, for as long as a lease can last.
-  private final Deque<Beat> beats = new ArrayDeque<>();
+  private final Deque<HeartbeatTick> beats = new ArrayDeque<>();
   private long round;
 
   Reads(RaftCore core, Leader leader) {
@@ -73,7 +74,7 @@ final class Reads {
   private void noteRound() {
     round++;
     if (beats.isEmpty() || beats.getLast().tick != core.ticks()) {
-      beats.addLast(new Beat(core.ticks(), round));
+      beats.addLast(new HeartbeatTick(core.ticks(), round));
       while (core.ticks() - beats.getFirst().tick > core.config().electionTicks()) {
         beats.removeFirst();
       }
@@ -210,7 +211,7 @@ final class Reads {
     }
     long confirmed = confirmedRound();
     long start = RawNode.NO_LEASE;
-    for (Beat beat : beats) {
+    for (HeartbeatTick beat : beats) {
       if (beat.firstRound > confirmed) {
         break;
       }

@@ -79,7 +79,7 @@ abstract class DialedLink {
   abstract boolean isOver();
 
   /** A connection is about to be opened. */
-  void opening(Connection opened, PeerAddressResolver.Goal goal) {}
+  void opening(Connection opened, PeerAddressResolver.DialTarget goal) {}
 
   /** Whether to also try addresses reported by other nodes. */
   boolean asksOthers() {
@@ -150,7 +150,7 @@ abstract class DialedLink {
                         }));
   }
 
-  private void connect(PeerAddressResolver.Goal goal) {
+  private void connect(PeerAddressResolver.DialTarget goal) {
     target = goal.address();
     new Bootstrap()
         .group(loop)

@@ -60,7 +60,7 @@ final class PeerAddressResolver {
    *
    * @param isDoubtful whether to use a short timeout, because the node was last seen elsewhere
    */
-  record Goal(InetSocketAddress address, boolean isDoubtful) {}
+  record DialTarget(InetSocketAddress address, boolean isDoubtful) {}
 
   PeerAddressResolver(String host, int port) {
     this.host = host;
@@ -180,10 +180,10 @@ final class PeerAddressResolver {
    *     interleaved with the last seen address
    * @param all whether to include addresses reported by other nodes
    */
-  CompletableFuture<Goal> next(int attempt, boolean all) {
+  CompletableFuture<DialTarget> next(int attempt, boolean all) {
     InetSocketAddress sure = reached;
     if (sure != null) {
-      return CompletableFuture.completedFuture(new Goal(sure, false));
+      return CompletableFuture.completedFuture(new DialTarget(sure, false));
     }
     List<InetSocketAddress> others = others(all && !answered);
     int turn = attempt / (others.size() + 1);
@@ -193,14 +193,14 @@ final class PeerAddressResolver {
           .thenApply(
               address -> {
                 named = List.of(address.getAddress());
-                return new Goal(address, isElsewhere(address));
+                return new DialTarget(address, isElsewhere(address));
               });
     }
     InetSocketAddress other = others.get(place - 1);
     return (other.isUnresolved()
             ? resolve(other.getHostString(), other.getPort(), turn)
             : CompletableFuture.completedFuture(other))
-        .thenApply(address -> new Goal(address, false));
+        .thenApply(address -> new DialTarget(address, false));
   }
 
   /** Returns the fallbacks for the configured address. */

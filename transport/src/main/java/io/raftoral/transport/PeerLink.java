@@ -226,7 +226,7 @@ final class PeerLink extends DialedLink {
   }
 
   @Override
-  void opening(Connection opened, PeerAddressResolver.Goal goal) {
+  void opening(Connection opened, PeerAddressResolver.DialTarget goal) {
     lastAttemptNs = System.nanoTime();
     opened.channel.config().setOption(ChannelOption.SO_SNDBUF, limits.link().socketBufferBytes());
     if (goal.isDoubtful() || inquestNs != null) {

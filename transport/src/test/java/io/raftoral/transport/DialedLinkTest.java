@@ -51,7 +51,7 @@ class DialedLinkTest {
     }
 
     @Override
-    void opening(Connection opened, PeerAddressResolver.Goal goal) {
+    void opening(Connection opened, PeerAddressResolver.DialTarget goal) {
       firstEvent.complete("opening");
     }
 

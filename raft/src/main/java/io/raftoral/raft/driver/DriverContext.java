@@ -23,7 +23,7 @@ final class DriverContext {
   final DriverHost host;
   final Inbox inbox;
   final LeaseClock clock;
-  final Rounds rounds;
+  final RoundCoordinator rounds;
   private final LogStore log;
   private final Transport transport;
 
@@ -54,7 +54,7 @@ final class DriverContext {
     this.transport = transport;
     this.host = host;
     this.inbox = new Inbox(host::wake);
-    this.rounds = new Rounds(host);
+    this.rounds = new RoundCoordinator(host);
     this.clock = new LeaseClock(config.tickNanos(), host.nowMs(), host.nanoTime());
   }
 

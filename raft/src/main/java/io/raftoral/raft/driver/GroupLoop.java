@@ -42,11 +42,11 @@ final class GroupLoop {
   private final GroupHandle handle;
   private final Proposals proposals;
   private final ReadBatches reads;
-  private final Confirmations confirmations;
+  private final LeadershipConfirmations confirmations;
   private final ApplyQueue applying;
   private final Compaction compaction;
   private final SnapshotSender sender;
-  private final CommitNews news;
+  private final CommitNotifications news;
   private final BootstrapControl bootstrap;
 
   /** Whether the log was still empty when it was last checked. */
@@ -111,10 +111,10 @@ final class GroupLoop {
             config.random(),
             config.tracer());
     this.handle = new GroupHandle(this, driver, core.status());
-    this.news = new CommitNews(driver.host);
+    this.news = new CommitNotifications(driver.host);
     this.proposals = new Proposals(driver, core, news, handle.proposals);
     this.reads = new ReadBatches(driver, core, handle.reads);
-    this.confirmations = new Confirmations(driver, core, handle.confirmations);
+    this.confirmations = new LeadershipConfirmations(driver, core, handle.confirmations);
     this.applying = new ApplyQueue(this, machine, driver);
     this.compaction = new Compaction(config, persistence.firstIndex(), applied.index());
     this.sender = new SnapshotSender(this, driver, core, compaction);
@@ -342,7 +342,7 @@ final class GroupLoop {
     return compaction.wantsDurableIndex();
   }
 
-  /** Submits queued reads, and proposes queued commands unless {@link RoundPace} delays them. */
+  /** Submits queued reads, and proposes queued commands unless {@link BatchPacer} delays them. */
   void flush() {
     if (!role.leads() || !proposals.hadBetterWait() || applying.lagsTooMuch()) {
       proposeAll();
@@ -380,7 +380,7 @@ final class GroupLoop {
       core.persisted(ready.number());
     }
     for (ReadState state : ready.readStates()) {
-      if (Confirmations.isOne(state)) {
+      if (LeadershipConfirmations.isOne(state)) {
         confirmations.confirmed(state);
       } else {
         reads.confirmed(state);

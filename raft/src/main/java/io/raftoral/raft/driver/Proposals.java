@@ -14,17 +14,17 @@ import java.util.List;
  * commands share one append and one fsync.
  *
  * <p>Commands that arrive while the loop is busy form one batch. Those that arrive during a
- * replication round may wait for the next round; see {@link RoundPace}. Batches grow with the load,
- * and the first command on an idle node is not delayed.
+ * replication round may wait for the next round; see {@link BatchPacer}. Batches grow with the
+ * load, and the first command on an idle node is not delayed.
  */
 final class Proposals {
 
   private final DriverContext driver;
   private final RawNode core;
-  private final CommitNews news;
+  private final CommitNotifications news;
   private final Quota quota;
   private final int maxEntryBytes;
-  final Rounds.Share rounds;
+  final RoundCoordinator.Share rounds;
   private final List<Proposal> waiting = new ArrayList<>();
 
   private long bytes;
@@ -35,7 +35,7 @@ final class Proposals {
   /**
    * Creates an empty queue. A command releases its {@code quota} when it is proposed or rejected.
    */
-  Proposals(DriverContext driver, RawNode core, CommitNews news, Quota quota) {
+  Proposals(DriverContext driver, RawNode core, CommitNotifications news, Quota quota) {
     this.driver = driver;
     this.core = core;
     this.news = news;

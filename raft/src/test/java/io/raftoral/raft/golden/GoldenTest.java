@@ -14,8 +14,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Plays the interactions in {@code src/test/resources/golden}: each command of a file (see {@link
- * Stage}), and compares what happens with the indented lines that follow it. The files are meant to
- * be read.
+ * GoldenCluster}), and compares what happens with the indented lines that follow it. The files are
+ * meant to be read.
  *
  * <p>After a change that is right, {@code mvn -pl raft test -Dtest=GoldenTest
  * -Dsurefire.extra=-Draftoral.golden=write} writes the files anew; read the difference before you
@@ -36,7 +36,7 @@ class GoldenTest {
   @MethodSource("files")
   void outputMatchesTheGoldenFile(String file) throws IOException {
     List<String> written = Files.readAllLines(FILES.resolve(file));
-    Stage stage = new Stage();
+    GoldenCluster stage = new GoldenCluster();
     List<String> played = play(stage, written);
     stage.recording().write(file.replace(".txt", "").replace('-', '_'));
     if ("write".equals(System.getProperty("raftoral.golden"))) {
@@ -48,14 +48,14 @@ class GoldenTest {
 
   @Test
   void replayProducesOutputThatTheScriptLacks() {
-    assertThat(play(new Stage(), List.of("nodes 1", "campaign 1", "state")))
+    assertThat(play(new GoldenCluster(), List.of("nodes 1", "campaign 1", "state")))
         .contains(
             INDENT
                 + "1 candidate term=1 vote=1 leader=0"
                 + " commit=0 applied=0 last=0@0 voters=(1)");
   }
 
-  private static List<String> play(Stage stage, List<String> written) {
+  private static List<String> play(GoldenCluster stage, List<String> written) {
     List<String> played = new ArrayList<>();
     for (String line : written) {
       if (line.isBlank() || line.startsWith("#")) {

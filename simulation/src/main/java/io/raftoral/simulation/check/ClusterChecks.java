@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /** The invariants of a whole cluster; keeps the first violation. */
 public final class ClusterChecks implements DiskObserver {
   /** The invariants that hold even after a second bootstrap. */
-  private static final Set<Invariant> AFTER_FOUNDING =
+  private static final Set<Invariant> AFTER_SECOND_BOOTSTRAP =
       Set.of(
           Invariant.I5_SAME_STATE,
           Invariant.I12_BOUNDS,
@@ -39,7 +39,7 @@ public final class ClusterChecks implements DiskObserver {
   private @Nullable Violation violation;
 
   /** Set once the only group has been bootstrapped again, which voids most invariants. */
-  private @Nullable SecondFounding founding;
+  private @Nullable SecondBootstrapChecks secondBootstrap;
 
   /**
    * Creates the checks for a new cluster.
@@ -120,26 +120,26 @@ public final class ClusterChecks implements DiskObserver {
 
   /** Reports a violation. Only the first is kept, because later ones may be its consequences. */
   public void violated(Invariant invariant, int node, String expected, String actual) {
-    boolean counts = founding == null || AFTER_FOUNDING.contains(invariant);
+    boolean counts = secondBootstrap == null || AFTER_SECOND_BOOTSTRAP.contains(invariant);
     if (violation == null && counts) {
       violation = new Violation(invariant, node, world.nowNanos(), expected, actual);
     }
   }
 
   /** Whether a majority of the initial members lost their data and bootstrapped the group again. */
-  public boolean foundedAnew() {
-    return founding != null;
+  public boolean wasBootstrappedAgain() {
+    return secondBootstrap != null;
   }
 
   /** Whether a node still has data from before the second bootstrap. */
-  public boolean hasDataOfBefore(int node) {
-    return founding != null && founding.hasDataOfBefore(node);
+  public boolean hasOldData(int node) {
+    return secondBootstrap != null && secondBootstrap.hasOldData(node);
   }
 
   /** The newest leader of a group, 0 if there was none. */
   public int newestLeader(long group) {
-    if (founding != null) {
-      return founding.leader();
+    if (secondBootstrap != null) {
+      return secondBootstrap.leader();
     }
     var newest = group(group).elections().newest();
     return newest == null ? 0 : newest.getValue();
@@ -183,7 +183,7 @@ public final class ClusterChecks implements DiskObserver {
 
   /** A message is about to leave a node. */
   public void sending(int node, long group, Message message) {
-    if (founding == null) {
+    if (secondBootstrap == null) {
       group(group).sending(node, message);
     }
   }
@@ -193,19 +193,19 @@ public final class ClusterChecks implements DiskObserver {
    * the only source of elections and commits.
    */
   public void core(int node, long group, TraceEvent event) {
-    if (founding == null) {
-      founding = SecondFounding.of(group(group).scope(), event);
+    if (secondBootstrap == null) {
+      secondBootstrap = SecondBootstrapChecks.of(group(group).scope(), event);
     }
-    if (founding == null) {
+    if (secondBootstrap == null) {
       group(group).core(node, event);
     } else {
-      founding.core(node, event);
+      secondBootstrap.core(node, event);
     }
   }
 
   /** Checks an unexpired lease that a node has published. */
   public void leased(int node, long group, long term) {
-    if (founding == null) {
+    if (secondBootstrap == null) {
       group(group).elections().leased(node, term);
     }
   }
@@ -213,20 +213,20 @@ public final class ClusterChecks implements DiskObserver {
   /** Checks an applied entry. {@code digest} is that of the resulting state, or 0 if unknown. */
   public void applied(
       int node, long group, long index, long term, long digest, @Nullable ConfState configuration) {
-    if (founding == null) {
+    if (secondBootstrap == null) {
       group(group).applied(node, index, term, digest, configuration);
     } else {
-      founding.applied(node, index, digest);
+      secondBootstrap.applied(node, index, digest);
     }
   }
 
   /** Checks an installed snapshot. */
   public void restored(int node, long group, SnapshotMetadata snapshot, long digest) {
     marks.hit(Mark.SNAPSHOT_INSTALLED);
-    if (founding == null) {
+    if (secondBootstrap == null) {
       group(group).restored(node, snapshot, digest);
     } else {
-      founding.applied(node, snapshot.index(), digest);
+      secondBootstrap.applied(node, snapshot.index(), digest);
     }
   }
 
@@ -237,14 +237,14 @@ public final class ClusterChecks implements DiskObserver {
   /** Records that a stopped node's disks were replaced with empty ones. */
   public void lostData(int node) {
     groups.values().forEach(checks -> checks.lostData(node));
-    if (founding != null) {
-      founding.lostData(node);
+    if (secondBootstrap != null) {
+      secondBootstrap.lostData(node);
     }
   }
 
   @Override
   public void issued(int node, long group, LogWrite write, LogImage issued, boolean overwritten) {
-    if (founding == null) {
+    if (secondBootstrap == null) {
       group(group).issued(node, write, issued, overwritten);
     }
   }
@@ -253,14 +253,14 @@ public final class ClusterChecks implements DiskObserver {
   public void durable(int node, long group, LogImage media) {
     world.note(
         media.lastIndex() * 31 + media.hashAt(media.lastIndex()) + media.hardState().hashCode());
-    if (founding == null) {
+    if (secondBootstrap == null) {
       group(group).durable(node, media);
     }
   }
 
   @Override
   public void compacted(int node, long group, long index) {
-    if (founding == null) {
+    if (secondBootstrap == null) {
       group(group).compacted(node, index);
     }
   }
@@ -283,7 +283,7 @@ public final class ClusterChecks implements DiskObserver {
 
   @Override
   public long committedHash(long group, long index) {
-    if (founding != null) {
+    if (secondBootstrap != null) {
       return index; // Snapshots of the new group are compared by their digests.
     }
     CommittedLog committed = group(group).committed();

@@ -29,7 +29,7 @@ final class GroupChecks {
   private final GroupScope scope;
   private final CommittedLog committed;
   private final ElectionChecks elections;
-  private final Commitment commitment;
+  private final CommitChecks commitment;
   private final Map<Slot, Long> prefixes = new HashMap<>();
   private final HardState[] durableState;
   private final long[] issuedCommit;
@@ -38,7 +38,7 @@ final class GroupChecks {
     this.scope = scope;
     this.committed = scope.committed();
     this.elections = new ElectionChecks(scope, leasesHold);
-    this.commitment = new Commitment(scope);
+    this.commitment = new CommitChecks(scope);
     this.durableState = new HardState[scope.nodes() + 1];
     Arrays.fill(durableState, HardState.EMPTY);
     this.issuedCommit = new long[scope.nodes() + 1];
@@ -306,9 +306,10 @@ final class GroupChecks {
   void core(int node, TraceEvent event) {
     scope.core(node, event);
     switch (event.kind()) {
-      case BECOME_PRE_CANDIDATE, BECOME_CANDIDATE -> scope.countsByNewest(node, event);
+      case BECOME_PRE_CANDIDATE, BECOME_CANDIDATE ->
+          scope.checkUsesNewestConfiguration(node, event);
       case BECOME_LEADER -> {
-        scope.countsByNewest(node, event);
+        scope.checkUsesNewestConfiguration(node, event);
         elections.leads(node, event.term());
         elections.elected(node, event);
       }

@@ -124,7 +124,7 @@ final class GroupScope {
   }
 
   /** Checks that a candidate uses the newest configuration that it knows to be committed. */
-  void countsByNewest(int node, TraceEvent event) {
+  void checkUsesNewestConfiguration(int node, TraceEvent event) {
     int newest = committed.configurationAt(Math.min(event.commit(), committed.last()));
     if (inForce[node] < newest) {
       violated(

@@ -89,7 +89,7 @@ public final class ClusterControl {
   }
 
   /** Restores all links. */
-  public void mend() {
+  public void restoreLinks() {
     cluster.network().heal();
   }
 
@@ -110,7 +110,7 @@ public final class ClusterControl {
    * Returns the node that executes a workflow: its owner, or the leader if there is no owner table.
    * Returns 0 if no node does.
    */
-  public int actsFor(String workflowId) {
+  public int ownerOf(String workflowId) {
     int leader = active();
     WorkflowEngine leading = leader == 0 ? null : engine(leader);
     Holder owner =
@@ -182,7 +182,7 @@ public final class ClusterControl {
           id == leader
               || !cluster.network().isCut(leader, id) && !cluster.network().isCut(id, leader);
       EngineMachine machine = machine(id);
-      boolean busy = process.pumping() || machine != null && machine.runtime().hasTurns();
+      boolean busy = process.pumping() || machine != null && machine.runtime().hasRunnableWork();
       if (busy || reached && process.group(SimCluster.GROUP).appliedIndex() < end) {
         return false;
       }
@@ -202,13 +202,13 @@ public final class ClusterControl {
   }
 
   /** Advances wall-clock time and engine timers. No time passes for Raft, disks or the network. */
-  public void leap(long nanos) {
+  public void skipTime(long nanos) {
     for (int id = 1; id <= cluster.nodes(); id++) {
-      cluster.node(id).clock.leap(nanos);
+      cluster.node(id).clock.skipTime(nanos);
       EngineMachine machine = machine(id);
       SimRuntime runtime = machine == null ? null : machine.runtime();
       if (runtime != null) {
-        runtime.leapt();
+        runtime.onTimeSkipped();
       }
     }
   }
@@ -216,11 +216,11 @@ public final class ClusterControl {
   /**
    * Stops firing engine timers and starting side effects. Threads continue until they need either.
    */
-  public void runOut() {
+  public void stopTimersAndEffects() {
     for (int id = 1; id <= cluster.nodes(); id++) {
       EngineMachine machine = machine(id);
       if (machine != null) {
-        machine.runtime().runOut();
+        machine.runtime().stopTimersAndEffects();
       }
     }
   }

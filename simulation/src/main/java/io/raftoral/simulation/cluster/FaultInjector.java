@@ -147,12 +147,15 @@ final class FaultInjector {
       }
       case Fault.NewDisks f -> {
         SimNode spared = find(f.spared(), random);
-        int founders = cluster.plan().nodes();
+        int initialMembers = cluster.plan().nodes();
         for (int i = 0;
-            spared != null && cluster.mayLoseMost() && i < Math.min(f.lost(), founders - 1);
+            spared != null
+                && cluster.majorityMayLoseData()
+                && i < Math.min(f.lost(), initialMembers - 1);
             i++) {
           replaceDisks(
-              cluster.node((spared.id + i) % founders + 1), random.between(0, f.durationMs()));
+              cluster.node((spared.id + i) % initialMembers + 1),
+              random.between(0, f.durationMs()));
         }
       }
       case Fault.Reconfigure f -> {
@@ -358,7 +361,7 @@ final class FaultInjector {
     SimNode node = find(f.target(), random);
     int target = node == null ? 1 : node.id;
     boolean[][] cut = links(f.cut(), target, random);
-    cluster.obituaries().cut(cut);
+    cluster.peerExits().cut(cut);
     if (f.flapMs() <= 0) {
       cut(cut, true);
       after(f.durationMs(), () -> cut(cut, false));

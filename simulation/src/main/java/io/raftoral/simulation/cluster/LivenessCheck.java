@@ -43,13 +43,13 @@ public final class LivenessCheck {
   private final long messages;
 
   /** Sequences of probes that are selected together, because a later one undoes an earlier one. */
-  private final List<List<Question>> topics = new ArrayList<>();
+  private final List<List<LivenessProbe>> sequences = new ArrayList<>();
 
-  private final Deque<Question> open = new ArrayDeque<>();
+  private final Deque<LivenessProbe> open = new ArrayDeque<>();
 
   /** A request to the cluster. If {@code once} is set, a stable cluster must not need a retry. */
-  private record Question(String what, Runnable ask, BooleanSupplier done, boolean once) {
-    Question(String what, Runnable ask, BooleanSupplier done) {
+  private record LivenessProbe(String what, Runnable ask, BooleanSupplier done, boolean once) {
+    LivenessProbe(String what, Runnable ask, BooleanSupplier done) {
       this(what, ask, done, false);
     }
   }
@@ -100,7 +100,7 @@ public final class LivenessCheck {
   }
 
   /** Describes unexpected activity during the idle period, or returns null. */
-  public @Nullable String restless() {
+  public @Nullable String unexpectedActivity() {
     if (campaigns() > elections) {
       return campaigns() - elections + " elections, though nothing was wrong";
     }
@@ -124,34 +124,34 @@ public final class LivenessCheck {
       ask(group);
     }
     ConfState members = checks.configuration(1);
-    if (cluster.everybodyChecksItsQuorum() && members.voters().size() > 1) {
-      loseTheLeader();
+    if (cluster.allNodesCheckQuorum() && members.voters().size() > 1) {
+      isolateLeader();
     }
     boolean allUp = members.voters().stream().allMatch(id -> cluster.node(id.intValue()).isUp());
     if (allUp && members.voters().size() > 2 && members.votersOutgoing().isEmpty()) {
       removeTheLeader();
     }
     int wanted = cluster.plan().workload().questions();
-    while (wanted > 0 && topics.size() > wanted) {
-      topics.remove(random.nextInt(topics.size()));
+    while (wanted > 0 && sequences.size() > wanted) {
+      sequences.remove(random.nextInt(sequences.size()));
     }
     if (leading(1).registers() != null) {
       IdleProbe probe = new IdleProbe(cluster, world, 1L + random.nextInt(cluster.groups()));
       probe.start();
-      open.add(new Question("the probe of the idle cluster", () -> {}, probe::isDone));
+      open.add(new LivenessProbe("the probe of the idle cluster", () -> {}, probe::isDone));
     }
-    topics.forEach(open::addAll);
-    askAgain();
+    sequences.forEach(open::addAll);
+    runNext();
   }
 
   /**
    * Isolates the leader, which must step down. After it reconnects, there must be a leader again.
    */
-  private void loseTheLeader() {
+  private void isolateLeader() {
     int[] lost = {0};
     boolean[] back = {false};
-    Question steppedDown =
-        new Question(
+    LivenessProbe steppedDown =
+        new LivenessProbe(
             "a leader that nobody answers to step down",
             () -> {
               if (lost[0] == 0) {
@@ -160,8 +160,8 @@ public final class LivenessCheck {
               }
             },
             () -> lost[0] != 0 && !leads(lost[0]));
-    Question replaced =
-        new Question(
+    LivenessProbe replaced =
+        new LivenessProbe(
             "a leader that others hear",
             () -> {
               if (!back[0]) {
@@ -170,15 +170,15 @@ public final class LivenessCheck {
               }
             },
             () -> back[0] && leads(leading(1).node()));
-    topics.add(List.of(steppedDown, replaced));
+    sequences.add(List.of(steppedDown, replaced));
   }
 
   /** Removes the leader from the group, which must then elect another. */
   private void removeTheLeader() {
     int[] removed = {0};
-    topics.add(
+    sequences.add(
         List.of(
-            new Question(
+            new LivenessProbe(
                 "a leader that was removed to make way for another",
                 () -> {
                   removed[0] = removed[0] == 0 ? leading(1).node() : removed[0];
@@ -222,9 +222,9 @@ public final class LivenessCheck {
     }
     int target = voters.get(random.nextInt(voters.size()));
     if (members.votersOutgoing().isEmpty()) {
-      topics.add(
+      sequences.add(
           List.of(
-              new Question(
+              new LivenessProbe(
                   "leadership of group " + group + " to be handed to node " + target,
                   () -> leading(group).transferLeadership(target),
                   () -> leading(group).node() == target,
@@ -234,9 +234,9 @@ public final class LivenessCheck {
           new ConfChange(
               ConfChange.Transition.AUTO,
               List.of(new ConfChange.Change(ConfChange.Kind.ADD_VOTER, target)));
-      topics.add(
+      sequences.add(
           List.of(
-              new Question(
+              new LivenessProbe(
                   "the members of group " + group + " to be changed",
                   () -> leading(group).handle().proposeChange(again, ProposalListener.IGNORE),
                   () -> checks.configurations(group, 0).size() > before,
@@ -251,10 +251,10 @@ public final class LivenessCheck {
         return process.group(group);
       }
     }
-    return anybody(group);
+    return anyReplica(group);
   }
 
-  private SimGroup anybody(long group) {
+  private SimGroup anyReplica(long group) {
     for (int id = 1; id <= cluster.nodes(); id++) {
       SimProcess process = cluster.node(id).process;
       if (process != null) {
@@ -266,9 +266,9 @@ public final class LivenessCheck {
 
   private void read(long group, int node) {
     boolean[] confirmed = {false};
-    topics.add(
+    sequences.add(
         List.of(
-            new Question(
+            new LivenessProbe(
                 "a read of group " + group + " on node " + node + " to be confirmed",
                 () -> {
                   SimProcess process = cluster.node(node).process;
@@ -292,14 +292,14 @@ public final class LivenessCheck {
                 true)));
   }
 
-  private void askAgain() {
-    Question question = open.peek();
-    if (question == null) {
+  private void runNext() {
+    LivenessProbe current = open.peek();
+    if (current == null) {
       return;
     }
-    if (question.done().getAsBoolean()) {
+    if (current.done().getAsBoolean()) {
       open.remove();
-      askAgain();
+      runNext();
       return;
     }
     askedWhileStable =
@@ -307,37 +307,37 @@ public final class LivenessCheck {
             && cluster.health().hasAmpleTimeout()
             && cluster.plan().faults().stream()
                 .noneMatch(fault -> fault instanceof Fault.Links links && links.late() > 0);
-    question.ask().run();
-    watch(question, 10);
+    current.ask().run();
+    watch(current, 10);
   }
 
-  /** Polls a probe, and retries it after {@code looks} unsuccessful polls. */
-  private void watch(Question question, int looks) {
+  /** Polls a probe, and retries it after {@code pollsLeft} unsuccessful polls. */
+  private void watch(LivenessProbe current, int pollsLeft) {
     world.after(
         timeoutNanos() / 5,
         World.NOBODY,
         EventKind.CLIENT,
         () -> {
-          if (looks == 0
-              && question.once()
+          if (pollsLeft == 0
+              && current.once()
               && askedWhileStable
-              && !question.done().getAsBoolean()) {
+              && !current.done().getAsBoolean()) {
             cluster.violated(
                 Invariant.TIMELY,
                 0,
-                question.what() + " at the first attempt",
+                current.what() + " at the first attempt",
                 "that has not happened in two election timeouts");
-          } else if (looks == 0 || question.done().getAsBoolean()) {
-            askAgain();
+          } else if (pollsLeft == 0 || current.done().getAsBoolean()) {
+            runNext();
           } else {
-            watch(question, looks - 1);
+            watch(current, pollsLeft - 1);
           }
         });
   }
 
   /** Describes the pending probe, or returns null if all have succeeded. */
   public @Nullable String missing() {
-    Question question = open.peek();
-    return question == null ? null : question.what() + " is waited for";
+    LivenessProbe current = open.peek();
+    return current == null ? null : current.what() + " is waited for";
   }
 }

@@ -13,7 +13,7 @@ final class NodeClock {
   private long wallOffsetMs;
   private long furthestOffsetMs;
   private long wallAnchor;
-  private long leaptNanos;
+  private long skippedNanos;
   private long setBackNanos = Long.MIN_VALUE / 2;
 
   /**
@@ -42,7 +42,7 @@ final class NodeClock {
   long nowMs() {
     return EPOCH_MS
         + wallOffsetMs
-        + (nanoTime() - wallAnchor + leaptNanos + sleptNanos()) / 1_000_000;
+        + (nanoTime() - wallAnchor + skippedNanos + sleptNanos()) / 1_000_000;
   }
 
   /** Returns the elapsed time, excluding suspensions. */
@@ -102,12 +102,12 @@ final class NodeClock {
   }
 
   /** Advances wall-clock time and engine timers. No time passes for Raft, disks or the network. */
-  void leap(long nanos) {
-    leaptNanos += nanos;
+  void skipTime(long nanos) {
+    skippedNanos += nanos;
   }
 
-  long leaptNanos() {
-    return leaptNanos;
+  long skippedNanos() {
+    return skippedNanos;
   }
 
   /** Converts a duration on this clock to true time. */

@@ -96,7 +96,7 @@ final class OwnerRules {
       boolean inGrace =
           ageNanos < GRACE_TIMEOUTS * timeoutNanos
               && grant.grace.intersects(slots)
-              && !cluster.obituaries().appearsGone(leader, node);
+              && !cluster.peerExits().appearsGone(leader, node);
       if (inGrace || ageNanos < timeoutNanos * SLOW_LEASE_PERCENT / 100) {
         cluster.violated(
             Invariant.LEASE,

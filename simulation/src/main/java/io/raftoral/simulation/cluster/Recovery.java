@@ -40,8 +40,8 @@ final class Recovery {
     cluster.network().heal();
     cluster.congestion().heal();
     SimRandom heal = world.random("heal");
-    if (heal.chance(0.3) && !checks.foundedAnew()) {
-      keepOnlyACore(heal);
+    if (heal.chance(0.3) && !checks.wasBootstrappedAgain()) {
+      keepOnlyAQuorum(heal);
     }
     // Workflow time never goes back. If clocks were reset after jumping a day ahead, workflows
     // would sleep for a day.
@@ -71,7 +71,7 @@ final class Recovery {
    * Stops removed nodes, as an operator would. They may otherwise campaign, which is disruptive
    * without pre-vote.
    */
-  void switchOffOutsiders() {
+  void stopNonMembers() {
     Set<Long> members = members();
     for (int id = 1; id <= cluster.nodes(); id++) {
       if (!members.contains((long) id)) {
@@ -81,13 +81,13 @@ final class Recovery {
   }
 
   /** Permanently stops nodes, one by one, as long as the rest form a quorum. */
-  private void keepOnlyACore(SimRandom heal) {
+  private void keepOnlyAQuorum(SimRandom heal) {
     List<Integer> order = new ArrayList<>();
     for (int id = 1; id <= cluster.nodes(); id++) {
       order.add(heal.nextInt(order.size() + 1), id);
     }
     for (int id : order) {
-      if (!cluster.node(id).retired && canDecide(without(id))) {
+      if (!cluster.node(id).retired && formsQuorum(without(id))) {
         cluster.node(id).stop(true, "never comes back");
         cluster.node(id).retired = true;
       }
@@ -114,9 +114,9 @@ final class Recovery {
   }
 
   /** Describes why the nodes have not converged, or returns null if they have. */
-  @Nullable String nodesDifferIn() {
+  @Nullable String pendingConvergence() {
     for (long group = 1; group <= cluster.groups(); group++) {
-      String difference = nodesDifferIn(group);
+      String difference = pendingConvergence(group);
       if (difference != null) {
         return cluster.groups() == 1 ? difference : "group " + group + ": " + difference;
       }
@@ -124,7 +124,7 @@ final class Recovery {
     return null;
   }
 
-  private @Nullable String nodesDifferIn(long group) {
+  private @Nullable String pendingConvergence(long group) {
     int leader = checks.newestLeader(group);
     SimProcess leading = leader == 0 ? null : cluster.node(leader).process;
     if (leading == null || !leading.group(group).leads()) {
@@ -156,12 +156,12 @@ final class Recovery {
 
   /** Whether enough machines are intact that the healed cluster must make progress. */
   boolean canRecover() {
-    return canDecide(without(0));
+    return formsQuorum(without(0));
   }
 
   /** Whether a quorum remains without this node, now and after every pending membership change. */
   boolean isDispensable(int node) {
-    return canDecide(without(node));
+    return formsQuorum(without(node));
   }
 
   /**
@@ -170,12 +170,12 @@ final class Recovery {
    */
   boolean mayLoseData(int node) {
     for (long group = 1; group <= cluster.groups(); group++) {
-      int founders = cluster.plan().nodes();
+      int initialMembers = cluster.plan().nodes();
       int blank = 0;
-      for (int id = 1; id <= founders; id++) {
+      for (int id = 1; id <= initialMembers; id++) {
         blank += id == node || cluster.media(id, group).lastIndex() == 0 ? 1 : 0;
       }
-      if (blank > founders / 2 || checks.committed(group) == 0) {
+      if (blank > initialMembers / 2 || checks.committed(group) == 0) {
         return false;
       }
     }
@@ -186,15 +186,16 @@ final class Recovery {
    * Whether the checks can handle data loss on a majority. That requires the register workload, one
    * group with its initial membership, and check-quorum on every node.
    */
-  boolean mayLoseMost() {
-    boolean foundersAlone = cluster.groups() == 1 && checks.configurations(GROUP, 0).size() == 1;
+  boolean majorityMayLoseData() {
+    boolean hasInitialMembership =
+        cluster.groups() == 1 && checks.configurations(GROUP, 0).size() == 1;
     return cluster.engines() == null
-        && foundersAlone
-        && everybodyChecksItsQuorum()
+        && hasInitialMembership
+        && allNodesCheckQuorum()
         && checks.committed(GROUP) > 0;
   }
 
-  boolean everybodyChecksItsQuorum() {
+  boolean allNodesCheckQuorum() {
     for (int id = 1; id <= cluster.nodes(); id++) {
       Fault.Reconfigure flags = cluster.node(id).flags;
       if (!(flags == null ? cluster.knobs().checkQuorum() : flags.checkQuorum())) {
@@ -207,7 +208,7 @@ final class Recovery {
   /**
    * Describes why the group has not converged after a second bootstrap, or returns null if it has.
    */
-  @Nullable String foundingLeaves() {
+  @Nullable String pendingAfterSecondBootstrap() {
     int leader = checks.newestLeader(GROUP);
     SimProcess leading = cluster.node(leader).process;
     if (leading == null || !leading.group(GROUP).leads()) {
@@ -215,7 +216,7 @@ final class Recovery {
     }
     long end = leading.log().issued(GROUP).lastIndex();
     for (int id = 1; id <= cluster.plan().nodes(); id++) {
-      if (cluster.node(id).isUp() && checks.hasDataOfBefore(id)) {
+      if (cluster.node(id).isUp() && checks.hasOldData(id)) {
         return "node " + id + " goes on with its data of the group before";
       }
       if (cluster.node(id).isUp() && cluster.applied(id, GROUP) < end) {
@@ -253,7 +254,7 @@ final class Recovery {
    * Whether these nodes are a quorum in every group, under every committed configuration that one
    * of them may still use. A node that is unaware of a member's removal still needs its vote.
    */
-  private boolean canDecide(Set<Long> alive) {
+  private boolean formsQuorum(Set<Long> alive) {
     for (long group = 1; group <= cluster.groups(); group++) {
       long number = group;
       int oldest = Integer.MAX_VALUE;

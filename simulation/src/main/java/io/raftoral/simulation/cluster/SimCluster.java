@@ -56,7 +56,7 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
   private final NodeConfigs configs;
   private final Recovery recovery;
   private final Congestion congestion;
-  private final Obituaries obituaries;
+  private final PeerExitDetection peerExits;
   private final @Nullable RandomWorkflows workflows;
   private final @Nullable EngineSetup engines;
   private final @Nullable ServerWorkload servers;
@@ -109,7 +109,7 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
             marks);
     this.recovery = new Recovery(this, world, checks);
     this.congestion = new Congestion(this, world, plan.allNodes());
-    this.obituaries = new Obituaries(this, world, plan.allNodes());
+    this.peerExits = new PeerExitDetection(this, world, plan.allNodes());
     SimRandom random = world.random("cluster");
     SimRandom luck = world.random("processes");
     for (int id = 1; id < nodes.length; id++) {
@@ -164,8 +164,8 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
     return congestion;
   }
 
-  Obituaries obituaries() {
-    return obituaries;
+  PeerExitDetection peerExits() {
+    return peerExits;
   }
 
   Health health() {
@@ -343,13 +343,13 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
   }
 
   /** Stops the nodes that belong to no group. Call this after convergence. */
-  public void switchOffOutsiders() {
-    recovery.switchOffOutsiders();
+  public void stopNonMembers() {
+    recovery.stopNonMembers();
   }
 
   /** Describes why the nodes have not converged, or returns null if they have. */
-  public @Nullable String nodesDifferIn() {
-    return recovery.nodesDifferIn();
+  public @Nullable String pendingConvergence() {
+    return recovery.pendingConvergence();
   }
 
   /** Whether enough machines are intact that the healed cluster must make progress. */
@@ -373,8 +373,8 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
   }
 
   /** Whether every node has check-quorum enabled. */
-  boolean everybodyChecksItsQuorum() {
-    return recovery.everybodyChecksItsQuorum();
+  boolean allNodesCheckQuorum() {
+    return recovery.allNodesCheckQuorum();
   }
 
   /** Whether this node may lose its data without harm. */
@@ -385,15 +385,15 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
   /**
    * Whether any number of nodes may lose their data, so that the group may be bootstrapped again.
    */
-  boolean mayLoseMost() {
-    return servers == null && recovery.mayLoseMost();
+  boolean majorityMayLoseData() {
+    return servers == null && recovery.majorityMayLoseData();
   }
 
   /**
    * Describes why the group has not converged after a second bootstrap, or returns null if it has.
    */
-  public @Nullable String foundingLeaves() {
-    return recovery.foundingLeaves();
+  public @Nullable String pendingAfterSecondBootstrap() {
+    return recovery.pendingAfterSecondBootstrap();
   }
 
   public void stopClients() {

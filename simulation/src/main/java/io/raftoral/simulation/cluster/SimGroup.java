@@ -54,8 +54,8 @@ final class SimGroup implements EngineMachine.Observer {
     this.world = world;
     this.node = node;
     this.id = id;
-    String life = node.id + "." + node.incarnation + (id == 1 ? "" : "." + id);
-    GroupConfig config = cluster.configs().group(node, world.random("raft." + life));
+    String generation = node.id + "." + node.incarnation + (id == 1 ? "" : "." + id);
+    GroupConfig config = cluster.configs().group(node, world.random("raft." + generation));
     this.logHolds = new LogHoldCheck(cluster, node.id, config);
     Function<StateMachine, Group> open =
         replicated ->
@@ -72,8 +72,8 @@ final class SimGroup implements EngineMachine.Observer {
         servers == null
             ? null
             : new SimServerReplica(
-                cluster, servers, this, node, host, world.random("server." + life), open);
-    this.machine = server == null ? machine(life, host) : server.machine();
+                cluster, servers, this, node, host, world.random("server." + generation), open);
+    this.machine = server == null ? machine(generation, host) : server.machine();
     LogImage log = node.disk.media(id);
     SnapshotMetadata state = machine.applied();
     if (state.index() < log.hardState().commit()) {
@@ -86,24 +86,27 @@ final class SimGroup implements EngineMachine.Observer {
     }
     this.group = server == null ? open.apply(machine) : server.group();
     if (machine instanceof EngineMachine engine) {
-      SimCourier courier = new SimCourier(cluster, cluster.network(), world, node);
-      engine.engine().peerChannel(courier);
-      WatchedGroup watched = new WatchedGroup(cluster, node.id, group, engine.engine());
+      SimPeerChannel channel = new SimPeerChannel(cluster, cluster.network(), world, node);
+      engine.engine().peerChannel(channel);
+      CheckedGroup watched = new CheckedGroup(cluster, node.id, group, engine.engine());
       node.watched = watched;
       engine.bind(watched);
-      engine.engine().ownership().observeConnections(courier);
+      engine.engine().ownership().observeConnections(channel);
     }
   }
 
-  private StateMachine machine(String life, SimRuntime.Host host) {
-    SimRandom chance = world.random("machine." + life);
+  private StateMachine machine(String generation, SimRuntime.Host host) {
+    SimRandom chance = world.random("machine." + generation);
     EngineSetup engines = cluster.engines();
     if (engines == null) {
       return new SimRegisterReplica(cluster, this, node.state(id), chance);
     }
     SimRuntime runtime =
         new SimRuntime(
-            host, world.random("ids." + life), world.random("strands." + life), engines.threads());
+            host,
+            world.random("ids." + generation),
+            world.random("strands." + generation),
+            engines.threads());
     return new EngineMachine(node.id, engines, node.engineState, runtime, chance, this);
   }
 
@@ -201,7 +204,7 @@ final class SimGroup implements EngineMachine.Observer {
   }
 
   /** Checks the leader lease if the driver has published a new one. */
-  void lookAtLease() {
+  void checkLease() {
     LogImage log = cluster.knobs().leaderLease() ? cluster.issued(node.id, id) : null;
     if (log == null) {
       return;

@@ -38,7 +38,7 @@ final class SimNetwork {
   private final int[] machines;
 
   /** Decides whether a sender is notified of a lost snapshot. */
-  private final SimRandom news;
+  private final SimRandom lossReports;
 
   /** The last append to each node that conflicted with its log. */
   private final Message.@Nullable AppendRequest[] conflicting;
@@ -64,7 +64,7 @@ final class SimNetwork {
     this.cuts = new int[links];
     this.lastNanos = new long[links];
     this.machines = new int[nodes + 1];
-    this.news = world.random("mail");
+    this.lossReports = world.random("mail");
     this.conflicting = new Message.@Nullable AppendRequest[nodes + 1];
     for (int from = 1; from <= nodes; from++) {
       for (int to = 1; to <= nodes; to++) {
@@ -133,26 +133,26 @@ final class SimNetwork {
     cluster.congestion().sending(from, message);
     EngineSetup engines = cluster.engines();
     if (engines != null && message instanceof Message.TimeoutNow) {
-      engines.handsOver(from, message.term());
+      engines.onLeadershipTransfer(from, message.term());
     }
     cluster.trace(TraceLine.Kind.SEND, from, to, message);
     sent++;
-    int life = cluster.node(from).incarnation;
-    SimRandom luck = random[link(from, to)];
+    int generation = cluster.node(from).incarnation;
+    SimRandom linkRandom = random[link(from, to)];
     Fault.Traffic traffic = MessageFaults.classify(message);
     if (traffic == Fault.Traffic.SNAPSHOTS || traffic == Fault.Traffic.TRANSFERS) {
       cluster.health().disturb(0);
     }
     cluster.triggers().onSent(from, message);
-    faults.onSent(from, to, traffic, () -> deliver(from, life, to, group, message, true));
+    faults.onSent(from, to, traffic, () -> deliver(from, generation, to, group, message, true));
     long heldNanos = faults.delayNanos(from, to, traffic);
-    if (isCut(from, to) || luck.chance(loss) || heldNanos == MessageFaults.DROPPED) {
+    if (isCut(from, to) || linkRandom.chance(loss) || heldNanos == MessageFaults.DROPPED) {
       lost(from, to, group, message);
       return;
     }
-    transmit(from, life, to, group, message, luck, heldNanos);
-    if (luck.chance(duplicate)) {
-      transmit(from, life, to, group, message, luck, heldNanos);
+    transmit(from, generation, to, group, message, linkRandom, heldNanos);
+    if (linkRandom.chance(duplicate)) {
+      transmit(from, generation, to, group, message, linkRandom, heldNanos);
     }
   }
 
@@ -162,18 +162,18 @@ final class SimNetwork {
   }
 
   void carry(int from, int to, Fault.Traffic traffic, Runnable arrives) {
-    SimRandom luck = requests[link(from, to)];
+    SimRandom linkRandom = requests[link(from, to)];
     faults.onSent(from, to, traffic, arrives);
     long heldNanos = faults.delayNanos(from, to, traffic);
-    if (isCut(from, to) || luck.chance(loss) || heldNanos == MessageFaults.DROPPED) {
+    if (isCut(from, to) || linkRandom.chance(loss) || heldNanos == MessageFaults.DROPPED) {
       return;
     }
-    int copies = luck.chance(duplicate) ? 2 : 1;
+    int copies = linkRandom.chance(duplicate) ? 2 : 1;
     for (int i = 0; i < copies; i++) {
       double nanos =
-          (knobs.latencyMicros() * 1_000 + luck.exponential(knobs.jitterMicros() * 1_000.0))
+          (knobs.latencyMicros() * 1_000 + linkRandom.exponential(knobs.jitterMicros() * 1_000.0))
               * slowdown;
-      long lateNanos = luck.chance(late) ? luck.exponential(LATE_MEAN_NANOS) : 0;
+      long lateNanos = linkRandom.chance(late) ? linkRandom.exponential(LATE_MEAN_NANOS) : 0;
       cluster.health().onDelay((long) nanos + heldNanos);
       world.after(
           (long) nanos + heldNanos + lateNanos,
@@ -190,9 +190,9 @@ final class SimNetwork {
 
   private void lost(int from, int to, long group, Message message) {
     SimProcess sender = cluster.node(from).process;
-    if (message instanceof Message.InstallSnapshot && news.chance(0.5)) {
+    if (message instanceof Message.InstallSnapshot && lossReports.chance(0.5)) {
       world.after(
-          news.between(1, 100_000_000),
+          lossReports.between(1, 100_000_000),
           from,
           EventKind.DELIVER,
           () -> {
@@ -204,18 +204,24 @@ final class SimNetwork {
   }
 
   private void transmit(
-      int from, int life, int to, long group, Message message, SimRandom luck, long heldNanos) {
+      int from,
+      int generation,
+      int to,
+      long group,
+      Message message,
+      SimRandom linkRandom,
+      long heldNanos) {
     int link = link(from, to);
-    boolean veryLate = luck.chance(late);
+    boolean veryLate = linkRandom.chance(late);
     double nanos =
-        (knobs.latencyMicros() * 1_000 + luck.exponential(knobs.jitterMicros() * 1_000.0))
+        (knobs.latencyMicros() * 1_000 + linkRandom.exponential(knobs.jitterMicros() * 1_000.0))
             * slowdown;
     long at = world.nowNanos() + (long) nanos;
     if (veryLate) {
-      at += luck.exponential(LATE_MEAN_NANOS);
+      at += linkRandom.exponential(LATE_MEAN_NANOS);
     } else if (heldNanos > 0) {
       at += heldNanos;
-    } else if (knobs.ordered() && !luck.chance(reorder)) {
+    } else if (knobs.ordered() && !linkRandom.chance(reorder)) {
       at = Math.max(at, lastNanos[link] + 1);
       lastNanos[link] = at;
     }
@@ -227,7 +233,7 @@ final class SimNetwork {
         EventKind.DELIVER,
         () -> {
           if (machine == machines[to]) {
-            deliver(from, life, to, group, message, veryLate);
+            deliver(from, generation, to, group, message, veryLate);
           }
         });
   }
@@ -264,7 +270,7 @@ final class SimNetwork {
   }
 
   private void deliver(
-      int from, int senderLife, int to, long group, Message message, boolean late) {
+      int from, int senderGeneration, int to, long group, Message message, boolean late) {
     SimProcess process = cluster.node(to).process;
     // After healing, drop messages from dead nodes: a dead leader's late appends would delay
     // elections.
@@ -276,7 +282,7 @@ final class SimNetwork {
       cluster.marks().hit(Mark.LATE_MESSAGE_DELIVERED);
       cluster.health().disturb(0);
     }
-    if (senderLife != cluster.node(from).incarnation) {
+    if (senderGeneration != cluster.node(from).incarnation) {
       cluster.marks().hit(Mark.MESSAGE_OF_EARLIER_LIFE);
     }
     if (message.term() > 0 && message.term() < process.term(group)) {

@@ -28,7 +28,7 @@ final class SimNode {
   private final World world;
 
   /** Shared by all nodes. */
-  private final SimRandom luck;
+  private final SimRandom random;
 
   final int id;
   final SimDisk disk;
@@ -59,7 +59,7 @@ final class SimNode {
   boolean retired;
 
   /** The group of its present or last process, where it replicates workflows. */
-  @Nullable WatchedGroup watched;
+  @Nullable CheckedGroup watched;
 
   /** Whether to crash after installing the next snapshot. */
   boolean diesAfterSnapshot;
@@ -67,10 +67,11 @@ final class SimNode {
   /** Whether it has had other disks before, and may have voted then. */
   boolean lostData;
 
-  SimNode(SimCluster cluster, World world, SimRandom luck, int id, SimDisk disk, NodeClock clock) {
+  SimNode(
+      SimCluster cluster, World world, SimRandom random, int id, SimDisk disk, NodeClock clock) {
     this.cluster = cluster;
     this.world = world;
-    this.luck = luck;
+    this.random = random;
     this.id = id;
     this.disk = disk;
     this.clock = clock;
@@ -167,7 +168,7 @@ final class SimNode {
     int lost = disk.crash(power);
     EngineSetup engines = cluster.engines();
     if (engines != null) {
-      engineState.crash(luck);
+      engineState.crash(random);
       engines.died(id);
     }
     if (lost > 0) {
@@ -175,7 +176,7 @@ final class SimNode {
     }
     cluster.checks().died(id);
     if (!power) {
-      cluster.obituaries().died(id);
+      cluster.peerExits().died(id);
     }
     trace(why + (lost > 0 ? ", " + lost + " writes lost" : ""));
     world.after(downMs * 1_000_000, id, EventKind.PROCESS, this::start);
@@ -215,7 +216,7 @@ final class SimNode {
   /** A process dies in the middle of a disk operation. */
   void crashedAtDisk() {
     cluster.marks().hit(Mark.CRASH_IN_DISK_OPERATION);
-    crash(luck.chance(0.7), shortly(), "dies at a disk operation");
+    crash(random.chance(0.7), shortly(), "dies at a disk operation");
   }
 
   /** Called after a snapshot is installed and before the log is updated. */
@@ -228,7 +229,7 @@ final class SimNode {
   }
 
   private long shortly() {
-    return luck.between(1, 2 * cluster.knobs().electionTimeoutMs());
+    return random.between(1, 2 * cluster.knobs().electionTimeoutMs());
   }
 
   /** Handles a fatal error of the production code. */
@@ -237,7 +238,7 @@ final class SimNode {
       engineState.heal();
       cluster.marks().hit(Mark.NODE_STOPPED_BY_DISK);
       crash(false, shortly(), "stops: " + cause.getMessage());
-    } else if (cluster.checks().hasDataOfBefore(id)
+    } else if (cluster.checks().hasOldData(id)
         && String.valueOf(cause.getMessage()).contains("founded anew")) {
       cluster.marks().hit(Mark.STOPPED_FOR_ANOTHER_FOUNDING);
       stop(false, "stops: " + cause.getMessage());

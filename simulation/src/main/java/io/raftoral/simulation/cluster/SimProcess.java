@@ -198,7 +198,7 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
     driver.pump();
     if (opened) {
       for (SimGroup group : groups) {
-        group.lookAtLease();
+        group.checkLease();
       }
     }
   }
@@ -305,8 +305,8 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
   }
 
   @Override
-  public long leaptNanos() {
-    return node.clock.leaptNanos();
+  public long skippedNanos() {
+    return node.clock.skippedNanos();
   }
 
   @Override

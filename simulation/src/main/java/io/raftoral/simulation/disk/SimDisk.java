@@ -275,7 +275,7 @@ public final class SimDisk {
     private Session() {
       backend =
           new SimBackend(
-              medium.open(MortalTable::new, mover), medium.durable(), SimDisk.this::settled);
+              medium.open(CrashingTable::new, mover), medium.durable(), SimDisk.this::settled);
       log =
           new GroupCommitLog(
               backend,
@@ -457,8 +457,8 @@ public final class SimDisk {
      * Stands in for RocksDB, and may crash the process between any two steps of moving entries into
      * it.
      */
-    private final class MortalTable extends ForwardingTable {
-      MortalTable(Table next) {
+    private final class CrashingTable extends ForwardingTable {
+      CrashingTable(Table next) {
         super(next);
       }
 

@@ -232,7 +232,7 @@ public final class EveryStep<I, O extends @Nullable Object> {
     cluster.awaitEnd(id);
     cluster.heal();
     session.awaitCatchUp();
-    session.followThrough();
+    session.awaitShadows();
   }
 
   private void verify(String when, RunDescription run, RunDescription calm) {
@@ -322,7 +322,7 @@ public final class EveryStep<I, O extends @Nullable Object> {
       int leader =
           disaster == Disaster.SNAPSHOT_CATCH_UP
               ? session.control().active()
-              : session.control().actsFor(id);
+              : session.control().ownerOf(id);
       if (moment != Moment.COMMITTED) {
         isolate(leader);
         session.runFor(ALONE, () -> session.control().hasUncommitted(leader));
@@ -331,10 +331,10 @@ public final class EveryStep<I, O extends @Nullable Object> {
         case LEADER_CRASH -> {
           session.workers().killAll();
           session.control().kill(leader);
-          session.control().mend();
+          session.control().restoreLinks();
           session.runFor(
               DOWN,
-              () -> session.control().actsFor(id) != 0 && session.control().actsFor(id) != leader);
+              () -> session.control().ownerOf(id) != 0 && session.control().ownerOf(id) != leader);
           session.control().restart(leader);
         }
         case COLD_RESTART -> {
@@ -342,7 +342,7 @@ public final class EveryStep<I, O extends @Nullable Object> {
           for (int node = 1; node <= session.size(); node++) {
             session.control().kill(node);
           }
-          session.control().mend();
+          session.control().restoreLinks();
           for (int node = 1; node <= session.size(); node++) {
             session.control().restart(node);
           }

@@ -107,7 +107,7 @@ final class Session {
   private final Envelopes envelopes;
   private final Marks marks = new Marks();
   private final Map<Integer, List<Step>> steps = new TreeMap<>();
-  private final EffectDeaths deaths = new EffectDeaths();
+  private final EffectCrashes deaths = new EffectCrashes();
   private final Callers callers = new Callers();
 
   private final Setup setup;
@@ -297,7 +297,7 @@ final class Session {
     return steps.getOrDefault(node, List.of());
   }
 
-  EffectDeaths deaths() {
+  EffectCrashes deaths() {
     return deaths;
   }
 
@@ -325,10 +325,10 @@ final class Session {
     await(
         "an up-to-date owner for " + workflowId,
         () -> {
-          int owner = control.actsFor(workflowId);
+          int owner = control.ownerOf(workflowId);
           return owner != 0 && applied(owner) >= end;
         });
-    return control.actsFor(workflowId);
+    return control.ownerOf(workflowId);
   }
 
   /** Advances time until every node reaches the currently highest applied index. */
@@ -417,8 +417,11 @@ final class Session {
       long alarm = control.nextAlarmNanos();
       long most = untilMs == Long.MAX_VALUE ? Long.MAX_VALUE : (untilMs - nowMs()) * 1_000_000;
       long leap = Math.min(alarm < 0 ? Long.MAX_VALUE : alarm, most);
-      if (leap >= MIN_LEAP_NANOS && leap < Long.MAX_VALUE && !workers.isBusy() && !rests()) {
-        control.leap(leap);
+      if (leap >= MIN_LEAP_NANOS
+          && leap < Long.MAX_VALUE
+          && !workers.isBusy()
+          && !isSkippingPaused()) {
+        control.skipTime(leap);
         if (setup.everyNode) {
           restUntilNanos = Math.max(restUntilNanos, world.nowNanos() + OWNERS_NANOS);
         }
@@ -432,7 +435,7 @@ final class Session {
    * Until then, their periodic checks hide whether any real timer is pending. So skipping pauses
    * some time after the last commit, and then at growing intervals.
    */
-  private boolean rests() {
+  private boolean isSkippingPaused() {
     if (control.committed() != committed) {
       committed = control.committed();
       leaps = 0;
@@ -466,7 +469,7 @@ final class Session {
   }
 
   /** Lets the shadows catch up. */
-  void followThrough() {
+  void awaitShadows() {
     runFor(LAST, control::isIdle);
   }
 
@@ -475,10 +478,10 @@ final class Session {
    * fires no timer and starts no new side effect.
    */
   void end() {
-    control.runOut();
-    followThrough();
+    control.stopTimersAndEffects();
+    awaitShadows();
     for (int node = 1; node <= control.nodes(); node++) {
-      hearDifferences(node);
+      collectDivergences(node);
     }
     check();
   }
@@ -487,7 +490,7 @@ final class Session {
    * Also collects divergences that did not block a replica, such as different side effect
    * arguments.
    */
-  private void hearDifferences(int node) {
+  private void collectDivergences(int node) {
     WorkflowEngine engine = control.engine(node);
     if (engine != null) {
       engine.setDivergenceReporter(
@@ -534,7 +537,7 @@ final class Session {
     private final Envelopes envelopes;
 
     /** The latest process generation. */
-    private long lives;
+    private long generations;
 
     private Setup(
         List<WorkflowType<?, ?>> types,
@@ -594,7 +597,8 @@ final class Session {
     public EngineConfig config(int node, SimRandom random) {
       return EngineConfig.of("simulated", "n" + node, SimCluster.GROUP)
           .withSharing(
-              new EngineConfig.Sharing(everyNode, new Holder(node, ++lives), electionMs, Set.of()))
+              new EngineConfig.Sharing(
+                  everyNode, new Holder(node, ++generations), electionMs, Set.of()))
           .withInterceptors(interceptors)
           .withEnvelopes(envelopes);
     }
@@ -673,7 +677,7 @@ final class Session {
   }
 
   /** The crashes that a test has scheduled at side effects. */
-  static final class EffectDeaths {
+  static final class EffectCrashes {
     /** A scheduled crash. */
     record Plan(EffectMoment moment, String effect) {
       @Override

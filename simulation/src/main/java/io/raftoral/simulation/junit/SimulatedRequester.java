@@ -116,7 +116,7 @@ final class SimulatedRequester implements Requester {
   private Answer execute(Request.Command command) {
     Session session = cluster.session();
     while (true) {
-      WorkflowEngine engine = command.isForOwner() ? actsFor(command.workflowId()) : active();
+      WorkflowEngine engine = command.isForOwner() ? ownerOf(command.workflowId()) : active();
       CompletableFuture<Answer> future = engine.requests().execute(command);
       session.runFor(ATTEMPT, future::isDone);
       if (future.isDone() && !VirtualCluster.refused(future)) {
@@ -155,8 +155,8 @@ final class SimulatedRequester implements Requester {
     }
   }
 
-  private WorkflowEngine actsFor(String workflowId) {
-    return cluster.engine(cluster.actsFor(workflowId));
+  private WorkflowEngine ownerOf(String workflowId) {
+    return cluster.engine(cluster.ownerOf(workflowId));
   }
 
   private WorkflowEngine readFrom(String workflowId) {

@@ -195,8 +195,8 @@ public class VirtualCluster implements AutoCloseable {
     byte[] json = payloads.encode("the input of " + id, type.inputType(), input);
     boolean[] done = {false};
     while (!done[0]) {
-      session.await("a node that starts " + id, () -> session.control().actsFor(id) != 0);
-      int node = session.control().actsFor(id);
+      session.await("a node that starts " + id, () -> session.control().ownerOf(id) != 0);
+      int node = session.control().ownerOf(id);
       CompletableFuture<Answer> started =
           engine(node)
               .requests()
@@ -329,10 +329,10 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /** Returns a workflow's owner, advancing time until there is one. */
-  int actsFor(String id) {
+  int ownerOf(String id) {
     Session session = session();
-    session.await("an owner for " + id, () -> session.control().actsFor(id) != 0);
-    return session.control().actsFor(id);
+    session.await("an owner for " + id, () -> session.control().ownerOf(id) != 0);
+    return session.control().ownerOf(id);
   }
 
   /** Describes a run from one node's state, which may be stale. */
@@ -541,7 +541,7 @@ public class VirtualCluster implements AutoCloseable {
    * workflows. Virtual time advances until there is an owner.
    */
   public String owner(String id) {
-    return "n" + actsFor(id);
+    return "n" + ownerOf(id);
   }
 
   /**
@@ -628,7 +628,7 @@ public class VirtualCluster implements AutoCloseable {
 
   /** Removes all network partitions, and restarts every node that is down. */
   public void heal() {
-    session().control().mend();
+    session().control().restoreLinks();
     nodes().forEach(this::restart);
   }
 

@@ -20,7 +20,7 @@ final class OwnerScenarios {
   private final Target leader;
 
   private final Target away;
-  private final Target heir;
+  private final Target otherFollower;
 
   private OwnerScenarios(SimRandom random, long atMs, int nodes, Knobs knobs) {
     this.random = random;
@@ -29,22 +29,22 @@ final class OwnerScenarios {
     int first = random.nextInt(nodes);
     leader = Target.node(first + 1);
     away = Target.node((first + 1) % nodes + 1);
-    heir = Target.node((first + 2) % nodes + 1);
+    otherFollower = Target.node((first + 2) % nodes + 1);
   }
 
   /** Returns a random scenario that starts at {@code atMs}. */
   static List<Fault> draw(SimRandom random, long atMs, int nodes, Knobs knobs) {
     OwnerScenarios scenes = new OwnerScenarios(random, atMs, nodes, knobs);
     return switch (random.nextInt(9)) {
-      case 0 -> scenes.backBesideItsHeirs();
+      case 0 -> scenes.ownerReturnsDuringReassignment();
       case 1 -> scenes.unknownToANewLeader();
-      case 2 -> scenes.lateAnswer();
-      case 3 -> scenes.leaderThatHeardNothing();
-      case 4 -> scenes.givenAndEnded();
-      case 5 -> scenes.lostAnswers();
+      case 2 -> scenes.lateLeaseRenewal();
+      case 3 -> scenes.electionAfterMissedHeartbeats();
+      case 4 -> scenes.cancellationDuringHandoff();
+      case 5 -> scenes.lostResponses();
       case 6 -> scenes.gracePeriodRunsOut();
       case 7 -> scenes.gracePeriodAcrossAnElection();
-      default -> scenes.anything();
+      default -> scenes.randomFault();
     };
   }
 
@@ -57,7 +57,7 @@ final class OwnerScenarios {
    * An owner is muted until its workflows are reassigned, and reconnects while the reassignment is
    * being committed. It applies entries slowly, so it may still believe that it owns them.
    */
-  private List<Fault> backBesideItsHeirs() {
+  private List<Fault> ownerReturnsDuringReassignment() {
     long cutMs = atMs + tenths(5, 10);
     long backMs = cutMs + tenths(9, 16);
     long slowMs = tenths(3, 10);
@@ -66,7 +66,7 @@ final class OwnerScenarios {
         new Fault.Partition(cutMs, backMs - cutMs, Cut.MUTE, away, 0),
         new Fault.SlowApply(backMs - 1, away, 3 * timeoutMs, tenths(3, 10)),
         new Fault.DiskSlow(cutMs + timeoutMs / 2, leader, 2 * timeoutMs, slowMs),
-        new Fault.DiskSlow(cutMs + timeoutMs / 2, heir, 2 * timeoutMs, slowMs));
+        new Fault.DiskSlow(cutMs + timeoutMs / 2, otherFollower, 2 * timeoutMs, slowMs));
   }
 
   /**
@@ -77,7 +77,7 @@ final class OwnerScenarios {
     long handedMs = atMs + tenths(5, 10);
     List<Fault> faults = new ArrayList<>();
     faults.add(new Fault.Transfer(atMs, leader));
-    faults.add(new Fault.Transfer(handedMs, heir));
+    faults.add(new Fault.Transfer(handedMs, otherFollower));
     faults.add(new Fault.Partition(handedMs + tenths(0, 1), tenths(10, 30), Cut.ISOLATE, away, 0));
     return faults;
   }
@@ -86,13 +86,13 @@ final class OwnerScenarios {
    * A lease renewal is granted late, because the leader needs a paused node to confirm its
    * leadership. The owner is muted meanwhile, and then isolated.
    */
-  private List<Fault> lateAnswer() {
+  private List<Fault> lateLeaseRenewal() {
     long cutMs = atMs + tenths(5, 10);
     long stillMs = tenths(4, 7);
     long deafMs = cutMs + stillMs + timeoutMs / 20;
     return List.of(
         new Fault.Transfer(atMs, leader),
-        new Fault.Pause(cutMs - 1, heir, stillMs),
+        new Fault.Pause(cutMs - 1, otherFollower, stillMs),
         new Fault.Partition(cutMs, 2 * timeoutMs, Cut.MUTE, away, 0),
         new Fault.Partition(deafMs, cutMs + 2 * timeoutMs - deafMs, Cut.ISOLATE, away, 0));
   }
@@ -102,10 +102,10 @@ final class OwnerScenarios {
    * which has a fresh owner lease, is then isolated. This works only if the log has not grown
    * meanwhile.
    */
-  private List<Fault> leaderThatHeardNothing() {
+  private List<Fault> electionAfterMissedHeartbeats() {
     // Among the nodes that detect the exit, the lowest number campaigns first.
-    Target successor = Target.node(Math.min(away.node(), heir.node()));
-    Target voter = Target.node(Math.max(away.node(), heir.node()));
+    Target successor = Target.node(Math.min(away.node(), otherFollower.node()));
+    Target voter = Target.node(Math.max(away.node(), otherFollower.node()));
     long cutMs = atMs + tenths(8, 12);
     long diedMs = cutMs + tenths(7, 9);
     return List.of(
@@ -119,7 +119,7 @@ final class OwnerScenarios {
    * Workflows are handed off to a restarted node while clients cancel them, and the node applies
    * the log slowly.
    */
-  private List<Fault> givenAndEnded() {
+  private List<Fault> cancellationDuringHandoff() {
     // After a quick restart, it inherits its previous process's slots and gets few handoffs.
     boolean soon = random.chance(0.25);
     long downMs = soon ? timeoutMs / 4 : tenths(13, 16);
@@ -130,13 +130,13 @@ final class OwnerScenarios {
         new Fault.Crash(backMs - downMs, away, downMs, false),
         new Fault.SlowApply(backMs + 1, away, 6 * timeoutMs, tenths(2, 3)),
         new Fault.DiskSlow(backMs, leader, 6 * timeoutMs, slowMs),
-        new Fault.DiskSlow(backMs, heir, 6 * timeoutMs, slowMs),
+        new Fault.DiskSlow(backMs, otherFollower, 6 * timeoutMs, slowMs),
         new Fault.Rush(backMs, leader, 15),
         new Fault.Rush(backMs + (soon ? tenths(2, 20) : tenths(50, 60)), leader, 15));
   }
 
   /** Messages are lost, so requests may take effect without a response. */
-  private List<Fault> lostAnswers() {
+  private List<Fault> lostResponses() {
     return List.of(
         new Fault.Links(
             atMs, tenths(10, 40), 0.1 + random.unit() * 0.3, random.pick(0.0, 0.3), 0, 0, 1));
@@ -166,12 +166,12 @@ final class OwnerScenarios {
     return List.of(
         new Fault.Transfer(atMs, leader),
         new Fault.Partition(cutMs, tenths(20, 45), Cut.ISOLATE, away, 0),
-        new Fault.Transfer(cutMs + tenths(1, 8), heir));
+        new Fault.Transfer(cutMs + tenths(1, 8), otherFollower));
   }
 
   /** A random process crashes, stalls or is partitioned. */
-  private List<Fault> anything() {
-    Target any = random.pick(Target.LEADER, away, heir);
+  private List<Fault> randomFault() {
+    Target any = random.pick(Target.LEADER, away, otherFollower);
     long lastsMs = tenths(1, 30);
     return List.of(
         switch (random.nextInt(5)) {

@@ -279,8 +279,9 @@ public final class PlanGenerator {
     boolean needsSpares = kinds.contains(Kind.MEMBERSHIP) || kinds.contains(Kind.WIPE);
     int spares = needsSpares ? random.nextInt(Math.min(3, SimPlan.MAX_NODES - voters + 1)) : 0;
     int workflows = workflows(SimRandom.named(seed, "plan.workflows"), profile);
-    SimRandom timetable = SimRandom.named(seed, "plan.schedules");
-    int schedules = workflows > 0 && timetable.chance(0.4) ? (int) timetable.between(1, 2) : 0;
+    SimRandom scheduleModel = SimRandom.named(seed, "plan.schedules");
+    int schedules =
+        workflows > 0 && scheduleModel.chance(0.4) ? (int) scheduleModel.between(1, 2) : 0;
     Knobs knobs = knobs(random, kinds, workflows > 0);
     SimRandom tidiness = SimRandom.named(seed, "plan.retention");
     long retentionMs =

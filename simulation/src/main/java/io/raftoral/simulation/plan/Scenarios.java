@@ -16,27 +16,31 @@ final class Scenarios {
   /** Returns a random scenario that starts at {@code atMs}. */
   static List<Fault> draw(SimRandom random, long atMs, int nodes, Knobs knobs) {
     return switch (random.nextInt(24)) {
-      case 0, 1 -> overthrow(random, atMs, knobs);
-      case 2 -> overthrows(random, atMs, knobs);
+      case 0, 1 -> partitionedLeader(random, atMs, knobs);
+      case 2 -> successiveLeaderFailures(random, atMs, knobs);
       case 3, 4 -> straggler(random, atMs, nodes, knobs);
-      case 5 -> dyingWrites(random, atMs, knobs);
-      case 6 -> thereAndBack(random, atMs, nodes, knobs);
-      case 7 -> relapse(random, atMs, nodes, knobs);
-      case 8 -> backToLead(random, atMs, nodes, knobs);
-      case 9 -> heir(random, atMs, nodes, knobs);
-      case 10 -> repeatedCorrection(random, atMs, knobs);
+      case 5 -> crashDuringWrites(random, atMs, knobs);
+      case 6 -> rapidTransfers(random, atMs, nodes, knobs);
+      case 7 -> reelectionDuringApplyStall(random, atMs, nodes, knobs);
+      case 8 -> returningNodeLeads(random, atMs, nodes, knobs);
+      case 9 -> leadsAfterSnapshot(random, atMs, nodes, knobs);
+      case 10 -> duplicatedOverwrites(random, atMs, knobs);
       case 11 -> lostChange(random, atMs, nodes, knobs);
       case 12 ->
-          knobs.leaseReads() ? overthrow(random, atMs, knobs) : sleepingReader(random, atMs, knobs);
+          knobs.leaseReads()
+              ? partitionedLeader(random, atMs, knobs)
+              : readOnPausedLeader(random, atMs, knobs);
       case 15 ->
-          knobs.leaseReads() ? overthrow(random, atMs, knobs) : closedLid(random, atMs, knobs);
-      case 13 -> forgottenPromise(random, atMs, nodes, knobs);
+          knobs.leaseReads()
+              ? partitionedLeader(random, atMs, knobs)
+              : suspendedLeader(random, atMs, knobs);
+      case 13 -> voterRestartsWithinLease(random, atMs, nodes, knobs);
       case 14 -> flood(random, atMs, knobs);
-      case 17 -> mostDisks(random, atMs, nodes, knobs);
-      case 18, 21 -> lostUnderTwoLeaders(random, atMs, nodes, knobs);
+      case 17 -> majorityDiskLoss(random, atMs, nodes, knobs);
+      case 18, 21 -> diskLossWithTwoLeaders(random, atMs, nodes, knobs);
       case 19, 20 -> staleTail(random, atMs, nodes, knobs);
-      case 22, 23 -> backBesideItsHeirs(random, atMs, nodes, knobs);
-      default -> changeUnderWay(random, atMs, nodes, knobs);
+      case 22, 23 -> ownerReturnsDuringReassignment(random, atMs, nodes, knobs);
+      default -> failoverDuringMembershipChange(random, atMs, nodes, knobs);
     };
   }
 
@@ -45,7 +49,7 @@ final class Scenarios {
   }
 
   /** A partitioned leader keeps accepting writes, which conflict with its successor's log. */
-  private static List<Fault> overthrow(SimRandom random, long atMs, Knobs knobs) {
+  private static List<Fault> partitionedLeader(SimRandom random, long atMs, Knobs knobs) {
     Fault.Cut cut =
         random.pick(Fault.Cut.ISOLATE, Fault.Cut.MUTE, Fault.Cut.ISOLATE, Fault.Cut.HALVES);
     return List.of(
@@ -54,12 +58,12 @@ final class Scenarios {
   }
 
   /** Successive leaders fail with unreplicated entries, as in figure 8 of the Raft paper. */
-  private static List<Fault> overthrows(SimRandom random, long atMs, Knobs knobs) {
+  private static List<Fault> successiveLeaderFailures(SimRandom random, long atMs, Knobs knobs) {
     List<Fault> faults = new ArrayList<>();
     long at = atMs;
     for (int more = (int) random.between(2, 5); more > 0; more--) {
       if (random.chance(0.5)) {
-        faults.addAll(overthrow(random, at, knobs));
+        faults.addAll(partitionedLeader(random, at, knobs));
       } else {
         faults.add(new Fault.Rush(at, Target.LEADER, random.pick(1, 3, 10)));
         faults.add(
@@ -105,7 +109,8 @@ final class Scenarios {
   }
 
   /** A node that was partitioned, and may need a snapshot, becomes leader as soon as it returns. */
-  private static List<Fault> backToLead(SimRandom random, long atMs, int nodes, Knobs knobs) {
+  private static List<Fault> returningNodeLeads(
+      SimRandom random, long atMs, int nodes, Knobs knobs) {
     Target away = Target.node(random.nextInt(nodes) + 1);
     long awayMs = timeouts(random, knobs, 4, 12);
     List<Fault> faults = new ArrayList<>();
@@ -125,7 +130,7 @@ final class Scenarios {
   }
 
   /** The appends that overwrite a deposed leader's entries are duplicated and reordered. */
-  private static List<Fault> repeatedCorrection(SimRandom random, long atMs, Knobs knobs) {
+  private static List<Fault> duplicatedOverwrites(SimRandom random, long atMs, Knobs knobs) {
     long awayMs = timeouts(random, knobs, 2, 5);
     return List.of(
         new Fault.Partition(
@@ -148,7 +153,7 @@ final class Scenarios {
   }
 
   /** A leader pauses until it is replaced, and receives a read when it resumes. */
-  private static List<Fault> sleepingReader(SimRandom random, long atMs, Knobs knobs) {
+  private static List<Fault> readOnPausedLeader(SimRandom random, long atMs, Knobs knobs) {
     long stillMs = timeouts(random, knobs, 2, 5);
     return List.of(
         new Fault.Pause(atMs, Target.LEADER, stillMs),
@@ -157,7 +162,7 @@ final class Scenarios {
   }
 
   /** A busy leader's machine is suspended during its lease, until another leader is elected. */
-  private static List<Fault> closedLid(SimRandom random, long atMs, Knobs knobs) {
+  private static List<Fault> suspendedLeader(SimRandom random, long atMs, Knobs knobs) {
     return List.of(
         new Fault.Rush(atMs, Target.LEADER, random.pick(3, 10, 30)),
         new Fault.Suspend(
@@ -168,7 +173,8 @@ final class Scenarios {
    * A node that cannot reach the leader keeps requesting the vote of a follower that has confirmed
    * the leader's lease. That follower restarts repeatedly.
    */
-  private static List<Fault> forgottenPromise(SimRandom random, long atMs, int nodes, Knobs knobs) {
+  private static List<Fault> voterRestartsWithinLease(
+      SimRandom random, long atMs, int nodes, Knobs knobs) {
     Target promised = Target.node(random.nextInt(nodes) + 1);
     List<Fault> faults = new ArrayList<>();
     faults.add(
@@ -190,7 +196,7 @@ final class Scenarios {
    * A follower loses its disk, and then reaches only a deposed leader that has not stepped down
    * yet. The new leader relies on entries that the follower has lost.
    */
-  private static List<Fault> lostUnderTwoLeaders(
+  private static List<Fault> diskLossWithTwoLeaders(
       SimRandom random, long atMs, int nodes, Knobs knobs) {
     long timeoutMs = knobs.electionTimeoutMs();
     int first = random.nextInt(nodes);
@@ -231,12 +237,12 @@ final class Scenarios {
    * being committed. It applies entries slowly, so it may still believe that it owns them. In a
    * variant, leadership moves to a node that it has never contacted.
    */
-  private static List<Fault> backBesideItsHeirs(
+  private static List<Fault> ownerReturnsDuringReassignment(
       SimRandom random, long atMs, int nodes, Knobs knobs) {
     int first = random.nextInt(nodes);
     Target leader = Target.node(first + 1);
     Target away = Target.node((first + 1) % nodes + 1);
-    Target heir = Target.node((first + 2) % nodes + 1);
+    Target otherFollower = Target.node((first + 2) % nodes + 1);
     long timeoutMs = knobs.electionTimeoutMs();
     long cutMs = atMs + timeouts(random, knobs, 1, 2);
     long backMs = cutMs + random.between(3 * timeoutMs / 2, 5 * timeoutMs / 2);
@@ -245,7 +251,7 @@ final class Scenarios {
     faults.add(new Fault.Rush(cutMs - timeoutMs / 2, leader, 100));
     faults.add(new Fault.Partition(cutMs, backMs - cutMs, Fault.Cut.MUTE, away, 0));
     if (random.chance(0.3)) {
-      faults.add(new Fault.Transfer(cutMs + 1, heir));
+      faults.add(new Fault.Transfer(cutMs + 1, otherFollower));
       return faults;
     }
     faults.add(
@@ -253,7 +259,7 @@ final class Scenarios {
             backMs - 1, away, 5 * timeoutMs, random.between(timeoutMs / 4, timeoutMs)));
     long slowMs = random.between(timeoutMs / 4, timeoutMs);
     faults.add(new Fault.DiskSlow(cutMs + timeoutMs, leader, 2 * timeoutMs, slowMs));
-    faults.add(new Fault.DiskSlow(cutMs + timeoutMs, heir, 2 * timeoutMs, slowMs));
+    faults.add(new Fault.DiskSlow(cutMs + timeoutMs, otherFollower, 2 * timeoutMs, slowMs));
     return faults;
   }
 
@@ -261,7 +267,7 @@ final class Scenarios {
    * A majority of the disks, or one of two, are lost at once, while a node with data may be
    * unreachable.
    */
-  private static List<Fault> mostDisks(SimRandom random, long atMs, int nodes, Knobs knobs) {
+  private static List<Fault> majorityDiskLoss(SimRandom random, long atMs, int nodes, Knobs knobs) {
     Target spared = Target.node(random.nextInt(nodes) + 1);
     long awayMs = timeouts(random, knobs, 1, 8);
     int lost = nodes == 2 ? 1 : (int) random.between(nodes / 2 + 1, nodes);
@@ -294,7 +300,8 @@ final class Scenarios {
    * A node learns of recent client requests from a snapshot, and becomes leader before any node has
    * executed them.
    */
-  private static List<Fault> heir(SimRandom random, long atMs, int nodes, Knobs knobs) {
+  private static List<Fault> leadsAfterSnapshot(
+      SimRandom random, long atMs, int nodes, Knobs knobs) {
     Target away = Target.node(random.nextInt(nodes) + 1);
     long awayMs = timeouts(random, knobs, 1, 3);
     long backMs = atMs + awayMs;
@@ -311,7 +318,7 @@ final class Scenarios {
   }
 
   /** Leadership moves back and forth faster than a slow state machine learns of it. */
-  private static List<Fault> thereAndBack(SimRandom random, long atMs, int nodes, Knobs knobs) {
+  private static List<Fault> rapidTransfers(SimRandom random, long atMs, int nodes, Knobs knobs) {
     List<Fault> faults = new ArrayList<>();
     long lastsMs = timeouts(random, knobs, 1, 4);
     int node = random.nextInt(nodes) + 1;
@@ -326,7 +333,8 @@ final class Scenarios {
   }
 
   /** A leader is replaced and reelected while its state machine is stalled in the first term. */
-  private static List<Fault> relapse(SimRandom random, long atMs, int nodes, Knobs knobs) {
+  private static List<Fault> reelectionDuringApplyStall(
+      SimRandom random, long atMs, int nodes, Knobs knobs) {
     Target node = Target.node(random.nextInt(nodes) + 1);
     long awayMs = atMs + timeouts(random, knobs, 1, 3);
     long backMs = awayMs + random.between(10, 20 + knobs.electionTimeoutMs() / 2);
@@ -341,7 +349,8 @@ final class Scenarios {
   /**
    * Leadership changes when a membership change is committed, but not yet applied by the successor.
    */
-  private static List<Fault> changeUnderWay(SimRandom random, long atMs, int nodes, Knobs knobs) {
+  private static List<Fault> failoverDuringMembershipChange(
+      SimRandom random, long atMs, int nodes, Knobs knobs) {
     List<Fault> faults = new ArrayList<>();
     for (int node = 1; node <= nodes; node++) {
       if (random.chance(0.6)) {
@@ -373,7 +382,7 @@ final class Scenarios {
   }
 
   /** Power fails everywhere, or at the leader, while writes are on their way to the disks. */
-  private static List<Fault> dyingWrites(SimRandom random, long atMs, Knobs knobs) {
+  private static List<Fault> crashDuringWrites(SimRandom random, long atMs, Knobs knobs) {
     long later = atMs + random.between(0, 1 + 3 * knobs.syncMicros() / 1_000);
     return List.of(
         new Fault.Rush(atMs, Target.LEADER, random.pick(1, 10, 60)),

@@ -51,7 +51,7 @@ public final class Simulation {
   private long nextSampleNanos;
 
   /** Whether the run is waiting for convergence after a second bootstrap. */
-  private boolean startsAnew;
+  private boolean awaitsNewGroup;
 
   private Simulation(
       SimPlan plan, Trace trace, EngineThreads.Kind threads, @Nullable Consumer<World> observer) {
@@ -86,12 +86,12 @@ public final class Simulation {
   /**
    * Runs a plan with an observer, for tests that check more than the invariants.
    *
-   * @param onlooker called after every event
+   * @param observer called after every event
    */
-  public static RunResult run(SimPlan plan, Consumer<ClusterControl> onlooker) {
+  public static RunResult run(SimPlan plan, Consumer<ClusterControl> observer) {
     Simulation simulation = new Simulation(plan, Trace.recent(), EngineThreads.Kind.best(), null);
     ClusterControl control = new ClusterControl(simulation.cluster);
-    simulation.world.observe(event -> onlooker.accept(control));
+    simulation.world.observe(event -> observer.accept(control));
     return simulation.run();
   }
 
@@ -131,7 +131,7 @@ public final class Simulation {
     if (ok && plan.healMs() > 0) {
       ok = recover();
     }
-    if (cluster.checks().foundedAnew()) {
+    if (cluster.checks().wasBootstrappedAgain()) {
       awaitNewGroup();
     } else if (ok) {
       checkHistory();
@@ -168,7 +168,7 @@ public final class Simulation {
   /** Runs events up to a time; false as soon as something is wrong. */
   private boolean runUntil(long untilNanos) {
     while (cluster.checks().violation() == null
-        && (startsAnew || !cluster.checks().foundedAnew())) {
+        && (awaitsNewGroup || !cluster.checks().wasBootstrappedAgain())) {
       if (!world.step(untilNanos)) {
         return true;
       }
@@ -185,13 +185,13 @@ public final class Simulation {
    * stop.
    */
   private void awaitNewGroup() {
-    startsAnew = true;
+    awaitsNewGroup = true;
     cluster.stopClients();
     cluster.heal();
     long deadline =
         world.nowNanos()
             + RECOVERY_ELECTION_TIMEOUTS * plan.knobs().electionTimeoutMs() * 1_000_000;
-    await(Invariant.PROGRESS, cluster::foundingLeaves, deadline);
+    await(Invariant.PROGRESS, cluster::pendingAfterSecondBootstrap, deadline);
   }
 
   private boolean recover() {
@@ -209,7 +209,7 @@ public final class Simulation {
     return await(Invariant.I11_NO_LOST_WORKFLOW, cluster::workflowsWaitFor, workflowDeadline)
         && await(
             Invariant.PROGRESS,
-            cluster::nodesDifferIn,
+            cluster::pendingConvergence,
             Math.max(deadline, world.nowNanos() + REST_NANOS))
         && (isBrief() ? audit() : calm() && (!cluster.canRecover() || passesLivenessCheck()));
   }
@@ -219,11 +219,11 @@ public final class Simulation {
    * node, and then for convergence.
    */
   private boolean calm() {
-    cluster.switchOffOutsiders();
+    cluster.stopNonMembers();
     return runUntil(
             world.nowNanos()
                 + CALM_ELECTION_TIMEOUTS * plan.knobs().electionTimeoutMs() * 1_000_000)
-        && await(Invariant.PROGRESS, cluster::nodesDifferIn, world.nowNanos() + REST_NANOS);
+        && await(Invariant.PROGRESS, cluster::pendingConvergence, world.nowNanos() + REST_NANOS);
   }
 
   /** Checks that the converged cluster stays idle, and then passes the liveness probes. */
@@ -232,12 +232,15 @@ public final class Simulation {
     if (!runUntil(world.nowNanos() + check.restNanos())) {
       return false;
     }
-    String restless = check.restless();
-    if (restless != null) {
+    String unexpectedActivity = check.unexpectedActivity();
+    if (unexpectedActivity != null) {
       cluster
           .checks()
           .violated(
-              Invariant.PROGRESS, 0, "a healthy cluster to keep its leader and be quiet", restless);
+              Invariant.PROGRESS,
+              0,
+              "a healthy cluster to keep its leader and be quiet",
+              unexpectedActivity);
       return false;
     }
     check.ask();
@@ -249,7 +252,7 @@ public final class Simulation {
                 + RECOVERY_ELECTION_TIMEOUTS * plan.knobs().electionTimeoutMs() * 1_000_000);
     return passed
         && (plan.workload().workflows() == 0
-            || await(Invariant.PROGRESS, cluster::nodesDifferIn, world.nowNanos() + REST_NANOS)
+            || await(Invariant.PROGRESS, cluster::pendingConvergence, world.nowNanos() + REST_NANOS)
                 && audit());
   }
 
@@ -279,7 +282,7 @@ public final class Simulation {
     String last = missing.get();
     while (last != null) {
       if (world.nowNanos() >= deadline) {
-        if (!startsAnew && !cluster.canRecover()) {
+        if (!awaitsNewGroup && !cluster.canRecover()) {
           // A pending membership change has completed, and the new quorum needs permanently failed
           // machines.
           return true;

@@ -3,7 +3,7 @@ package io.raftoral.simulation.workflow;
 import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.simulation.check.Invariant;
 import io.raftoral.simulation.check.Marks;
-import io.raftoral.simulation.workflow.RandomWorkflows.Scene;
+import io.raftoral.simulation.workflow.RandomWorkflows.WorkloadContext;
 import io.raftoral.simulation.world.World;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.Tasks;
@@ -63,10 +63,10 @@ final class AdoptionCheck {
   /** The start is in world time, and the deadline on the node's monotonic clock. */
   private record BodyDeadline(long startNanos, long dueMs) {}
 
-  AdoptionCheck(Scene scene, boolean leasesHold) {
-    world = scene.world();
-    cluster = scene.cluster();
-    marks = scene.marks();
+  AdoptionCheck(WorkloadContext shared, boolean leasesHold) {
+    world = shared.world();
+    cluster = shared.cluster();
+    marks = shared.marks();
     this.leasesHold = leasesHold;
   }
 

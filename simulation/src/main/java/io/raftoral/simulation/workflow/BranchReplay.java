@@ -19,14 +19,14 @@ import org.jspecify.annotations.Nullable;
  * was wrong.
  */
 final class BranchReplay {
-  private final JournalWalk walk;
+  private final JournalCursor walk;
   private long variable;
   private final List<Long> list = new ArrayList<>();
 
   /** Sorted by quoted key, like the recorded JSON. */
   private final SortedMap<String, Long> map = new TreeMap<>();
 
-  BranchReplay(JournalWalk walk) {
+  BranchReplay(JournalCursor walk) {
     this.walk = walk;
   }
 
@@ -65,7 +65,7 @@ final class BranchReplay {
         case 'l', 'x' -> walk.see(outcome(effect(walk.seen())));
         case 'm' -> walk.see(once(branch -> outcome(branch.effectOnce(walk.seen()))));
         case 'r', 'h' -> walk.see(retried(walk.seen(), false));
-        case 'e' -> walk.see(hurried(walk.seen()));
+        case 'e' -> walk.see(withTotalTimeout(walk.seen()));
         case 'R', 'V' -> walk.see(once(branch -> branch.retried(walk.seen(), true)));
         case 's' -> {
           long deadlineMs = walk.timer(Program.PATIENCE);
@@ -105,11 +105,11 @@ final class BranchReplay {
   }
 
   private String effect(long shown, boolean cancellable) {
-    EffectLedger.Place place = walk.shows(shown);
+    EffectLedger.Place place = walk.startEffect(shown);
     // The output commit does not cover handlers that run during the effect.
     walk.commits();
     while (true) {
-      walk.goesOn(place);
+      walk.continueEffect(place);
       // An effect that is interrupted takes a while to end, and something may be handled until
       // then.
       if (cancellable && List.of("cancel", "effect").contains(walk.next().kind())) {
@@ -125,14 +125,14 @@ final class BranchReplay {
 
   /** Replays an at-most-once effect. Once it has started, its outcome precedes a cancellation. */
   private String effectOnce(long shown) {
-    EffectLedger.Place place = walk.shows(shown);
+    EffectLedger.Place place = walk.startEffect(shown);
     while (walk.isShared() && !List.of("cancel", "effect").contains(walk.next().kind())) {
       if (walk.next().kind().equals("intent")) {
         walk.take("intent");
       } else {
         walk.handled();
       }
-      walk.goesOn(place);
+      walk.continueEffect(place);
     }
     if (walk.next().kind().equals("cancel")) {
       walk.cancellable();
@@ -157,7 +157,7 @@ final class BranchReplay {
   }
 
   /** Replays an effect with a total timeout across its attempts. */
-  private String hurried(long shown) {
+  private String withTotalTimeout(long shown) {
     long deadlineMs = walk.timeAt(walk.now()) + Program.TOTAL_TIMEOUT.toMillis();
     for (int attempt = 1; ; attempt++) {
       String value = outcome(effect(shown));
@@ -181,18 +181,18 @@ final class BranchReplay {
     }
     walk.cancellable();
     HistoryEntry fork = walk.take("fork-all");
-    JournalWalk child = walk.branch(fork, 0);
+    JournalCursor child = walk.branch(fork, 0);
     BranchReplay branch = new BranchReplay(child);
     String outcome = Program.UNKNOWN;
     RuntimeException thrown = null;
     try {
       try {
         outcome = effect.apply(branch);
-      } catch (JournalWalk.Cancelled cancelled) {
+      } catch (JournalCursor.Cancelled cancelled) {
         thrown = cancelled;
       }
       child.end("branch-end");
-    } catch (JournalWalk.Stopped cut) {
+    } catch (JournalCursor.Stopped cut) {
       thrown = cut;
     }
     boolean failed = !joined().equals("all");
@@ -208,9 +208,9 @@ final class BranchReplay {
    * handled.
    */
   private String joined() {
-    String decidedBy = walk.awaitUndisturbed("join").value();
+    String decidedBy = walk.awaitUncancellable("join").value();
     if (!walk.isShared() && walk.handles() && !decidedBy.equals("all")) {
-      walk.awaitUndisturbed("join");
+      walk.awaitUncancellable("join");
     }
     return decidedBy;
   }
@@ -258,7 +258,7 @@ final class BranchReplay {
     } catch (Program.Declined declined) {
       undo();
       walk.see(Program.FAILED);
-    } catch (JournalWalk.Cancelled cancelled) {
+    } catch (JournalCursor.Cancelled cancelled) {
       undo();
       throw cancelled;
     }
@@ -284,7 +284,7 @@ final class BranchReplay {
     int decisive = together ? 0 : Integer.parseInt(decidedBy.substring("branch ".length()));
     Ended end = ends.get(decisive);
     require(
-        !(end.thrown() instanceof JournalWalk.Stopped),
+        !(end.thrown() instanceof JournalCursor.Stopped),
         "branch " + decisive + " was decisive before its end");
     boolean failed = end.thrown() != null;
     if (kind.equals("fork-all") && together) {
@@ -307,18 +307,18 @@ final class BranchReplay {
     walk.see(end.value());
   }
 
-  private static Ended branch(JournalWalk child, String program) {
+  private static Ended branch(JournalCursor child, String program) {
     RuntimeException thrown = null;
     long value = 0;
     try {
       value = new BranchReplay(child).run(program);
-    } catch (Program.Declined | JournalWalk.Cancelled ended) {
+    } catch (Program.Declined | JournalCursor.Cancelled ended) {
       thrown = ended;
-    } catch (JournalWalk.Stopped cut) {
+    } catch (JournalCursor.Stopped cut) {
       return new Ended(0, cut);
     }
     if (child.isAtEnd()) {
-      return new Ended(0, new JournalWalk.Stopped("cut short"));
+      return new Ended(0, new JournalCursor.Stopped("cut short"));
     }
     child.end("branch-end");
     return new Ended(value, thrown);

@@ -1,7 +1,7 @@
 package io.raftoral.simulation.workflow;
 
 import io.raftoral.simulation.check.Invariant;
-import io.raftoral.simulation.workflow.RandomWorkflows.Scene;
+import io.raftoral.simulation.workflow.RandomWorkflows.WorkloadContext;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
@@ -44,9 +44,9 @@ final class CompletionWorkload {
   private final IntSupplier version;
   private boolean finished;
 
-  CompletionWorkload(Scene scene, IntSupplier version) {
-    world = scene.world();
-    cluster = scene.cluster();
+  CompletionWorkload(WorkloadContext shared, IntSupplier version) {
+    world = shared.world();
+    cluster = shared.cluster();
     random = world.random("completions");
     this.version = version;
     poll();

@@ -243,7 +243,7 @@ final class EffectLedger {
           "an effect to know that it may have begun before",
           call + ", after " + before);
     }
-    named(effect, node, run);
+    checkKeyPrefix(effect, node, run);
     world.note(shown + 31L * node + effect.fencingToken());
     long owner = owners.owner(effect.fencingToken(), run);
     long acting = owner == 0 ? cluster.leaderOf(effect.fencingToken()) : owner;
@@ -289,7 +289,7 @@ final class EffectLedger {
           "" + call);
     }
     if (leasesHold) {
-      beside(call);
+      checkExclusion(call);
       if (run <= terminated.getOrDefault(effect.workflowId(), 0L)) {
         cluster.violated(
             Invariant.I9_JOURNAL,
@@ -337,7 +337,7 @@ final class EffectLedger {
    * Checks that a run's effect keys keep their prefix across releases, and that the cluster ID in
    * them never changes.
    */
-  private void named(EffectContext effect, int node, long run) {
+  private void checkKeyPrefix(EffectContext effect, int node, long run) {
     String key = effect.operationKey();
     String prefix = key.substring(0, key.lastIndexOf("/" + run + "/"));
     String known = prefixes.putIfAbsent(run, prefix);
@@ -353,7 +353,7 @@ final class EffectLedger {
   }
 
   /** Checks token order and mutual exclusion, which hold only if leases can be trusted. */
-  private void beside(Call call) {
+  private void checkExclusion(Call call) {
     String workflow = call.context().workflowId();
     long newestToken =
         Math.max(newestTokens.getOrDefault("", 0L), newestTokens.getOrDefault(workflow, 0L));
@@ -380,7 +380,7 @@ final class EffectLedger {
   }
 
   /** Checks that a leader has interrupted its effects before it transfers leadership. */
-  void handsOver(int node, long term) {
+  void onLeadershipTransfer(int node, long term) {
     if (owners.inForce()) {
       return;
     }
@@ -412,7 +412,7 @@ final class EffectLedger {
   }
 
   /** Checks and returns the progress from which an attempt resumes. */
-  long goesOn(EffectContext effect, int node, long steps) {
+  long checkResumedProgress(EffectContext effect, int node, long steps) {
     long known = reported.getOrDefault(effect.operationKey(), 0L);
     long before = leasesHold ? found.getOrDefault(effect.operationKey(), 0L) : 0;
     if (steps > known || steps < before) {
@@ -468,7 +468,7 @@ final class EffectLedger {
   }
 
   /** Verifies the outcome of an at-most-once effect. An interrupted one may still have happened. */
-  Verified<Long> becameOf(EffectContext effect, SimRandom luck) {
+  Verified<Long> verifyOutcome(EffectContext effect, SimRandom random) {
     Long known = outcomes.get(effect.idempotencyKey());
     if (known != null) {
       return Verified.happened(known);
@@ -476,11 +476,11 @@ final class EffectLedger {
     if (ruledOut.contains(effect.idempotencyKey())) {
       return Verified.ruledOut();
     }
-    if (luck.chance(0.2)) {
+    if (random.chance(0.2)) {
       return Verified.unknown();
     }
     boolean begun = !atMostOnce.add(effect.idempotencyKey());
-    if (begun && luck.chance(0.5)) {
+    if (begun && random.chance(0.5)) {
       return Verified.happened(happened(effect));
     }
     ruledOut.add(effect.idempotencyKey());
@@ -497,7 +497,7 @@ final class EffectLedger {
   void timedOut(Call call) {
     running.remove(call);
     endedNanos.put(call, world.nowNanos());
-    service.hangsUp(call, world.nowNanos());
+    service.onDisconnect(call, world.nowNanos());
   }
 
   /** A node has applied the log up to {@code index}. */
@@ -515,7 +515,7 @@ final class EffectLedger {
     int before = running.size();
     running.stream()
         .filter(call -> call.node() == node)
-        .forEach(call -> service.hangsUp(call, world.nowNanos()));
+        .forEach(call -> service.onDisconnect(call, world.nowNanos()));
     running.removeIf(call -> call.node() == node);
     cut += before - running.size();
   }

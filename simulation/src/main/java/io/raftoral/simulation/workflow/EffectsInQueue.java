@@ -3,7 +3,7 @@ package io.raftoral.simulation.workflow;
 import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.simulation.check.Invariant;
 import io.raftoral.simulation.check.Invariant.Report;
-import io.raftoral.simulation.workflow.HolderModel.Moment;
+import io.raftoral.simulation.workflow.PermitHolderModel.Moment;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.BranchPath;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Feeds the permit commands and events of side effects to a {@link QueueModel}, and to each
- * process's {@link HolderModel}.
+ * process's {@link PermitHolderModel}.
  *
  * <p>A permit request moves from its process to its run when the run is suspended, and back to a
  * process when the run resumes. The model treats it as one request, so it must keep its queue
@@ -38,7 +38,7 @@ final class EffectsInQueue {
   private static final long NOT_GIVEN = Long.MAX_VALUE;
 
   /** A side effect's request for a permit. */
-  private static final class Question {
+  private static final class ModeledRequest {
     private final String id;
     private final QueueEntry entry;
     private String effect;
@@ -48,7 +48,7 @@ final class EffectsInQueue {
     /** The suspended run that holds the request, if any. */
     private long run;
 
-    private Question(String id, QueueEntry entry, String effect) {
+    private ModeledRequest(String id, QueueEntry entry, String effect) {
       this.id = id;
       this.entry = entry;
       this.effect = effect;
@@ -58,10 +58,10 @@ final class EffectsInQueue {
   private final QueueModel model;
   private final Report report;
   private final Function<RunInfo, List<Long>> turnsOf;
-  private final Map<Holder, HolderModel> holders = new LinkedHashMap<>();
+  private final Map<Holder, PermitHolderModel> holders = new LinkedHashMap<>();
 
   /** Requests by holder and number. Those of suspended runs belong to {@link Holder#NOBODY}. */
-  private final Map<Holder, TreeMap<Long, Question>> questions = new HashMap<>();
+  private final Map<Holder, TreeMap<Long, ModeledRequest>> permitRequests = new HashMap<>();
 
   private final Set<Long> asleep = new HashSet<>();
   private long asked;
@@ -77,7 +77,7 @@ final class EffectsInQueue {
     this.turnsOf = turnsOf;
   }
 
-  /** See {@link HolderModel#checkOverdue}. */
+  /** See {@link PermitHolderModel#checkOverdue}. */
   void checkOverdue(long nowMs, long ledMs) {
     holders.values().forEach(holder -> holder.checkOverdue(nowMs, ledMs, keptForMs()));
   }
@@ -97,15 +97,16 @@ final class EffectsInQueue {
     for (Applied event : events) {
       switch (event) {
         case Applied.HolderHeartbeat seen ->
-            process(seen.holder()).heard(new Moment(seen.lastHeartbeatMs(), now.appliedMs()));
+            process(seen.holder()).onHeartbeat(new Moment(seen.lastHeartbeatMs(), now.appliedMs()));
         case Applied.PermitDecision answer -> answered(answer, now);
-        case Applied.PermitReuseChanged changed when changed.queue().equals(QueuedWork.PLACES) ->
-            model.lends(changed.reuse());
+        case Applied.PermitReuseChanged changed
+            when changed.queue().equals(QueuedWork.EFFECT_QUEUE) ->
+            model.allowReuse(changed.reuse());
         case Applied.FellAsleep rested when command.hasRest() ->
             sleeps(rested.info(), command.getRest());
         case Applied.Woken woken -> asleep.remove(woken.info().run());
         case Applied.Ended ended -> giveUp(turn -> turn.run == ended.info().run());
-        case Applied.Advanced step when hearsOfCancellation(step) ->
+        case Applied.Advanced step when observesCancellation(step) ->
             giveUp(turn -> turn.run == step.info().run());
         default -> {}
       }
@@ -117,13 +118,13 @@ final class EffectsInQueue {
     if (command.hasAskPlace()) {
       WorkflowProto.AskPlace ask = command.getAskPlace();
       Holder holder = Holder.decode(ask.getHolder());
-      returns(holder, ask.getReturnedList());
-      Question question =
-          new Question(
+      onReleased(holder, ask.getReturnedList());
+      ModeledRequest permitRequest =
+          new ModeledRequest(
               ask.getEffect() + "#" + ++asked, QueueCodec.decode(ask.getEntry()), ask.getEffect());
-      asks(holder, ask.getNumber(), ask.getRun().getRun(), question, events);
+      onRequested(holder, ask.getNumber(), ask.getRun().getRun(), permitRequest, events);
     } else if (command.hasReturnPlace()) {
-      returns(
+      onReleased(
           Holder.decode(command.getReturnPlace().getHolder()),
           command.getReturnPlace().getNumbersList());
     } else if (command.hasPassPlace()) {
@@ -136,15 +137,16 @@ final class EffectsInQueue {
       command
           .getLosePlaces()
           .getHoldersList()
-          .forEach(holder -> loses(Holder.decode(holder), events, nowMs));
+          .forEach(holder -> onRevoked(Holder.decode(holder), events, nowMs));
     }
   }
 
-  private void asks(Holder holder, long number, long run, Question question, List<Applied> events) {
+  private void onRequested(
+      Holder holder, long number, long run, ModeledRequest permitRequest, List<Applied> events) {
     if (of(holder).containsKey(number)) {
       return;
     }
-    Question kept = claim(run, question);
+    ModeledRequest kept = claim(run, permitRequest);
     if (kept == null
         && events.stream()
             .anyMatch(
@@ -152,74 +154,74 @@ final class EffectsInQueue {
                     event instanceof Applied.PermitDecision place
                         && !place.granted()
                         && place.number() == number)) {
-      model.refuses(question.id);
+      model.refuses(permitRequest.id);
       return;
     }
     if (kept == null) {
-      model.takes(question.id, question.entry);
+      model.enqueue(permitRequest.id, permitRequest.entry);
     }
-    of(holder).put(number, kept == null ? question : kept);
-    process(holder).asks(number);
+    of(holder).put(number, kept == null ? permitRequest : kept);
+    process(holder).onRequested(number);
   }
 
-  private void returns(Holder holder, List<Long> numbers) {
+  private void onReleased(Holder holder, List<Long> numbers) {
     for (long number : numbers) {
-      Question question = of(holder).remove(number);
-      if (question != null) {
-        process(holder).returns(number);
-        model.forgets(question.id);
+      ModeledRequest permitRequest = of(holder).remove(number);
+      if (permitRequest != null) {
+        process(holder).onReleased(number);
+        model.removeRequest(permitRequest.id);
       }
     }
   }
 
-  private void passed(@Nullable Question question, String effect, long passes) {
-    if (question != null && question.givenMs == NOT_GIVEN) {
-      question.effect = effect;
-    } else if (question != null && passes > question.passes) {
-      model.passes(passes - question.passes);
-      question.passes = passes;
+  private void passed(@Nullable ModeledRequest permitRequest, String effect, long passes) {
+    if (permitRequest != null && permitRequest.givenMs == NOT_GIVEN) {
+      permitRequest.effect = effect;
+    } else if (permitRequest != null && passes > permitRequest.passes) {
+      model.countReuses(passes - permitRequest.passes);
+      permitRequest.passes = passes;
     }
   }
 
-  private void loses(Holder holder, List<Applied> events, long nowMs) {
+  private void onRevoked(Holder holder, List<Applied> events, long nowMs) {
     if (holder.equals(Holder.NOBODY)) {
       giveUp(turn -> turn.givenMs <= nowMs - CLAIMED_WITHIN_MS);
     }
     for (Applied event : events) {
       if (event instanceof Applied.PermitsRevoked lost && lost.holder().equals(holder)) {
-        process(holder).loses(lost.numbers(), nowMs, keptForMs());
-        returns(holder, lost.numbers());
+        process(holder).onRevoked(lost.numbers(), nowMs, keptForMs());
+        onReleased(holder, lost.numbers());
       }
     }
   }
 
   private void answered(Applied.PermitDecision answer, Moment now) {
-    Question question = of(answer.holder()).get(answer.number());
-    if (question == null) {
+    ModeledRequest permitRequest = of(answer.holder()).get(answer.number());
+    if (permitRequest == null) {
       if (answer.granted()) {
         report.violated(Invariant.QUEUES, 0, "places to go to side effects that wait", "" + answer);
       }
       return;
     }
     if (!answer.granted()) {
-      model.ends(question.id, true);
-      returns(answer.holder(), List.of(answer.number()));
+      model.ends(permitRequest.id, true);
+      onReleased(answer.holder(), List.of(answer.number()));
       return;
     }
     // A grant to a suspended run is reported again to the process that claims it.
-    if (question.givenMs == NOT_GIVEN) {
-      model.lends(question.id, answer.reuse());
-      model.begins(question.id, now.groupMs());
+    if (permitRequest.givenMs == NOT_GIVEN) {
+      model.allowReuse(permitRequest.id, answer.reuse());
+      model.dispatch(permitRequest.id, now.groupMs());
     }
-    question.givenMs = now.groupMs();
+    permitRequest.givenMs = now.groupMs();
     if (!answer.holder().equals(Holder.NOBODY)) {
-      process(answer.holder()).gets(answer.number(), now);
-    } else if (asleep.contains(question.run)) {
+      process(answer.holder()).onGranted(answer.number(), now);
+    } else if (asleep.contains(permitRequest.run)) {
       report.violated(
           Invariant.QUEUES,
           0,
           "the place of a side effect to wake its run",
-          "run " + question.run + " sleeps on");
+          "run " + permitRequest.run + " sleeps on");
     }
   }
 
@@ -227,24 +229,24 @@ final class EffectsInQueue {
     asleep.add(run.run());
     giveUp(turn -> turn.run == run.run());
     Holder holder = Holder.decode(rest.getHolder());
-    List<Long> turns = rest.getPlacesCount() == 0 ? List.of() : turnsOf.apply(run);
+    List<Long> positions = rest.getPlacesCount() == 0 ? List.of() : turnsOf.apply(run);
     for (int i = 0; i < rest.getPlacesCount(); i++) {
-      Question question = of(holder).remove(rest.getPlaces(i));
-      if (question == null || question.givenMs != NOT_GIVEN || i >= turns.size()) {
+      ModeledRequest permitRequest = of(holder).remove(rest.getPlaces(i));
+      if (permitRequest == null || permitRequest.givenMs != NOT_GIVEN || i >= positions.size()) {
         report.violated(
             Invariant.QUEUES,
             0,
             "a run that falls asleep to keep the turns of its side effects",
-            run + " keeps " + turns + " of " + rest);
+            run + " keeps " + positions + " of " + rest);
         return;
       }
-      process(holder).returns(rest.getPlaces(i));
-      question.run = run.run();
-      of(Holder.NOBODY).put(turns.get(i), question);
+      process(holder).onReleased(rest.getPlaces(i));
+      permitRequest.run = run.run();
+      of(Holder.NOBODY).put(positions.get(i), permitRequest);
     }
   }
 
-  private static boolean hearsOfCancellation(Applied.Advanced step) {
+  private static boolean observesCancellation(Applied.Advanced step) {
     return step.branch().equals(BranchPath.MAIN)
         && step.entries().stream().anyMatch(entry -> entry.outcome() instanceof Outcome.Cancelled);
   }
@@ -253,35 +255,35 @@ final class EffectsInQueue {
    * Removes and returns the run's matching request. Returns null if there is none, or if the run is
    * still suspended.
    */
-  private @Nullable Question claim(long run, Question question) {
+  private @Nullable ModeledRequest claim(long run, ModeledRequest permitRequest) {
     List<Long> fitting =
         kept(
             turn ->
                 turn.run == run
-                    && turn.entry.equals(question.entry)
-                    && turn.effect.equals(question.effect));
+                    && turn.entry.equals(permitRequest.entry)
+                    && turn.effect.equals(permitRequest.effect));
     return fitting.isEmpty() || asleep.contains(run)
         ? null
         : of(Holder.NOBODY).remove(fitting.getFirst());
   }
 
-  private void giveUp(Predicate<Question> which) {
-    returns(Holder.NOBODY, kept(which));
+  private void giveUp(Predicate<ModeledRequest> which) {
+    onReleased(Holder.NOBODY, kept(which));
   }
 
-  private List<Long> kept(Predicate<Question> which) {
+  private List<Long> kept(Predicate<ModeledRequest> which) {
     return of(Holder.NOBODY).entrySet().stream()
         .filter(turn -> which.test(turn.getValue()))
         .map(Map.Entry::getKey)
         .toList();
   }
 
-  private Map<Long, Question> of(Holder holder) {
-    return questions.computeIfAbsent(holder, _ -> new TreeMap<>());
+  private Map<Long, ModeledRequest> of(Holder holder) {
+    return permitRequests.computeIfAbsent(holder, _ -> new TreeMap<>());
   }
 
-  private HolderModel process(Holder holder) {
-    return holders.computeIfAbsent(holder, _ -> new HolderModel(report, "" + holder));
+  private PermitHolderModel process(Holder holder) {
+    return holders.computeIfAbsent(holder, _ -> new PermitHolderModel(report, "" + holder));
   }
 
   private long keptForMs() {

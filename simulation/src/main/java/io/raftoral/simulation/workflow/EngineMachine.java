@@ -72,10 +72,10 @@ public final class EngineMachine implements StateMachine {
         new ObservedState(
             media,
             (key, before, value) -> setup.recordWritten(node, key, before, value),
-            this::looked,
+            this::onRead,
             runtime::flushing);
     this.store = new TableStateStore(state, "state store in memory");
-    runtime.overtaken(setup.overtaken(random));
+    runtime.preemptionChance(setup.preemptionChance(random));
     if (!setup.clocksAreSet()) {
       runtime.trustClocks();
     }
@@ -100,9 +100,9 @@ public final class EngineMachine implements StateMachine {
    * lock.
    */
   @SuppressWarnings("NullAway") // the engine's constructor reads
-  private void looked(byte[] key) {
+  private void onRead(byte[] key) {
     if (engine == null || !engine.isCurrentThreadApplying()) {
-      runtime.looked(key);
+      runtime.onRead(key);
     }
   }
 

@@ -46,7 +46,7 @@ public interface EngineSetup {
   /**
    * Returns the probability that a new process's threads are preempted after reading applied state.
    */
-  default double overtaken(SimRandom random) {
+  default double preemptionChance(SimRandom random) {
     return 0;
   }
 
@@ -77,7 +77,7 @@ public interface EngineSetup {
       int node, SimRuntime runtime, EngineRuntime.EffectRun effect, boolean returned) {}
 
   /** The leader of a term asks another node to take over. */
-  default void handsOver(int node, long term) {}
+  default void onLeadershipTransfer(int node, long term) {}
 
   /**
    * A node has written or removed a record of a run.

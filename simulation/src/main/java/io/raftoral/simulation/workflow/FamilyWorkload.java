@@ -1,7 +1,7 @@
 package io.raftoral.simulation.workflow;
 
 import io.raftoral.simulation.check.Invariant;
-import io.raftoral.simulation.workflow.RandomWorkflows.Scene;
+import io.raftoral.simulation.workflow.RandomWorkflows.WorkloadContext;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
@@ -50,9 +50,9 @@ final class FamilyWorkload {
   private boolean started;
   private boolean finished;
 
-  FamilyWorkload(Scene scene, IntSupplier version) {
-    world = scene.world();
-    cluster = scene.cluster();
+  FamilyWorkload(WorkloadContext shared, IntSupplier version) {
+    world = shared.world();
+    cluster = shared.cluster();
     random = world.random("family");
     this.version = version;
     poll();

@@ -5,7 +5,7 @@ import io.raftoral.simulation.check.Marks;
 import io.raftoral.simulation.linearizability.LinearizabilityChecker;
 import io.raftoral.simulation.linearizability.LinearizabilityChecker.CheckResult;
 import io.raftoral.simulation.linearizability.Model;
-import io.raftoral.simulation.workflow.RandomWorkflows.Scene;
+import io.raftoral.simulation.workflow.RandomWorkflows.WorkloadContext;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
@@ -100,10 +100,10 @@ final class InteractionWorkload {
    * @param readIndex the highest index that any node has applied. It stands in for the read
    *     barrier, which the register profiles check, and lets deposed owners answer too
    */
-  InteractionWorkload(Scene scene, IntSupplier version, LongSupplier readIndex) {
-    world = scene.world();
-    cluster = scene.cluster();
-    marks = scene.marks();
+  InteractionWorkload(WorkloadContext shared, IntSupplier version, LongSupplier readIndex) {
+    world = shared.world();
+    cluster = shared.cluster();
+    marks = shared.marks();
     random = world.random("interaction");
     this.readIndex = readIndex;
     byte[] input = bytes("\"" + PROGRAM + "0\"");

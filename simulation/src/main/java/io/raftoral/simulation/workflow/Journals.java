@@ -103,10 +103,10 @@ final class Journals {
   }
 
   /** Records that an effect starts at the branch's next position, with this hash as its input. */
-  EffectLedger.Place shows(String branch, long seen) {
+  EffectLedger.Place startEffect(String branch, long seen) {
     EffectLedger.Place place = new EffectLedger.Place(branch, passed(branch) + 1);
     shown.put(place, seen);
-    goesOn(place);
+    continueEffect(place);
     return place;
   }
 
@@ -120,7 +120,7 @@ final class Journals {
    * Records that the next position may hold the outcome of the effect that started at {@code
    * place}. Handlers may have run in between.
    */
-  void goesOn(EffectLedger.Place place) {
+  void continueEffect(EffectLedger.Place place) {
     EffectLedger.Place here = next(place.branch());
     begun.put(here, place);
     done.put(place, here);
@@ -142,7 +142,7 @@ final class Journals {
   }
 
   /** Records that the branch's next position is valid only if this request had not arrived. */
-  void passesOver(String branch, long known, String requestId) {
+  void assumeNotArrived(String branch, long known, String requestId) {
     if (known > 0) {
       passedOver.add(new PassedOver(branch, next(branch).position(), known, requestId));
     }

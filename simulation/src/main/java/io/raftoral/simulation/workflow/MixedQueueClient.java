@@ -1,9 +1,9 @@
 package io.raftoral.simulation.workflow;
 
-import static io.raftoral.simulation.workflow.QueuedWork.PLACES;
+import static io.raftoral.simulation.workflow.QueuedWork.EFFECT_QUEUE;
 import static io.raftoral.simulation.workflow.QueuedWork.QUEUE;
 
-import io.raftoral.simulation.workflow.RandomWorkflows.Scene;
+import io.raftoral.simulation.workflow.RandomWorkflows.WorkloadContext;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.QueueEntry;
@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the queues of the {@code queues} profile busy until the cluster is healed. Then every
- * workflow must end and every permit must be released. {@link QueueWatch} and {@link ServiceLoad}
- * check the steps in between.
+ * workflow must end and every permit must be released. {@link QueueObserver} and {@link
+ * ServiceLoad} check the steps in between.
  *
  * <p>In half of the seeds, runs are queued: they sleep, start children and continue as new, a
  * schedule starts some, and an operator restarts and cancels them. In the other half, parallel side
@@ -49,7 +49,7 @@ final class MixedQueueClient implements QueueWorkload {
 
   private final SimRandom random;
   private final EffectLedger ledger;
-  private final QueueWatch watch;
+  private final QueueObserver watch;
   private final QueueRequests requests;
   private final int open;
   private final boolean crowds;
@@ -66,11 +66,11 @@ final class MixedQueueClient implements QueueWorkload {
   private boolean freed;
 
   /** Creates a client that keeps {@code open} workflows open. */
-  MixedQueueClient(Scene scene, int open, QueueWatch watch) {
-    this.random = scene.world().random("queue.mixed");
-    this.ledger = scene.ledger();
+  MixedQueueClient(WorkloadContext shared, int open, QueueObserver watch) {
+    this.random = shared.world().random("queue.mixed");
+    this.ledger = shared.ledger();
     this.watch = watch;
-    this.requests = new QueueRequests(scene, random, watch.model(QUEUE), true);
+    this.requests = new QueueRequests(shared, random, watch.model(QUEUE), true);
     this.open = open;
     this.crowds = random.chance(0.5);
     this.lines = random.chance(0.7);
@@ -118,7 +118,7 @@ final class MixedQueueClient implements QueueWorkload {
   void start() {
     ledger.limits(ofEffects);
     requests.put(
-        PLACES,
+        EFFECT_QUEUE,
         ofEffects,
         () ->
             requests.put(
@@ -144,7 +144,8 @@ final class MixedQueueClient implements QueueWorkload {
           // Interfere less often with queued side effects, so that there is a backlog when a node
           // fails.
           if (random.chance(crowds ? 0.015 : 0.06)) {
-            interfere(crowds ? PLACES : QUEUE, random.pick(Kind.PAUSE, Kind.DRAIN, Kind.PURGE));
+            interfere(
+                crowds ? EFFECT_QUEUE : QUEUE, random.pick(Kind.PAUSE, Kind.DRAIN, Kind.PURGE));
           } else {
             next();
           }
@@ -224,7 +225,7 @@ final class MixedQueueClient implements QueueWorkload {
     if (there) {
       ledger.limits(QueueLimits.NONE);
       requests.put(
-          PLACES,
+          EFFECT_QUEUE,
           QueueLimits.NONE.withKeptFor(KEPT_FOR),
           () -> requests.put(QUEUE, QueueLimits.NONE.withRunningPerKey(1), this::deleteSchedule));
     }
@@ -244,8 +245,8 @@ final class MixedQueueClient implements QueueWorkload {
   /** Resumes the queues repeatedly, because a delayed pause may be applied after a resume. */
   private void resume() {
     freed = true;
-    for (String queue : List.of(QUEUE, PLACES)) {
-      if (watch.model(queue).isHeldUp()) {
+    for (String queue : List.of(QUEUE, EFFECT_QUEUE)) {
+      if (watch.model(queue).isPausedOrDraining()) {
         requests.change(queue, Kind.RESUME, this::resume);
         return;
       }
@@ -257,12 +258,12 @@ final class MixedQueueClient implements QueueWorkload {
 
   @Override
   public @Nullable String waitsFor() {
-    if (!there || freed && watch.model(QUEUE).open() + watch.model(PLACES).open() == 0) {
+    if (!there || freed && watch.model(QUEUE).open() + watch.model(EFFECT_QUEUE).open() == 0) {
       return null;
     }
     return "the queues: of workflows "
         + watch.model(QUEUE)
         + "; of side effects "
-        + watch.model(PLACES);
+        + watch.model(EFFECT_QUEUE);
   }
 }

@@ -35,7 +35,7 @@ final class ObservedState extends ForwardingTable {
   private final StateMedia media;
   private final Table table;
   private final RecordObserver observer;
-  private final Consumer<byte[]> looked;
+  private final Consumer<byte[]> onRead;
   private final Runnable flushing;
 
   /** The nesting depth of scans. */
@@ -49,25 +49,25 @@ final class ObservedState extends ForwardingTable {
   /**
    * Opens the state on a disk.
    *
-   * @param looked receives each key that was read, and the start key of each scan
+   * @param onRead receives each key that was read, and the start key of each scan
    * @param flushing called when a flush starts; the flush completes when it returns
    */
   ObservedState(
-      StateMedia media, RecordObserver observer, Consumer<byte[]> looked, Runnable flushing) {
-    this(media, media.open(), observer, looked, flushing);
+      StateMedia media, RecordObserver observer, Consumer<byte[]> onRead, Runnable flushing) {
+    this(media, media.open(), observer, onRead, flushing);
   }
 
   private ObservedState(
       StateMedia media,
       Table table,
       RecordObserver observer,
-      Consumer<byte[]> looked,
+      Consumer<byte[]> onRead,
       Runnable flushing) {
     super(table);
     this.media = media;
     this.table = table;
     this.observer = observer;
-    this.looked = looked;
+    this.onRead = onRead;
     this.flushing = flushing;
     table.scan(
         Family.STATE,
@@ -127,7 +127,7 @@ final class ObservedState extends ForwardingTable {
   @Override
   public byte @Nullable [] get(Family family, byte[] key) {
     byte @Nullable [] value = table.get(family, key);
-    looked(key);
+    onRead(key);
     return value;
   }
 
@@ -139,13 +139,13 @@ final class ObservedState extends ForwardingTable {
     } finally {
       scans--;
     }
-    looked(from);
+    onRead(from);
   }
 
   /** Reports a read, except during a scan, which must not be preempted. */
-  private void looked(byte[] key) {
+  private void onRead(byte[] key) {
     if (scans == 0) {
-      looked.accept(key);
+      onRead.accept(key);
     }
   }
 

@@ -350,7 +350,7 @@ public final class OperationsWorkload implements EngineSetup {
   }
 
   @Override
-  public double overtaken(SimRandom nodeRandom) {
+  public double preemptionChance(SimRandom nodeRandom) {
     return nodeRandom.pick(0.0, 0.05, 0.4);
   }
 

@@ -58,7 +58,7 @@ final class Program {
   static final String TIMED = "timed";
 
   /** The name of the effects with a total timeout. */
-  static final String HURRIED = "hurried";
+  static final String WITH_TOTAL_TIMEOUT = "hurried";
 
   /** The name of the effects that report progress. */
   static final String IN_STEPS = "in-steps";
@@ -163,7 +163,7 @@ final class Program {
   }
 
   /** Returns a program that runs side effects in parallel branches. */
-  static String drawCrowd(SimRandom random) {
+  static String drawParallel(SimRandom random) {
     return Stream.generate(() -> drawBusy(random, 3, 6))
         .limit(random.between(4, 8))
         .collect(Collectors.joining("|", "(", ")"));
@@ -313,7 +313,7 @@ final class Program {
   }
 
   /** Returns the initial hash, which differs for each version. */
-  static long seenAtFirst(int version) {
+  static long initialHash(int version) {
     return version - 1L;
   }
 }

@@ -35,7 +35,7 @@ final class ProgramCheck {
    * @param origin the journal prefix that it copied in a restart
    * @param sent its requests in the log
    */
-  record Circumstances(
+  record ExternalInputs(
       boolean stopped, boolean cancelled, Map<Long, String> answers, Origin origin, Sent sent) {}
 
   /** Requests to a workflow, as the log has them. */
@@ -69,10 +69,10 @@ final class ProgramCheck {
 
   private final Finished run;
   private final String program;
-  private final Circumstances asked;
+  private final ExternalInputs asked;
   private final Journals journals;
 
-  private ProgramCheck(Finished run, String program, Circumstances asked, boolean cooperative) {
+  private ProgramCheck(Finished run, String program, ExternalInputs asked, boolean cooperative) {
     this.run = run;
     this.program = program;
     this.asked = asked;
@@ -89,7 +89,7 @@ final class ProgramCheck {
 
   /** What is wrong with a run that has ended, null if nothing is. */
   static @Nullable String check(
-      Finished run, String program, Circumstances asked, EffectLedger.Seen seen) {
+      Finished run, String program, ExternalInputs asked, EffectLedger.Seen seen) {
     ProgramCheck check =
         new ProgramCheck(run, program, asked, seen.cooperativeRuns().contains(run.summary().run()));
     try {
@@ -98,8 +98,8 @@ final class ProgramCheck {
           "its input is " + run.input());
       check.replay();
       check.signals();
-      check.hearing();
-      check.world(seen);
+      check.checkRequestsObserved();
+      check.checkEffects(seen);
       return null;
     } catch (Wrong wrong) {
       return wrong.getMessage() + "\nprogram " + program + "\njournal " + check.shown();
@@ -113,8 +113,8 @@ final class ProgramCheck {
   }
 
   private void replay() {
-    JournalWalk main =
-        new JournalWalk(journals, "", Program.seenAtFirst(run.summary().version()), 0);
+    JournalCursor main =
+        new JournalCursor(journals, "", Program.initialHash(run.summary().version()), 0);
     RunStatus status = run.summary().status();
     String kind;
     try {
@@ -123,7 +123,7 @@ final class ProgramCheck {
         main.take("compute");
       }
       kind = end(main);
-    } catch (JournalWalk.Stopped stopped) {
+    } catch (JournalCursor.Stopped stopped) {
       // Perhaps after the program had come to its end, and before that was committed.
       kind = stopped.how();
       require(asked.stopped(), "a run is " + kind + ", and nobody asked for it");
@@ -148,7 +148,7 @@ final class ProgramCheck {
   }
 
   /** Interprets the program, and returns the kind of its final entry. */
-  private String end(JournalWalk main) {
+  private String end(JournalCursor main) {
     try {
       long result = new BranchReplay(main).run(run.input());
       HistoryEntry end = main.end("completed");
@@ -159,7 +159,7 @@ final class ProgramCheck {
     } catch (Program.Declined declined) {
       main.end("failed");
       return "failed";
-    } catch (JournalWalk.Cancelled cancelled) {
+    } catch (JournalCursor.Cancelled cancelled) {
       main.end("cancelled");
       require(asked.cancelled(), "a run is cancelled, and nobody asked for it");
       return "cancelled";
@@ -212,7 +212,7 @@ final class ProgramCheck {
    * Checks that each wait observed every request that precedes it in the log. Restarted and
    * continued runs are skipped, because their requests are split between two runs.
    */
-  private void hearing() {
+  private void checkRequestsObserved() {
     Sent sent = asked.sent();
     long number = run.summary().run();
     if (asked.origin().exists() || !run.input().equals(program) || program.indexOf('~') >= 0) {
@@ -262,7 +262,7 @@ final class ProgramCheck {
   /**
    * Compares the journal with the external service's calls: their inputs, occurrence and results.
    */
-  private void world(EffectLedger.Seen seen) {
+  private void checkEffects(EffectLedger.Seen seen) {
     long number = run.summary().run();
     Map<EffectLedger.Place, EffectLedger.Place> ran = new HashMap<>();
     for (EffectLedger.Call call : seen.calls()) {

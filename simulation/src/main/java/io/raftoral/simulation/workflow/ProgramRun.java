@@ -52,7 +52,7 @@ final class ProgramRun {
   }
 
   static Long main(WorkflowContext context, String program, int version, Program.Outside outside) {
-    ProgramRun run = new ProgramRun(context, outside, version, "", Program.seenAtFirst(version));
+    ProgramRun run = new ProgramRun(context, outside, version, "", Program.initialHash(version));
     if (!context.workflowType().equals(Program.TYPE) || context.workflowVersion() != version) {
       throw new IllegalStateException(
           "code of version " + version + " runs for " + context.workflowVersion());
@@ -133,7 +133,7 @@ final class ProgramRun {
         case 'e' ->
             see(
                 outcome(
-                    effect(Program.HURRIED, true)
+                    effect(Program.WITH_TOTAL_TIMEOUT, true)
                         .withRetry(Program.RETRY)
                         .withTotalTimeout(Program.TOTAL_TIMEOUT)));
         case 'h' ->

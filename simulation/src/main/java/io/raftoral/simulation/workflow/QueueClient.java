@@ -1,12 +1,12 @@
 package io.raftoral.simulation.workflow;
 
-import static io.raftoral.simulation.workflow.QueuedWork.PLACES;
+import static io.raftoral.simulation.workflow.QueuedWork.EFFECT_QUEUE;
 import static io.raftoral.simulation.workflow.QueuedWork.QUEUE;
 
 import io.raftoral.simulation.check.Invariant;
 import io.raftoral.simulation.check.Marks;
 import io.raftoral.simulation.check.Marks.Mark;
-import io.raftoral.simulation.workflow.RandomWorkflows.Scene;
+import io.raftoral.simulation.workflow.RandomWorkflows.WorkloadContext;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
@@ -72,11 +72,11 @@ final class QueueClient implements QueueWorkload {
   private long freedNanos = Long.MAX_VALUE;
 
   /** Creates a client that will create the queue and start {@code count} workflows in it. */
-  QueueClient(Scene scene, int count, QueueModel model, ScheduleClient.Runs runs) {
-    this.world = scene.world();
-    this.cluster = scene.cluster();
-    this.marks = scene.marks();
-    this.ledger = scene.ledger();
+  QueueClient(WorkloadContext shared, int count, QueueModel model, ScheduleClient.Runs runs) {
+    this.world = shared.world();
+    this.cluster = shared.cluster();
+    this.marks = shared.marks();
+    this.ledger = shared.ledger();
     this.runs = runs;
     this.random = world.random("queue");
     this.model = model;
@@ -90,7 +90,7 @@ final class QueueClient implements QueueWorkload {
     this.rushed = !crowded && rush.chance(0.8);
     this.purges = rushed && rush.chance(0.5);
     this.count = count + (rushed ? MORE_IN_A_RUSH : 0);
-    this.requests = new QueueRequests(scene, random, model, rushed);
+    this.requests = new QueueRequests(shared, random, model, rushed);
   }
 
   void start(long withinNanos) {
@@ -101,7 +101,7 @@ final class QueueClient implements QueueWorkload {
         EventKind.CLIENT,
         () ->
             requests.put(
-                PLACES,
+                EFFECT_QUEUE,
                 ofEffects,
                 () -> {
                   ledger.limits(ofEffects);
@@ -131,7 +131,7 @@ final class QueueClient implements QueueWorkload {
           ledger.limits(QueueLimits.NONE);
           // Lift the limit, because the permits of dead nodes stay taken for a minute.
           requests.put(
-              PLACES,
+              EFFECT_QUEUE,
               QueueLimits.NONE,
               () ->
                   put(
@@ -265,7 +265,7 @@ final class QueueClient implements QueueWorkload {
     }
     // Overlaps are observable only between workflows with several side effects.
     if (crowded) {
-      return Program.drawCrowd(random);
+      return Program.drawParallel(random);
     }
     return random.chance(0.3)
         ? Program.drawPlain(random, MAX_OPERATIONS)

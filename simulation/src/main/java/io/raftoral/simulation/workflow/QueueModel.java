@@ -31,9 +31,9 @@ import java.util.Set;
 final class QueueModel {
   private static final int FOR_THE_OLDEST = 10;
 
-  private record Line(String key, int priority) {
-    static Line of(QueueEntry entry) {
-      return new Line(entry.key(), entry.priority());
+  private record Subqueue(String key, int priority) {
+    static Subqueue of(QueueEntry entry) {
+      return new Subqueue(entry.key(), entry.priority());
     }
   }
 
@@ -53,19 +53,19 @@ final class QueueModel {
   private final Map<String, String> running = new LinkedHashMap<>();
 
   /** Open workflows that released their permits before a long sleep. */
-  private final Set<String> placeless = new LinkedHashSet<>();
+  private final Set<String> withoutPermit = new LinkedHashSet<>();
 
   /** Queued workflows that a purge must terminate. */
   private final Set<String> purged = new LinkedHashSet<>();
 
   /** The step in which each eligible subqueue got its position. */
-  private final Map<Line, Long> turns = new LinkedHashMap<>();
+  private final Map<Subqueue, Long> positions = new LinkedHashMap<>();
 
   /** When workflows have begun since the rate was last changed. */
   private final List<Long> begunMs = new ArrayList<>();
 
   private QueueLimits limits = QueueLimits.NONE;
-  private PermitReuse lending = PermitReuse.NONE;
+  private PermitReuse reuseMode = PermitReuse.NONE;
   private boolean paused;
   private boolean draining;
   private String lastPurge = "";
@@ -90,16 +90,16 @@ final class QueueModel {
   }
 
   boolean isOpen(String id) {
-    return waiting.containsKey(id) || running.containsKey(id) || placeless.contains(id);
+    return waiting.containsKey(id) || running.containsKey(id) || withoutPermit.contains(id);
   }
 
   /** Returns the number of open workflows, whether queued or dispatched. */
   int open() {
-    return waiting.size() + running.size() + placeless.size();
+    return waiting.size() + running.size() + withoutPermit.size();
   }
 
   /** Whether the queue is paused or drains. */
-  boolean isHeldUp() {
+  boolean isPausedOrDraining() {
     return paused || draining;
   }
 
@@ -119,7 +119,7 @@ final class QueueModel {
       begunMs.clear();
     }
     limits = changed;
-    updateTurns();
+    updatePositions();
   }
 
   void pause() {
@@ -144,7 +144,7 @@ final class QueueModel {
   }
 
   /** Checks and records an enqueued workflow. */
-  void takes(String id, QueueEntry entry) {
+  void enqueue(String id, QueueEntry entry) {
     if (taken.put(id, entry) != null) {
       violated("a workflow to be taken once", id + " is taken again");
     } else if (draining) {
@@ -155,25 +155,25 @@ final class QueueModel {
       violated("one workflow to wait under a deduplication key", id + " is taken with " + entry);
     }
     waiting.put(id, entry);
-    updateTurns();
+    updatePositions();
   }
 
   /**
    * Enqueues a child, even if the queue is full or draining. A restarted parent may start it again.
    */
-  void takesChild(String id, QueueEntry entry) {
+  void enqueueChild(String id, QueueEntry entry) {
     if (isOpen(id)) {
       violated("a workflow to be taken once", id + " is taken again");
     }
     taken.put(id, entry);
     waiting.put(id, entry);
-    updateTurns();
+    updatePositions();
   }
 
   /**
    * Moves a restarted workflow to the end of its subqueue, even if the queue is full or draining.
    */
-  void waitsAgain(String id) {
+  void requeue(String id) {
     QueueEntry entry = taken.get(id);
     if (entry == null || isOpen(id) && !isWaiting(id)) {
       violated("a workflow that has begun to go on without waiting again", id + " waits");
@@ -181,11 +181,11 @@ final class QueueModel {
     }
     waiting.remove(id);
     waiting.put(id, entry.withDeduplicationKey(""));
-    updateTurns();
+    updatePositions();
   }
 
   /** Checks a restart that bypasses the queue. */
-  void goesOnAtOnce(String id) {
+  void restartWithoutQueueing(String id) {
     if (!isOpen(id) || isWaiting(id)) {
       violated(
           "a workflow that is restarted while it waits, or after its end, to wait for a place",
@@ -238,30 +238,30 @@ final class QueueModel {
   }
 
   /** Checks and records the grant of a permit, at this cluster time. */
-  void begins(String id, long nowMs) {
+  void dispatch(String id, long nowMs) {
     QueueEntry entry = waiting.get(id);
     if (entry == null) {
       violated("a workflow to begin once, and only if it waits", id + " begins");
       return;
     }
-    checkRoom(id, entry);
+    checkCapacity(id, entry);
     checkRate(id, nowMs);
-    checkOrder(id, Line.of(entry));
+    checkOrder(id, Subqueue.of(entry));
     waiting.remove(id);
     running.put(id, entry.key());
     begun++;
-    turns.remove(Line.of(entry));
-    updateTurns();
+    positions.remove(Subqueue.of(entry));
+    updatePositions();
   }
 
-  private void checkRoom(String id, QueueEntry entry) {
+  private void checkCapacity(String id, QueueEntry entry) {
     if (purged.contains(id)) {
       violated("a workflow that was purged never to begin", id + " begins");
     } else if (paused) {
       violated("nothing to begin while the queue is paused", id + " begins");
     } else if (isFull()) {
       violated(limits.running() + " to run at a time", id + " begins");
-    } else if (!hasRoom(entry.key())) {
+    } else if (!isBelowKeyLimit(entry.key())) {
       violated(limits.runningPerKey() + " of a key to run at a time", id + " begins with " + entry);
     }
   }
@@ -283,10 +283,10 @@ final class QueueModel {
     }
   }
 
-  private void checkOrder(String id, Line line) {
+  private void checkOrder(String id, Subqueue line) {
     String first =
         waiting.entrySet().stream()
-            .filter(each -> Line.of(each.getValue()).equals(line))
+            .filter(each -> Subqueue.of(each.getValue()).equals(line))
             .findFirst()
             .orElseThrow()
             .getKey();
@@ -296,8 +296,8 @@ final class QueueModel {
           id + " begins before " + first);
     }
     boolean forTheOldest = (begun + 1) % FOR_THE_OLDEST == 0;
-    long since = turns.getOrDefault(line, steps);
-    turns.forEach(
+    long since = positions.getOrDefault(line, steps);
+    positions.forEach(
         (other, otherSince) -> {
           if (forTheOldest && otherSince < since) {
             violated("every tenth place to go to the oldest turn", id + " begins before " + other);
@@ -315,13 +315,13 @@ final class QueueModel {
   void sleeps(String id, long waitMs, boolean awaitsPlaces) {
     boolean isLong = !limits.longSleep().isZero() && waitMs >= limits.longSleep().toMillis();
     if (isLong && !awaitsPlaces && running.remove(id) != null) {
-      placeless.add(id);
+      withoutPermit.add(id);
     }
-    updateTurns();
+    updatePositions();
   }
 
   /** Checks the reuse mode of a permit that is about to be granted. */
-  void lends(String id, PermitReuse lent) {
+  void allowReuse(String id, PermitReuse lent) {
     QueueEntry entry = waiting.get(id);
     if (entry != null
         && lent != PermitReuse.NONE
@@ -334,12 +334,12 @@ final class QueueModel {
   }
 
   /** Sets the reuse mode of cached permits. */
-  void lends(PermitReuse lent) {
-    lending = lent;
+  void allowReuse(PermitReuse lent) {
+    reuseMode = lent;
   }
 
   /** Counts side effects that have reused cached permits. */
-  void passes(long more) {
+  void countReuses(long more) {
     begun += more;
     steps++;
   }
@@ -362,13 +362,13 @@ final class QueueModel {
   void stops(String id) {
     waiting.remove(id);
     running.remove(id);
-    placeless.remove(id);
+    withoutPermit.remove(id);
     purged.remove(id);
-    updateTurns();
+    updatePositions();
   }
 
   /** Removes a side effect's permit or pending request. */
-  void forgets(String id) {
+  void removeRequest(String id) {
     taken.remove(id);
     stops(id);
   }
@@ -380,19 +380,19 @@ final class QueueModel {
   void settled() {
     if (!purged.isEmpty()) {
       violated("a purge to end all that wait", purged + " are left");
-    } else if (!paused && !isFull() && limits.rate() == 0 && !turns.isEmpty()) {
-      violated("workflows to begin when there is room", "none begins of " + turns.keySet());
-    } else if (lending != PermitReuse.NONE && !mayStayLent()) {
+    } else if (!paused && !isFull() && limits.rate() == 0 && !positions.isEmpty()) {
+      violated("workflows to begin when there is room", "none begins of " + positions.keySet());
+    } else if (reuseMode != PermitReuse.NONE && !mayStayCached()) {
       violated(
           "loans to end with a pause, and to be short while others wait",
-          "places are lent " + lending);
+          "places are lent " + reuseMode);
     }
   }
 
-  private boolean mayStayLent() {
+  private boolean mayStayCached() {
     return !paused
-        && (lending == PermitReuse.BRIEF
-            || lending == PermitReuse.ONE_BATCH && turns.size() <= 1
+        && (reuseMode == PermitReuse.BRIEF
+            || reuseMode == PermitReuse.ONE_BATCH && positions.size() <= 1
             || waiting.isEmpty());
   }
 
@@ -400,19 +400,19 @@ final class QueueModel {
     return limits.running() > 0 && running.size() >= limits.running();
   }
 
-  private boolean hasRoom(String key) {
+  private boolean isBelowKeyLimit(String key) {
     return key.isEmpty()
         || limits.runningPerKey() == 0
         || Collections.frequency(running.values(), key) < limits.runningPerKey();
   }
 
-  private void updateTurns() {
+  private void updatePositions() {
     steps++;
-    Map<Line, Long> before = new HashMap<>(turns);
-    turns.clear();
+    Map<Subqueue, Long> before = new HashMap<>(positions);
+    positions.clear();
     for (QueueEntry entry : waiting.values()) {
-      if (hasRoom(entry.key())) {
-        turns.put(Line.of(entry), before.getOrDefault(Line.of(entry), steps));
+      if (isBelowKeyLimit(entry.key())) {
+        positions.put(Subqueue.of(entry), before.getOrDefault(Subqueue.of(entry), steps));
       }
     }
   }
@@ -427,6 +427,6 @@ final class QueueModel {
         + " run and "
         + waiting.keySet()
         + " wait"
-        + (placeless.isEmpty() ? "" : ", and " + placeless + " have no places");
+        + (withoutPermit.isEmpty() ? "" : ", and " + withoutPermit + " have no places");
   }
 }

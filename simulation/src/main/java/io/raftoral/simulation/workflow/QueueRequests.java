@@ -3,7 +3,7 @@ package io.raftoral.simulation.workflow;
 import io.raftoral.simulation.check.Invariant;
 import io.raftoral.simulation.check.Marks;
 import io.raftoral.simulation.check.Marks.Mark;
-import io.raftoral.simulation.workflow.RandomWorkflows.Scene;
+import io.raftoral.simulation.workflow.RandomWorkflows.WorkloadContext;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
@@ -33,22 +33,22 @@ final class QueueRequests {
   private final Marks marks;
   private final SimRandom random;
   private final QueueModel model;
-  private final boolean mayBeTurnedAway;
+  private final boolean mayBeRejected;
   private int attempt;
   private int requests;
 
   /**
    * Creates a sender.
    *
-   * @param mayBeTurnedAway whether to give up a start that the queue rejects
+   * @param mayBeRejected whether to give up a start that the queue rejects
    */
-  QueueRequests(Scene scene, SimRandom random, QueueModel model, boolean mayBeTurnedAway) {
-    this.world = scene.world();
-    this.cluster = scene.cluster();
-    this.marks = scene.marks();
+  QueueRequests(WorkloadContext shared, SimRandom random, QueueModel model, boolean mayBeRejected) {
+    this.world = shared.world();
+    this.cluster = shared.cluster();
+    this.marks = shared.marks();
     this.random = random;
     this.model = model;
-    this.mayBeTurnedAway = mayBeTurnedAway;
+    this.mayBeRejected = mayBeRejected;
   }
 
   /** The start of a program into a queue. */
@@ -142,9 +142,9 @@ final class QueueRequests {
                           int next = ++attempt;
                           if (refused == null) {
                             done.accept(answer, node);
-                          } else if (mayBeTurnedAway
+                          } else if (mayBeRejected
                               && request instanceof Request.StartAgain
-                              && isTurnedAway(refused)) {
+                              && isRejected(refused)) {
                             done.accept(null, node);
                           } else {
                             marks.hit(Mark.COMMAND_REFUSED);
@@ -161,7 +161,7 @@ final class QueueRequests {
         });
   }
 
-  private static boolean isTurnedAway(Throwable failure) {
+  private static boolean isRejected(Throwable failure) {
     return (failure instanceof CompletionException ? failure.getCause() : failure)
             instanceof RefusedException refused
         && (refused.code() == RefusedException.Code.ID_IN_USE

@@ -11,7 +11,7 @@ final class QueuedWork {
   static final String QUEUE = "queue";
 
   /** The queue of their side effects. */
-  static final String PLACES = "places";
+  static final String EFFECT_QUEUE = "places";
 
   /** Marks the ID of a workflow whose side effects have the highest priority. */
   static final String FIRST = "-first";
@@ -39,7 +39,9 @@ final class QueuedWork {
         workflowId.contains(FIRST)
             ? QueueEntry.FIRST
             : workflowId.contains(LAST) ? QueueEntry.LAST : QueueEntry.DEFAULT_PRIORITY;
-    return QueueEntry.in(PLACES).withKey(hasKeys(workflowId) ? name : "").withPriority(priority);
+    return QueueEntry.in(EFFECT_QUEUE)
+        .withKey(hasKeys(workflowId) ? name : "")
+        .withPriority(priority);
   }
 
   /**

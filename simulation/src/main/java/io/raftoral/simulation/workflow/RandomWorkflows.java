@@ -63,19 +63,19 @@ public final class RandomWorkflows implements EngineSetup {
    * The state that the clients of random workflows share.
    *
    * @param ledger the calls to the external service
-   * @param chronicle the finished runs
+   * @param finishedRuns the finished runs
    * @param order the log indexes of requests
-   * @param timetable the history of schedules
+   * @param scheduleModel the history of schedules
    * @param busy whether programs consist mostly of side effects
    */
-  record Scene(
+  record WorkloadContext(
       World world,
       WorkflowCluster cluster,
       Marks marks,
       EffectLedger ledger,
-      Chronicle chronicle,
+      FinishedRunLedger finishedRuns,
       LogOrder order,
-      Timetable timetable,
+      ScheduleModel scheduleModel,
       boolean busy) {}
 
   private final World world;
@@ -84,14 +84,14 @@ public final class RandomWorkflows implements EngineSetup {
   private final EngineThreads.Kind threads;
   private final EffectLedger ledger;
   private final JournalChecks journals;
-  private final Chronicle chronicle;
-  private final Scene scene;
+  private final FinishedRunLedger finishedRuns;
+  private final WorkloadContext shared;
   private final long retentionMs;
-  private final Timetable timetable;
+  private final ScheduleModel scheduleModel;
   private final List<WorkflowClient> clients = new ArrayList<>();
   private final List<ScheduleClient> schedules = new ArrayList<>();
   private @Nullable QueueWorkload queue;
-  private @Nullable QueueWatch queueWatch;
+  private @Nullable QueueObserver queueWatch;
   private @Nullable CompletionWorkload completions;
   private @Nullable FamilyWorkload family;
   private @Nullable InteractionWorkload interaction;
@@ -114,7 +114,7 @@ public final class RandomWorkflows implements EngineSetup {
   /** Whether the plan asks for owners or queues, which a group in an older format cannot have. */
   private final boolean needsNewestFormat;
 
-  private final Skills skills;
+  private final NodeCapabilities capabilities;
   private final MemoryPressure memory;
   private final PoisonEffects poison;
   private final boolean leasesHold;
@@ -123,7 +123,7 @@ public final class RandomWorkflows implements EngineSetup {
   private final double shares;
 
   /** The latest process generation. */
-  private long lives;
+  private long generations;
 
   /** Ids of workflows that have begun with headers. */
   private final Set<String> withHeaders = new HashSet<>();
@@ -172,18 +172,20 @@ public final class RandomWorkflows implements EngineSetup {
     // Drawn in any case, so that a seed's effects are as slow under either policy.
     double drawn = owned ? 1 : policy.chance(0.5) ? policy.pick(1.0, 1.0, 0.8) : 0;
     this.shares = fixed == null ? drawn : fixed == OwnerPolicy.EVERY_NODE ? 1 : 0;
-    this.skills = new Skills(world.random("skills"), owned);
+    this.capabilities = new NodeCapabilities(world.random("skills"), owned);
     this.memory = new MemoryPressure(world, marks, cluster::violated, !ofQueues);
     this.poison =
         new PoisonEffects(world, cluster, marks, !owned && !ofQueues && deployments == null);
     this.slow = owned || !ofQueues && policy.chance(0.3);
     this.retentionMs = retentionMs;
-    this.chronicle = new Chronicle(cluster::violated, retentionMs);
+    this.finishedRuns = new FinishedRunLedger(cluster::violated, retentionMs);
     this.upgrade = new RollingUpgrade(world, cluster, marks);
-    this.timetable = new Timetable(cluster::violated, marks);
-    this.scene = new Scene(world, cluster, marks, ledger, chronicle, order, timetable, owned);
+    this.scheduleModel = new ScheduleModel(cluster::violated, marks);
+    this.shared =
+        new WorkloadContext(
+            world, cluster, marks, ledger, finishedRuns, order, scheduleModel, owned);
     this.random = world.random("outside");
-    this.sharedState = new SharedStateWorkload(scene);
+    this.sharedState = new SharedStateWorkload(shared);
   }
 
   /**
@@ -207,43 +209,50 @@ public final class RandomWorkflows implements EngineSetup {
     if (count > 0
         && !owned
         && !ofQueues
-        && !chronicle.forgets()
+        && !finishedRuns.hasRetention()
         && world.random("has completions").chance(0.2)) {
-      completions = new CompletionWorkload(scene, upgrade::version);
+      completions = new CompletionWorkload(shared, upgrade::version);
     }
-    if (count > 0 && !ofQueues && !chronicle.forgets() && world.random("has family").chance(0.3)) {
-      family = new FamilyWorkload(scene, upgrade::version);
+    if (count > 0
+        && !ofQueues
+        && !finishedRuns.hasRetention()
+        && world.random("has family").chance(0.3)) {
+      family = new FamilyWorkload(shared, upgrade::version);
     }
     if (count > 0
         && !owned
         && !ofQueues
-        && !chronicle.forgets()
+        && !finishedRuns.hasRetention()
         && world.random("has interaction").chance(0.3)) {
-      interaction = new InteractionWorkload(scene, upgrade::version, () -> lastRead);
+      interaction = new InteractionWorkload(shared, upgrade::version, () -> lastRead);
     }
-    if (count > 0 && !ofQueues && !chronicle.forgets() && world.random("has tasks").chance(0.4)) {
+    if (count > 0
+        && !ofQueues
+        && !finishedRuns.hasRetention()
+        && world.random("has tasks").chance(0.4)) {
       tasks =
           new TaskWorkload(
-              scene,
+              shared,
               threads,
-              () -> !owned ? upgrade.version() : upgrade.isKnown() ? skills.version() : -1,
+              () -> !owned ? upgrade.version() : upgrade.isKnown() ? capabilities.version() : -1,
               withinMs,
               leasesHold);
     }
-    if (count > 0 && !ofQueues && deployments == null && !chronicle.forgets()) {
+    if (count > 0 && !ofQueues && deployments == null && !finishedRuns.hasRetention()) {
       sharedState.start(withinMs);
     }
     if (deployments != null) {
       deployments.start(withinMs, upgrade::isKnown);
     }
     for (int number = 1; number <= scheduleCount; number++) {
-      ScheduleClient schedule = new ScheduleClient(scene, number, this::scheduled);
+      ScheduleClient schedule = new ScheduleClient(shared, number, this::scheduled);
       schedules.add(schedule);
       schedule.start(withinMs * 1_000_000 / 2);
     }
     for (int number = 1; number <= count; number++) {
       WorkflowClient client =
-          WorkflowClient.of(scene, number, owned ? skills::version : upgrade::version, this::child);
+          WorkflowClient.of(
+              shared, number, owned ? capabilities::version : upgrade::version, this::child);
       clients.add(client);
       if (owned) {
         startWhenKnown(client);
@@ -258,19 +267,19 @@ public final class RandomWorkflows implements EngineSetup {
     if (count == 0) {
       return;
     }
-    QueueWatch watch = new QueueWatch(cluster, marks, ofQueues);
+    QueueObserver watch = new QueueObserver(cluster, marks, ofQueues);
     queueWatch = watch;
     if (tasks != null) {
       tasks.omitQueue();
     }
     if (ofQueues) {
-      MixedQueueClient client = new MixedQueueClient(scene, count, watch);
+      MixedQueueClient client = new MixedQueueClient(shared, count, watch);
       queue = client;
       // Wait for the nodes to start.
       world.after(KNOWN_NANOS, World.NOBODY, EventKind.CLIENT, client::start);
     } else {
       QueueClient client =
-          new QueueClient(scene, count, watch.model(QueuedWork.QUEUE), this::scheduled);
+          new QueueClient(shared, count, watch.model(QueuedWork.QUEUE), this::scheduled);
       queue = client;
       client.start(withinMs * 1_000_000 / 2);
     }
@@ -290,12 +299,12 @@ public final class RandomWorkflows implements EngineSetup {
 
   /** Adds a client that awaits and validates a child. */
   private void child(String id, String program) {
-    clients.add(WorkflowClient.ofChild(scene, id, program, this::child));
+    clients.add(WorkflowClient.ofChild(shared, id, program, this::child));
   }
 
   /** Adds a client that awaits and validates a scheduled or queued run. */
   private void scheduled(String id, String program, OverlapPolicy overlap) {
-    WorkflowClient client = WorkflowClient.ofSchedule(scene, id, program, overlap, this::child);
+    WorkflowClient client = WorkflowClient.ofSchedule(shared, id, program, overlap, this::child);
     client.heal();
     clients.add(client);
   }
@@ -308,7 +317,7 @@ public final class RandomWorkflows implements EngineSetup {
     if (deployments != null) {
       deployments.heal();
     }
-    for (int node : skills.heal()) {
+    for (int node : capabilities.heal()) {
       world.after(
           random.between(0, 3 * cluster.electionTimeoutMs()) * 1_000_000,
           World.NOBODY,
@@ -364,7 +373,7 @@ public final class RandomWorkflows implements EngineSetup {
     if (waiting != null) {
       return waiting;
     }
-    String left = chronicle.forgets() ? remains() : null;
+    String left = finishedRuns.hasRetention() ? remains() : null;
     return left == null ? format() : left;
   }
 
@@ -380,12 +389,12 @@ public final class RandomWorkflows implements EngineSetup {
 
   /** Makes many clients start their workflows at once, or end those that are running. */
   public void rush(int requests) {
-    clients.stream().limit(requests).forEach(WorkflowClient::hurries);
+    clients.stream().limit(requests).forEach(WorkflowClient::actNow);
   }
 
   /** Called when a leader has appended a reassignment of this node's slots. */
-  public void gives(int node, BitSet slots) {
-    clients.forEach(client -> client.gives(node, slots));
+  public void onHandoff(int node, BitSet slots) {
+    clients.forEach(client -> client.onHandoff(node, slots));
   }
 
   /** Describes the finished runs that the leader has yet to delete, or returns null. */
@@ -407,7 +416,7 @@ public final class RandomWorkflows implements EngineSetup {
     Map<String, RunStatus> ends = new TreeMap<>();
     for (WorkflowClient client : clients) {
       RunStatus end = client.end();
-      if (end != null && !chronicle.forgets()) {
+      if (end != null && !finishedRuns.hasRetention()) {
         ends.put(client.id(), end);
       }
     }
@@ -445,7 +454,8 @@ public final class RandomWorkflows implements EngineSetup {
   private List<StateKey> left(int node, WorkflowEngine engine) {
     boolean timers = engine.views().format() == Format.FIRST;
     return cluster.keysOfWork(node).stream()
-        .filter(key -> key.isOfSchedule() || chronicle.forgets() && !(timers && key.isTimer()))
+        .filter(
+            key -> key.isOfSchedule() || finishedRuns.hasRetention() && !(timers && key.isTimer()))
         .toList();
   }
 
@@ -478,12 +488,12 @@ public final class RandomWorkflows implements EngineSetup {
         .withLimits(
             new RunLimits(
                     RunLimits.DEFAULT.maxPayloadBytes(), 1_000, 1_000, nodeRandom.pick(2, 100))
-                .withMaxRunMemoryBytes(memory.budgetBytes(lives)))
+                .withMaxRunMemoryBytes(memory.budgetBytes(generations)))
         .withSleep(sleep(nodeRandom))
         .withFlushBytes(nodeRandom.pick(1L, 500L, 5_000L, 1L << 20))
-        .withRetentionMs(chronicle.forgets() ? retentionMs : EngineConfig.KEEP_FOREVER)
+        .withRetentionMs(finishedRuns.hasRetention() ? retentionMs : EngineConfig.KEEP_FOREVER)
         .withShadowLagMs(nodeRandom.pick(0, 50, 1_000))
-        .withPermitCacheThreshold(world.random("busy." + lives).pick(1, 1, 1, 1_000));
+        .withPermitCacheThreshold(world.random("busy." + generations).pick(1, 1, 1, 1_000));
   }
 
   /**
@@ -497,11 +507,11 @@ public final class RandomWorkflows implements EngineSetup {
   }
 
   private EngineConfig.Sharing sharing(int node) {
-    long life = ++lives;
-    skills.begins(node);
+    long life = ++generations;
+    capabilities.begins(node);
     boolean everyNode = world.random("owners." + life).chance(shares);
     return new EngineConfig.Sharing(
-        everyNode, new Holder(node, life), cluster.electionTimeoutMs(), skills.labels(node));
+        everyNode, new Holder(node, life), cluster.electionTimeoutMs(), capabilities.labels(node));
   }
 
   @Override
@@ -509,7 +519,7 @@ public final class RandomWorkflows implements EngineSetup {
     // Most clusters agree on one scheduler. In the others it changes as processes restart.
     double cooperative = world.random("scheduling").pick(0.0, 0.75, 1.0, 1.0);
     Scheduling scheduling =
-        world.random("scheduling." + lives).chance(cooperative)
+        world.random("scheduling." + generations).chance(cooperative)
             ? Scheduling.COOPERATIVE
             : Scheduling.THREADS;
     List<WorkflowType<?, ?>> types = new ArrayList<>();
@@ -532,7 +542,7 @@ public final class RandomWorkflows implements EngineSetup {
     }
     return upgrade.hasNext(node)
         ? List.of(old, Program.type(2, outside))
-        : skills.types(node, old, Program.type(2, outside));
+        : capabilities.types(node, old, Program.type(2, outside));
   }
 
   @Override
@@ -567,7 +577,7 @@ public final class RandomWorkflows implements EngineSetup {
   }
 
   @Override
-  public double overtaken(SimRandom nodeRandom) {
+  public double preemptionChance(SimRandom nodeRandom) {
     return nodeRandom.pick(0.0, 0.05, 0.4);
   }
 
@@ -605,7 +615,7 @@ public final class RandomWorkflows implements EngineSetup {
 
       @Override
       public void runBlocked(String name, String workflowId, String problem) {
-        if (skills.isScarce() && problem.startsWith("no node is up that can run")) {
+        if (capabilities.isScarce() && problem.startsWith("no node is up that can run")) {
           return; // It must resume once such a node is up.
         }
         if (deployments != null && deployments.mayBlock(workflowId, problem)) {
@@ -639,7 +649,7 @@ public final class RandomWorkflows implements EngineSetup {
   @Override
   public void applying(int node, List<Committed> entries) {
     firstApplier = watchesWrites(entries) ? node : 0;
-    chronicle.applying(entries);
+    finishedRuns.applying(entries);
     upgrade.applying(node, entries);
     if (queueWatch != null) {
       queueWatch.applying(node, entries);
@@ -675,7 +685,7 @@ public final class RandomWorkflows implements EngineSetup {
     if (tasks != null) {
       tasks.adoption().onApplied(node, engine);
     }
-    chronicle.applied(entries, engine);
+    finishedRuns.applied(entries, engine);
   }
 
   /** Checks a command once, after the first node has applied it and written its state. */
@@ -684,7 +694,7 @@ public final class RandomWorkflows implements EngineSetup {
       cluster.traceWorkflow(node, "owners change: " + owners);
     }
     journals.read(node, entry, command);
-    timetable.read(node, entry, command);
+    scheduleModel.read(node, entry, command);
     upgrade.read(node, entry, command);
     if (tasks != null) {
       tasks.adoption().onCommand(command);
@@ -704,8 +714,8 @@ public final class RandomWorkflows implements EngineSetup {
   }
 
   @Override
-  public void handsOver(int node, long term) {
-    ledger.handsOver(node, term);
+  public void onLeadershipTransfer(int node, long term) {
+    ledger.onLeadershipTransfer(node, term);
   }
 
   @Override
@@ -724,7 +734,7 @@ public final class RandomWorkflows implements EngineSetup {
       return;
     }
     if (!key.isJournal()) {
-      chronicle.written(node, key, before, value);
+      finishedRuns.written(node, key, before, value);
     } else if (value != null) {
       journals.written(node, key, before, value);
     }
@@ -759,7 +769,7 @@ public final class RandomWorkflows implements EngineSetup {
         cluster.violated(
             Invariant.I9_JOURNAL, node, "effects of programs", "one of " + effect.workflowType());
       }
-      if (!skills.mayRun(node)) {
+      if (!capabilities.mayRun(node)) {
         cluster.violated(
             Invariant.I9_JOURNAL,
             node,
@@ -803,7 +813,8 @@ public final class RandomWorkflows implements EngineSetup {
         runtime.sleep(random.exponential(takesLong ? longNanos : SHORT_EFFECT_NANOS));
         return;
       }
-      long done = ledger.goesOn(effect, node, effect.progress().last(Long.class).orElse(0L));
+      long done =
+          ledger.checkResumedProgress(effect, node, effect.progress().last(Long.class).orElse(0L));
       while (done < Program.STEPS) {
         runtime.sleep(
             random.exponential(random.chance(0.1) ? LONG_EFFECT_NANOS : SHORT_EFFECT_NANOS));
@@ -819,7 +830,7 @@ public final class RandomWorkflows implements EngineSetup {
       return switch (effect.effect()) {
         case Program.TIMED -> tookNanos >= Program.TIMEOUT.toNanos() * 9 / 10;
         // Its deadline depends on earlier attempts.
-        case Program.HURRIED -> true;
+        case Program.WITH_TOTAL_TIMEOUT -> true;
         case Program.IN_STEPS -> tookNanos >= Program.SILENCE.toNanos() * 9 / 10;
         default -> false;
       };
@@ -865,7 +876,7 @@ public final class RandomWorkflows implements EngineSetup {
         throw new ConnectException("refused");
       }
       marks.hit(Mark.EFFECT_VERIFIED);
-      return ledger.becameOf(effect, random);
+      return ledger.verifyOutcome(effect, random);
     }
   }
 }

@@ -62,18 +62,18 @@ final class RollingUpgrade {
   private final Set<Integer> old = new HashSet<>();
 
   /** The first entry that the older release does not understand. */
-  private long newsIndex = Long.MAX_VALUE;
+  private long firstNewCommandIndex = Long.MAX_VALUE;
 
   /** The format upgrades, by log index. */
   private final TreeMap<Long, Integer> raises = new TreeMap<>();
 
   /** The last index that was scanned for format upgrades. */
-  private long lookedAt;
+  private long scannedIndex;
 
   /** The last entry that each node has applied, or is applying. */
   private final Map<Integer, Long> applying = new HashMap<>();
 
-  private final SimRandom news;
+  private final SimRandom random;
 
   /** The nodes that have announced their types at least once. */
   private final Set<Integer> known = new TreeSet<>();
@@ -87,7 +87,7 @@ final class RollingUpgrade {
     this.world = world;
     this.cluster = cluster;
     this.marks = marks;
-    this.news = world.random("announcements");
+    this.random = world.random("announcements");
     this.older = OLDER.get((int) world.random("older release").between(0, OLDER.size() - 1));
   }
 
@@ -131,7 +131,7 @@ final class RollingUpgrade {
   void applying(int node, List<Committed> entries) {
     applying.put(node, entries.getLast().index());
     for (Committed entry : entries) {
-      if (entry.index() > lookedAt
+      if (entry.index() > scannedIndex
           && format(entry.index()) != Format.NEWEST
           && entry instanceof Committed.Commands commands) {
         for (byte[] bytes : commands.commands()) {
@@ -142,7 +142,7 @@ final class RollingUpgrade {
         }
       }
     }
-    lookedAt = Math.max(lookedAt, entries.getLast().index());
+    scannedIndex = Math.max(scannedIndex, entries.getLast().index());
   }
 
   /** The group's format once everything up to {@code index} is applied. */
@@ -178,7 +178,7 @@ final class RollingUpgrade {
   void read(int node, Committed entry, WorkflowProto.Command command) {
     inTime(node, "a command", entry.index(), format -> FormatFields.tooEarly(format, command));
     if (command.getVersion() > older.commands()) {
-      newsIndex = Math.min(newsIndex, entry.index());
+      firstNewCommandIndex = Math.min(firstNewCommandIndex, entry.index());
     }
     if (command.hasRaise()) {
       marks.hit(Mark.FORMAT_RAISED);
@@ -187,7 +187,8 @@ final class RollingUpgrade {
 
   /** A node has applied the log up to {@code index}. */
   void applied(int node, long index, WorkflowEngine engine) {
-    if (old.contains(node) && (index >= newsIndex || engine.views().format() > older.format())) {
+    if (old.contains(node)
+        && (index >= firstNewCommandIndex || engine.views().format() > older.format())) {
       cluster.violated(
           Invariant.NO_CRASH,
           node,
@@ -201,7 +202,7 @@ final class RollingUpgrade {
               + " at index "
               + index
               + ", the first such command at "
-              + newsIndex);
+              + firstNewCommandIndex);
     }
   }
 
@@ -234,7 +235,7 @@ final class RollingUpgrade {
    */
   void announce(int node) {
     world.after(
-        news.exponential(settled.contains(node) ? CHECK_NANOS : AGAIN_NANOS),
+        random.exponential(settled.contains(node) ? CHECK_NANOS : AGAIN_NANOS),
         World.NOBODY,
         EventKind.CLIENT,
         () -> {
@@ -253,7 +254,7 @@ final class RollingUpgrade {
     settled.remove(node);
     String request = "announcement-" + ++requests;
     cluster.onNode(
-        1 + news.nextInt(cluster.nodes()),
+        1 + random.nextInt(cluster.nodes()),
         asked -> {
           var _ =
               asked

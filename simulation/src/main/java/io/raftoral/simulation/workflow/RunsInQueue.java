@@ -91,7 +91,7 @@ final class RunsInQueue {
     String id = started.info().workflowId();
     if (started.info().origin().previous() != RunInfo.Origin.NO_RUN) {
       if (started.queued()) {
-        model.waitsAgain(id);
+        model.requeue(id);
       }
       return;
     }
@@ -106,9 +106,9 @@ final class RunsInQueue {
           "a workflow to go through its queue",
           id + " begins without " + entry);
     } else if (children.remove(id) != null) {
-      model.takesChild(id, entry);
+      model.enqueueChild(id, entry);
     } else {
-      model.takes(id, entry);
+      model.enqueue(id, entry);
     }
     if (schedule != null && !started.info().origin().schedule().isEmpty()) {
       if (schedule.overlap() != OverlapPolicy.ALLOW && model.isOpen(scheduled)) {
@@ -153,9 +153,9 @@ final class RunsInQueue {
       return;
     }
     if (!slept && command.hasRestart()) {
-      model.goesOnAtOnce(id);
+      model.restartWithoutQueueing(id);
     } else if (model.isWaiting(id) || !slept) {
-      model.begins(id, nowMs);
+      model.dispatch(id, nowMs);
     }
   }
 

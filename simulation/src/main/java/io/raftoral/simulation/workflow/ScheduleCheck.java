@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * allows it, and no due time skipped without a reason, even after an outage.
  */
 final class ScheduleCheck {
-  private final Orders orders;
+  private final Expectations expectations;
   private final Set<Long> begun = new HashSet<>();
   private final List<RunSummary> runs;
 
@@ -29,7 +29,7 @@ final class ScheduleCheck {
    * @param watchedToMs the end of that period
    * @param decisions the schedule's decisions in the log
    */
-  record Orders(
+  record Expectations(
       String id,
       long periodMs,
       OverlapPolicy overlap,
@@ -38,10 +38,10 @@ final class ScheduleCheck {
       SortedSet<Long> extra,
       long watchedFromMs,
       long watchedToMs,
-      Timetable.Decisions decisions) {}
+      ScheduleModel.Decisions decisions) {}
 
-  private ScheduleCheck(Orders orders, List<RunSummary> started) {
-    this.orders = orders;
+  private ScheduleCheck(Expectations expectations, List<RunSummary> started) {
+    this.expectations = expectations;
     this.runs = started.stream().sorted(Comparator.comparingLong(RunSummary::run)).toList();
   }
 
@@ -50,17 +50,17 @@ final class ScheduleCheck {
    *
    * @param started all its runs, which must have ended
    */
-  static @Nullable String check(Orders orders, List<RunSummary> started) {
-    ScheduleCheck check = new ScheduleCheck(orders, started);
+  static @Nullable String check(Expectations expectations, List<RunSummary> started) {
+    ScheduleCheck check = new ScheduleCheck(expectations, started);
     try {
       long newest = check.times();
-      if (orders.overlap() != OverlapPolicy.ALLOW) {
+      if (expectations.overlap() != OverlapPolicy.ALLOW) {
         check.oneAtATime();
       }
       check.nothingLeftOut(newest);
       return null;
     } catch (ProgramCheck.Wrong wrong) {
-      StringBuilder text = new StringBuilder(wrong.getMessage()).append('\n').append(orders);
+      StringBuilder text = new StringBuilder(wrong.getMessage()).append('\n').append(expectations);
       check.runs.forEach(run -> text.append("\n  ").append(run));
       return text.toString();
     }
@@ -73,24 +73,26 @@ final class ScheduleCheck {
     long last = 0;
     for (RunSummary run : runs) {
       long timeMs =
-          Instant.parse(run.workflowId().substring(orders.id().length() + 1)).toEpochMilli();
+          Instant.parse(run.workflowId().substring(expectations.id().length() + 1)).toEpochMilli();
       boolean first = begun.add(timeMs);
-      if (orders.extra().contains(timeMs)) {
+      if (expectations.extra().contains(timeMs)) {
         // A request that is repeated after its run was deleted starts another.
         continue;
       }
       ProgramCheck.require(first, "a time has started two runs: " + run);
       ProgramCheck.require(
-          timeMs % orders.periodMs() == 0 && timeMs > orders.createdMs(), "no such time: " + run);
+          timeMs % expectations.periodMs() == 0 && timeMs > expectations.createdMs(),
+          "no such time: " + run);
       ProgramCheck.require(timeMs > last, "a later time came first: " + run);
       last = timeMs;
       long lateMs = run.startedAt().toEpochMilli() - timeMs;
       boolean mayWait =
-          orders.overlap().name().startsWith("BUFFER")
-              || orders.overlap() == OverlapPolicy.CANCEL_OTHER;
+          expectations.overlap().name().startsWith("BUFFER")
+              || expectations.overlap() == OverlapPolicy.CANCEL_OTHER;
       ProgramCheck.require(lateMs >= 0, "it began before its time: " + run);
       ProgramCheck.require(
-          lateMs <= orders.catchUpMs() || mayWait, "it began " + lateMs + " ms too late: " + run);
+          lateMs <= expectations.catchUpMs() || mayWait,
+          "it began " + lateMs + " ms too late: " + run);
     }
     return last;
   }
@@ -106,10 +108,10 @@ final class ScheduleCheck {
   }
 
   private void nothingLeftOut(long newest) {
-    Timetable.Decisions decisions = orders.decisions();
-    for (long timeMs = orders.watchedFromMs();
-        timeMs < orders.watchedToMs();
-        timeMs += orders.periodMs()) {
+    ScheduleModel.Decisions decisions = expectations.decisions();
+    for (long timeMs = expectations.watchedFromMs();
+        timeMs < expectations.watchedToMs();
+        timeMs += expectations.periodMs()) {
       ProgramCheck.require(
           decisions.decidedMs().containsKey(timeMs),
           "nobody has looked at " + Instant.ofEpochMilli(timeMs));
@@ -118,10 +120,10 @@ final class ScheduleCheck {
         .decidedMs()
         .forEach(
             (timeMs, atMs) -> {
-              boolean missed = atMs - timeMs > orders.catchUpMs();
+              boolean missed = atMs - timeMs > expectations.catchUpMs();
               boolean started = begun.contains(timeMs);
               ProgramCheck.require(
-                  !started || !missed || orders.extra().contains(timeMs),
+                  !started || !missed || expectations.extra().contains(timeMs),
                   "a run for " + Instant.ofEpochMilli(timeMs) + ", which was missed for too long");
               ProgramCheck.require(
                   started || missed || hadReason(timeMs, atMs, newest),
@@ -134,10 +136,10 @@ final class ScheduleCheck {
 
   /** Whether the overlap policy explains why a due time has no run. */
   private boolean hadReason(long timeMs, long decidedMs, long newest) {
-    return switch (orders.overlap()) {
+    return switch (expectations.overlap()) {
       case ALLOW, TERMINATE_OTHER -> false;
       // It was still buffered when the schedule was deleted.
-      case BUFFER_ALL -> timeMs > newest && wasOpen(orders.decisions().deletedMs());
+      case BUFFER_ALL -> timeMs > newest && wasOpen(expectations.decisions().deletedMs());
       case SKIP, BUFFER_ONE, CANCEL_OTHER -> wasOpen(decidedMs);
     };
   }

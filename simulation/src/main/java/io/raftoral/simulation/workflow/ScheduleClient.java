@@ -3,7 +3,7 @@ package io.raftoral.simulation.workflow;
 import io.raftoral.simulation.check.Invariant;
 import io.raftoral.simulation.check.Marks;
 import io.raftoral.simulation.check.Marks.Mark;
-import io.raftoral.simulation.workflow.RandomWorkflows.Scene;
+import io.raftoral.simulation.workflow.RandomWorkflows.WorkloadContext;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
@@ -52,8 +52,8 @@ final class ScheduleClient {
   private final World world;
   private final WorkflowCluster cluster;
   private final Marks marks;
-  private final Chronicle chronicle;
-  private final Timetable timetable;
+  private final FinishedRunLedger finishedRuns;
+  private final ScheduleModel scheduleModel;
   private final Runs runs;
   private final SimRandom random;
   private final Schedule schedule;
@@ -70,12 +70,12 @@ final class ScheduleClient {
   private long watchedToMs;
   private long deletedAt;
 
-  ScheduleClient(Scene scene, int number, Runs runs) {
-    this.world = scene.world();
-    this.cluster = scene.cluster();
-    this.marks = scene.marks();
-    this.chronicle = scene.chronicle();
-    this.timetable = scene.timetable();
+  ScheduleClient(WorkloadContext shared, int number, Runs runs) {
+    this.world = shared.world();
+    this.cluster = shared.cluster();
+    this.marks = shared.marks();
+    this.finishedRuns = shared.finishedRuns();
+    this.scheduleModel = shared.scheduleModel();
     this.runs = runs;
     this.random = world.random("schedule." + number);
     this.program = Program.drawPlain(random, 5);
@@ -310,7 +310,7 @@ final class ScheduleClient {
         node,
         engine -> {
           // The client may learn of the deletion before the model does.
-          boolean deleted = timetable.of(schedule.id()).deletedMs() != Timetable.NEVER;
+          boolean deleted = scheduleModel.of(schedule.id()).deletedMs() != ScheduleModel.NEVER;
           if (!over && deleted && engine.status().appliedIndex() >= deletedAt) {
             List<RunSummary> started = started(engine);
             if (started.stream().allMatch(run -> run.status().ended())) {
@@ -338,8 +338,8 @@ final class ScheduleClient {
         started.put(run.run(), run);
       }
     }
-    if (chronicle.forgets()) {
-      chronicle
+    if (finishedRuns.hasRetention()) {
+      finishedRuns
           .beginningWith(prefix)
           .forEach(end -> started.put(end.end().run(), end.run().summary()));
     }
@@ -352,7 +352,7 @@ final class ScheduleClient {
     world.note(started.size());
     String wrong =
         ScheduleCheck.check(
-            new ScheduleCheck.Orders(
+            new ScheduleCheck.Expectations(
                 schedule.id(),
                 periodMs,
                 schedule.overlap(),
@@ -361,7 +361,7 @@ final class ScheduleClient {
                 extra,
                 watchedFromMs,
                 watchedToMs,
-                timetable.of(schedule.id())),
+                scheduleModel.of(schedule.id())),
             started);
     if (wrong != null) {
       cluster.violated(

@@ -81,21 +81,21 @@ final class ScheduledThreads implements EngineThreads {
   }
 
   /** The scheduler of one thread. */
-  private final class Turner implements Executor {
+  private final class ThreadScheduler implements Executor {
     private @Nullable Thread thread;
 
     /** The carrier thread, while the virtual thread runs. */
     private volatile @Nullable Thread runner;
 
     /** Whether the monitor was released before the thread had finished unmounting. */
-    private boolean goesOn;
+    private boolean monitorReleased;
 
     @Override
     public void execute(Runnable continuation) {
       if (!isAtMonitor()) {
         turns.soon(() -> run(continuation));
       } else if (Thread.currentThread() == runner) {
-        goesOn = true;
+        monitorReleased = true;
       } else if (runner == null || !isHandedOver(continuation)) {
         // No event is waiting for the thread, because it was in Object.wait.
         turns.soon(() -> run(continuation));
@@ -114,9 +114,9 @@ final class ScheduledThreads implements EngineThreads {
     private void run(Runnable continuation) {
       runner = Thread.currentThread();
       do {
-        goesOn = false;
+        monitorReleased = false;
         continuation.run();
-      } while (isAtMonitor() && (goesOn || hasWaited()));
+      } while (isAtMonitor() && (monitorReleased || hasWaited()));
       runner = null;
     }
 
@@ -143,15 +143,16 @@ final class ScheduledThreads implements EngineThreads {
 
   @Override
   public EngineRuntime.EngineThread spawn(String name, Runnable body) {
-    Turner turner = new Turner();
+    ThreadScheduler scheduler = new ThreadScheduler();
     try {
-      Thread.Builder.OfVirtual builder = (Thread.Builder.OfVirtual) jdk.builder.newInstance(turner);
-      turner.thread = builder.name(name).unstarted(body);
+      Thread.Builder.OfVirtual builder =
+          (Thread.Builder.OfVirtual) jdk.builder.newInstance(scheduler);
+      scheduler.thread = builder.name(name).unstarted(body);
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException("cannot make a virtual thread: " + e, e);
     }
-    turner.thread.start();
-    return new OnThread(turner.thread);
+    scheduler.thread.start();
+    return new OnThread(scheduler.thread);
   }
 
   @Override

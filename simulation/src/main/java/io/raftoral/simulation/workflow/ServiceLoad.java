@@ -97,7 +97,7 @@ final class ServiceLoad {
   }
 
   /** The caller was interrupted, or has died. */
-  void hangsUp(Call call, long nowNanos) {
+  void onDisconnect(Call call, long nowNanos) {
     untilNanos.computeIfPresent(call, (_, until) -> Math.min(until, nowNanos + HUNG_UP_NANOS));
   }
 }

@@ -1,7 +1,7 @@
 package io.raftoral.simulation.workflow;
 
 import io.raftoral.simulation.check.Invariant;
-import io.raftoral.simulation.workflow.RandomWorkflows.Scene;
+import io.raftoral.simulation.workflow.RandomWorkflows.WorkloadContext;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
@@ -47,9 +47,9 @@ final class SharedStateWorkload {
   private boolean finished;
   private boolean cancelled;
 
-  SharedStateWorkload(Scene scene) {
-    world = scene.world();
-    cluster = scene.cluster();
+  SharedStateWorkload(WorkloadContext shared) {
+    world = shared.world();
+    cluster = shared.cluster();
     random = world.random("shared state");
     seed = random.between(0, Integer.MAX_VALUE);
     restarts = random.chance(0.5);

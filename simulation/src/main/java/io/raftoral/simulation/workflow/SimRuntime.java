@@ -20,23 +20,23 @@ public final class SimRuntime implements EngineRuntime {
   private static final double TURN_NANOS = 4_000;
 
   /** The mean length of the occasional scheduling stalls that simulate a busy machine. */
-  private static final double LEFT_OUT_NANOS = 8_000_000;
+  private static final double STALL_NANOS = 8_000_000;
 
-  private static final double LEFT_OUT_CHANCE = 0.1;
+  private static final double STALL_CHANCE = 0.1;
 
   /** Mean time of work that blocks on the disk. */
   private static final double BACKGROUND_NANOS = 2_000_000;
 
   /** The probability that a flush is preempted, so that other threads write during it. */
-  private static final double OVERTAKEN_IN_A_FLUSH = 0.5;
+  private static final double FLUSH_PREEMPTION_CHANCE = 0.5;
 
   /**
    * The probability that background work is preempted after reading a group record, such as a
    * schedule.
    */
-  private static final double OVERTAKEN_IN_BACKGROUND = 0.2;
+  private static final double GROUP_READ_PREEMPTION_CHANCE = 0.2;
 
-  private static final double OVERTAKEN_AT_A_SLOT = 0.03;
+  private static final double SLOT_READ_PREEMPTION_CHANCE = 0.03;
 
   private static final long NANOS_PER_MS = 1_000_000;
 
@@ -55,7 +55,7 @@ public final class SimRuntime implements EngineRuntime {
     long nanoTime();
 
     /** Returns the total idle time that wall clocks and timers have skipped. */
-    long leaptNanos();
+    long skippedNanos();
 
     /** Whether the calling thread is the one that simulates. */
     boolean isOnOwnThread();
@@ -76,11 +76,11 @@ public final class SimRuntime implements EngineRuntime {
   private final Worker engineWorker = new Worker("background");
   private final Worker driverWorker = new Worker("driver's background");
   private int turns;
-  private double overtaken;
+  private double preemptionChance;
   private BiConsumer<EffectRun, Boolean> effects = (effect, returned) -> {};
   private long longestWaitMs = EngineRuntime.super.longestWaitMs();
-  private boolean leavesOut;
-  private boolean runsOut;
+  private boolean stallsNext;
+  private boolean stopping;
   private World.@Nullable Event planned;
   private long plannedFor;
   private long generation;
@@ -108,7 +108,7 @@ public final class SimRuntime implements EngineRuntime {
     }
 
     void add(Runnable task) {
-      if (overtaken == 0) {
+      if (preemptionChance == 0) {
         task.run();
         return;
       }
@@ -146,8 +146,8 @@ public final class SimRuntime implements EngineRuntime {
   /**
    * Sets the probability that a thread is preempted between reading applied state and acting on it.
    */
-  void overtaken(double chance) {
-    overtaken = chance;
+  void preemptionChance(double chance) {
+    preemptionChance = chance;
   }
 
   /** Declares that clocks never jump, so waits need not recheck the time periodically. */
@@ -164,9 +164,11 @@ public final class SimRuntime implements EngineRuntime {
    * May preempt a thread that has read applied state, so that what it read can become stale. The
    * caller must not hold a lock.
    */
-  void looked() {
-    if (overtaken > 0 && Thread.currentThread().isVirtual() && delays.chance(overtaken)) {
-      leavesOut = delays.chance(LEFT_OUT_CHANCE);
+  void onRead() {
+    if (preemptionChance > 0
+        && Thread.currentThread().isVirtual()
+        && delays.chance(preemptionChance)) {
+      stallsNext = delays.chance(STALL_CHANCE);
       threads.pause();
     }
   }
@@ -175,14 +177,14 @@ public final class SimRuntime implements EngineRuntime {
    * May preempt a thread that has read this key. Background work reads thousands of keys, so its
    * chance is low.
    */
-  void looked(byte[] key) {
+  void onRead(byte[] key) {
     if (!isInBackground()) {
       if (StateKey.isReadWithoutLock(key)) {
-        looked();
+        onRead();
       }
     } else if (delays.chance(
-        StateKey.isOfGroup(key) ? OVERTAKEN_IN_BACKGROUND : OVERTAKEN_AT_A_SLOT)) {
-      leavesOut = true;
+        StateKey.isOfGroup(key) ? GROUP_READ_PREEMPTION_CHANCE : SLOT_READ_PREEMPTION_CHANCE)) {
+      stallsNext = true;
       threads.pause();
     }
   }
@@ -197,8 +199,8 @@ public final class SimRuntime implements EngineRuntime {
       host.intruded();
       return;
     }
-    double meanNanos = leavesOut ? LEFT_OUT_NANOS : TURN_NANOS;
-    leavesOut = false;
+    double meanNanos = stallsNext ? STALL_NANOS : TURN_NANOS;
+    stallsNext = false;
     plan(delays.exponential(meanNanos), EventKind.WORKFLOW, turn);
   }
 
@@ -214,7 +216,7 @@ public final class SimRuntime implements EngineRuntime {
   }
 
   /** Whether a thread or a background task is runnable. */
-  public boolean hasTurns() {
+  public boolean hasRunnableWork() {
     return turns > 0;
   }
 
@@ -240,7 +242,7 @@ public final class SimRuntime implements EngineRuntime {
 
   @Override
   public void park() {
-    looked();
+    onRead();
     if (!Thread.interrupted()) {
       threads.park();
     }
@@ -248,7 +250,7 @@ public final class SimRuntime implements EngineRuntime {
 
   @Override
   public void runApplicationCode(Runnable body) {
-    if (runsOut) {
+    if (stopping) {
       hold();
     }
     ScopedValue.where(OF_EFFECT, this).run(body);
@@ -275,9 +277,9 @@ public final class SimRuntime implements EngineRuntime {
   }
 
   /** Stops firing timers and starting side effects. Threads continue until they need either. */
-  public void runOut() {
-    runsOut = true;
-    callOff();
+  public void stopTimersAndEffects() {
+    stopping = true;
+    cancelTimerEvent();
   }
 
   /** Parks the calling thread forever, because its process is about to die. */
@@ -289,8 +291,8 @@ public final class SimRuntime implements EngineRuntime {
 
   /** May preempt a flush. Writes that happen meanwhile are not part of it. */
   void flushing() {
-    if (isInBackground() && delays.chance(OVERTAKEN_IN_A_FLUSH)) {
-      leavesOut = true;
+    if (isInBackground() && delays.chance(FLUSH_PREEMPTION_CHANCE)) {
+      stallsNext = true;
       threads.pause();
     }
   }
@@ -347,16 +349,16 @@ public final class SimRuntime implements EngineRuntime {
   private Cancellable at(long delayNanos, Runnable task) {
     Moment moment = new Moment(clock() + delayNanos, ++alarmsSet);
     alarms.put(moment, task);
-    watch();
+    scheduleTimerEvent();
     return () -> {
       if (alarms.remove(moment) != null) {
-        watch();
+        scheduleTimerEvent();
       }
     };
   }
 
   private long clock() {
-    return host.nanoTime() + host.leaptNanos();
+    return host.nanoTime() + host.skippedNanos();
   }
 
   /** How long until the next alarm, in nanoseconds; negative if none is set. */
@@ -365,12 +367,12 @@ public final class SimRuntime implements EngineRuntime {
   }
 
   /** Reschedules the next timer after time was skipped. */
-  public void leapt() {
-    callOff();
-    watch();
+  public void onTimeSkipped() {
+    cancelTimerEvent();
+    scheduleTimerEvent();
   }
 
-  private void callOff() {
+  private void cancelTimerEvent() {
     World.Event event = planned;
     if (event != null) {
       event.cancel();
@@ -380,17 +382,17 @@ public final class SimRuntime implements EngineRuntime {
   }
 
   /** Keeps one event scheduled, for the earliest timer. */
-  private void watch() {
-    if (alarms.isEmpty() || runsOut) {
-      callOff();
+  private void scheduleTimerEvent() {
+    if (alarms.isEmpty() || stopping) {
+      cancelTimerEvent();
       return;
     }
     long first = alarms.firstKey().atNanos();
     if (planned == null || plannedFor != first) {
-      callOff();
+      cancelTimerEvent();
       long mine = generation;
       plannedFor = first;
-      planned = host.after(Math.max(0, first - clock()), EventKind.WORKFLOW, () -> ring(mine));
+      planned = host.after(Math.max(0, first - clock()), EventKind.WORKFLOW, () -> fireTimer(mine));
     }
   }
 
@@ -398,7 +400,7 @@ public final class SimRuntime implements EngineRuntime {
    * Fires the earliest timer. A paused process may still receive an event that was cancelled
    * meanwhile.
    */
-  private void ring(long mine) {
+  private void fireTimer(long mine) {
     if (mine != generation) {
       return;
     }
@@ -409,7 +411,7 @@ public final class SimRuntime implements EngineRuntime {
     if (rings) {
       alarms.pollFirstEntry();
     }
-    watch();
+    scheduleTimerEvent();
     if (rings) {
       due.getValue().run();
     }

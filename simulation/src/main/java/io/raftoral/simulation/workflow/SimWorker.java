@@ -87,7 +87,7 @@ public final class SimWorker implements WorkerRuntime {
     }
 
     @Override
-    public long leaptNanos() {
+    public long skippedNanos() {
       return 0;
     }
 

@@ -3,7 +3,7 @@ package io.raftoral.simulation.workflow;
 import io.raftoral.simulation.check.Invariant;
 import io.raftoral.simulation.check.Marks;
 import io.raftoral.simulation.check.Marks.Mark;
-import io.raftoral.simulation.workflow.RandomWorkflows.Scene;
+import io.raftoral.simulation.workflow.RandomWorkflows.WorkloadContext;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
@@ -108,20 +108,20 @@ final class TaskWorkload implements SimWorker.Environment {
    * start yet.
    */
   TaskWorkload(
-      Scene scene,
+      WorkloadContext shared,
       EngineThreads.Kind threads,
       IntSupplier version,
       long withinMs,
       boolean leasesHold) {
-    world = scene.world();
-    cluster = scene.cluster();
-    marks = scene.marks();
+    world = shared.world();
+    cluster = shared.cluster();
+    marks = shared.marks();
     this.threads = threads;
     this.version = version;
     random = world.random("tasks");
     this.leasesHold = leasesHold;
     adopts = world.random("adoption").chance(0.5);
-    adoption = new AdoptionCheck(scene, leasesHold);
+    adoption = new AdoptionCheck(shared, leasesHold);
     leaseMs = random.pick(1_000L, adopts ? 3_000L : 1_000L, 3_000L);
     lossChance = random.pick(0.0, 0.02, 0.1);
     slowChance = random.pick(0.0, 0.1, 0.5);
@@ -147,8 +147,8 @@ final class TaskWorkload implements SimWorker.Environment {
   }
 
   /**
-   * Omits the workflow with a queue, because {@link QueueWatch} attributes all permits to its own
-   * queue.
+   * Omits the workflow with a queue, because {@link QueueObserver} attributes all permits to its
+   * own queue.
    */
   void omitQueue() {
     open.remove(LongTaskProgram.Kind.LIMITED.name());

@@ -3,10 +3,10 @@ package io.raftoral.simulation.workflow;
 import io.raftoral.simulation.check.Invariant;
 import io.raftoral.simulation.check.Marks;
 import io.raftoral.simulation.check.Marks.Mark;
-import io.raftoral.simulation.workflow.ProgramCheck.Circumstances;
+import io.raftoral.simulation.workflow.ProgramCheck.ExternalInputs;
 import io.raftoral.simulation.workflow.ProgramCheck.Finished;
 import io.raftoral.simulation.workflow.ProgramCheck.Sent;
-import io.raftoral.simulation.workflow.RandomWorkflows.Scene;
+import io.raftoral.simulation.workflow.RandomWorkflows.WorkloadContext;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
@@ -42,11 +42,11 @@ final class WorkflowClient {
     void found(String id, String program);
   }
 
-  private final Scene scene;
+  private final WorkloadContext shared;
   private final World world;
   private final WorkflowCluster cluster;
   private final Marks marks;
-  private final Chronicle chronicle;
+  private final FinishedRunLedger finishedRuns;
   private final SimRandom random;
   private final String id;
   private final String program;
@@ -63,9 +63,9 @@ final class WorkflowClient {
   private int askedAgain;
   private boolean begun;
   private boolean healed;
-  private final Lives lives = new Lives();
+  private final IdGenerations generations = new IdGenerations();
   private boolean restarting;
-  private boolean endsWithAGift;
+  private boolean endsAtHandoff;
   private Answer.@Nullable Started started;
   private @Nullable RunEnd ended;
 
@@ -76,18 +76,18 @@ final class WorkflowClient {
   private boolean reviving;
 
   private WorkflowClient(
-      Scene scene,
+      WorkloadContext shared,
       String id,
       @Nullable String child,
       IntSupplier version,
       boolean stoppable,
       boolean cancellable,
       Children children) {
-    this.scene = scene;
-    this.world = scene.world();
-    this.cluster = scene.cluster();
-    this.marks = scene.marks();
-    this.chronicle = scene.chronicle();
+    this.shared = shared;
+    this.world = shared.world();
+    this.cluster = shared.cluster();
+    this.marks = shared.marks();
+    this.finishedRuns = shared.finishedRuns();
     this.version = version;
     this.id = id;
     this.children = children;
@@ -95,7 +95,7 @@ final class WorkflowClient {
     this.cancellable = cancellable;
     this.random = world.random("workflow." + id);
     if (child == null) {
-      program = scene.busy() ? Program.drawBusy(random) : Program.draw(random);
+      program = shared.busy() ? Program.drawBusy(random) : Program.draw(random);
       timeoutMs = random.chance(0.06) ? random.between(100, 10_000) : 0;
       requests = requests("");
     } else {
@@ -105,39 +105,41 @@ final class WorkflowClient {
     }
   }
 
-  private WorkflowRequests requests(String life) {
-    return new WorkflowRequests(scene, world.random("requests." + id + life), id, program);
+  private WorkflowRequests requests(String generation) {
+    return new WorkflowRequests(shared, world.random("requests." + id + generation), id, program);
   }
 
   /** Creates a client that starts its own workflow. */
-  static WorkflowClient of(Scene scene, int number, IntSupplier version, Children children) {
-    return new WorkflowClient(scene, "w" + number, null, version, false, false, children);
+  static WorkflowClient of(
+      WorkloadContext shared, int number, IntSupplier version, Children children) {
+    return new WorkflowClient(shared, "w" + number, null, version, false, false, children);
   }
 
   /** Creates a client that awaits another workflow's child. */
-  static WorkflowClient ofChild(Scene scene, String id, String program, Children children) {
-    return ofOthers(scene, id, program, id.endsWith("T"), id.endsWith("C"), children);
+  static WorkflowClient ofChild(
+      WorkloadContext shared, String id, String program, Children children) {
+    return ofOthers(shared, id, program, id.endsWith("T"), id.endsWith("C"), children);
   }
 
   /** Creates a client that awaits a scheduled run. */
   static WorkflowClient ofSchedule(
-      Scene scene, String id, String program, OverlapPolicy overlap, Children children) {
+      WorkloadContext shared, String id, String program, OverlapPolicy overlap, Children children) {
     boolean stoppable = overlap == OverlapPolicy.TERMINATE_OTHER;
     boolean cancellable = overlap == OverlapPolicy.CANCEL_OTHER;
-    return ofOthers(scene, id, program, stoppable, cancellable, children);
+    return ofOthers(shared, id, program, stoppable, cancellable, children);
   }
 
   private static WorkflowClient ofOthers(
-      Scene scene,
+      WorkloadContext shared,
       String id,
       String program,
       boolean stoppable,
       boolean cancellable,
       Children children) {
     WorkflowClient client =
-        new WorkflowClient(scene, id, program, () -> 0, stoppable, cancellable, children);
+        new WorkflowClient(shared, id, program, () -> 0, stoppable, cancellable, children);
     client.begun = true;
-    client.again();
+    client.sendNext();
     return client;
   }
 
@@ -155,7 +157,7 @@ final class WorkflowClient {
 
   private void begin() {
     begun = true;
-    again();
+    sendNext();
   }
 
   void heal() {
@@ -166,21 +168,21 @@ final class WorkflowClient {
    * Starts the workflow now, or ends it if it is running. In busy plans, the first call defers the
    * end until a handoff.
    */
-  void hurries() {
+  void actNow() {
     if (!begun && !healed) {
       begin();
-    } else if (endsWithAGift || !scene.busy()) {
+    } else if (endsAtHandoff || !shared.busy()) {
       ifItRuns(WorkflowRequests::end);
     }
-    endsWithAGift = scene.busy();
+    endsAtHandoff = shared.busy();
   }
 
   /**
    * Sends the end request to a node that is handing off the workflow, and may still believe that it
    * owns it.
    */
-  void gives(int node, BitSet slots) {
-    if (endsWithAGift && !healed) {
+  void onHandoff(int node, BitSet slots) {
+    if (endsAtHandoff && !healed) {
       later(
           () ->
               cluster.onNode(
@@ -198,7 +200,7 @@ final class WorkflowClient {
         && started != null
         && ended == null
         && !restarting
-        && !lives.origin().exists()) {
+        && !generations.origin().exists()) {
       action.accept(requests);
     }
   }
@@ -225,16 +227,16 @@ final class WorkflowClient {
   }
 
   /** Sends the next request. */
-  private void again() {
-    int mine = ++attempt;
+  private void sendNext() {
+    int attemptNumber = ++attempt;
     int node = 1 + random.nextInt(cluster.nodes());
     world.after(
         ATTEMPT_NANOS,
         World.NOBODY,
         EventKind.CLIENT,
         () -> {
-          if (mine == attempt) {
-            again();
+          if (attemptNumber == attempt) {
+            sendNext();
           }
         });
     boolean starting =
@@ -243,11 +245,11 @@ final class WorkflowClient {
         node,
         engine -> {
           if (restarting) {
-            restart(engine, mine);
+            restart(engine, attemptNumber);
           } else if (starting) {
-            ask(engine, node, mine);
+            sendStart(engine, node, attemptNumber);
           } else {
-            await(engine, node, mine);
+            await(engine, node, attemptNumber);
           }
         });
   }
@@ -256,16 +258,17 @@ final class WorkflowClient {
   private boolean startsAgain() {
     // A new generation's children would collide with the IDs of the old ones.
     boolean may =
-        !chronicle.forgets() || !healed && program.chars().noneMatch(c -> c == '+' || c == '*');
+        !finishedRuns.hasRetention()
+            || !healed && program.chars().noneMatch(c -> c == '+' || c == '*');
     if (!random.chance(0.3) || !may) {
       return false;
     }
-    reviving = chronicle.forgets();
+    reviving = finishedRuns.hasRetention();
     return true;
   }
 
-  private void ask(WorkflowEngine engine, int node, int mine) {
-    if (chronicle.forgets() && mine != attempt) {
+  private void sendStart(WorkflowEngine engine, int node, int attemptNumber) {
+    if (finishedRuns.hasRetention() && attemptNumber != attempt) {
       // With ID reuse, a start that is delayed this long could create an unexpected run.
       return;
     }
@@ -291,7 +294,7 @@ final class WorkflowClient {
                           } else {
                             marks.hit(Mark.COMMAND_REFUSED);
                           }
-                          next(mine);
+                          next(attemptNumber);
                         }));
   }
 
@@ -304,7 +307,11 @@ final class WorkflowClient {
         program.chars().noneMatch(c -> "+*~".indexOf(c) >= 0)
             && !asked.cancels()
             && !asked.terminates();
-    return plain && !healed && !lives.origin().exists() && timeoutMs == 0 && random.chance(chance);
+    return plain
+        && !healed
+        && !generations.origin().exists()
+        && timeoutMs == 0
+        && random.chance(chance);
   }
 
   /** Schedules a restart of a running workflow from its beginning. */
@@ -314,8 +321,8 @@ final class WorkflowClient {
         World.NOBODY,
         EventKind.CLIENT,
         () -> {
-          if (ended == null && !healed && !lives.origin().exists()) {
-            lives.restart(run.run(), 0);
+          if (ended == null && !healed && !generations.origin().exists()) {
+            generations.restart(run.run(), 0);
             restarting = true;
           }
         });
@@ -325,7 +332,7 @@ final class WorkflowClient {
    * Sometimes plans a restart of a finished run from a random position, and returns whether it did.
    */
   private boolean isRestarted(Finished run, WorkflowRequests asked) {
-    boolean cooperative = scene.ledger().seen(id).cooperativeRuns().contains(run.summary().run());
+    boolean cooperative = shared.ledger().seen(id).cooperativeRuns().contains(run.summary().run());
     long last =
         run.journal().stream().filter(entry -> cooperative || entry.branch().isEmpty()).count() - 1;
     long position = random.between(0, last);
@@ -336,19 +343,20 @@ final class WorkflowClient {
             .filter(kind -> kind.startsWith("fork") || kind.equals("join"))
             .reduce("join", (before, after) -> after);
     // Few runs outlive a change of scheduler, so all of those are restarted.
-    double chance = cooperative == scene.ledger().isNewestProgramCooperative() ? RESTART_CHANCE : 1;
+    double chance =
+        cooperative == shared.ledger().isNewestProgramCooperative() ? RESTART_CHANCE : 1;
     if (!cooperative && lastOfBranches.startsWith("fork") || !mayRestart(asked, chance)) {
       return false;
     }
-    lives.restart(run.summary().run(), position);
+    generations.restart(run.summary().run(), position);
     return true;
   }
 
-  private void restart(WorkflowEngine engine, int mine) {
+  private void restart(WorkflowEngine engine, int attemptNumber) {
     var _ =
         engine
             .requests()
-            .execute(new Request.Restart(id, lives.origin().position(), 0, "restart"))
+            .execute(new Request.Restart(id, generations.origin().position(), 0, "restart"))
             .whenComplete(
                 (taken, refused) ->
                     later(
@@ -357,28 +365,31 @@ final class WorkflowClient {
                             marks.hit(Mark.COMMAND_REFUSED);
                           }
                           boolean removed =
-                              refused != null && chronicle.isRemoved(lives.origin().run());
+                              refused != null && finishedRuns.isRemoved(generations.origin().run());
                           if (restarting
                               && (refused == null
-                                  || removed && lives.wasRestarted(chronicle.newestBegun(id)))) {
+                                  || removed
+                                      && generations.wasRestarted(finishedRuns.newestBegun(id)))) {
                             marks.hit(Mark.WORKFLOW_RESTARTED);
                             cluster.traceWorkflow(
                                 0,
-                                id + " was restarted from position " + lives.origin().position());
+                                id
+                                    + " was restarted from position "
+                                    + generations.origin().position());
                             Objects.requireNonNull(requests).resume();
                           }
                           restarting &= refused != null && !removed;
-                          next(mine);
+                          next(attemptNumber);
                         }));
   }
 
-  private void await(WorkflowEngine engine, int node, int mine) {
-    Chronicle.Ending gone = chronicle.newest(id);
-    if (gone != null && chronicle.isRemoved(gone.end().run())) {
+  private void await(WorkflowEngine engine, int node, int attemptNumber) {
+    FinishedRunLedger.Ending gone = finishedRuns.newest(id);
+    if (gone != null && finishedRuns.isRemoved(gone.end().run())) {
       later(
           () -> {
-            over(gone.end(), gone.run(), node);
-            next(mine);
+            onEnded(gone.end(), gone.run(), node);
+            next(attemptNumber);
           });
       return;
     }
@@ -392,9 +403,9 @@ final class WorkflowClient {
                   later(
                       () -> {
                         if (end != null) {
-                          over(end, run, node);
+                          onEnded(end, run, node);
                         }
-                        next(mine);
+                        next(attemptNumber);
                       });
                 });
   }
@@ -404,11 +415,11 @@ final class WorkflowClient {
    * it.
    */
   private Finished finished(WorkflowEngine engine, int node) {
-    Finished run = Chronicle.finished(engine, id);
+    Finished run = FinishedRunLedger.finished(engine, id);
     for (HistoryEntry entry : run.journal()) {
       if (entry.kind().equals("child-start") && entry.name().endsWith("T")) {
         RunDescription child = engine.views().describe(entry.name());
-        if (child == null ? !chronicle.forgets() : !child.summary().status().ended()) {
+        if (child == null ? !finishedRuns.hasRetention() : !child.summary().status().ended()) {
           cluster.violated(
               Invariant.I9_JOURNAL,
               node,
@@ -425,35 +436,36 @@ final class WorkflowClient {
     world.after(100_000 + random.exponential(300_000), World.NOBODY, EventKind.CLIENT, action);
   }
 
-  private void next(int mine) {
-    if (mine != attempt) {
+  private void next(int attemptNumber) {
+    if (attemptNumber != attempt) {
       return;
     }
     attempt++;
     if (ended == null || reviving) {
-      world.after(random.exponential(RETRY_NANOS), World.NOBODY, EventKind.CLIENT, this::again);
+      world.after(random.exponential(RETRY_NANOS), World.NOBODY, EventKind.CLIENT, this::sendNext);
     } else if (!healed && askedAgain++ < MAX_ASKED_AGAIN) {
-      world.after(random.exponential(ASK_AGAIN_NANOS), World.NOBODY, EventKind.CLIENT, this::again);
+      world.after(
+          random.exponential(ASK_AGAIN_NANOS), World.NOBODY, EventKind.CLIENT, this::sendNext);
     }
   }
 
   private void accepted(Answer.Started run, int node) {
-    if (lives.isPast(run.run())) {
+    if (generations.isPast(run.run())) {
       return;
     }
     Answer.Started known = started;
     RunEnd last = ended;
     world.note(run.run());
-    boolean revived = chronicle.forgets() && last != null && run.run() > last.run();
+    boolean revived = finishedRuns.hasRetention() && last != null && run.run() > last.run();
     reviving = false;
     if (revived) {
       marks.hit(Mark.ID_USED_AGAIN);
-      lives.next(Objects.requireNonNull(last).run());
+      generations.next(Objects.requireNonNull(last).run());
       ended = null;
       // Request IDs are reused too, so the deleted run's IDs must have been forgotten.
-      requests = requests(".life" + lives.number());
+      requests = requests(".life" + generations.number());
       // The response may be so late that the client has stopped polling.
-      again();
+      sendNext();
     }
     if (known == null || revived) {
       started = run;
@@ -464,7 +476,9 @@ final class WorkflowClient {
           restartSoon(run);
         }
       }
-    } else if (run.run() != known.run() && program.indexOf('~') < 0 && !lives.origin().exists()) {
+    } else if (run.run() != known.run()
+        && program.indexOf('~') < 0
+        && !generations.origin().exists()) {
       cluster.violated(
           Invariant.I11_NO_LOST_WORKFLOW,
           node,
@@ -473,9 +487,9 @@ final class WorkflowClient {
     }
   }
 
-  private void over(RunEnd end, @Nullable Finished run, int node) {
+  private void onEnded(RunEnd end, @Nullable Finished run, int node) {
     RunEnd known = ended;
-    if (lives.isPast(end.run())) {
+    if (generations.isPast(end.run())) {
       // A newer run has started, which this node has not applied yet.
       return;
     }
@@ -494,10 +508,11 @@ final class WorkflowClient {
               + end.status()
               + " "
               + end.result());
-      if (chronicle.isRemoved(lives.origin().run()) && chronicle.wasStarted(id, end.run())) {
+      if (finishedRuns.isRemoved(generations.origin().run())
+          && finishedRuns.wasStarted(id, end.run())) {
         // The run expired before the restart, and a delayed start reused its ID. No journal was
         // copied.
-        lives.restart(lives.origin().run(), 0);
+        generations.restart(generations.origin().run(), 0);
       }
       String wrong = wrong(run);
       if (wrong != null) {
@@ -513,7 +528,7 @@ final class WorkflowClient {
         restarting = true;
         ended = null;
       }
-    } else if (known != null && chronicle.forgets() && end.run() > known.run()) {
+    } else if (known != null && finishedRuns.hasRetention() && end.run() > known.run()) {
       // A delayed start has reused the ID, and no response has reported that run yet.
       marks.hit(Mark.ID_USED_AGAIN);
     } else if (known != null && !known.equals(end)) {
@@ -524,16 +539,17 @@ final class WorkflowClient {
 
   private @Nullable String wrong(Finished run) {
     WorkflowRequests asked = requests;
-    Circumstances circumstances =
+    ExternalInputs circumstances =
         asked == null
-            ? new Circumstances(stoppable, cancellable, Map.of(), lives.origin(), Sent.NOTHING)
-            : new Circumstances(
+            ? new ExternalInputs(
+                stoppable, cancellable, Map.of(), generations.origin(), Sent.NOTHING)
+            : new ExternalInputs(
                 asked.terminates() || timeoutMs > 0,
                 asked.cancels(),
                 // Updates after the restart position get new results.
-                !lives.origin().exists() ? asked.answers() : Map.of(),
-                lives.origin(),
-                new Sent(scene.order(), id));
+                !generations.origin().exists() ? asked.answers() : Map.of(),
+                generations.origin(),
+                new Sent(shared.order(), id));
     if (run.summary().status() == RunStatus.TIMED_OUT) {
       long tookMs =
           Objects.requireNonNull(run.summary().endedAt()).toEpochMilli()
@@ -543,6 +559,6 @@ final class WorkflowClient {
         return "it timed out after " + tookMs + " ms, and had " + timeoutMs;
       }
     }
-    return ProgramCheck.check(run, program, circumstances, scene.ledger().seen(id));
+    return ProgramCheck.check(run, program, circumstances, shared.ledger().seen(id));
   }
 }

@@ -3,7 +3,7 @@ package io.raftoral.simulation.workflow;
 import io.raftoral.simulation.check.Invariant;
 import io.raftoral.simulation.check.Marks;
 import io.raftoral.simulation.check.Marks.Mark;
-import io.raftoral.simulation.workflow.RandomWorkflows.Scene;
+import io.raftoral.simulation.workflow.RandomWorkflows.WorkloadContext;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
@@ -72,12 +72,12 @@ final class WorkflowRequests {
     END
   }
 
-  WorkflowRequests(Scene scene, SimRandom random, String id, String program) {
-    this.world = scene.world();
-    this.cluster = scene.cluster();
-    this.marks = scene.marks();
-    this.ledger = scene.ledger();
-    this.busy = scene.busy();
+  WorkflowRequests(WorkloadContext shared, SimRandom random, String id, String program) {
+    this.world = shared.world();
+    this.cluster = shared.cluster();
+    this.marks = shared.marks();
+    this.ledger = shared.ledger();
+    this.busy = shared.busy();
     this.random = random;
     this.id = id;
     this.signals = Program.signals(program);

@@ -421,7 +421,7 @@ class QueryFreshnessTest {
   @Test
   void aQueryIgnoresWhatIsAppliedAfterItHasSettled() {
     var account = cluster.start(Account::run, "a", 7);
-    QueryTask task = beginQuery(cluster.actsFor("a"));
+    QueryTask task = beginQuery(cluster.ownerOf("a"));
     cluster.session().await("the run to settle", () -> task.advance() == QueryTask.Step.READY);
     assertThat(account.update(Account::payNow)).isEqualTo(8);
     assertThat(((Answer.Answered) task.execute()).json()).asString().isEqualTo("7");
@@ -431,7 +431,7 @@ class QueryFreshnessTest {
   void aNodeReadsItsOwnStateOnlyIfTheOwnerDoesNotKnowTheRequest() {
     assertThat(cluster.start(Account::run, "a", 7).update(Account::payNow)).isEqualTo(8);
     cluster.session().awaitCatchUp();
-    QueryTask task = beginQuery(cluster.actsFor("a") % 3 + 1);
+    QueryTask task = beginQuery(cluster.ownerOf("a") % 3 + 1);
     task.onOwnerResponse(new Answer.Refused(Answer.Refusal.OVERLOADED, "try again"));
     assertThat(task.advance()).isEqualTo(QueryTask.Step.ASK_OWNER);
     assertThat(task.timeoutResponse().refusal()).isEqualTo(Answer.Refusal.UNAVAILABLE);

@@ -255,7 +255,7 @@ class TaskAdoptionTest {
   }
 
   private long entriesOf(String id) {
-    var engine = cluster.engine(cluster.actsFor(id));
+    var engine = cluster.engine(cluster.ownerOf(id));
     long before = engine.status().appliedIndex();
     start(id);
     pass(2_000);

@@ -21,7 +21,7 @@ import net.jqwik.api.lifecycle.AddLifecycleHook;
 class ElectionProperties {
   @Property(edgeCases = EdgeCasesMode.NONE)
   void electsOneLeaderPerTermWithAllCommittedEntries(@ForAll("lostLeaders") SimPlan plan) {
-    Onlooker run = Onlooker.of(plan);
+    ClusterObserver run = ClusterObserver.of(plan);
     Assume.that(run.leadersLost() > 0);
 
     assertThat(run.leaders().values())
@@ -39,7 +39,7 @@ class ElectionProperties {
    */
   @Property(edgeCases = EdgeCasesMode.NONE)
   void replacesACrashedLeaderInAboutOneElectionTimeout(@ForAll("deadLeaders") SimPlan plan) {
-    Onlooker run = Onlooker.of(plan);
+    ClusterObserver run = ClusterObserver.of(plan);
     Assume.that(run.leadersLost() > 0);
 
     assertThat(run.longestSuccession()).as("election time-outs without a leader").isLessThan(1.6);

@@ -20,7 +20,7 @@ import net.jqwik.api.lifecycle.AddLifecycleHook;
 class FailoverProperties {
   @Property(edgeCases = EdgeCasesMode.NONE)
   void failoverKeepsCommittedEntriesAndResumesProgress(@ForAll("deaths") SimPlan plan) {
-    Onlooker run = Onlooker.of(plan);
+    ClusterObserver run = ClusterObserver.of(plan);
     Assume.that(run.leadersLost() > 0);
 
     assertThat(run.missingInLeaders()).as("committed entries that a leader lacked").isZero();

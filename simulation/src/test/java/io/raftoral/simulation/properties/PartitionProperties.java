@@ -21,7 +21,7 @@ import net.jqwik.api.lifecycle.AddLifecycleHook;
 class PartitionProperties {
   @Property(edgeCases = EdgeCasesMode.NONE)
   void onlyTheMajorityCommitsDuringAPartition(@ForAll("overthrows") SimPlan plan) {
-    Onlooker run = Onlooker.of(plan);
+    ClusterObserver run = ClusterObserver.of(plan);
     Assume.that(run.askedOfMinorities() > 0);
 
     assertThat(run.doneByMinorities()).as("entries that a minority committed").isZero();
@@ -33,7 +33,7 @@ class PartitionProperties {
 
   @Property(edgeCases = EdgeCasesMode.NONE)
   void logsConvergeAfterNetworkFaults(@ForAll("badLinks") SimPlan plan) {
-    assertThat(Onlooker.of(plan).agreed()).isTrue();
+    assertThat(ClusterObserver.of(plan).agreed()).isTrue();
   }
 
   @Provide

@@ -114,7 +114,7 @@ class WorkflowProperties {
 
   @Property(tries = 25, edgeCases = EdgeCasesMode.NONE)
   void randomWorkflowResultsMatchTheirJournals(@ForAll("plans") SimPlan plan) {
-    Onlooker run = Onlooker.of(plan);
+    ClusterObserver run = ClusterObserver.of(plan);
     Assume.that(run.leadersLost() > 0);
 
     assertThat(run.result().counts().workflows())

@@ -2,7 +2,7 @@ package io.raftoral.simulation.workflow;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftoral.simulation.workflow.ProgramCheck.Circumstances;
+import io.raftoral.simulation.workflow.ProgramCheck.ExternalInputs;
 import io.raftoral.simulation.workflow.ProgramCheck.Finished;
 import io.raftoral.simulation.workflow.ProgramCheck.Origin;
 import io.raftoral.workflow.HistoryEntry;
@@ -26,7 +26,7 @@ class ProgramCheckTest {
     return ProgramCheck.check(
         new Finished(summary, program, List.of(journal)),
         program,
-        new Circumstances(stopped, false, Map.of(), Origin.NONE, ProgramCheck.Sent.NOTHING),
+        new ExternalInputs(stopped, false, Map.of(), Origin.NONE, ProgramCheck.Sent.NOTHING),
         new EffectLedger.Seen(Set.of()));
   }
 
@@ -90,8 +90,8 @@ class ProgramCheckTest {
     };
     RunSummary summary =
         new RunSummary("w1", 1, Program.TYPE, 1, RunStatus.COMPLETED, TIME, TIME, journal.length);
-    Circumstances asked =
-        new Circumstances(false, true, Map.of(), Origin.NONE, new ProgramCheck.Sent(order, "w1"));
+    ExternalInputs asked =
+        new ExternalInputs(false, true, Map.of(), Origin.NONE, new ProgramCheck.Sent(order, "w1"));
     return ProgramCheck.check(
         new Finished(summary, "ta", List.of(journal)),
         "ta",
@@ -126,8 +126,8 @@ class ProgramCheckTest {
     };
     RunSummary summary =
         new RunSummary("w1", 1, Program.TYPE, 1, RunStatus.COMPLETED, TIME, TIME, journal.length);
-    Circumstances asked =
-        new Circumstances(false, false, Map.of(), Origin.NONE, new ProgramCheck.Sent(order, "w1"));
+    ExternalInputs asked =
+        new ExternalInputs(false, false, Map.of(), Origin.NONE, new ProgramCheck.Sent(order, "w1"));
     assertThat(
             ProgramCheck.check(
                 new Finished(summary, "x", List.of(journal)),
@@ -162,8 +162,8 @@ class ProgramCheckTest {
     journal.add(entry(journal.size() + 1, "completed", "" + seen));
     RunSummary summary =
         new RunSummary("w1", 1, Program.TYPE, 1, RunStatus.COMPLETED, TIME, TIME, journal.size());
-    Circumstances asked =
-        new Circumstances(false, false, Map.of(), Origin.NONE, new ProgramCheck.Sent(order, "w1"));
+    ExternalInputs asked =
+        new ExternalInputs(false, false, Map.of(), Origin.NONE, new ProgramCheck.Sent(order, "w1"));
     return ProgramCheck.check(
         new Finished(summary, program, journal), program, asked, new EffectLedger.Seen(Set.of()));
   }

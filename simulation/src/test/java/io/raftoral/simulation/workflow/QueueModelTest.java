@@ -22,13 +22,13 @@ class QueueModelTest {
 
   private void take(QueueEntry entry, String... ids) {
     for (String id : ids) {
-      model.takes(id, entry);
+      model.enqueue(id, entry);
     }
   }
 
   private void begin(long nowMs, String... ids) {
     for (String id : ids) {
-      model.begins(id, nowMs);
+      model.dispatch(id, nowMs);
     }
   }
 
@@ -203,8 +203,8 @@ class QueueModelTest {
     breaks("not full", () -> model.refuses("b"));
     take(PLAIN, "b");
     model.refusesAsFull("c");
-    model.takesChild("a/1", PLAIN);
-    model.waitsAgain("a");
+    model.enqueueChild("a/1", PLAIN);
+    model.requeue("a");
     breaks("2 to wait at most", () -> take(PLAIN, "c"));
   }
 
@@ -227,25 +227,25 @@ class QueueModelTest {
   void restartKeepsThePlaceOfAWorkflowThatRunsAndSendsOthersToTheEnd() {
     take(PLAIN, "a", "b", "c");
     begin(0, "a");
-    model.goesOnAtOnce("a");
-    breaks("without waiting again", () -> model.waitsAgain("a"));
-    breaks("to wait for a place", () -> model.goesOnAtOnce("b"));
+    model.restartWithoutQueueing("a");
+    breaks("without waiting again", () -> model.requeue("a"));
+    breaks("to wait for a place", () -> model.restartWithoutQueueing("b"));
     model.ends("a", false);
-    breaks("to wait for a place", () -> model.goesOnAtOnce("a"));
-    model.waitsAgain("b");
+    breaks("to wait for a place", () -> model.restartWithoutQueueing("a"));
+    model.requeue("b");
     breaks("order of their starts", () -> begin(0, "b"));
   }
 
   @Test
   void placesAreLentWithinOneLineAndBrieflyOnceAnotherWaits() {
     take(PLAIN, "a", "b");
-    model.lends("a", PermitReuse.ONE_BATCH);
+    model.allowReuse("a", PermitReuse.ONE_BATCH);
     model.put(QueueLimits.atMost(1));
     begin(0, "a");
-    model.lends(PermitReuse.ONE_BATCH);
+    model.allowReuse(PermitReuse.ONE_BATCH);
     model.settled();
     take(PLAIN.withPriority(1), "c");
     breaks("to be short", model::settled);
-    breaks("past another line", () -> model.lends("c", PermitReuse.BRIEF));
+    breaks("past another line", () -> model.allowReuse("c", PermitReuse.BRIEF));
   }
 }

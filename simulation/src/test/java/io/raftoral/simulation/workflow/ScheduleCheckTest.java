@@ -2,7 +2,7 @@ package io.raftoral.simulation.workflow;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftoral.simulation.workflow.ScheduleCheck.Orders;
+import io.raftoral.simulation.workflow.ScheduleCheck.Expectations;
 import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class ScheduleCheckTest {
-  private static final Map<Long, Long> IN_TIME = Map.of(12_000L, 12_000L, 13_000L, 13_000L, 14_000L, 14_000L);
+  private static final Map<Long, Long> IN_TIME =
+      Map.of(12_000L, 12_000L, 13_000L, 13_000L, 14_000L, 14_000L);
 
   /** A schedule of every second, created at 10.5 s, watched from 12 to 15 s. */
   private static @Nullable String check(OverlapPolicy overlap, RunSummary... runs) {
@@ -24,24 +25,39 @@ class ScheduleCheckTest {
   }
 
   /** Likewise, with the times at which it was decided about each of its times. */
-  private static @Nullable String check(OverlapPolicy overlap, Map<Long, Long> decidedMs, RunSummary... runs) {
+  private static @Nullable String check(
+      OverlapPolicy overlap, Map<Long, Long> decidedMs, RunSummary... runs) {
     return ScheduleCheck.check(
-        new Orders(
-            "s1", 1_000, overlap, 5_000, 10_500, new TreeSet<>(List.of(9_000L)), 12_000, 15_000,
-            new Timetable.Decisions(new TreeMap<>(decidedMs), 15_500)),
+        new Expectations(
+            "s1",
+            1_000,
+            overlap,
+            5_000,
+            10_500,
+            new TreeSet<>(List.of(9_000L)),
+            12_000,
+            15_000,
+            new ScheduleModel.Decisions(new TreeMap<>(decidedMs), 15_500)),
         List.of(runs));
   }
 
   /** The run of a time, in the order of the times. */
   private static RunSummary run(long timeMs, long fromMs, long toMs) {
     return new RunSummary(
-        "s1@" + Instant.ofEpochMilli(timeMs), timeMs, Program.TYPE, 1, RunStatus.COMPLETED, Instant.ofEpochMilli(fromMs),
-        Instant.ofEpochMilli(toMs), 3);
+        "s1@" + Instant.ofEpochMilli(timeMs),
+        timeMs,
+        Program.TYPE,
+        1,
+        RunStatus.COMPLETED,
+        Instant.ofEpochMilli(fromMs),
+        Instant.ofEpochMilli(toMs),
+        3);
   }
 
   @Test
   void eachTimeOfAScheduleThatWasWatchedNeedsARunOrAReason() {
-    assertThat(check(OverlapPolicy.SKIP, run(12_000, 12_001, 13_500), run(14_000, 14_000, 14_100))).isNull();
+    assertThat(check(OverlapPolicy.SKIP, run(12_000, 12_001, 13_500), run(14_000, 14_000, 14_100)))
+        .isNull();
     assertThat(check(OverlapPolicy.SKIP, run(12_000, 12_001, 12_500), run(14_000, 14_000, 14_100)))
         .contains("no run for 1970-01-01T00:00:13Z");
     assertThat(check(OverlapPolicy.ALLOW, run(12_000, 12_001, 13_500), run(14_000, 14_000, 14_100)))
@@ -52,9 +68,13 @@ class ScheduleCheckTest {
   void whatCameDueInAnOutageIsMadeUpForUnlessItWasMissedForTooLong() {
     Map<Long, Long> outage = new TreeMap<>(IN_TIME);
     outage.put(11_000L, 11_900L);
-    RunSummary[] watched = {run(12_000, 12_000, 12_100), run(13_000, 13_000, 13_100), run(14_000, 14_000, 14_100)};
-    assertThat(check(OverlapPolicy.SKIP, outage, watched)).contains("no run for 1970-01-01T00:00:11Z");
-    assertThat(check(OverlapPolicy.SKIP, outage, with(run(11_000, 11_900, 11_950), watched))).isNull();
+    RunSummary[] watched = {
+      run(12_000, 12_000, 12_100), run(13_000, 13_000, 13_100), run(14_000, 14_000, 14_100)
+    };
+    assertThat(check(OverlapPolicy.SKIP, outage, watched))
+        .contains("no run for 1970-01-01T00:00:11Z");
+    assertThat(check(OverlapPolicy.SKIP, outage, with(run(11_000, 11_900, 11_950), watched)))
+        .isNull();
     outage.put(11_000L, 16_001L);
     assertThat(check(OverlapPolicy.SKIP, outage, watched)).isNull();
     assertThat(check(OverlapPolicy.BUFFER_ONE, outage, with(run(11_000, 11_900, 11_950), watched)))
@@ -63,16 +83,24 @@ class ScheduleCheckTest {
 
   @Test
   void whatWaitedWhenTheScheduleWasDeletedIsNotMissed() {
-    assertThat(check(OverlapPolicy.BUFFER_ALL, run(12_000, 12_001, 19_000), run(13_000, 19_000, 19_100))).isNull();
-    assertThat(check(OverlapPolicy.BUFFER_ALL, run(12_000, 12_001, 19_000), run(14_000, 19_000, 19_100)))
+    assertThat(
+            check(
+                OverlapPolicy.BUFFER_ALL, run(12_000, 12_001, 19_000), run(13_000, 19_000, 19_100)))
+        .isNull();
+    assertThat(
+            check(
+                OverlapPolicy.BUFFER_ALL, run(12_000, 12_001, 19_000), run(14_000, 19_000, 19_100)))
         .contains("no run for 1970-01-01T00:00:13Z");
   }
 
   @Test
   void runsMayOverlapOnlyWhereThatIsAllowed() {
-    RunSummary[] overlapping = {run(12_000, 12_001, 13_500), run(13_000, 13_000, 13_100), run(14_000, 14_000, 14_100)};
+    RunSummary[] overlapping = {
+      run(12_000, 12_001, 13_500), run(13_000, 13_000, 13_100), run(14_000, 14_000, 14_100)
+    };
     assertThat(check(OverlapPolicy.ALLOW, overlapping)).isNull();
-    assertThat(check(OverlapPolicy.TERMINATE_OTHER, overlapping)).contains("began beside another one");
+    assertThat(check(OverlapPolicy.TERMINATE_OTHER, overlapping))
+        .contains("began beside another one");
   }
 
   private static RunSummary[] with(RunSummary first, RunSummary... rest) {
@@ -81,12 +109,18 @@ class ScheduleCheckTest {
 
   @Test
   void aRunBelongsToATimeThatHasComeAndWasNotMissedForTooLong() {
-    RunSummary[] rest = {run(12_000, 12_000, 12_100), run(13_000, 13_000, 13_100), run(14_000, 14_000, 14_100)};
+    RunSummary[] rest = {
+      run(12_000, 12_000, 12_100), run(13_000, 13_000, 13_100), run(14_000, 14_000, 14_100)
+    };
     assertThat(check(OverlapPolicy.SKIP, with(run(9_000, 10_600, 10_700), rest))).isNull();
-    assertThat(check(OverlapPolicy.SKIP, with(run(8_000, 10_600, 10_700), rest))).contains("no such time");
+    assertThat(check(OverlapPolicy.SKIP, with(run(8_000, 10_600, 10_700), rest)))
+        .contains("no such time");
     assertThat(check(OverlapPolicy.SKIP, run(11_500, 11_500, 11_600))).contains("no such time");
     assertThat(check(OverlapPolicy.SKIP, run(12_000, 11_999, 12_100))).contains("before its time");
     assertThat(check(OverlapPolicy.SKIP, run(12_000, 17_001, 17_100))).contains("too late");
-    assertThat(check(OverlapPolicy.BUFFER_ONE, run(11_000, 11_000, 17_001), run(12_000, 17_001, 17_100))).isNull();
+    assertThat(
+            check(
+                OverlapPolicy.BUFFER_ONE, run(11_000, 11_000, 17_001), run(12_000, 17_001, 17_100)))
+        .isNull();
   }
 }

@@ -14,11 +14,13 @@ import org.junit.jupiter.api.Test;
 
 class ServiceLoadTest {
   private final List<String> broken = new ArrayList<>();
-  private final ServiceLoad service = new ServiceLoad((invariant, node, expected, actual) -> broken.add(expected));
+  private final ServiceLoad service =
+      new ServiceLoad((invariant, node, expected, actual) -> broken.add(expected));
   private long runs;
 
   private Call call(String id, long ms) {
-    EffectContext effect = new EffectContext(id, "e", 1, "k", "k", 1, "n1", EffectProgress.NONE, "t", Map.of());
+    EffectContext effect =
+        new EffectContext(id, "e", 1, "k", "k", 1, "n1", EffectProgress.NONE, "t", Map.of());
     Call call = new Call(effect, 1, ++runs, new EffectLedger.Place("", 1), 0, ms * 1_000_000, 0);
     service.begins(call);
     return call;
@@ -27,8 +29,8 @@ class ServiceLoadTest {
   @Test
   void callWhoseCallerHasHungUpCountsForAsLongAsItsPlaceIsKept() {
     service.limits(QueueLimits.atMost(1).withKeptFor(Duration.ofSeconds(5)));
-    service.hangsUp(call("q1", 0), 3_000_000_000L);
-    service.hangsUp(call("q2", 5_000), 5_000_000_000L);
+    service.onDisconnect(call("q1", 0), 3_000_000_000L);
+    service.onDisconnect(call("q2", 5_000), 5_000_000_000L);
     assertThat(broken).isEmpty();
     call("q3", 9_000);
     assertThat(broken).containsExactly("1 effects at a time");

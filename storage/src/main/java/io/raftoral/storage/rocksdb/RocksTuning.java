@@ -244,7 +244,7 @@ final class RocksTuning implements AutoCloseable {
   }
 
   private void common() {
-    listeners.add(own(new GiveUp()));
+    listeners.add(own(new NoAutoRecovery()));
     options
         .setMaxBackgroundJobs(BACKGROUND_JOBS)
         // Unflushed data is recovered from the write-ahead log or the Raft log.
@@ -268,8 +268,8 @@ final class RocksTuning implements AutoCloseable {
   }
 
   /** Disables automatic recovery from background errors. */
-  private static final class GiveUp extends AbstractEventListener {
-    GiveUp() {
+  private static final class NoAutoRecovery extends AbstractEventListener {
+    NoAutoRecovery() {
       super(EnabledEventCallback.ON_ERROR_RECOVERY_BEGIN);
     }
 

@@ -38,16 +38,16 @@ class DirectIoTest {
   @Test
   @EnabledOnOs(OS.LINUX)
   void isUnsupportedWhenOpenSucceedsButWritesFail() throws IOException, InterruptedException {
-    Victims processes = new Victims(directory.resolve("victims"));
+    CrashProcesses processes = new CrashProcesses(directory.resolve("victims"));
     List<String> command = new ArrayList<>(List.of("sh", "-c", "ulimit -f 0; exec \"$@\"", "sh"));
     command.addAll(processes.command(Attempt.class, directory));
     command.add(5, "-XX:-UsePerfData");
     Process limited =
         new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
-    try (BufferedReader said = Life.lines(limited)) {
+    try (BufferedReader said = CrashSequence.lines(limited)) {
       assertThat(said.readLine()).isEqualTo("false");
     } finally {
-      Life.kill(limited);
+      CrashSequence.kill(limited);
     }
   }
 

@@ -29,16 +29,16 @@ class PowerCutWhereLoopMountsAreAllowedTest {
   @Test
   void acknowledgedWritesSurviveEveryPowerLoss() throws Exception {
     try (LoopDisk disk = LoopDisk.create(temporary.resolve("disk"), temporary.resolve("mounted"))) {
-      Life life =
-          new Life(
-              new Victims(temporary),
+      CrashSequence life =
+          new CrashSequence(
+              new CrashProcesses(temporary),
               disk.path().resolve("data"),
               SEED,
               List.of(LogLayout.values()),
               process -> {
                 LoopDisk.freeze(process.pid());
                 disk.shutDown();
-                Life.kill(process);
+                CrashSequence.kill(process);
                 disk.mountAgain();
               });
       for (int cut = 1; cut <= CUTS; cut++) {

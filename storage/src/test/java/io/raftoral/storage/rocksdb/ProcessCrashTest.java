@@ -55,7 +55,7 @@ class ProcessCrashTest {
 
   @Test
   void acknowledgedWritesSurviveEveryKill() throws Exception {
-    Victims victims = new Victims(temporary);
+    CrashProcesses victims = new CrashProcesses(temporary);
     AtomicInteger begun = new AtomicInteger();
     AtomicInteger killed = new AtomicInteger();
     LongAdder survived = new LongAdder();
@@ -68,9 +68,13 @@ class ProcessCrashTest {
             () -> {
               for (int i = begun.getAndIncrement(); i < directories; i = begun.getAndIncrement()) {
                 List<LogLayout> types = TYPES.get(i % TYPES.size());
-                Life life =
-                    new Life(
-                        victims, temporary.resolve("data" + i), SEED + i, types, Life.Ending.KILL);
+                CrashSequence life =
+                    new CrashSequence(
+                        victims,
+                        temporary.resolve("data" + i),
+                        SEED + i,
+                        types,
+                        CrashSequence.Ending.KILL);
                 for (int kill = 1;
                     kill <= Math.min(KILLS_PER_DIRECTORY, KILLS - i * KILLS_PER_DIRECTORY);
                     kill++) {
@@ -105,8 +109,9 @@ class ProcessCrashTest {
   void aSecondProcessIsRefusedWhileTheFirstRuns() throws Exception {
     Path directory = temporary.resolve("data");
     Process first =
-        new Victims(temporary).start(CrashWriter.class, directory, SEED, 0, 0, LogLayout.SEGMENTS);
-    try (BufferedReader lines = Life.lines(first)) {
+        new CrashProcesses(temporary)
+            .start(CrashWriter.class, directory, SEED, 0, 0, LogLayout.SEGMENTS);
+    try (BufferedReader lines = CrashSequence.lines(first)) {
       assertThat(lines.readLine()).startsWith("A ");
       assertThatThrownBy(() -> DataDirectory.open(directory, CrashWriter.IDENTITY))
           .isInstanceOfSatisfying(
@@ -121,7 +126,7 @@ class ProcessCrashTest {
               StorageException.class,
               e -> assertThat(e.kind()).isEqualTo(StorageException.Kind.LOCKED));
     } finally {
-      Life.kill(first);
+      CrashSequence.kill(first);
     }
     DataDirectory.open(directory, CrashWriter.IDENTITY).close();
   }

@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
     })
 public final class CheckHistoryCommand implements Callable<Integer> {
   /** Exit codes in order of precedence, for combining the results of several files. */
-  private static final List<Integer> BY_WEIGHT =
+  private static final List<Integer> BY_PRECEDENCE =
       List.of(ExitCodes.SAFETY, ExitCodes.USAGE, ExitCodes.LIVENESS, ExitCodes.OK);
 
   @Parameters(arity = "1..*", paramLabel = "FILE", description = "Files with one history each.")
@@ -62,7 +62,7 @@ public final class CheckHistoryCommand implements Callable<Integer> {
     int worst = ExitCodes.OK;
     for (Path file : files) {
       int code = check(file);
-      worst = BY_WEIGHT.indexOf(code) < BY_WEIGHT.indexOf(worst) ? code : worst;
+      worst = BY_PRECEDENCE.indexOf(code) < BY_PRECEDENCE.indexOf(worst) ? code : worst;
     }
     return worst;
   }

@@ -16,8 +16,8 @@ final class SeedReport {
   private final PrintStream out;
   private final long total;
   private final long startNanos = System.nanoTime();
-  private long saidNanos = startNanos;
-  private long saidRuns = -1;
+  private long printedNanos = startNanos;
+  private long printedRuns = -1;
 
   SeedReport(PrintStream out, long total) {
     this.out = out;
@@ -27,21 +27,21 @@ final class SeedReport {
   /** Prints a progress line if one is due. */
   void tick(RunResult.Counts counts) {
     long now = System.nanoTime();
-    if (now - saidNanos >= EVERY_NANOS) {
-      saidNanos = now;
-      say(counts);
+    if (now - printedNanos >= EVERY_NANOS) {
+      printedNanos = now;
+      printProgress(counts);
     }
   }
 
   /** Prints the final progress line, unless it would repeat the previous one. */
   void end(RunResult.Counts counts) {
-    if (counts.runs() != saidRuns) {
-      say(counts);
+    if (counts.runs() != printedRuns) {
+      printProgress(counts);
     }
   }
 
-  private void say(RunResult.Counts counts) {
-    saidRuns = counts.runs();
+  private void printProgress(RunResult.Counts counts) {
+    printedRuns = counts.runs();
     out.println(line(counts));
   }
 

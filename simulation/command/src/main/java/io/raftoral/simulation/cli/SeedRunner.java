@@ -74,7 +74,7 @@ final class SeedRunner {
   private void work() {
     try {
       for (long seed = next.getAndIncrement();
-          seed <= last && goesOn();
+          seed <= last && shouldContinue();
           seed = next.getAndIncrement()) {
         finished(Simulation.run(plans.apply(seed)));
       }
@@ -92,7 +92,7 @@ final class SeedRunner {
     }
   }
 
-  private boolean goesOn() {
+  private boolean shouldContinue() {
     return locked(() -> failure == null && crash == null && !stop.getAsBoolean());
   }
 

@@ -646,10 +646,10 @@ public enum PlantedBug {
       new CallAnswers(Names.RAFT + "RaftCore", "<init>", "votedFor", 0)),
   VOTE_AFTER_DATA_LOSS(
       "a node that has lost its data votes before it has caught up",
-      new Returns(Names.RAFT + "Amnesia", "allowsVoteFor", 1)),
+      new Returns(Names.RAFT + "DataLossRecovery", "allowsVoteFor", 1)),
   ANSWERS_AFTER_DATA_LOSS(
       "a node that has lost its data counts before a leader has forgotten what it acknowledged",
-      new Returns(Names.RAFT + "Amnesia", "isTakenIn", 1)),
+      new Returns(Names.RAFT + "DataLossRecovery", "isTakenIn", 1)),
   AMNESIA_FORGOTTEN(
       "a node that has lost its data votes again after one more restart",
       new CallAnswers(Names.RAFT + "RaftCore", "<init>", "amnesic", 0)),
@@ -661,7 +661,7 @@ public enum PlantedBug {
       new Returns(Names.RAFT + "Reads", "heldWithout", Long.MAX_VALUE)),
   ANOTHER_FOUNDING_FOLLOWED(
       "a node with data follows a group that was founded anew without them",
-      new Returns(Names.RAFT + "Founding", "isForeign", 0)),
+      new Returns(Names.RAFT + "BootstrapLineage", "isForeign", 0)),
   BOOTSTRAP_WITHOUT_WAITING(
       "an empty node campaigns before members can dial it",
       Profile.BOOTSTRAP,

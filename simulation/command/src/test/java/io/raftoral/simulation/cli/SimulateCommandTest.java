@@ -50,7 +50,7 @@ class SimulateCommandTest {
   }
 
   @Test
-  void seedsThatHoldEndWithOk() {
+  void passingSeedsReportOk() {
     assertThat(
             run(
                 "--seeds",
@@ -70,7 +70,7 @@ class SimulateCommandTest {
   }
 
   @Test
-  void seedsThatRunTwiceTheSameHold() {
+  void deterministicSeedsPassWhenRunTwice() {
     assertThat(run("--seeds", "1..2", "--nodes", "3", "--twice")).isZero();
   }
 
@@ -84,7 +84,7 @@ class SimulateCommandTest {
 
   /** By default, every node owns workflows with seed 4, and only the leader does with seed 1. */
   @Test
-  void ownersOverrulesWhatTheSeedWouldDraw() {
+  void ownersOptionOverridesTheSeed() {
     assertThat(logOfWorkflows("--seeds", "4")).contains("owners change");
     assertThat(logOfWorkflows("--seeds", "4", "--owners", "leader"))
         .doesNotContain("owners change");
@@ -134,7 +134,7 @@ class SimulateCommandTest {
   }
 
   @Test
-  void historyFilesAreCheckedByTheirVerdict() {
+  void exitCodeReflectsTheHistoryVerdict() {
     assertThat(
             run("check-history", HISTORIES + "linearizable.edn", HISTORIES + "lines-of-a-log.log"))
         .isZero();
@@ -145,7 +145,7 @@ class SimulateCommandTest {
   }
 
   @Test
-  void fileWithoutAHistoryHidesNothingOfTheOthers() {
+  void invalidFileDoesNotHideOtherVerdicts() {
     assertThat(
             run(
                 "check-history",

@@ -13,7 +13,7 @@ class MutationsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"raft.log.RaftLog", "storage.log.StoredGroupLog", "raft.Leader"})
-  void everyMutantIsAnotherClassThatTheJvmAccepts(String name) {
+  void everyMutantChangesTheClassAndPassesVerification(String name) {
     for (String className : ProductionClasses.named(name)) {
       byte[] original = ProductionClasses.bytes(className);
       for (Mutant mutant : Mutations.of(original)) {
@@ -25,7 +25,7 @@ class MutationsTest {
   }
 
   @Test
-  void mutantsReachTheirWorkerUnchanged() {
+  void mutantEncodingRoundTrips() {
     List<Mutant> mutants = Mutations.of(ProductionClasses.bytes("io.raftoral.raft.log.RaftLog"));
     assertThat(mutants)
         .hasSizeGreaterThan(50)
@@ -33,7 +33,7 @@ class MutationsTest {
   }
 
   @Test
-  void aPackageStandsForItsClassesAndAWrongNameIsRefused() {
+  void packageNameSelectsItsClassesAndUnknownNameIsRejected() {
     assertThat(ProductionClasses.named("raft.log")).contains("io.raftoral.raft.log.RaftLog");
     assertThatThrownBy(() -> ProductionClasses.named("raft.nowhere"))
         .hasMessageContaining("no such class or package");

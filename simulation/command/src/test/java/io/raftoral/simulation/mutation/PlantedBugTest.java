@@ -29,7 +29,7 @@ class PlantedBugTest {
   }
 
   @Test
-  void nodesThatActBesideTheirHeirsAreFoundSoon() {
+  void prematureReassignmentByANewLeaderIsDetected() {
     try (WorkerJvm worker = new WorkerJvm(Profile.OWNERS)) {
       assertThat(PlantedBug.NEW_LEADER_TAKES_AT_ONCE.find(worker, 100)).isNotNull();
     }
@@ -43,7 +43,7 @@ class PlantedBugTest {
   }
 
   @Test
-  void promiseBeforeItIsDurableIsFoundAndIsGoneAfterwards() {
+  void acknowledgementBeforeSyncIsDetectedAndThePatchIsReverted() {
     try (WorkerJvm worker = new WorkerJvm(Profile.SWARM)) {
       assertThat(PlantedBug.PROMISE_BEFORE_DURABLE.find(worker, 20))
           .isNotNull()

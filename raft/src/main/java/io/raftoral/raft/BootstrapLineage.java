@@ -1,0 +1,203 @@
+package io.raftoral.raft;
+
+import io.raftoral.raft.message.HardState;
+import io.raftoral.raft.message.Message;
+
+/**
+ * Tracks which bootstrap of the group this node's log descends from, and handles nodes whose logs
+ * descend from another.
+ *
+ * <p>If a majority of the initial members lose their data, they may unknowingly bootstrap the group
+ * again ({@link DataLossRecovery}). A node that was down or partitioned still has the earlier
+ * group's log. Terms and indexes restart at 1, so Raft's consistency check can mistake the two logs
+ * for one. Here, node 3 accepts entry 4 because the preceding entry appears to match:
+ *
+ * <pre>
+ * nodes 1 and 2   1@1 blank   2@1 "later 0"   3@1 "later 1"   4@1 "later 2"
+ * node 3          1@1 blank   2@1 "payment"   3@1 "invoice"   4@1 "later 2"
+ * </pre>
+ *
+ * <p>Each bootstrap therefore has an ID, chosen by the candidate that bootstraps the group. Other
+ * nodes learn it from the vote request, the first entry or a snapshot, and store it with their
+ * vote. Requests include it. If two nodes each know of a committed entry and their IDs differ,
+ * their logs conflict. They ignore each other's messages, and one of them stops:
+ *
+ * <ul>
+ *   <li>The node with the older log stops on a message from a leader of the later bootstrap, unless
+ *       its own leader is alive. Most initial members have lost its data, and an operator must
+ *       choose which to keep. It keeps running if the members have changed, because the rest may be
+ *       a quorum.
+ *   <li>The node with the later log stops if a leader of the older bootstrap stays active for
+ *       longer than it could without a quorum. The original group has then grown since its
+ *       bootstrap, and works without this node.
+ * </ul>
+ *
+ * <p>A log from a release without bootstrap IDs counts as bootstrapped no later than when a newer
+ * release first opened it.
+ */
+final class BootstrapLineage {
+  private static final long DIGITS = (1L << HardState.FOUNDING_BITS) - 1;
+
+  /**
+   * A leader that lacks a quorum notices within two election timeouts; twice as long leaves room
+   * for clocks and pauses.
+   */
+  private static final int OUTLIVES_ELECTION_TIMEOUTS = 4;
+
+  private final RaftCore core;
+  private final long digits;
+  private long number;
+  private BootstrapPolicy policy = BootstrapPolicy.MAJORITY;
+  private boolean membersChanged;
+
+  // The first and latest tick of continuous contact with a leader of an older bootstrap.
+  private long heardSinceTick;
+  private long heardAtTick;
+
+  /**
+   * Starts from the stored bootstrap ID.
+   *
+   * @param random supplies the ID's random bits if this node bootstraps the group
+   */
+  BootstrapLineage(RaftCore core, long number, long random) {
+    this.core = core;
+    this.number = number;
+    this.digits = Math.max(1, random & DIGITS);
+    this.heardAtTick = Long.MIN_VALUE / 2;
+  }
+
+  /** See {@link RawNode#configureBootstrap}. */
+  void configure(BootstrapPolicy newPolicy, boolean changed) {
+    policy = newPolicy;
+    membersChanged = changed;
+  }
+
+  BootstrapPolicy policy() {
+    return policy;
+  }
+
+  /** Returns the bootstrap ID, as defined in {@link HardState}. */
+  long number() {
+    return number;
+  }
+
+  /**
+   * Returns the bootstrap ID once an entry is known to be committed. Until then it returns 0,
+   * because the first entry may still be replaced.
+   */
+  long certain() {
+    return core.log().committed() > 0 ? number : 0;
+  }
+
+  /**
+   * Chooses an ID when this node campaigns to bootstrap the group. An ID that it has already voted
+   * for is kept.
+   */
+  void begin() {
+    if (number != 0 && !isExact(number)) {
+      number |= digits;
+    }
+  }
+
+  /**
+   * Adopts the bootstrap ID of a node whose log matches this one.
+   *
+   * @param fromTheBeginning whether this node is accepting the start of that log: the first entry,
+   *     a snapshot or a bootstrap vote request
+   */
+  void learn(long theirs, boolean fromTheBeginning) {
+    if (fromTheBeginning || isExact(theirs)) {
+      number = theirs;
+    }
+  }
+
+  /**
+   * Returns whether the ID is exact and identifies this node's own, possibly pending, bootstrap.
+   */
+  boolean isOwn(long theirs) {
+    return isExact(theirs) && theirs == number;
+  }
+
+  /**
+   * Returns whether a message must be ignored because the sender's log conflicts with this one.
+   *
+   * @throws RaftInvariantViolation if this node must stop
+   */
+  boolean isForeign(Message message) {
+    if (!differ(certain(), certain(message))) {
+      return false;
+    }
+    long theirs = message.founding();
+    boolean leads =
+        message instanceof Message.AppendRequest
+            || message instanceof Message.Heartbeat
+            || message instanceof Message.InstallSnapshot;
+    boolean follows = core.leader() != Message.NOBODY && core.leader() != message.from();
+    if (leads && number > theirs && outlives()) {
+      throw core.violation(
+          "node "
+              + message.from()
+              + " leads a group that is older than this node's, which was founded anew (bootstrapped"
+              + " again) by mistake. Writes that this node acknowledged since then are not in that group."
+              + " Start this node with an empty directory");
+    }
+    if (leads && number < theirs && !follows && !membersChanged) {
+      throw core.violation(
+          "node "
+              + message.from()
+              + " leads a group that was founded anew (bootstrapped again) while most initial members had no data."
+              + " This node's data belongs to the earlier group and cannot be merged. To keep this node's data, restore all"
+              + " nodes from a backup of it; to keep the leader's, start this node with an empty directory");
+    }
+    return true;
+  }
+
+  /**
+   * Returns a request's bootstrap ID if that bootstrap is known to have succeeded, and otherwise 0.
+   * The sender must know of a committed entry, or lead a term in which it must have all entries
+   * committed here.
+   */
+  private long certain(Message message) {
+    return switch (message) {
+      case Message.AppendRequest m when m.commit() == 0 && m.term() < core.term() -> 0;
+      case Message.VoteRequest m when m.commit() == 0 -> 0;
+      case Message.PreVoteRequest m when m.commit() == 0 -> 0;
+      default -> message.founding();
+    };
+  }
+
+  /**
+   * Records a message from a leader of an older bootstrap. Returns whether it has been active for
+   * longer than it could without a quorum.
+   */
+  private boolean outlives() {
+    long now = core.ticks();
+    if (now - heardAtTick > core.config().electionTicks()) {
+      heardSinceTick = now;
+    }
+    heardAtTick = now;
+    return now - heardSinceTick > (long) OUTLIVES_ELECTION_TIMEOUTS * core.config().electionTicks();
+  }
+
+  /** Returns whether two IDs cannot belong to the same bootstrap. */
+  private static boolean differ(long one, long other) {
+    if (one == 0 || other == 0) {
+      return false;
+    }
+    if (isExact(one) && isExact(other)) {
+      return one != other;
+    }
+    // An inexact ID is an upper bound on the time, so it conflicts with any later exact ID.
+    return isExact(one)
+        ? millis(one) > millis(other)
+        : isExact(other) && millis(other) > millis(one);
+  }
+
+  private static boolean isExact(long number) {
+    return (number & DIGITS) != 0;
+  }
+
+  private static long millis(long number) {
+    return number >>> HardState.FOUNDING_BITS;
+  }
+}

@@ -1,0 +1,154 @@
+package io.raftoral.raft;
+
+import io.raftoral.raft.message.Message;
+
+/**
+ * The recovery protocol of a node without data, which cannot tell a first start from a lost disk.
+ * It may have granted votes and acknowledged entries that it no longer knows about, and other nodes
+ * rely on both ({@code docs/raft-core.md} has the safety argument). Only such a node has an
+ * instance of this class. {@link Reads} implements the leader's side. There are three phases:
+ *
+ * <ul>
+ *   <li>Blank: the node's log is empty, and it votes for candidates whose log is empty too. Such a
+ *       candidate can win only if a majority has no data, which bootstraps the group. Recovery ends
+ *       when this node's candidate is elected, and no earlier, because a node with older data might
+ *       win instead. Contact with any other leader starts the next phase.
+ *   <li>Awaiting readmission: the node does not participate, and asks the leader to discard its
+ *       earlier acknowledgements. The response names an entry that was appended after the request
+ *       and committed without this node. From then on its earlier promises are harmless, and
+ *       nothing that it helped to commit follows that entry.
+ *   <li>Catching up: the node replicates and acknowledges the log, but does not vote. Recovery ends
+ *       when it has committed that entry. If the leader still relies on lost entries, the node
+ *       requests readmission again.
+ * </ul>
+ *
+ * <p>The sign of the stored vote records that recovery is incomplete; see {@link
+ * io.raftoral.raft.message.HardState}.
+ */
+final class DataLossRecovery {
+  private final RaftCore core;
+
+  /** Whether another node is known to have a log, in which case this node must not bootstrap. */
+  private boolean toldOfData;
+
+  /**
+   * The context of the pending readmission request (0 if none), and its recipient, term and time.
+   */
+  private long question;
+
+  private long askedNode;
+  private long askedTerm;
+  private long askedAtTick;
+
+  /**
+   * The term of a leader that did not support readmission, or 0. Any later leader was elected after
+   * the data loss, so it has no acknowledgements to discard.
+   */
+  private long unforgettingTerm;
+
+  /** The index that must be committed before this node may vote again; 0 until it is readmitted. */
+  private long until;
+
+  DataLossRecovery(RaftCore core) {
+    this.core = core;
+  }
+
+  /** Returns whether this node may help to bootstrap the group. */
+  boolean isBlank() {
+    return core.log().lastIndex() == 0
+        && !toldOfData
+        && core.founding().policy() != BootstrapPolicy.NEVER;
+  }
+
+  /**
+   * Returns whether recovery permits a vote for a candidate. Its log must be empty, or descend from
+   * the bootstrap that this node voted for.
+   */
+  boolean allowsVoteFor(long candidatesLastIndex, long founding) {
+    if (candidatesLastIndex > 0 && core.founding().isOwn(founding)) {
+      return true;
+    }
+    noteLog(candidatesLastIndex);
+    return isBlank();
+  }
+
+  /** Records another node's last index or commit index, which may prove that it has data. */
+  void noteLog(long index) {
+    toldOfData |= index > 0;
+  }
+
+  /**
+   * Handles a message from the current term's leader.
+   *
+   * @param held the index that the leader considers committed on this node; beyond the end of the
+   *     log if it relies on lost entries
+   * @return whether this node may respond
+   */
+  boolean mayAnswer(long leader, long held) {
+    if (core.log().lastIndex() == 0 && core.vote() == leader) {
+      core.endAmnesia();
+      return true;
+    }
+    toldOfData = true;
+    if (isTakenIn(held)) {
+      return true;
+    }
+    until = 0;
+    ask(leader);
+    return false;
+  }
+
+  private boolean isTakenIn(long held) {
+    return until > 0 && held <= core.log().lastIndex();
+  }
+
+  /**
+   * Requests readmission once per election timeout and whenever the leader changes, unless the
+   * leader is known not to support it.
+   */
+  private void ask(long leader) {
+    long term = core.term();
+    if (term <= unforgettingTerm) {
+      return;
+    }
+    boolean same = question != 0 && askedNode == leader && askedTerm == term;
+    if (same && core.ticks() - askedAtTick < core.config().electionTicks()) {
+      return;
+    }
+    if (!same) {
+      question = core.nextReadTicket();
+      askedNode = leader;
+      askedTerm = term;
+    }
+    askedAtTick = core.ticks();
+    core.send(new Message.ReadIndexRequest(core.id(), leader, question, true));
+  }
+
+  /** Handles a read index response. Returns whether it belongs to the readmission request. */
+  boolean answered(Message.ReadIndexResponse m) {
+    if (question == 0 || m.context() != question) {
+      return false;
+    }
+    question = 0;
+    boolean nothingToForget = unforgettingTerm > 0 && m.term() > unforgettingTerm;
+    // A joining node must not wait, or it could never join a group whose leader runs an older
+    // release.
+    boolean neverVoted = !core.membership().isVoter(core.id());
+    if (m.forgotten() || nothingToForget || neverVoted) {
+      until = Math.max(1, m.index());
+    } else {
+      unforgettingTerm = m.term();
+    }
+    return true;
+  }
+
+  /** Ends recovery if this node has caught up. Called when the log or commit index advances. */
+  void progressed() {
+    if (until > 0 && core.log().committed() >= until) {
+      core.endAmnesia();
+      if (core.vote() == Message.NOBODY) {
+        core.voteFor(core.leader()); // Prevents a vote for another node in this term.
+      }
+    }
+  }
+}

@@ -1,0 +1,102 @@
+package io.raftoral.raft.driver;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import io.raftoral.raft.message.Entry;
+import io.raftoral.raft.message.Message;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class CommitNotificationsTest {
+  private static final Message HEARTBEAT = new Message.Heartbeat(1, 2, 5, 7, 1);
+
+  private static final long GAP = 700_000;
+
+  private final ManualClockHost clock = new ManualClockHost();
+  private final CommitNotifications news = new CommitNotifications(clock);
+
+  private static Message append(long to, long commit, Entry... entries) {
+    return new Message.AppendRequest(1, to, 5, 9, 5, commit, List.of(entries));
+  }
+
+  private static Entry entry() {
+    return new Entry.Normal(5, 10, new byte[3]);
+  }
+
+  /** Sends entries at intervals of {@code gapNanos}. */
+  private void entriesEvery(long gapNanos) {
+    for (int i = 0; i < 100; i++) {
+      clock.nanos += gapNanos;
+      news.sift(List.of(append(4, 7, entry())));
+    }
+  }
+
+  @Test
+  void commitNotificationIsSentImmediatelyWhenEntriesAreRare() {
+    assertThat(news.sift(List.of(append(2, 8)))).containsExactly(append(2, 8));
+    entriesEvery(GAP);
+    entriesEvery(CommitNotifications.MAX_HELD_NANOS);
+    assertThat(news.sift(List.of(append(2, 8)))).containsExactly(append(2, 8));
+    assertThat(news.waits()).isFalse();
+  }
+
+  @Test
+  void commitNotificationIsDelayedWhenEntriesAreFrequent() {
+    entriesEvery(GAP);
+    assertThat(news.sift(List.of(append(2, 8), HEARTBEAT, append(3, 8))))
+        .containsExactly(HEARTBEAT);
+    assertThat(news.due()).isEmpty();
+    assertThat(clock.wakesWithinNanos).isCloseTo(2 * GAP, within(10L));
+    clock.nanos += clock.wakesWithinNanos;
+    assertThat(news.due()).containsExactly(append(2, 8), append(3, 8));
+    assertThat(news.waits()).isFalse();
+  }
+
+  @Test
+  void newerNotificationReplacesTheOlderWithoutExtendingTheDelay() {
+    entriesEvery(GAP);
+    assertThat(news.sift(List.of(append(2, 7)))).isEmpty();
+    assertThat(news.due()).isEmpty();
+    clock.nanos += clock.wakesWithinNanos - 1;
+    assertThat(news.sift(List.of(append(2, 8)))).isEmpty();
+    clock.nanos++;
+    assertThat(news.due()).containsExactly(append(2, 8));
+  }
+
+  @Test
+  void onlyAWaitingFollowerIsNotifiedImmediately() {
+    entriesEvery(GAP);
+    news.await(2, 8);
+    news.await(2, 10);
+    assertThat(news.sift(List.of(append(2, 7), append(3, 7)))).as("of others' commands").isEmpty();
+    assertThat(news.sift(List.of(append(2, 8), append(3, 8)))).containsExactly(append(2, 8));
+    assertThat(news.sift(List.of(append(2, 10), append(3, 10)))).containsExactly(append(2, 10));
+    assertThat(news.sift(List.of(append(2, 11))))
+        .as("it has been told all that it waited for")
+        .isEmpty();
+    clock.nanos += CommitNotifications.MAX_HELD_NANOS;
+    assertThat(news.due()).containsExactly(append(2, 11), append(3, 10));
+  }
+
+  @Test
+  void followerStopsWaitingAfterAnAppendReportsTheCommitOrTheTermChanges() {
+    entriesEvery(GAP);
+    news.await(2, 8);
+    assertThat(news.sift(List.of(append(2, 8, entry())))).hasSize(1);
+    assertThat(news.sift(List.of(append(2, 9)))).isEmpty();
+    news.await(3, 9);
+    news.reset();
+    assertThat(news.sift(List.of(append(3, 9)))).isEmpty();
+  }
+
+  @Test
+  void appendSupersedesTheFollowersDelayedNotification() {
+    entriesEvery(GAP);
+    assertThat(news.sift(List.of(append(2, 8), append(3, 8)))).isEmpty();
+    Message entries = append(2, 8, entry());
+    assertThat(news.sift(List.of(entries))).containsExactly(entries);
+    clock.nanos += CommitNotifications.MAX_HELD_NANOS;
+    assertThat(news.due()).containsExactly(append(3, 8));
+  }
+}

@@ -1,0 +1,225 @@
+package io.raftoral.simulation.check;
+
+import io.raftoral.raft.membership.ConfState;
+import io.raftoral.raft.message.Entry;
+import io.raftoral.raft.message.SnapshotMetadata;
+import io.raftoral.raft.trace.TraceEvent;
+import io.raftoral.simulation.check.Marks.Mark;
+import io.raftoral.simulation.disk.LogImage;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks commits, and checks that nodes act only on committed entries: I3, I5 and the commit part
+ * of I7.
+ */
+final class CommitChecks {
+  private final GroupScope scope;
+  private final CommittedLog committed;
+
+  CommitChecks(GroupScope scope) {
+    this.scope = scope;
+    this.committed = scope.committed();
+  }
+
+  /** Checks a leader's new commit index, and extends the committed log. */
+  void leaderCommits(int node, TraceEvent event) {
+    long index = event.commit();
+    LogImage log = scope.issued(node);
+    if (log == null || index <= committed.last()) {
+      return;
+    }
+    // A quorum of followers may have an entry on disk before the leader has issued its own write.
+    int holder = holder(index, log.hashAt(index), event.term());
+    if (holder == 0) {
+      scope.violated(
+          Invariant.I7_DURABLE_FIRST,
+          node,
+          "entry " + index + " durable somewhere before node " + node + " takes it for committed",
+          "it holds term " + log.termAt(index) + " there; durable are " + describeMedia(index));
+      return;
+    }
+    LogImage media = scope.media(holder);
+    if (media.termAt(index) != event.term()) {
+      scope.violated(
+          Invariant.I3_COMMITTED_STAYS,
+          node,
+          "the leader of term "
+              + event.term()
+              + " to commit entries of that term, and older ones along with them only",
+          "entry " + index + " of term " + media.termAt(index) + " is committed by counting");
+    }
+    ConfState configuration = scope.inForce(node);
+    if (!configuration.votersOutgoing().isEmpty()) {
+      scope.mark(Mark.COMMITTED_BY_JOINT_CONFIGURATION);
+    }
+    if (!ClusterChecks.quorum(
+        configuration, voter -> scope.acknowledges((int) voter, index, media.hashAt(index)))) {
+      scope.violated(
+          Invariant.I7_DURABLE_FIRST,
+          node,
+          "entry "
+              + index
+              + " durable on a quorum of "
+              + configuration
+              + " before node "
+              + node
+              + " takes it for committed",
+          "durable are " + describeMedia(index));
+    }
+    for (long i = committed.last() + 1; i <= index; i++) {
+      Entry entry = media.entry(i);
+      committed.append(entry, media.hashAt(i));
+      if (entry.term() < event.term()) {
+        scope.mark(Mark.OLD_TERM_ENTRY_COMMITTED);
+      }
+      if (entry instanceof Entry.Membership) {
+        configurationChanged(committed.newest());
+      }
+    }
+    committed.committedIn(event.term());
+  }
+
+  /** A node says that everything up to {@code index} is committed. */
+  void commits(int node, long index, String how) {
+    LogImage log = scope.issued(node);
+    if (log == null) {
+      return;
+    }
+    if (!knowsCommitted(node, index, how)) {
+      return;
+    }
+    if (index > log.startIndex()
+        && index <= log.lastIndex()
+        && log.hashAt(index) != committed.hash(index)) {
+      scope.violated(
+          Invariant.I3_COMMITTED_STAYS,
+          node,
+          "the committed log up to " + index,
+          "node " + node + " takes another log for committed (" + how + ")");
+    }
+  }
+
+  boolean knowsCommitted(int node, long index, String how) {
+    if (index <= committed.last()) {
+      return true;
+    }
+    scope.violated(
+        Invariant.I7_DURABLE_FIRST,
+        node,
+        "node "
+            + node
+            + " to take for committed ("
+            + how
+            + ") what a leader has committed, up to "
+            + committed.last(),
+        "it takes entry " + index + " for committed");
+    return false;
+  }
+
+  /**
+   * Returns a node whose durable log reaches {@code index}, or 0.
+   *
+   * @param wanted the required hash at that index, or {@link LogImage#NO_HASH} if the leader has
+   *     not written the entry yet; it must then have the leader's term
+   */
+  private int holder(long index, long wanted, long leaderTerm) {
+    for (int holder = 1; holder <= scope.nodes(); holder++) {
+      LogImage media = scope.media(holder);
+      boolean fits =
+          wanted == LogImage.NO_HASH
+              ? media.termAt(index) == leaderTerm
+              : media.hashAt(index) == wanted;
+      if (fits && media.startIndex() <= committed.last() && index > media.startIndex()) {
+        return holder;
+      }
+    }
+    return 0;
+  }
+
+  private String describeMedia(long index) {
+    StringBuilder text = new StringBuilder();
+    for (int node = 1; node <= scope.nodes(); node++) {
+      LogImage media = scope.media(node);
+      text.append(node > 1 ? ", " : "").append("node ").append(node).append(": ");
+      if (media.lastIndex() < index) {
+        text.append("up to ").append(media.lastIndex());
+      } else {
+        text.append("term ").append(media.termAt(index));
+      }
+    }
+    return text.toString();
+  }
+
+  void applied(int node, long index, long term, long digest, @Nullable ConfState configuration) {
+    commits(node, index, "apply");
+    if (index > committed.last()) {
+      return;
+    }
+    if (committed.term(index) != term) {
+      scope.violated(
+          Invariant.I5_SAME_STATE,
+          node,
+          "entry " + index + " of term " + committed.term(index),
+          "an entry of term " + term + " is applied");
+    }
+    if (configuration != null) {
+      ConfState expected = committed.configuration(committed.configurationAt(index));
+      if (!expected.equals(configuration)) {
+        scope.violated(
+            Invariant.I5_SAME_STATE,
+            node,
+            "configuration " + expected + " at " + index,
+            "" + configuration);
+      }
+    }
+    sameDigest(node, index, digest);
+  }
+
+  private void configurationChanged(ConfState configuration) {
+    scope.mark(Mark.CONFIGURATION_CHANGED);
+    scope.mark(
+        configuration.votersOutgoing().isEmpty()
+            ? Mark.JOINT_CONFIGURATION_LEFT
+            : Mark.JOINT_CONFIGURATION_ENTERED);
+  }
+
+  void restored(int node, SnapshotMetadata snapshot, long digest) {
+    ConfState inForce = committed.configuration(committed.configurationAt(snapshot.index()));
+    if (!inForce.equals(snapshot.confState())) {
+      scope.violated(
+          Invariant.I5_SAME_STATE,
+          node,
+          "configuration " + inForce + " in a snapshot at " + snapshot.index(),
+          "" + snapshot.confState());
+    }
+    sameDigest(node, snapshot.index(), digest);
+  }
+
+  /**
+   * Checks a node's state at {@code index}, whether applied or restored. A digest of 0 means
+   * unknown.
+   */
+  private void sameDigest(int node, long index, long digest) {
+    if (index > committed.last()) {
+      scope.violated(
+          Invariant.I5_SAME_STATE,
+          node,
+          "a state of committed entries, up to " + committed.last(),
+          "a state at " + index);
+      return;
+    }
+    long known = committed.digest(index);
+    if (digest == 0) {
+      return;
+    }
+    if (known == 0) {
+      committed.setDigest(index, digest);
+    } else if (known != digest) {
+      scope.violated(
+          Invariant.I5_SAME_STATE,
+          node,
+          "state " + Long.toHexString(known) + " after entry " + index,
+          "state " + Long.toHexString(digest));
+    }
+  }
+}

@@ -1,0 +1,117 @@
+package io.raftoral.simulation.check;
+
+import io.raftoral.raft.trace.TraceEvent;
+import io.raftoral.simulation.check.Marks.Mark;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks a group that was bootstrapped again after most initial members lost their data. Old and
+ * new data must never mix: nodes with old data may only reapply previously committed entries, and
+ * the other nodes must agree with each other.
+ *
+ * <p>Guarantees to clients, and the group's other invariants, no longer apply.
+ */
+final class SecondBootstrapChecks {
+  private final GroupScope scope;
+  private final CommittedLog before;
+  private final boolean[] hasData;
+  private final Map<Long, Long> digests = new HashMap<>();
+  private long term;
+  private int leader;
+
+  /** Whether a node has applied more of the new group than its empty first entry. */
+  private boolean begun;
+
+  private SecondBootstrapChecks(GroupScope scope) {
+    this.scope = scope;
+    this.before = scope.committed();
+    this.hasData = new boolean[scope.nodes() + 1];
+    for (int node = 1; node <= scope.nodes(); node++) {
+      hasData[node] = scope.media(node).lastIndex() > 0;
+    }
+  }
+
+  /**
+   * Detects a second bootstrap: a quorum of empty nodes elects a leader although the group has
+   * committed entries. Returns null for any other transition.
+   */
+  static @Nullable SecondBootstrapChecks of(GroupScope scope, TraceEvent event) {
+    boolean founds =
+        event.kind() == TraceEvent.Kind.BECOME_LEADER
+            && event.logLength() == 0
+            && scope.committed().last() > 0;
+    if (!founds
+        || !ClusterChecks.quorum(
+            scope.committed().configuration(0), id -> scope.media((int) id).lastIndex() == 0)) {
+      return null; // The leader completeness check reports any other empty leader.
+    }
+    scope.mark(Mark.FOUNDED_ANEW);
+    return new SecondBootstrapChecks(scope);
+  }
+
+  /** Whether a node still has data from before the second bootstrap. */
+  boolean hasOldData(int node) {
+    return hasData[node];
+  }
+
+  int leader() {
+    return leader;
+  }
+
+  void core(int node, TraceEvent event) {
+    if (event.kind() != TraceEvent.Kind.BECOME_LEADER || event.term() <= term) {
+      return;
+    }
+    if (hasData[node] && !begun) {
+      // The second bootstrap was abandoned: the empty nodes now follow a node with old data.
+      // Entries that this node lacks are lost.
+      Arrays.fill(hasData, false);
+      for (long index = 1; index <= Math.min(event.commit(), before.last()); index++) {
+        if (before.digest(index) != 0) {
+          digests.put(index, before.digest(index));
+        }
+      }
+    }
+    if (!hasData[node]) {
+      term = event.term();
+      leader = node;
+    }
+  }
+
+  void lostData(int node) {
+    hasData[node] = false;
+  }
+
+  /**
+   * Checks a node's state at {@code index}, whether applied or restored. A digest of 0 means
+   * unknown.
+   */
+  void applied(int node, long index, long digest) {
+    if (!hasData[node]) {
+      begun |= index > 1;
+      Long known = digest == 0 ? null : digests.putIfAbsent(index, digest);
+      if (known != null && known != digest) {
+        scope.violated(
+            Invariant.I5_SAME_STATE,
+            node,
+            "state "
+                + Long.toHexString(known)
+                + " after entry "
+                + index
+                + " of the group that was founded anew",
+            "state " + Long.toHexString(digest));
+      }
+    } else if (index > before.last()
+        || digest != 0 && before.digest(index) != 0 && before.digest(index) != digest) {
+      scope.violated(
+          Invariant.I5_SAME_STATE,
+          node,
+          "a node with data of the group before to apply nothing else, up to entry "
+              + before.last(),
+          "it applies another entry " + index);
+    }
+  }
+}

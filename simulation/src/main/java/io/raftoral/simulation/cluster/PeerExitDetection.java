@@ -1,0 +1,90 @@
+package io.raftoral.simulation.cluster;
+
+import io.raftoral.simulation.world.SimRandom;
+import io.raftoral.simulation.world.World;
+import io.raftoral.simulation.world.World.EventKind;
+
+/**
+ * Simulates refused connections, from which a node concludes that a peer's process has exited. The
+ * conclusion can be wrong: a firewall may refuse connections to a live process.
+ */
+final class PeerExitDetection {
+  private static final long MEAN_NANOS = 5_000_000;
+
+  /** The probability that a node detects a peer's exit. */
+  private static final double HEARS = 0.8;
+
+  /** The probability that a cut link refuses connections instead of dropping packets. */
+  private static final double REJECTS = 0.2;
+
+  /** How likely all links of a partition refuse connections, as when a node's proxy has died. */
+  private static final double ALL_REJECT = 0.25;
+
+  private final SimCluster cluster;
+  private final World world;
+  private final SimRandom random;
+
+  /** By observer and node: whether the observer was told of that node's latest death. */
+  private final boolean[][] toldOfDeath;
+
+  /** By both ends: whether a link refuses connections while it is cut. Both ends see that. */
+  private final boolean[][] rejects;
+
+  PeerExitDetection(SimCluster cluster, World world, int nodes) {
+    this.toldOfDeath = new boolean[nodes + 1][nodes + 1];
+    this.rejects = new boolean[nodes + 1][nodes + 1];
+    this.cluster = cluster;
+    this.world = world;
+    this.random = world.random("obituaries");
+  }
+
+  /** Reports that a process has exited while its machine stays up. */
+  void died(int node) {
+    SimNetwork network = cluster.network();
+    for (int other = 1; other <= cluster.nodes(); other++) {
+      toldOfDeath[other][node] =
+          other != node
+              && random.chance(HEARS)
+              && !network.isCut(other, node)
+              && !network.isCut(node, other);
+      if (toldOfDeath[other][node]) {
+        tell(other, node);
+      }
+    }
+  }
+
+  /** Decides which of the newly cut links, indexed by sender and receiver, refuse connections. */
+  void cut(boolean[][] links) {
+    boolean all = random.chance(ALL_REJECT);
+    for (int one = 1; one < links.length; one++) {
+      for (int other = 1; other < one; other++) {
+        if (!links[one][other] && !links[other][one]) {
+          continue;
+        }
+        boolean refuses = links[one][other] && links[other][one] && (all || random.chance(REJECTS));
+        rejects[one][other] = refuses;
+        rejects[other][one] = refuses;
+        if (refuses) {
+          tell(one, other);
+          tell(other, one);
+        }
+      }
+    }
+  }
+
+  /** Whether {@code node}'s port refuses the connections of {@code observer} at present. */
+  boolean appearsGone(int observer, int node) {
+    SimNetwork network = cluster.network();
+    return toldOfDeath[observer][node] && cluster.node(node).process == null
+        || rejects[observer][node]
+            && network.isCut(observer, node)
+            && network.isCut(node, observer);
+  }
+
+  private void tell(int to, int gone) {
+    SimProcess process = cluster.node(to).process;
+    if (process != null) {
+      world.after(random.exponential(MEAN_NANOS), to, EventKind.DELIVER, () -> process.gone(gone));
+    }
+  }
+}

@@ -1,0 +1,205 @@
+package io.raftoral.storage.rocksdb;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.raft.driver.LogStore.GroupLog;
+import io.raftoral.storage.DataDirectory;
+import io.raftoral.storage.LogLayout;
+import io.raftoral.storage.LogModel;
+import io.raftoral.storage.disk.DiskLogStore;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Runs and crashes a sequence of writer processes on one directory, verifying it after each. */
+final class CrashSequence {
+  /** The maximum lifetime of a process that is killed at a random time. */
+  private static final int MAX_LIFE_MS = 300;
+
+  /** The other processes are killed after at most this many acknowledgements. */
+  private static final int MAX_ACKNOWLEDGEMENTS = 200;
+
+  private final CrashProcesses victims;
+  private final Path directory;
+  private final long seed;
+  private final List<LogLayout> types;
+  private final Ending ending;
+  private final Random random;
+  private LogModel survived;
+  private long batches;
+  private long acknowledged;
+  private long flushed;
+  private long atRisk;
+
+  /** How a process ends. */
+  @FunctionalInterface
+  interface Ending {
+    /** With SIGKILL. */
+    Ending KILL = CrashSequence::kill;
+
+    /** Ends it. What is left in the directory is what the next one finds. */
+    void end(Process process) throws IOException, InterruptedException;
+  }
+
+  /**
+   * Starts with an empty directory.
+   *
+   * @param types the layouts from which each process and each check picks one at random
+   */
+  CrashSequence(
+      CrashProcesses victims, Path directory, long seed, List<LogLayout> types, Ending ending) {
+    this.victims = victims;
+    this.directory = directory;
+    this.seed = seed;
+    this.types = types;
+    this.ending = ending;
+    random = new Random(seed);
+    survived = new LogModel(1, seed);
+  }
+
+  /** Starts a process, ends it, and checks what is left. */
+  void endOnce(int number) throws IOException, InterruptedException {
+    acknowledged = survived.operations();
+    flushed = batches;
+    endOne(survived.operations());
+    String when =
+        "seed "
+            + seed
+            + ", end "
+            + number
+            + ", found "
+            + survived.operations()
+            + ", then acknowledged "
+            + acknowledged;
+    try (DataDirectory data = DataDirectory.open(directory, CrashWriter.IDENTITY)) {
+      survived = checkLog(data, when);
+      batches = checkState(data, when);
+    }
+    atRisk += survived.operations() - acknowledged;
+  }
+
+  /** Operations that are in the log. */
+  long survived() {
+    return survived.operations();
+  }
+
+  /** How many of them were not acknowledged when their process ended. */
+  long atRisk() {
+    return atRisk;
+  }
+
+  void remove() throws IOException {
+    try (Stream<Path> files = Files.walk(directory)) {
+      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+        Files.delete(file);
+      }
+    }
+  }
+
+  private void endOne(long operations) throws IOException, InterruptedException {
+    Process process =
+        victims.start(CrashWriter.class, directory, seed, operations, batches, type());
+    try (BufferedReader lines = lines(process)) {
+      // One process in four is killed at a random time, possibly during recovery.
+      boolean anywhere =
+          random.nextInt(4) == 0
+              && !process.waitFor(random.nextInt(MAX_LIFE_MS), TimeUnit.MILLISECONDS);
+      int acknowledgements = anywhere ? 0 : 1 + random.nextInt(MAX_ACKNOWLEDGEMENTS);
+      for (int left = acknowledgements; left > 0; left--) {
+        String line = lines.readLine();
+        assertThat(line).as("the process died by itself").isNotNull();
+        note(line);
+      }
+      ending.end(process);
+      // Drain the output left in the pipe. The last line may be truncated.
+      for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+        note(line);
+      }
+    } finally {
+      kill(process);
+    }
+  }
+
+  private LogLayout type() {
+    return types.get(random.nextInt(types.size()));
+  }
+
+  private void note(@Nullable String line) {
+    if (line == null || line.length() < 3 || line.charAt(1) != ' ') {
+      return;
+    }
+    long number = Long.parseLong(line.substring(2));
+    // Numbers grow, so a number whose last digits were cut off is smaller and changes nothing.
+    if (line.startsWith("A")) {
+      acknowledged = Math.max(acknowledged, number);
+    } else {
+      flushed = Math.max(flushed, number);
+    }
+  }
+
+  private LogModel checkLog(DataDirectory data, String when) {
+    DiskLogStore store = DiskLogStore.open(data.logPath(), type(), CrashWriter.LOG_OPTIONS);
+    try {
+      GroupLog log = store.open(1);
+      LogModel model = new LogModel(1, seed);
+      while (model.operations() < acknowledged) {
+        model.next();
+      }
+      // Operations without a sync of their own may lie between two acknowledged ones.
+      long limit = acknowledged + 4L * CrashWriter.MAX_OUTSTANDING;
+      while (!model.matches(log) && model.operations() < limit) {
+        model.next();
+      }
+      assertThat(model.matches(log))
+          .as("%s: log ends at %d with %s", when, log.lastIndex(), log.hardState())
+          .isTrue();
+      return model;
+    } finally {
+      store.abandon();
+    }
+  }
+
+  private long checkState(DataDirectory data, String when) {
+    RocksStateStore state = RocksStateStore.open(data.statePath(), CrashWriter.STATE_BUFFER_BYTES);
+    try {
+      byte[] stored = state.get(CrashWriter.APPLIED);
+      long applied = stored == null ? 0 : ByteBuffer.wrap(stored).getLong();
+      assertThat(applied).as(when).isGreaterThanOrEqualTo(flushed);
+      long[] expected = {Math.max(1, applied - 499)};
+      state.scan(
+          CrashWriter.key(0),
+          CrashWriter.key(Long.MAX_VALUE),
+          (key, value) -> {
+            assertThat(key).as(when).isEqualTo(CrashWriter.key(expected[0]));
+            assertThat(value).as(when).isEqualTo(CrashWriter.value(expected[0]));
+            expected[0]++;
+            return true;
+          });
+      assertThat(expected[0]).as(when).isEqualTo(applied + 1);
+      return applied;
+    } finally {
+      state.abandon();
+    }
+  }
+
+  static BufferedReader lines(Process process) {
+    return new BufferedReader(
+        new InputStreamReader(process.getInputStream(), StandardCharsets.US_ASCII));
+  }
+
+  static void kill(Process process) throws InterruptedException {
+    // Killing through the handle leaves the pipe open, so that buffered output can still be read.
+    process.toHandle().destroyForcibly();
+    assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
+  }
+}
