@@ -46,7 +46,6 @@
                 <exclude>io/raftoral/workflow/bytecode/ParameterNames.java</exclude>
                 <exclude>io/raftoral/workflow/bytecode/PayloadScanner.java</exclude>
                 <exclude>io/raftoral/workflow/lint/javac/Comp*.java</exclude>
-                <exclude>io/raftoral/workflow/lint/javac/Places.java</exclude>
                 <exclude>io/raftoral/workflow/lint/scan/**</exclude>
                 <exclude>io/raftoral/workflow/annotated/PlainValues.java</exclude>
                 <exclude>io/raftoral/workflow/annotated/Registration*.java</exclude>

@@ -119,7 +119,8 @@ final class ProgramCheck {
     String kind;
     try {
       // A cooperative run that starts with pending messages records when it handles them.
-      if (main.isShared() && main.next().name().equals("handle messages first")) {
+      HistoryEntry first = journals.peek("");
+      if (main.isShared() && first != null && first.name().equals("handle messages first")) {
         main.take("compute");
       }
       kind = end(main);
