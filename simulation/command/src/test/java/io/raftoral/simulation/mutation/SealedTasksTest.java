@@ -23,8 +23,11 @@ import org.junit.jupiter.api.Test;
  */
 class SealedTasksTest {
   private static final Patch PLAIN_INPUT =
-      new Patch.CallAnswers(
-          "io.raftoral.workflow.engine.operation.RemoteBody", "sealInput", "areSecret", 0);
+      new Patch.Rewrites(
+          "io.raftoral.workflow.engine.operation.RemoteBody",
+          "sealInput",
+          "seal",
+          (code, _) -> code.swap().pop());
 
   /**
    * Runs a task that reports progress, fails and succeeds. Returns what was decrypted, with the
