@@ -73,7 +73,7 @@ class CheckpointBenchmarkTest {
         run(
             shortly("assignAndCommit")
                 .param("concurrency", "3")
-                .param("store", "rocksdb")
+                .param("store", "segments")
                 .threads(2));
     assertThat(result.getPrimaryResult().getSampleCount()).isGreaterThan(2);
     assertThat(result.getPrimaryResult().getStatistics().getMin()).isPositive();
