@@ -124,7 +124,9 @@ class PlainBackendTest {
     write(hardState(GROUP, 1, 0, 0));
     assertThat(statistics.getTickerCount(TickerType.COMPACT_WRITE_BYTES))
         .isLessThan(statistics.getTickerCount(TickerType.WAL_FILE_BYTES) / 20);
-    assertThat(rocks.sizeBytes(Family.LOG)).isLessThan(7 * MEMTABLE_BYTES);
+    // The total size would include deleted files while a running flush refers to them.
+    assertThat(rocks.property(Family.LOG, "rocksdb.live-sst-files-size"))
+        .isLessThan(7 * MEMTABLE_BYTES);
     assertThat(log.entries(289, 321, Long.MAX_VALUE)).hasSize(32);
   }
 
