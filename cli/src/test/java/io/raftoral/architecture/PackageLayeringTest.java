@@ -38,6 +38,8 @@ class PackageLayeringTest {
               ".schedule",
               ".export",
               ".index",
+              ".request",
+              ".read",
               "")
           .map("io.raftoral.workflow.engine"::concat)
           .toList();

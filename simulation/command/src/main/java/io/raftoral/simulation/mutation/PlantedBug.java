@@ -227,7 +227,7 @@ public enum PlantedBug {
   ANSWERED_BY_A_FORMER_OWNER(
       "a request is answered by a process that no longer acts for the workflow",
       Profile.OWNERS,
-      new Returns(Names.ENGINE + "EngineRequests", "confirmOwnerOrFail", 1)),
+      new Returns(Names.ENGINE + "request.EngineRequests", "confirmOwnerOrFail", 1)),
   GIVEN_BESIDE_AN_EFFECT(
       "workflows are given away while side effects of them run",
       Profile.OWNERS,
@@ -251,7 +251,7 @@ public enum PlantedBug {
       new CallAnswers(Names.ENGINE + "state.apply.ScheduleState", "withLastDueTime", "format", 2)),
   HEADERS_TOO_EARLY(
       "runs get headers before every node can store them",
-      new CallAnswers(Names.ENGINE + "Commands", "headers", "format", 2)),
+      new CallAnswers(Names.ENGINE + "request.Commands", "headers", "format", 2)),
   CONTINUED_IDS_TOO_EARLY(
       "ids are stored with the first run that they go on from before every node does so",
       new CallAnswers(Names.STATE_WRITER, "encodeIdRecord", "format", 3)),
@@ -385,11 +385,11 @@ public enum PlantedBug {
   WAITERS_LOST_WITH_A_SNAPSHOT(
       "a wait misses an event that arrives in a snapshot",
       Profile.OPERATIONS,
-      new Skips("io.raftoral.workflow.engine.Waits", "onSnapshotRestored")),
+      new Skips("io.raftoral.workflow.engine.read.Waits", "onSnapshotRestored")),
   LOST_REQUEST_NOT_REPORTED(
       "a request whose entry was overwritten gets no response",
       Profile.OPERATIONS,
-      new Returns("io.raftoral.workflow.engine.EngineRequests$Proposal", "isLost", 0)),
+      new Returns("io.raftoral.workflow.engine.request.EngineRequests$Proposal", "isLost", 0)),
   QUEUE_ALARM_NOT_ARMED(
       "a new leader does not dispatch a queue that waits for its rate",
       Profile.OPERATIONS,

@@ -4,6 +4,7 @@ import io.raftoral.raft.driver.Group;
 import io.raftoral.raft.message.Message;
 import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.engine.quarantine.CrashGuard;
+import io.raftoral.workflow.engine.read.Waits;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 
 /**

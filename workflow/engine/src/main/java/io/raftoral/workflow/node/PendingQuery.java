@@ -3,7 +3,7 @@ package io.raftoral.workflow.node;
 import io.raftoral.raft.message.Message;
 import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.client.Deadline;
-import io.raftoral.workflow.engine.QueryTask;
+import io.raftoral.workflow.engine.read.QueryTask;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import java.util.concurrent.CompletableFuture;

@@ -4,7 +4,7 @@ import io.raftoral.raft.driver.StateMachine.RoleChange;
 import io.raftoral.raft.driver.StateMachine.SnapshotView;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.RunReplica;
-import io.raftoral.workflow.engine.QueryTask;
+import io.raftoral.workflow.engine.read.QueryTask;
 import io.raftoral.workflow.engine.state.store.StateImage;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;

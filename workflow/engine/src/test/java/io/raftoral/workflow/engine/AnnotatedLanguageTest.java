@@ -11,6 +11,7 @@ import io.raftoral.workflow.annotated.Registration;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.engine.read.RunEnd;
 import io.raftoral.workflow.lint.LintPolicy;
 import java.math.BigDecimal;
 import java.util.ArrayList;

@@ -12,6 +12,7 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.engine.read.EngineViews;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
@@ -23,13 +24,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Runs that wait for a permit which can never be released are listed as stuck, and other waits are not. */
+/**
+ * Runs that wait for a permit which can never be released are listed as stuck, and other waits are
+ * not.
+ */
 class QueueDeadlockTest extends QueueScenarios {
   private static final QueueLimits ONE_PER_KEY = QueueLimits.NONE.withRunningPerKey(1);
   private static final long SUSPENDED_MS = 60_000;
   private static final WorkflowType<String, String> STEPS = type(QueueDeadlockTest::steps);
 
-  /** The input is a step and its key, such as "child k". Whatever follows a comma is the child's input. */
+  /**
+   * The input is a step and its key, such as "child k". Whatever follows a comma is the child's
+   * input.
+   */
   private static String steps(WorkflowContext context, String input) {
     String[] parts = input.split(",", 2);
     String[] step = parts[0].split(" ", 2);
@@ -37,11 +44,17 @@ class QueueDeadlockTest extends QueueScenarios {
     String rest = parts.length > 1 ? parts[1] : "done";
     String child = context.workflowId() + "c";
     return switch (step[0]) {
-      case "child" -> context.startChild(STEPS, child, rest, ParentClosePolicy.TERMINATE, entry).result();
+      case "child" ->
+          context.startChild(STEPS, child, rest, ParentClosePolicy.TERMINATE, entry).result();
       case "unqueued" -> context.startChild(STEPS, child, rest).result();
-      case "branch" -> context.all(List.<Callable<String>>of(() -> steps(context, rest))).getFirst();
-      case "race" -> context.any(List.<Callable<String>>of(() -> steps(context, rest), () -> steps(context, "signal")));
-      case "effect" -> context.sideEffect("call", String.class, effect -> "done").withLimit(entry).call();
+      case "branch" ->
+          context.all(List.<Callable<String>>of(() -> steps(context, rest))).getFirst();
+      case "race" ->
+          context.any(
+              List.<Callable<String>>of(
+                  () -> steps(context, rest), () -> steps(context, "signal")));
+      case "effect" ->
+          context.sideEffect("call", String.class, effect -> "done").withLimit(entry).call();
       case "signal" -> context.receive("go", String.class);
       default -> "done";
     };
@@ -53,11 +66,19 @@ class QueueDeadlockTest extends QueueScenarios {
     return three;
   }
 
-  /** Starts runs a, b, ... from pairs of key and input. All get their permits before any starts a child. */
+  /**
+   * Starts runs a, b, ... from pairs of key and input. All get their permits before any starts a
+   * child.
+   */
   private void startAll(TestCluster three, String... keysAndInputs) {
     changeQueue(three, "q", Kind.PAUSE);
     for (int i = 0; i < keysAndInputs.length; i += 2) {
-      accepted(three, start(String.valueOf((char) ('a' + i / 2)), keysAndInputs[i + 1], QueueEntry.in("q").withKey(keysAndInputs[i])));
+      accepted(
+          three,
+          start(
+              String.valueOf((char) ('a' + i / 2)),
+              keysAndInputs[i + 1],
+              QueueEntry.in("q").withKey(keysAndInputs[i])));
     }
     changeQueue(three, "q", Kind.RESUME);
   }
@@ -73,7 +94,11 @@ class QueueDeadlockTest extends QueueScenarios {
       var _ = views.answer(search);
       three.settle();
       assertThat(ids(views.list(filter).runs())).isEqualTo(listed);
-      assertThat(ids(((Answer.Matches) views.answer(search)).page().matches().stream().map(match -> match.run()).toList())).isEqualTo(listed);
+      assertThat(
+              ids(
+                  ((Answer.Matches) views.answer(search))
+                      .page().matches().stream().map(match -> match.run()).toList()))
+          .isEqualTo(listed);
     }
     return listed;
   }
@@ -96,7 +121,8 @@ class QueueDeadlockTest extends QueueScenarios {
     make(trouble, three);
     three.advance(SUSPENDED_MS);
     assertThat(stuck(three)).as("while it is suspended").containsExactly("a");
-    assertThat(activity(three, "a").text()).contains("waits for child ac", "deadlock", "key \"k\" in queue \"q\"", "raise the limit");
+    assertThat(activity(three, "a").text())
+        .contains("waits for child ac", "deadlock", "key \"k\" in queue \"q\"", "raise the limit");
 
     putQueue(three, "q", ONE_PER_KEY.withRunningPerKey(2));
     assertThat(status(three, "a")).isEqualTo(RunStatus.COMPLETED);
@@ -106,7 +132,20 @@ class QueueDeadlockTest extends QueueScenarios {
   @Test
   void grandchildrenBranchesSideEffectsAndCyclesOfKeysDeadlockToo() {
     TestCluster three = open(ONE_PER_KEY);
-    startAll(three, "1", "unqueued,child 1", "2", "branch,child 2", "3", "effect 3", "4", "child 5", "5", "child 4", "6", "unqueued,effect 6");
+    startAll(
+        three,
+        "1",
+        "unqueued,child 1",
+        "2",
+        "branch,child 2",
+        "3",
+        "effect 3",
+        "4",
+        "child 5",
+        "5",
+        "child 4",
+        "6",
+        "unqueued,effect 6");
     three.advance(SUSPENDED_MS);
     assertThat(stuck(three)).containsExactly("a", "b", "c", "d", "e", "f");
   }

@@ -10,6 +10,7 @@ import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.engine.read.RunEnd;
 import io.raftoral.workflow.wire.Request;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

@@ -6,6 +6,7 @@ import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.engine.read.RunEnd;
 import io.raftoral.workflow.wire.Answer;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;

@@ -13,6 +13,7 @@ import io.raftoral.workflow.annotated.Registration;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.Signal;
+import io.raftoral.workflow.engine.request.StrictJson;
 import io.raftoral.workflow.lint.LintPolicy;
 import io.raftoral.workflow.wire.Request;
 import java.time.Duration;

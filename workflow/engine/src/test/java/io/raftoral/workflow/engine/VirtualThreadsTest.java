@@ -21,6 +21,7 @@ import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
+import io.raftoral.workflow.engine.read.RunEnd;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.VirtualThreadRuntime;
 import io.raftoral.workflow.engine.state.codec.CommandCodec;

@@ -13,7 +13,7 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.client.ClientCodec;
 import io.raftoral.workflow.client.Deadline;
-import io.raftoral.workflow.engine.RunEnd;
+import io.raftoral.workflow.engine.read.RunEnd;
 import io.raftoral.workflow.engine.state.store.StateImage;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Answer.Refusal;

@@ -1,4 +1,4 @@
-package io.raftoral.workflow.engine;
+package io.raftoral.workflow.engine.request;
 
 import com.google.protobuf.ByteString;
 import io.raftoral.workflow.LimitExceededException;

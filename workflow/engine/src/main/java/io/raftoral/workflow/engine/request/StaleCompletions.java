@@ -1,4 +1,4 @@
-package io.raftoral.workflow.engine;
+package io.raftoral.workflow.engine.request;
 
 import io.raftoral.workflow.HistoryPage;
 import io.raftoral.workflow.RefusedException;

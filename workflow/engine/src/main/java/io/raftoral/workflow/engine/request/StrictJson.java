@@ -1,4 +1,4 @@
-package io.raftoral.workflow.engine;
+package io.raftoral.workflow.engine.request;
 
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RefusedException;
@@ -34,7 +34,7 @@ public final class StrictJson {
   private final Supplier<@Nullable Runs> runs;
   private final Envelopes envelopes;
 
-  StrictJson(
+  public StrictJson(
       StateReader reader, WorkflowTypes types, Supplier<@Nullable Runs> runs, Envelopes envelopes) {
     this.reader = reader;
     this.envelopes = envelopes;

@@ -1,4 +1,4 @@
-package io.raftoral.workflow.engine;
+package io.raftoral.workflow.engine.request;
 
 import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.QueueEntry;
@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
  * Creates the exceptions that clients receive for rejected requests, whether the request failed
  * validation or the applier rejected its command.
  */
-final class RequestErrors {
+public final class RequestErrors {
   private RequestErrors() {}
 
-  static RefusedException badRequest(String message) {
+  public static RefusedException badRequest(String message) {
     return new RefusedException(RefusedException.Code.BAD_REQUEST, message);
   }
 
@@ -175,7 +175,7 @@ final class RequestErrors {
             + "\": raftoral workflow list shows them; or start the workflow first");
   }
 
-  static RefusedException unknownQueue(String name) {
+  public static RefusedException unknownQueue(String name) {
     return new RefusedException(
         RefusedException.Code.UNKNOWN_WORKFLOW,
         "there is no queue \"" + name + "\": raftoral queue list shows them; or create it first");
@@ -197,7 +197,7 @@ final class RequestErrors {
             + "\": the targeted run has been replaced by a newer run; reload the workflow and try again");
   }
 
-  static RefusedException runEnded(String id) {
+  public static RefusedException runEnded(String id) {
     return new RefusedException(
         RefusedException.Code.RUN_ENDED,
         "workflow \""

@@ -1,4 +1,4 @@
-package io.raftoral.workflow.engine;
+package io.raftoral.workflow.engine.read;
 
 import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.NodeSettings;
@@ -17,6 +17,8 @@ import io.raftoral.workflow.engine.operation.Variable;
 import io.raftoral.workflow.engine.replica.QueryReplica;
 import io.raftoral.workflow.engine.replica.RunMemory;
 import io.raftoral.workflow.engine.replica.WorkflowLog;
+import io.raftoral.workflow.engine.request.RequestErrors;
+import io.raftoral.workflow.engine.request.RequestValues;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.lint.scan.CodeAnalysis;

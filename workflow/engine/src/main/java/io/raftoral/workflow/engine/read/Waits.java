@@ -1,9 +1,10 @@
-package io.raftoral.workflow.engine;
+package io.raftoral.workflow.engine.read;
 
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.base.Futures;
+import io.raftoral.workflow.engine.request.RequestErrors;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
@@ -63,11 +64,11 @@ public final class Waits {
    * An in-memory check that a run is open. It may miss open runs, and turns false before the run's
    * waiters are completed.
    */
-  interface AwakeRuns {
+  public interface AwakeRuns {
     boolean contains(String workflowId, long run);
   }
 
-  Waits(StateReader reader, AwakeRuns awake) {
+  public Waits(StateReader reader, AwakeRuns awake) {
     this.reader = reader;
     this.awake = awake;
   }
@@ -164,7 +165,7 @@ public final class Waits {
 
   // The following methods run on the apply thread.
 
-  void onUpdateAnswered(Applied.UpdateAnswered answered) {
+  public void onUpdateAnswered(Applied.UpdateAnswered answered) {
     answered(new UpdateKey(answered.info().workflowId(), answered.requestId()), answered.answer());
   }
 
@@ -172,7 +173,7 @@ public final class Waits {
     updates.complete(update, new UpdateKey(update.workflowId(), update.requestId() + '\0'), answer);
   }
 
-  void onRunEnded(Applied.Ended ended) {
+  public void onRunEnded(Applied.Ended ended) {
     if (ended.status() != RunStatus.CONTINUED_AS_NEW) {
       failPendingUpdates(ended.info().workflowId());
       onRunEnded(
@@ -197,7 +198,7 @@ public final class Waits {
         new UpdateKey(id, ""), new UpdateKey(id + '\0', ""), () -> RequestErrors.runEnded(id));
   }
 
-  void onAppliedUpTo(long index) {
+  public void onAppliedUpTo(long index) {
     appliedIndex = index;
     indexes.complete(0L, index + 1, null);
   }
@@ -205,13 +206,13 @@ public final class Waits {
   /**
    * Rechecks all waiters after a snapshot was installed, because it may contain the awaited events.
    */
-  void onSnapshotRestored() {
+  public void onSnapshotRestored() {
     updates.keys().forEach(this::completeIfAnswered);
     ends.keys().forEach(end -> completeIfEnded(end.workflowId()));
   }
 
   /** Fails all current and future waiters, because the node is stopping. */
-  void stop(RaftoralException why) {
+  public void stop(RaftoralException why) {
     stopCause = why;
     ends.fail(why);
     updates.fail(why);

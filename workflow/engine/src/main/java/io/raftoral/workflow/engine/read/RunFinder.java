@@ -1,4 +1,4 @@
-package io.raftoral.workflow.engine;
+package io.raftoral.workflow.engine.read;
 
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunActivity;
@@ -42,7 +42,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Lists and searches runs, and builds their summaries. May be called on any thread. */
-final class RunFinder {
+public final class RunFinder {
   /**
    * The maximum number of runs examined for one page, including those that do not match the filter.
    */
@@ -59,7 +59,7 @@ final class RunFinder {
   /** Returns null until the engine is bound to its group. */
   private final Supplier<@Nullable Runs> runs;
 
-  RunFinder(
+  public RunFinder(
       StateReader reader,
       RunIndex index,
       SearchableFields searchable,

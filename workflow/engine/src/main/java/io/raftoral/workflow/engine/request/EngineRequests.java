@@ -1,4 +1,4 @@
-package io.raftoral.workflow.engine;
+package io.raftoral.workflow.engine.request;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftoral.raft.ProposalResult;
@@ -142,7 +142,7 @@ public final class EngineRequests {
     }
   }
 
-  EngineRequests(
+  public EngineRequests(
       EngineConfig config,
       WorkflowTypes types,
       ClusterCapabilities capabilities,
@@ -155,7 +155,7 @@ public final class EngineRequests {
   }
 
   /** Supplies the components that need the group. Requests are accepted from then on. */
-  void bind(Proposer opened, Ownership currentOwnership, Runs bound) {
+  public void bind(Proposer opened, Ownership currentOwnership, Runs bound) {
     ownership = currentOwnership;
     runs = bound;
     proposer = opened;
@@ -343,7 +343,7 @@ public final class EngineRequests {
   }
 
   /** Whether new runs are currently accepted. */
-  boolean acceptsStarts() {
+  public boolean acceptsStarts() {
     return startRejection() == null;
   }
 
@@ -384,12 +384,12 @@ public final class EngineRequests {
   }
 
   /** Whether new runs are rejected so that running ones can finish. */
-  boolean isOverloaded() {
+  public boolean isOverloaded() {
     return overloadReason() != null;
   }
 
   /** The number of starts that were rejected because of overload. */
-  long refusedStarts() {
+  public long refusedStarts() {
     return refusedStarts.sum();
   }
 
@@ -454,7 +454,7 @@ public final class EngineRequests {
   // The following methods run on the apply thread.
 
   /** Handles an applied start, which either created a run or found an existing one. */
-  void onApplied(Applied.Started started) {
+  public void onApplied(Applied.Started started) {
     completeStarts(started.info());
   }
 
@@ -549,7 +549,7 @@ public final class EngineRequests {
   }
 
   /** Handles any other applied request, including one that had no effect. */
-  void onApplied(Applied.RequestHandled request) {
+  public void onApplied(Applied.RequestHandled request) {
     for (Proposal proposal :
         removePending(new Key(false, request.workflowId(), request.requestId()), any -> true)) {
       if (!confirmOwnerOrFail(proposal)) {
@@ -580,7 +580,7 @@ public final class EngineRequests {
    * Records the applied index, its term and the number of open runs, and fails the proposals that
    * are now known to be lost.
    */
-  void onAppliedUpTo(long index, long term, long open) {
+  public void onAppliedUpTo(long index, long term, long open) {
     openRuns = open;
     removePending(proposal -> proposal.isLost(index, term))
         .forEach(proposal -> proposal.answer.completeExceptionally(noLeader(proposal.request)));
@@ -590,7 +590,7 @@ public final class EngineRequests {
    * Completes the pending starts that an installed snapshot contains, so that they are not reported
    * as lost. Other requests are deduplicated when the client retries them.
    */
-  void onSnapshotRestored() {
+  public void onSnapshotRestored() {
     List<Key> asked;
     synchronized (this) {
       asked = pending.keySet().stream().filter(Key::isStart).toList();
@@ -604,7 +604,7 @@ public final class EngineRequests {
   }
 
   /** Fails all pending requests and rejects later ones, because the node is stopping. */
-  void stop(RaftoralException why) {
+  public void stop(RaftoralException why) {
     stopCause = why;
     removePending(any -> true).forEach(proposal -> proposal.answer.completeExceptionally(why));
   }

@@ -1,4 +1,4 @@
-package io.raftoral.workflow.engine;
+package io.raftoral.workflow.engine.read;
 
 import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.HistoryPage;
@@ -20,6 +20,8 @@ import io.raftoral.workflow.engine.cluster.GroupClock;
 import io.raftoral.workflow.engine.cluster.WorkflowTypes;
 import io.raftoral.workflow.engine.index.RunIndex;
 import io.raftoral.workflow.engine.lifecycle.Runs;
+import io.raftoral.workflow.engine.request.RequestErrors;
+import io.raftoral.workflow.engine.request.StrictJson;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command.NodeTypes;
 import io.raftoral.workflow.engine.state.model.CooperativeTypes;
@@ -88,7 +90,7 @@ public final class EngineViews {
   /** Returns null until the engine is bound to its group. */
   private final Supplier<@Nullable Runs> runs;
 
-  EngineViews(
+  public EngineViews(
       EngineConfig config,
       WorkflowTypes types,
       ClusterCapabilities capabilities,

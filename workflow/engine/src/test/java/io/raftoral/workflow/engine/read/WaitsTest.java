@@ -1,4 +1,4 @@
-package io.raftoral.workflow.engine;
+package io.raftoral.workflow.engine.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -53,8 +53,7 @@ class WaitsTest {
   /** A node may have the old end, and have yet to hear that the id was started again. */
   @Test
   void theEndOfAnEarlierRunIsNotTheOneThatIsWaitedFor() {
-    StateReader nothing =
-        new StateReader(new KeyLayout(TestCluster.GROUP), new MemoryStateStore(new MemoryDisk()));
+    StateReader nothing = new StateReader(new KeyLayout(1), new MemoryStateStore(new MemoryDisk()));
     Waits waits = new Waits(nothing, (id, run) -> false);
     CompletableFuture<RunEnd> second = waits.awaitEnd("a", 2);
     CompletableFuture<RunEnd> other = waits.awaitEnd("aa");

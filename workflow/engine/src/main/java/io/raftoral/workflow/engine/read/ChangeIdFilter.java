@@ -1,4 +1,4 @@
-package io.raftoral.workflow.engine;
+package io.raftoral.workflow.engine.read;
 
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunFilter;

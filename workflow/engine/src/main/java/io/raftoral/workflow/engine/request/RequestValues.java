@@ -1,4 +1,4 @@
-package io.raftoral.workflow.engine;
+package io.raftoral.workflow.engine.request;
 
 import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.PayloadException;
@@ -9,14 +9,14 @@ import io.raftoral.workflow.payload.ValueReference;
 import java.util.function.UnaryOperator;
 
 /** Encrypts and decrypts the values of client requests, and turns failures into refusals. */
-final class RequestValues {
+public final class RequestValues {
   private RequestValues() {}
 
   /**
    * Decrypts what a client has sent. A codec outage is retryable; a value that a working codec
    * cannot read is a bad request.
    */
-  static byte[] open(Envelopes envelopes, String what, byte[] sent) {
+  public static byte[] open(Envelopes envelopes, String what, byte[] sent) {
     int size = ValueReference.sizeOf(sent);
     int max = envelopes.maxValueBytes(Integer.MAX_VALUE);
     if (size > max && ValueReference.is(sent)) {
@@ -37,7 +37,7 @@ final class RequestValues {
   }
 
   /** Encrypts a value. A failure is never the client's fault, so it is retryable. */
-  static byte[] seal(UnaryOperator<byte[]> sealing, byte[] json) {
+  public static byte[] seal(UnaryOperator<byte[]> sealing, byte[] json) {
     try {
       return sealing.apply(json);
     } catch (PayloadException failure) {
