@@ -41,7 +41,7 @@
                 <exclude>io/raftoral/workflow/base/InheritedScope.java</exclude>
                 <exclude>io/raftoral/workflow/bytecode/Annotated.java</exclude>
                 <exclude>io/raftoral/workflow/bytecode/ClassIndex.java</exclude>
-                <exclude>io/raftoral/workflow/bytecode/CodePrint.java</exclude>
+                <exclude>io/raftoral/workflow/bytecode/CodeFingerprint.java</exclude>
                 <exclude>io/raftoral/workflow/bytecode/MarkerScanner.java</exclude>
                 <exclude>io/raftoral/workflow/bytecode/ParameterNames.java</exclude>
                 <exclude>io/raftoral/workflow/bytecode/PayloadScanner.java</exclude>

@@ -1,6 +1,6 @@
 package io.raftoral.benchmarks.workflow;
 
-import io.raftoral.workflow.payload.ArgumentPrints;
+import io.raftoral.workflow.payload.ArgumentFingerprints;
 import io.raftoral.workflow.payload.Payloads;
 import java.lang.reflect.Method;
 import java.math.BigDecimal;
@@ -31,7 +31,8 @@ import org.openjdk.jmh.annotations.Warmup;
 @Measurement(iterations = 5, time = 1)
 @Fork(1)
 public class ArgumentsBenchmark {
-  private static final ArgumentPrints.Site CHARGE = new ArgumentPrints.Site("charge", charge());
+  private static final ArgumentFingerprints.Site CHARGE =
+      new ArgumentFingerprints.Site("charge", charge());
 
   /** How many lines the order has. */
   @Param({"2", "100", "100000"})
@@ -75,7 +76,7 @@ public class ArgumentsBenchmark {
 
   /** Fingerprints the arguments, as every node does for each side effect. */
   @Benchmark
-  public ArgumentPrints compared() {
+  public ArgumentFingerprints compared() {
     return CHARGE.of(1, new Object[] {order});
   }
 

@@ -9,7 +9,7 @@ import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.SideEffect;
-import io.raftoral.workflow.bytecode.CodePrint;
+import io.raftoral.workflow.bytecode.CodeFingerprint;
 import io.raftoral.workflow.bytecode.DeclaredNames;
 import io.raftoral.workflow.lint.LintPolicy;
 import io.raftoral.workflow.weave.Effects;
@@ -77,7 +77,7 @@ public final class Registration {
   final class Code
       implements WorkflowCode<Object, Object>,
           SignalTypes,
-          CodePrint.Written,
+          CodeFingerprint.Written,
           ObjectQueries,
           DeclaredNames {
     @Override

@@ -46,7 +46,8 @@ public final class CodeRelease {
     if (code instanceof LibraryCode supplied) {
       return KNOWN.get(supplied.definedBy());
     }
-    return KNOWN.get(code instanceof CodePrint.Written written ? written.type() : code.getClass());
+    return KNOWN.get(
+        code instanceof CodeFingerprint.Written written ? written.type() : code.getClass());
   }
 
   private static String compute(Class<?> type) {
@@ -61,7 +62,7 @@ public final class CodeRelease {
       version = known(ofJar(type.getProtectionDomain().getCodeSource()));
     }
     return version.isEmpty()
-        ? "code " + HexFormat.of().toHexDigits(CodePrint.ofClass(type))
+        ? "code " + HexFormat.of().toHexDigits(CodeFingerprint.ofClass(type))
         : Texts.storable(Texts.start(version, MAX_CHARS));
   }
 

@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The scan follows calls method by method, because a marker that another workflow already has
  * must not count as deployed for this one. It stays within the application's packages, as {@link
- * CodePrint} does, and includes every method of a class that the code instantiates. It cannot see
- * an implementation that is injected behind an interface.
+ * CodeFingerprint} does, and includes every method of a class that the code instantiates. It cannot
+ * see an implementation that is injected behind an interface.
  */
 public final class MarkerScanner {
   /**
@@ -74,7 +74,7 @@ public final class MarkerScanner {
   private MarkerScanner(Class<?> type) {
     source = ClassSource.of(type.getClassLoader());
     root = LambdaSites.hostName(type).replace('.', '/');
-    applicationPrefix = CodePrint.common(root);
+    applicationPrefix = CodeFingerprint.common(root);
   }
 
   /**
@@ -82,7 +82,8 @@ public final class MarkerScanner {
    * first call.
    */
   public static SortedMap<String, Integer> markers(Object code) {
-    return KNOWN.get(code instanceof CodePrint.Written written ? written.type() : code.getClass());
+    return KNOWN.get(
+        code instanceof CodeFingerprint.Written written ? written.type() : code.getClass());
   }
 
   /** Visits the instructions of each method that a workflow's code reaches. */

@@ -63,7 +63,8 @@ public final class PayloadScanner {
 
   /** Scans a workflow's code. Reads the class files on the first call. */
   public static Uses uses(Object code) {
-    return KNOWN.get(code instanceof CodePrint.Written written ? written.type() : code.getClass());
+    return KNOWN.get(
+        code instanceof CodeFingerprint.Written written ? written.type() : code.getClass());
   }
 
   private void scanMethod(List<Instruction> instructions) {

@@ -476,7 +476,7 @@ public final class ClientCodec {
               RunCodec.encode(described.description()).toBuilder()
                   .setCooperative(described.cooperative()));
       case Answer.Listed listed -> out.setPage(RunCodec.encode(listed));
-      case Answer.Told told -> out.setHistory(RunCodec.encode(told));
+      case Answer.History history -> out.setHistory(RunCodec.encode(history));
       case Answer.Replicas replicas -> out.setReplicas(RunCodec.encode(replicas.replicas()));
       case Answer.Queues queues -> out.setQueues(QueueMessages.encode(queues));
       case Answer.Schedules schedules -> out.setSchedules(ClusterCodec.encode(schedules));
@@ -514,7 +514,7 @@ public final class ClientCodec {
       case Answer.EndedWaits ended -> out.setEndedWaits(WaitCodec.encode(ended));
       case Answer.ExtensionAge age -> out.setExtensionAgeMs(age.ageMs());
       case Answer.Replayed replayed -> out.setReplayed(BuildCodec.encode(replayed));
-      case Answer.Taken taken ->
+      case Answer.BundleReceipt taken ->
           out.setTaken(
               ClientProto.Taken.newBuilder()
                   .addAllIndexes(taken.indexes())
@@ -571,7 +571,7 @@ public final class ClientCodec {
           case EXTENSION_AGE_MS -> new Answer.ExtensionAge(in.getExtensionAgeMs());
           case REPLAYED -> BuildCodec.decode(in.getReplayed());
           case TAKEN ->
-              new Answer.Taken(in.getTaken().getIndexesList(), in.getTaken().getRefusal());
+              new Answer.BundleReceipt(in.getTaken().getIndexesList(), in.getTaken().getRefusal());
           case BODY_NOT_SET ->
               throw new InvalidProtocolBufferException(
                   "the response needs a newer release: upgrade this client");

@@ -674,7 +674,7 @@ public final class ProtocolClient implements RaftoralClient {
 
   @Override
   public HistoryDetails historyDetails(String id, String pageToken, int limit) {
-    return ask(new Request.History(id, pageToken, limit), Answer.Told.class);
+    return ask(new Request.History(id, pageToken, limit), Answer.History.class);
   }
 
   @Override

@@ -447,8 +447,8 @@ final class RunCodec {
     };
   }
 
-  static ClientProto.HistoryPage encode(Answer.Told told) {
-    HistoryPage page = told.page();
+  static ClientProto.HistoryPage encode(Answer.History history) {
+    HistoryPage page = history.page();
     ClientProto.HistoryPage.Builder out =
         ClientProto.HistoryPage.newBuilder().setNextPageToken(page.nextPageToken());
     for (HistoryEntry entry : page.entries()) {
@@ -463,12 +463,12 @@ final class RunCodec {
               .setTerm(entry.term())
               .setKey(entry.key())
               .setInput(entry.input())
-              .setWorker(told.worker(entry).orElse("")));
+              .setWorker(history.worker(entry).orElse("")));
     }
     return out.build();
   }
 
-  static Answer.Told decode(ClientProto.HistoryPage in) {
+  static Answer.History decode(ClientProto.HistoryPage in) {
     Map<String, String> workers = new TreeMap<>();
     List<HistoryEntry> entries = new ArrayList<>(in.getEntriesCount());
     for (ClientProto.HistoryEntry entry : in.getEntriesList()) {
@@ -484,10 +484,10 @@ final class RunCodec {
               entry.getKey(),
               entry.getInput()));
       if (!entry.getWorker().isEmpty()) {
-        workers.put(Answer.Told.key(entries.getLast()), entry.getWorker());
+        workers.put(Answer.History.key(entries.getLast()), entry.getWorker());
       }
     }
-    return new Answer.Told(new HistoryPage(entries, in.getNextPageToken()), workers);
+    return new Answer.History(new HistoryPage(entries, in.getNextPageToken()), workers);
   }
 
   static ClientProto.RunReplicas encode(List<RunReplica> replicas) {

@@ -171,7 +171,7 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
       }
       case Answer.Described described ->
           new Answer.Described(shown(envelopes, described.description()), described.cooperative());
-      case Answer.Told told -> new Answer.Told(shown(told.page()), told.workers());
+      case Answer.History history -> new Answer.History(shown(history.page()), history.workers());
       case Answer.Listed listed ->
           new Answer.Listed(
               new RunPage(

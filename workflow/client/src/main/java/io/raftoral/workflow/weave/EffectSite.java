@@ -16,7 +16,7 @@ import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.base.Durations;
 import io.raftoral.workflow.bytecode.KotlinCode;
-import io.raftoral.workflow.payload.ArgumentPrints;
+import io.raftoral.workflow.payload.ArgumentFingerprints;
 import io.raftoral.workflow.payload.Generics;
 import io.raftoral.workflow.wire.Format;
 import java.lang.invoke.MethodHandle;
@@ -65,7 +65,7 @@ final class EffectSite {
   private final Rebuilder exceptions;
 
   /** Null if the method has no parameters. */
-  private final ArgumentPrints.@Nullable Site parameters;
+  private final ArgumentFingerprints.@Nullable Site parameters;
 
   /** Null unless the arguments are recorded in the journal. */
   private final Parameter @Nullable [] recorded;
@@ -92,7 +92,8 @@ final class EffectSite {
     platformThread = annotation.platformThread();
     limit = entry(shown, annotation.limit(), annotation.limitKey(), annotation.limitPriority());
     exceptions = new Rebuilder(owner.getClassLoader());
-    parameters = method.getParameterCount() == 0 ? null : new ArgumentPrints.Site(shown, method);
+    parameters =
+        method.getParameterCount() == 0 ? null : new ArgumentFingerprints.Site(shown, method);
     recorded = annotation.recordInput() && parameters != null ? method.getParameters() : null;
     try {
       MethodType bodyType =
@@ -369,8 +370,9 @@ final class EffectSite {
             .<@Nullable Object>sideEffect(name, TypeRef.of(outcome), new Body(arguments))
             .withDelivery(delivery)
             .withRetry(retry);
-    ArgumentPrints.Site compared = parameters;
-    if (compared != null && effect instanceof ArgumentPrints.Recorder<@Nullable Object> recorder) {
+    ArgumentFingerprints.Site compared = parameters;
+    if (compared != null
+        && effect instanceof ArgumentFingerprints.Recorder<@Nullable Object> recorder) {
       effect =
           recorder.withArguments(
               code ->

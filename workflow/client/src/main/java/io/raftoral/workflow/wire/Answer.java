@@ -185,8 +185,8 @@ public sealed interface Answer {
     }
 
     /** Attaches the recorded failure to a client's exception as its cause. */
-    public <X extends Throwable> X explain(X told) {
-      return failure == null ? told : failure.explain(told);
+    public <X extends Throwable> X explain(X exception) {
+      return failure == null ? exception : failure.explain(exception);
     }
   }
 
@@ -242,9 +242,9 @@ public sealed interface Answer {
   record Statistics(RunStatistics statistics) implements Answer {}
 
   /** Answers {@link Request.History}. */
-  record Told(HistoryPage page, Map<String, String> workers) implements Answer, HistoryDetails {
+  record History(HistoryPage page, Map<String, String> workers) implements Answer, HistoryDetails {
     /** Creates a page without tasks. */
-    public Told(HistoryPage page) {
+    public History(HistoryPage page) {
       this(page, Map.of());
     }
 
@@ -363,7 +363,7 @@ public sealed interface Answer {
    * @param indexes the log indexes of the accepted commands, which are a prefix of the bundle
    * @param refusal the {@code ProposalResult.Reason} for the rest; empty if all were accepted
    */
-  record Taken(List<Long> indexes, String refusal) implements Answer {}
+  record BundleReceipt(List<Long> indexes, String refusal) implements Answer {}
 
   /**
    * Answers {@link Request.ReplayRuns} with run numbers. A run in neither list must be requested

@@ -73,7 +73,7 @@ public final class SealedResults {
   }
 
   /** Redacts a failure for logs, keeping only class names and stack frames. */
-  public static Failure discreet(Failure failure) {
+  public static Failure redacted(Failure failure) {
     return texts(
         failure,
         failure.supertypes(),

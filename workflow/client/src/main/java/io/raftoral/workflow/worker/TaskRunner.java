@@ -197,7 +197,7 @@ final class TaskRunner implements EffectProgress, EffectCounts {
         handler.type(),
         execution.effect().workflowId(),
         what,
-        (envelopes.areSecret() ? SealedResults.discreet(failure) : failure).causes());
+        (envelopes.areSecret() ? SealedResults.redacted(failure) : failure).causes());
     return failure;
   }
 

@@ -344,7 +344,7 @@ class ClientCodecTest {
         new Answer.Described(bare),
         new Answer.Listed(new RunPage(List.of(RUNNING, ENDED), "next")),
         new Answer.Listed(new RunPage(List.of(), ""), SearchConditions.FIRST),
-        new Answer.Told(
+        new Answer.History(
             new HistoryPage(
                 List.of(new HistoryEntry("3.1.", 2, Instant.ofEpochMilli(9), "now", "n", "v", 4)),
                 "aa")),

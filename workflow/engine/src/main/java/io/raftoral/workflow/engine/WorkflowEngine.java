@@ -20,7 +20,7 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.ReplayCheck;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.base.Futures;
-import io.raftoral.workflow.bytecode.CodePrint;
+import io.raftoral.workflow.bytecode.CodeFingerprint;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
 import io.raftoral.workflow.engine.cluster.Deployments;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
@@ -152,7 +152,7 @@ public final class WorkflowEngine implements StateMachine {
       StateStore store,
       EngineRuntime runtime,
       NodeListener listener) {
-    this(config, types, store, runtime, listener, type -> CodePrint.of(type.code()));
+    this(config, types, store, runtime, listener, type -> CodeFingerprint.of(type.code()));
   }
 
   /**

@@ -31,7 +31,7 @@ import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.QueueDescription;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.access.AccessFile;
-import io.raftoral.workflow.bytecode.CodePrint;
+import io.raftoral.workflow.bytecode.CodeFingerprint;
 import io.raftoral.workflow.bytecode.CodeRelease;
 import io.raftoral.workflow.client.Certificates;
 import io.raftoral.workflow.client.WatchedChannel;
@@ -394,7 +394,7 @@ final class NodeComponents {
    * while this process runs.
    */
   private static void preloadCodeIdentity(WorkflowType<?, ?> type) {
-    var _ = CodePrint.of(type.code());
+    var _ = CodeFingerprint.of(type.code());
     var _ = CodeRelease.of(type.code());
   }
 

@@ -7,7 +7,7 @@ import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotated.Registration;
-import io.raftoral.workflow.bytecode.CodePrint;
+import io.raftoral.workflow.bytecode.CodeFingerprint;
 import io.raftoral.workflow.lint.LintPolicy;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Format;
@@ -38,8 +38,8 @@ final class DeployedCluster {
     Map<Class<?>, Integer> builds = new HashMap<>();
     three.fingerprints =
         type ->
-            type.code() instanceof CodePrint.Written
-                ? CodePrint.of(type.code())
+            type.code() instanceof CodeFingerprint.Written
+                ? CodeFingerprint.of(type.code())
                 : builds.computeIfAbsent(type.code().getClass(), lambda -> builds.size() + 1);
     IntStream.rangeClosed(1, 3).forEach(node -> three.node(node).format = format);
     (owners == OwnersMode.EVERY_NODE ? three.share() : three).open();

@@ -19,7 +19,7 @@ import io.raftoral.workflow.ReplayCheck;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.base.Futures;
-import io.raftoral.workflow.bytecode.CodePrint;
+import io.raftoral.workflow.bytecode.CodeFingerprint;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.owners.PeerConnections;
 import io.raftoral.workflow.engine.quarantine.CrashStore;
@@ -84,7 +84,7 @@ final class TestCluster {
    * The fingerprints that nodes announce for their types. Lambdas of one class share theirs by
    * default.
    */
-  ToIntFunction<WorkflowType<?, ?>> fingerprints = type -> CodePrint.of(type.code());
+  ToIntFunction<WorkflowType<?, ?>> fingerprints = type -> CodeFingerprint.of(type.code());
 
   /** One node of it. */
   final class TestNode {

@@ -138,7 +138,7 @@ final class FakeReplica implements Replica {
       }
       case Request.History history ->
           runs.containsKey(history.workflowId())
-              ? new Answer.Told(
+              ? new Answer.History(
                   new HistoryPage(
                       List.of(
                           new HistoryEntry(

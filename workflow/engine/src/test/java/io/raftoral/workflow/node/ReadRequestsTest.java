@@ -257,7 +257,7 @@ class ReadRequestsTest extends NodeOfThree {
     replica.knows("w");
     assertThat(ask(new Request.History("w", "from"), LONG))
         .isInstanceOfSatisfying(
-            Answer.Told.class,
+            Answer.History.class,
             told -> assertThat(told.page().entries().getFirst().value()).isEqualTo("from"));
     assertRefused(ask(new Request.History("other", ""), LONG), Refusal.UNKNOWN_WORKFLOW);
     replica.onBarrier = FakeReplica::noBarrier;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.bytecode.CodePrint;
+import io.raftoral.workflow.bytecode.CodeFingerprint;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -37,7 +37,10 @@ class ReplacedCodeTest {
       String file = Code.class.getName().replace('.', '/') + ".class";
       try (InputStream in = Objects.requireNonNull(getParent().getResourceAsStream(file))) {
         byte[] bytes = in.readAllBytes();
-        return (WorkflowCode<String, String>) defineClass(Code.class.getName(), bytes, 0, bytes.length).getConstructor().newInstance();
+        return (WorkflowCode<String, String>)
+            defineClass(Code.class.getName(), bytes, 0, bytes.length)
+                .getConstructor()
+                .newInstance();
       }
     }
 
@@ -51,11 +54,12 @@ class ReplacedCodeTest {
   void nodesReadWhatTellsCodesApartWhenTheyStart(@TempDir Path directory) throws Exception {
     Loader loader = new Loader();
     WorkflowCode<String, String> code = loader.code();
-    WorkflowType<String, String> type = WorkflowType.of("replaced", 1, String.class, String.class, code);
+    WorkflowType<String, String> type =
+        WorkflowType.of("replaced", 1, String.class, String.class, code);
     try (TestCluster cluster = new TestCluster(directory, 1, type).startAll()) {
       loader.replaced = true;
       assertThat(cluster.node("n1").client().start(type, "w", "done").result()).isEqualTo("done");
-      assertThat(CodePrint.of(code)).isEqualTo(CodePrint.of(new Code()));
+      assertThat(CodeFingerprint.of(code)).isEqualTo(CodeFingerprint.of(new Code()));
     }
   }
 }

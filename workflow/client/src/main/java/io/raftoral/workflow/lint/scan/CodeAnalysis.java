@@ -5,7 +5,7 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.base.LambdaSites;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassSource;
-import io.raftoral.workflow.bytecode.CodePrint;
+import io.raftoral.workflow.bytecode.CodeFingerprint;
 import io.raftoral.workflow.lint.scan.StateEvent.Role;
 import io.raftoral.workflow.lint.scan.StateEvent.Storage;
 import io.raftoral.workflow.lint.scan.StateEvent.Target;
@@ -82,7 +82,8 @@ public final class CodeAnalysis {
   /** Analyzes a registered type. Reads its class files on the first call. */
   public static CodeAnalysis of(WorkflowType<?, ?> type) {
     Object code = type.code();
-    return KNOWN.get(code instanceof CodePrint.Written written ? written.type() : code.getClass());
+    return KNOWN.get(
+        code instanceof CodeFingerprint.Written written ? written.type() : code.getClass());
   }
 
   /** Analyzes a workflow class from its class file. */

@@ -25,7 +25,7 @@ import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.task.TaskBoard;
-import io.raftoral.workflow.payload.ArgumentPrints;
+import io.raftoral.workflow.payload.ArgumentFingerprints;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
 import java.time.Duration;
@@ -398,7 +398,7 @@ final class AttemptRunner<T extends @Nullable Object> {
   }
 
   Outcome toOutcome(Result result) {
-    ArgumentPrints prints = attempt.number == 1 ? options.argumentPrints() : null;
+    ArgumentFingerprints prints = attempt.number == 1 ? options.argumentFingerprints() : null;
     RunCounts.AttemptCounts here = counts;
     Map<String, Long> counted =
         here == null || context.services().capabilities().format() < Format.THIRD
@@ -414,7 +414,7 @@ final class AttemptRunner<T extends @Nullable Object> {
         options.name(),
         attempt.number,
         result,
-        prints == null ? ArgumentPrints.UNKNOWN : prints.prints(),
+        prints == null ? ArgumentFingerprints.UNKNOWN : prints.prints(),
         recordedInputJson,
         counted,
         decided,

@@ -138,7 +138,7 @@ final class EffectAttempt<T extends @Nullable Object> {
             signals,
             span,
             failing,
-            number == 1 ? options.argumentPrints() : null);
+            number == 1 ? options.argumentFingerprints() : null);
     Outcome.EffectDone done;
     try {
       done = (Outcome.EffectDone) branch.perform(operation, this::execute, this::handleSignal);

@@ -7,7 +7,7 @@ import io.raftoral.workflow.EffectVerifier;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
-import io.raftoral.workflow.payload.ArgumentPrints;
+import io.raftoral.workflow.payload.ArgumentFingerprints;
 import io.raftoral.workflow.wire.Format;
 import java.lang.reflect.Type;
 import java.time.Duration;
@@ -16,7 +16,7 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The options of a side effect call. {@link EffectRetries} executes it. */
-final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Recorder<T> {
+final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprints.Recorder<T> {
   /** The value of a timeout that is not set. */
   static final long NO_LIMIT = FailureHandling.NO_DEADLINE;
 
@@ -63,7 +63,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
   /** The input shown to operators; null if it is not recorded. */
   private @Nullable RecordedInput input;
 
-  private @Nullable IntFunction<ArgumentPrints> arguments;
+  private @Nullable IntFunction<ArgumentFingerprints> arguments;
 
   EffectCall(RunContext context, String name, Type type, @Nullable EffectBody<T> body) {
     this.context = context;
@@ -176,7 +176,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
   }
 
   @Override
-  public Effect<T> withArguments(IntFunction<ArgumentPrints> changed) {
+  public Effect<T> withArguments(IntFunction<ArgumentFingerprints> changed) {
     return with(call -> call.arguments = changed);
   }
 
@@ -194,7 +194,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
               + " has no retry policy, and would fail whenever its worker is lost: call withRetry on its"
               + " TaskType or on this call; RetryPolicy.NONE accepts such failures");
     }
-    ArgumentPrints prints =
+    ArgumentFingerprints prints =
         arguments != null && context.services().capabilities().format() >= Format.THIRD
             ? arguments.apply(context.branch().incarnation().host().code().fingerprint())
             : null;

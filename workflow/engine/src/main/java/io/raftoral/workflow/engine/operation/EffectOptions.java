@@ -5,7 +5,7 @@ import io.raftoral.workflow.EffectBody;
 import io.raftoral.workflow.EffectVerifier;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RetryPolicy;
-import io.raftoral.workflow.payload.ArgumentPrints;
+import io.raftoral.workflow.payload.ArgumentFingerprints;
 import java.lang.reflect.Type;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The final options of one side effect call; {@link EffectCall} describes them.
  *
- * @param argumentPrints the argument fingerprints that are compared with the journal; null if
+ * @param argumentFingerprints the argument fingerprints that are compared with the journal; null if
  *     arguments are not compared
  */
 record EffectOptions<T extends @Nullable Object>(
@@ -32,4 +32,4 @@ record EffectOptions<T extends @Nullable Object>(
     Consumer<T> noOp,
     boolean platformThread,
     @Nullable RecordedInput input,
-    @Nullable ArgumentPrints argumentPrints) {}
+    @Nullable ArgumentFingerprints argumentFingerprints) {}

@@ -9,7 +9,7 @@ import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.bytecode.CodePrint;
+import io.raftoral.workflow.bytecode.CodeFingerprint;
 import io.raftoral.workflow.bytecode.CodeRelease;
 import io.raftoral.workflow.engine.cluster.SchemaRegistry;
 import io.raftoral.workflow.engine.replica.Branch;
@@ -99,7 +99,7 @@ public final class RunCode implements RunProgram {
 
   @Override
   public int fingerprint() {
-    return type == null ? 0 : CodePrint.of(type.code());
+    return type == null ? 0 : CodeFingerprint.of(type.code());
   }
 
   @Override

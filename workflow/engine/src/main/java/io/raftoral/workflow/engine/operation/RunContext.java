@@ -32,7 +32,7 @@ import io.raftoral.workflow.engine.state.model.ChildPolicy;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.lint.scan.Initialization;
-import io.raftoral.workflow.payload.ArgumentPrints;
+import io.raftoral.workflow.payload.ArgumentFingerprints;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.TypedValue;
@@ -186,7 +186,7 @@ public final class RunContext implements RunOfFormat {
       TaskType<I, O> type, I input) {
     startMessages.onYield();
     return EffectCall.<O>ofTask(this, new RemoteBody.Call(type, input))
-        .withArguments(_ -> ArgumentPrints.ofTask(input));
+        .withArguments(_ -> ArgumentFingerprints.ofTask(input));
   }
 
   @Override

@@ -368,7 +368,7 @@ public final class CommandRelay {
   }
 
   private void onResponse(Bundle bundle, @Nullable Answer answer) {
-    if (!(answer instanceof Answer.Taken taken)) {
+    if (!(answer instanceof Answer.BundleReceipt taken)) {
       runtime.schedule(RESEND_DELAY_MS, () -> resendBundle(bundle));
       return;
     }
@@ -377,7 +377,7 @@ public final class CommandRelay {
     callbacks.forEach(Runnable::run);
   }
 
-  private void onResponse(Bundle bundle, Answer.Taken taken, List<Runnable> callbacks) {
+  private void onResponse(Bundle bundle, Answer.BundleReceipt taken, List<Runnable> callbacks) {
     if (inFlight != bundle) {
       return;
     }

@@ -128,7 +128,7 @@ final class RelayReceiver {
       this.origin = origin;
       this.commands = commands;
       if (commands == 0) {
-        answer.complete(new Answer.Taken(List.of(), ""));
+        answer.complete(new Answer.BundleReceipt(List.of(), ""));
       }
     }
 
@@ -162,7 +162,7 @@ final class RelayReceiver {
         }
       }
       answer.complete(
-          new Answer.Taken(List.copyOf(indexes), refusal == null ? "" : refusal.name()));
+          new Answer.BundleReceipt(List.copyOf(indexes), refusal == null ? "" : refusal.name()));
     }
   }
 }

@@ -131,7 +131,7 @@ public final class EngineViews {
             : new Answer.Described(run, isCooperative(run.summary()));
       }
       case Request.History history -> {
-        Answer.Told page = history(history.workflowId(), history.pageToken(), history.limit());
+        Answer.History page = history(history.workflowId(), history.pageToken(), history.limit());
         yield page == null ? Answer.unknown(history.workflowId()) : page;
       }
       case Request.ListRuns list -> new Answer.Listed(list(list.filter()));
@@ -291,15 +291,15 @@ public final class EngineViews {
 
   /** Returns a page of a run's journal; null if this node has no run with this workflow ID. */
   public @Nullable HistoryPage history(String id, String pageToken) {
-    Answer.Told told = history(id, pageToken, HistoryPage.MAX_PAGE_SIZE);
-    return told == null ? null : told.page();
+    Answer.History history = history(id, pageToken, HistoryPage.MAX_PAGE_SIZE);
+    return history == null ? null : history.page();
   }
 
   /**
    * The token pins the run, so that all pages come from one run even if a newer run takes over the
    * workflow ID.
    */
-  private Answer.@Nullable Told history(String id, String pageToken, int limit) {
+  private Answer.@Nullable History history(String id, String pageToken, int limit) {
     Matcher token = TOKEN.matcher(pageToken);
     if (!token.matches()) {
       throw new RefusedException(
@@ -332,7 +332,7 @@ public final class EngineViews {
                   ? Payloads.text(effect.input())
                   : ""));
       if (filled.entry().outcome() instanceof Outcome.EffectDone task && !task.worker().isEmpty()) {
-        workers.put(Answer.Told.key(entries.getLast()), task.worker());
+        workers.put(Answer.History.key(entries.getLast()), task.worker());
       }
     }
     // An older node may serve the next page, and cannot parse a cursor that points past the last
@@ -341,7 +341,7 @@ public final class EngineViews {
         HexFormat.of()
             .formatHex(
                 capabilities.format() >= Format.THIRD ? page.cursorAfterLastEntry() : page.next());
-    return new Answer.Told(
+    return new Answer.History(
         new HistoryPage(
             entries,
             next.isEmpty() || capabilities.format() == Format.FIRST

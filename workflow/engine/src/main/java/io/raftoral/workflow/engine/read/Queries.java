@@ -263,7 +263,7 @@ final class Queries {
     } catch (Exception | StackOverflowError | AssertionError failed) {
       Result.Failure failure = Result.Failure.of(failed);
       WorkflowLog.logFailure(
-          what, envelopes.areSecret() ? SealedResults.discreet(failure) : failure);
+          what, envelopes.areSecret() ? SealedResults.redacted(failure) : failure);
       throw new RefusedException(
           RefusedException.Code.BAD_REQUEST, what + " failed: " + failure.causes());
     }

@@ -2,7 +2,7 @@ package io.raftoral.workflow.engine.replica;
 
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.base.ApplicationFrames;
-import io.raftoral.workflow.payload.ArgumentPrints;
+import io.raftoral.workflow.payload.ArgumentFingerprints;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +35,7 @@ final class CallAlignment {
 
   /** Adds a call whose arguments differ from the recorded ones. Returns the problem, if any. */
   @Nullable RunProblem onMismatch(
-      String effect, ArgumentPrints passed, byte[] recorded, long position) {
+      String effect, ArgumentFingerprints passed, byte[] recorded, long position) {
     Mismatches calls =
         byEffect.computeIfAbsent(
             effect,
@@ -43,17 +43,17 @@ final class CallAlignment {
     if (calls.displaced.size() >= MAX_COMPARED_CALLS) {
       return null;
     }
-    calls.displaced.add(ArgumentPrints.key(recorded));
+    calls.displaced.add(ArgumentFingerprints.key(recorded));
     return onUnrecordedCall(effect, passed, position);
   }
 
   /** Adds a call that the journal does not contain at its position. Returns the problem, if any. */
-  @Nullable RunProblem onUnrecordedCall(String effect, ArgumentPrints passed, long position) {
+  @Nullable RunProblem onUnrecordedCall(String effect, ArgumentFingerprints passed, long position) {
     Mismatches calls = byEffect.get(effect);
     if (calls == null || calls.unrecorded.size() >= 2 * MAX_COMPARED_CALLS) {
       return null;
     }
-    calls.unrecorded.add(ArgumentPrints.key(passed.prints()));
+    calls.unrecorded.add(ArgumentFingerprints.key(passed.prints()));
     if (Collections.disjoint(calls.displaced, calls.unrecorded)) {
       return null;
     }

@@ -8,7 +8,7 @@ import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.ChildStart;
 import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.model.RunHead;
-import io.raftoral.workflow.payload.ArgumentPrints;
+import io.raftoral.workflow.payload.ArgumentFingerprints;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.wire.Result;
@@ -453,7 +453,7 @@ public sealed interface Operation {
       Set<String> signals,
       Span span,
       @Nullable FailedAttempts failing,
-      @Nullable ArgumentPrints arguments)
+      @Nullable ArgumentFingerprints arguments)
       implements Operation {
     static String describe(String name, int attempt) {
       return "effect " + name + ", attempt " + attempt;

@@ -138,7 +138,7 @@ public record RunServices(
 
   /** Redacts a failure for logging if payloads are encrypted. */
   public Result.Failure redact(Result.Failure failure) {
-    return config.envelopes().areSecret() ? SealedResults.discreet(failure) : failure;
+    return config.envelopes().areSecret() ? SealedResults.redacted(failure) : failure;
   }
 
   /** Logs the rejection of a client's request; see {@link WorkflowLog#logRejection}. */

@@ -3,7 +3,7 @@ package io.raftoral.workflow.engine.replica;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.ChildStart;
-import io.raftoral.workflow.payload.ArgumentPrints;
+import io.raftoral.workflow.payload.ArgumentFingerprints;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.Result;
@@ -119,7 +119,7 @@ final class SealedOutcomes {
       case Outcome.EffectDone e -> {
         Result result = results.apply(e.result());
         byte[] arguments =
-            e.arguments().length == 0 ? ArgumentPrints.UNKNOWN : plain.apply(e.arguments());
+            e.arguments().length == 0 ? ArgumentFingerprints.UNKNOWN : plain.apply(e.arguments());
         byte[] input = e.input().length == 0 ? Outcome.EffectDone.NO_INPUT : plain.apply(e.input());
         yield result == e.result() && arguments == e.arguments() && input == e.input()
             ? e

@@ -33,7 +33,7 @@ import io.raftoral.workflow.engine.state.model.Outcome.TimerFired;
 import io.raftoral.workflow.engine.state.model.Outcome.TimerSet;
 import io.raftoral.workflow.engine.state.model.Outcome.UuidDrawn;
 import io.raftoral.workflow.engine.state.model.Outcome.VersionMarked;
-import io.raftoral.workflow.payload.ArgumentPrints;
+import io.raftoral.workflow.payload.ArgumentFingerprints;
 import io.raftoral.workflow.wire.QueueCodec;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.UnknownCommandException;
@@ -221,7 +221,9 @@ public final class OutcomeCodec {
             e.getName(),
             e.getAttempt(),
             Result.decode(e.getResult()),
-            e.getArguments().isEmpty() ? ArgumentPrints.UNKNOWN : e.getArguments().toByteArray(),
+            e.getArguments().isEmpty()
+                ? ArgumentFingerprints.UNKNOWN
+                : e.getArguments().toByteArray(),
             e.getInput().isEmpty() ? EffectDone.NO_INPUT : e.getInput().toByteArray(),
             RecordCodec.counts(e.getCountsList()),
             e.hasHandling() ? handling(e.getHandling()) : null,

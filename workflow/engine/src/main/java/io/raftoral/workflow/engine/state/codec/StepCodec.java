@@ -15,7 +15,7 @@ import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
-import io.raftoral.workflow.payload.ArgumentPrints;
+import io.raftoral.workflow.payload.ArgumentFingerprints;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Result;
 import java.io.IOException;
@@ -224,7 +224,7 @@ public final class StepCodec {
         name,
         attempt,
         value,
-        arguments.length == 0 ? ArgumentPrints.UNKNOWN : arguments,
+        arguments.length == 0 ? ArgumentFingerprints.UNKNOWN : arguments,
         input.length == 0 ? Outcome.EffectDone.NO_INPUT : input,
         Map.of(),
         null,

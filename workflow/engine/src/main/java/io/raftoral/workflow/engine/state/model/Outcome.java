@@ -2,7 +2,7 @@ package io.raftoral.workflow.engine.state.model;
 
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.payload.ArgumentPrints;
+import io.raftoral.workflow.payload.ArgumentFingerprints;
 import io.raftoral.workflow.wire.Result;
 import java.util.Locale;
 import java.util.Map;
@@ -104,8 +104,8 @@ public sealed interface Outcome {
   /**
    * One attempt of a side effect finished.
    *
-   * @param arguments the {@linkplain ArgumentPrints#prints fingerprints} of its arguments; {@link
-   *     ArgumentPrints#UNKNOWN} if they were not recorded
+   * @param arguments the {@linkplain ArgumentFingerprints#prints fingerprints} of its arguments;
+   *     {@link ArgumentFingerprints#UNKNOWN} if they were not recorded
    * @param input the arguments as JSON, for display; {@link #NO_INPUT} unless the effect records
    *     them. Replicas do not compare it
    * @param counts the {@linkplain io.raftoral.workflow.EffectCounts counters} that it reported,
@@ -140,7 +140,7 @@ public sealed interface Outcome {
 
     /** Creates an attempt without recorded arguments. */
     public EffectDone(String name, int attempt, Result result) {
-      this(name, attempt, result, ArgumentPrints.UNKNOWN, NO_INPUT, Map.of());
+      this(name, attempt, result, ArgumentFingerprints.UNKNOWN, NO_INPUT, Map.of());
     }
   }
 

@@ -19,7 +19,7 @@ import java.util.zip.CRC32C;
  * transitively, if they share its first two package segments. Nodes with equal fingerprints run the
  * same code, so a deployment cannot explain a divergence between them.
  */
-public final class CodePrint {
+public final class CodeFingerprint {
   /** The maximum number of class files hashed, breadth-first. It bounds the cost to about 10 ms. */
   private static final int MAX_CLASSES = 200;
 
@@ -40,7 +40,7 @@ public final class CodePrint {
         }
       };
 
-  private CodePrint() {}
+  private CodeFingerprint() {}
 
   /** An adapter whose fingerprint is that of the application class that it runs. */
   public interface Written {

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>To bound the cost, long strings and lists are hashed only in part.
  */
-final class ValuePrint {
+final class ValueFingerprint {
   /** Stands for a value that cannot be compared. */
   static final int NONE = 0;
 
@@ -52,7 +52,7 @@ final class ValuePrint {
   /** The number of unordered collections that enclose the current value. */
   private int unordered;
 
-  private ValuePrint() {}
+  private ValueFingerprint() {}
 
   /** A value cannot be compared. */
   private static final class Incomparable extends RuntimeException {
@@ -66,7 +66,7 @@ final class ValuePrint {
   /** The hash of a value, of 24 bits and never 0; {@link #NONE} if it cannot be compared. */
   static int of(@Nullable Object value) {
     try {
-      long hash = mixed(new ValuePrint().hash(value));
+      long hash = mixed(new ValueFingerprint().hash(value));
       int print = (int) (hash >>> Long.SIZE - BITS);
       return print == NONE ? 1 : print;
     } catch (RuntimeException | StackOverflowError incomparable) {

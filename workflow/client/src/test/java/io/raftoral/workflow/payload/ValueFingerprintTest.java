@@ -28,7 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests which values have a fingerprint, and when fingerprints are equal. */
-class ValuePrintTest {
+class ValueFingerprintTest {
   record Money(BigDecimal amount, TimeUnit unit) {}
 
   record Order(String id, Money price, List<String> items) {}
@@ -104,9 +104,9 @@ class ValuePrintTest {
   @ParameterizedTest
   @MethodSource
   void equivalentValuesHaveTheSameFingerprint(List<Object> values) {
-    assertThat(values.stream().map(ValuePrint::of).distinct())
+    assertThat(values.stream().map(ValueFingerprint::of).distinct())
         .singleElement()
-        .isNotEqualTo(ValuePrint.NONE);
+        .isNotEqualTo(ValueFingerprint.NONE);
   }
 
   static Stream<List<Object>> differentValuesHaveDifferentFingerprints() {
@@ -137,9 +137,9 @@ class ValuePrintTest {
   @ParameterizedTest
   @MethodSource
   void differentValuesHaveDifferentFingerprints(List<Object> values) {
-    assertThat(values.stream().map(ValuePrint::of).distinct())
+    assertThat(values.stream().map(ValueFingerprint::of).distinct())
         .hasSize(2)
-        .doesNotContain(ValuePrint.NONE);
+        .doesNotContain(ValueFingerprint.NONE);
   }
 
   static Stream<Object> incomparableValuesHaveNoFingerprint() {
@@ -159,17 +159,19 @@ class ValuePrintTest {
         Set.of(Set.copyOf(IntStream.range(0, 2_000).boxed().toList()), Set.of(1)),
         Stream.of(1),
         new AtomicInteger(1),
-        ValuePrintTest.class);
+        ValueFingerprintTest.class);
   }
 
   @ParameterizedTest
   @MethodSource
   void incomparableValuesHaveNoFingerprint(Object value) {
-    assertThat(ValuePrint.of(value)).isEqualTo(ValuePrint.NONE);
+    assertThat(ValueFingerprint.of(value)).isEqualTo(ValueFingerprint.NONE);
   }
 
   @Test
   void nullHasItsOwnFingerprint() {
-    assertThat(ValuePrint.of(null)).isNotEqualTo(ValuePrint.NONE).isNotEqualTo(ValuePrint.of("a"));
+    assertThat(ValueFingerprint.of(null))
+        .isNotEqualTo(ValueFingerprint.NONE)
+        .isNotEqualTo(ValueFingerprint.of("a"));
   }
 }

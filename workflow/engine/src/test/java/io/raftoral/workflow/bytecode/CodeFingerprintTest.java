@@ -12,7 +12,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-class CodePrintTest {
+class CodeFingerprintTest {
   /** What a workflow's code may be. */
   public static class Code {}
 
@@ -22,7 +22,7 @@ class CodePrintTest {
     private final InputStream unreadable = InputStream.nullInputStream();
 
     Replaced(byte[] bytes) throws ReflectiveOperationException, IOException {
-      super(CodePrintTest.class.getClassLoader());
+      super(CodeFingerprintTest.class.getClassLoader());
       unreadable.close();
       code =
           defineClass(Code.class.getName(), bytes, 0, bytes.length).getConstructor().newInstance();
@@ -36,14 +36,15 @@ class CodePrintTest {
 
   private static byte[] bytes() {
     return Objects.requireNonNull(
-        ClassSource.of(CodePrintTest.class.getClassLoader())
+        ClassSource.of(CodeFingerprintTest.class.getClassLoader())
             .bytes(Code.class.getName().replace('.', '/')));
   }
 
   @Test
   void codeWhoseFilesCanBeReadNoMoreHasAnotherPrintAndRunsAllTheSame() throws Exception {
-    assertThat(CodePrint.of(new Code())).isEqualTo(CodePrint.of(new Code()));
-    assertThat(CodePrint.of(new Replaced(bytes()).code)).isNotEqualTo(CodePrint.of(new Code()));
+    assertThat(CodeFingerprint.of(new Code())).isEqualTo(CodeFingerprint.of(new Code()));
+    assertThat(CodeFingerprint.of(new Replaced(bytes()).code))
+        .isNotEqualTo(CodeFingerprint.of(new Code()));
   }
 
   @Test
@@ -69,9 +70,9 @@ class CodePrintTest {
               return super.getResourceAsStream(name.equals(file) ? "java/lang/Void.class" : name);
             }
           };
-      assertThat(CodePrint.ofClass(otherBuild.loadClass(Carrier.class.getName())))
+      assertThat(CodeFingerprint.ofClass(otherBuild.loadClass(Carrier.class.getName())))
           .as(changed.getSimpleName())
-          .isNotEqualTo(CodePrint.ofClass(Carrier.class));
+          .isNotEqualTo(CodeFingerprint.ofClass(Carrier.class));
     }
   }
 }

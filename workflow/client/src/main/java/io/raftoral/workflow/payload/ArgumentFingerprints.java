@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param site the method, or null for a task
  * @param prints must not be modified
  */
-public record ArgumentPrints(@Nullable Site site, byte[] prints) {
+public record ArgumentFingerprints(@Nullable Site site, byte[] prints) {
   /** The placeholder for unknown arguments. */
   public static final byte[] UNKNOWN = {};
 
@@ -35,7 +35,7 @@ public record ArgumentPrints(@Nullable Site site, byte[] prints) {
      * @param arguments computes them from the code fingerprint; it is called only if they are
      *     recorded, and before the side effect can mutate the arguments
      */
-    Effect<T> withArguments(IntFunction<ArgumentPrints> arguments);
+    Effect<T> withArguments(IntFunction<ArgumentFingerprints> arguments);
   }
 
   /** A method whose arguments are compared. */
@@ -58,8 +58,8 @@ public record ArgumentPrints(@Nullable Site site, byte[] prints) {
      *
      * @param code a hash of the code that calls it
      */
-    public ArgumentPrints of(int code, @Nullable Object[] arguments) {
-      return new ArgumentPrints(this, hash(code, arguments));
+    public ArgumentFingerprints of(int code, @Nullable Object[] arguments) {
+      return new ArgumentFingerprints(this, hash(code, arguments));
     }
 
     private String argument(int index) {
@@ -73,8 +73,8 @@ public record ArgumentPrints(@Nullable Site site, byte[] prints) {
   }
 
   /** Hashes a task's input. It reveals shifted calls, but a mere difference is not reported. */
-  public static ArgumentPrints ofTask(@Nullable Object input) {
-    return new ArgumentPrints(null, hash(0, new @Nullable Object[] {input}));
+  public static ArgumentFingerprints ofTask(@Nullable Object input) {
+    return new ArgumentFingerprints(null, hash(0, new @Nullable Object[] {input}));
   }
 
   private static byte[] hash(int code, @Nullable Object[] arguments) {
@@ -83,7 +83,7 @@ public record ArgumentPrints(@Nullable Site site, byte[] prints) {
     prints[0] = (byte) (code >> Byte.SIZE);
     prints[1] = (byte) code;
     for (int i = 0; i < count; i++) {
-      int print = ValuePrint.of(arguments[i]);
+      int print = ValueFingerprint.of(arguments[i]);
       for (int at = 0; at < EACH; at++) {
         prints[HEAD + i * EACH + at] = (byte) (print >> at * Byte.SIZE);
       }
@@ -127,7 +127,7 @@ public record ArgumentPrints(@Nullable Site site, byte[] prints) {
 
   @Override
   public boolean equals(@Nullable Object other) {
-    return other instanceof ArgumentPrints that
+    return other instanceof ArgumentFingerprints that
         && site == that.site
         && Arrays.equals(prints, that.prints);
   }
