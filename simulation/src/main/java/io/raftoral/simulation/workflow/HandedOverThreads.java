@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * Runs virtual threads on the JDK's scheduler, one at a time, using only public APIs. The simulator
  * hands a semaphore (the baton) to a thread, and waits until the thread returns it.
  *
- * <p>Parking behaves as in {@link ScheduledThreads}: waking a runnable or running thread gives it a
+ * <p>Parking behaves as in {@link ScheduledThreads}: waking a running or paused thread gives it a
  * permit for its next {@link #park}.
  */
 final class HandedOverThreads implements EngineThreads {
@@ -157,6 +157,8 @@ final class HandedOverThreads implements EngineThreads {
       parked = true;
       returned.release();
       baton.acquireUninterruptibly();
+      // As in the JDK, all wake-ups before a parked thread resumes count as one.
+      permit = false;
     }
 
     private void pause() {
