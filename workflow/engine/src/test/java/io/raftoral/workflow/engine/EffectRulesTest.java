@@ -22,8 +22,6 @@ class EffectRulesTest {
     }
   }
 
-  // ------------------------------------------------------------------------------------- output commit
-
   @Test
   void outputCommitAnEffectStartsOnlyWhenEverythingBeforeItIsApplied() {
     TestCluster three = started("cal");
@@ -38,8 +36,6 @@ class EffectRulesTest {
     assertThat(three.world.calls()).hasSize(1);
     assertRight(three);
   }
-
-  // -------------------------------------------------------------------------------------- at most once
 
   @Test
   void atMostOnceTheEffectWaitsForItsIntentToBeApplied() {

@@ -25,9 +25,6 @@ class LeaseRulesTest {
     }
   }
 
-  // ----------------------------------------------------------------------------------------------
-  // lease
-
   @Test
   void noEffectStartsWithoutALease() {
     TestCluster three = program.on(3);
@@ -119,9 +116,6 @@ class LeaseRulesTest {
     three.advance(100);
     assertThat(three.world.calls()).hasSize(1);
   }
-
-  // ------------------------------------------------------------------------------------------ look
-  // again
 
   /** An effect runs on node 1, whose lease has a second left. */
   private TestCluster withAnEffectUnderASecondOfLease() {
@@ -219,9 +213,6 @@ class LeaseRulesTest {
     assertThat(three.world.calls()).as("none begins without a lease").hasSize(1);
   }
 
-  // ----------------------------------------------------------------------------------------------
-  // drain
-
   @Test
   void aNodeThatIsAboutToCloseLetsAtMostOnceEffectsEndAndBeginsOnlyOthers() {
     TestCluster three = program.on(3);
@@ -249,9 +240,6 @@ class LeaseRulesTest {
   private static List<String> called(TestCluster three) {
     return three.world.calls().stream().map(each -> each.context().workflowId()).toList();
   }
-
-  // -------------------------------------------------------------------------------------------
-  // transfer
 
   @Test
   void transferEffectsStopBeforeLeadershipIsHandedOverAndNeverStartAgainInThatTerm() {

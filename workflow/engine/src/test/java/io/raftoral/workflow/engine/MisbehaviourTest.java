@@ -64,8 +64,6 @@ class MisbehaviourTest {
     }
   }
 
-  // ------------------------------------------------------------------------------------------------ code
-
   @Test
   void anExceptionFailsTheRunWithTypeAndMessage() {
     RunDescription run =
@@ -176,9 +174,6 @@ class MisbehaviourTest {
         .hasMessageContaining("has to stay on its own thread");
   }
 
-  // --------------------------------------------------------------------------------------------
-  // payloads
-
   private static final RunLimits SMALL = new RunLimits(100, 20, 1000, 1000);
 
   @Test
@@ -243,9 +238,6 @@ class MisbehaviourTest {
     assertThat(run.failureType()).isEqualTo(LimitExceededException.class.getName());
   }
 
-  // ---------------------------------------------------------------------------------------------
-  // journal
-
   @Test
   void aFullJournalRefusesEverythingButTheEndOnEveryReplica() {
     AtomicInteger refused = new AtomicInteger();
@@ -269,9 +261,6 @@ class MisbehaviourTest {
     assertThat(run.summary().checkpoints()).isEqualTo(20);
     assertThat(refused).hasValue(3 * 12);
   }
-
-  // --------------------------------------------------------------------------------------------
-  // requests
 
   @Test
   void startingIsIdempotentByIdAndRefusesAnotherUseOfIt() throws Exception {

@@ -29,9 +29,6 @@ import org.junit.jupiter.api.Test;
 
 /** Cancellation, sagas, children, new runs, versions and time, whatever happens to nodes. */
 class ModelTest extends Scenarios {
-  // ----------------------------------------------------------------------------------------
-  // cancellation
-
   private static Consumer<TestCluster> cancel(boolean terminate) {
     return three -> {
       CompletableFuture<?> done =
@@ -155,9 +152,6 @@ class ModelTest extends Scenarios {
     assertThat(end.status()).isEqualTo(RunStatus.TIMED_OUT);
     assertThat(end.failureType()).isEqualTo(TimeoutException.class.getName());
   }
-
-  // ------------------------------------------------------------------------------ sagas, children,
-  // versions
 
   @Test
   void aSagaUndoesWhatWasDoneInReverseOrder() {
@@ -328,8 +322,6 @@ class ModelTest extends Scenarios {
     assertThat(three.describe(2, "w").result()).isEqualTo("\"v0\"");
     assertThat(three.describe(2, "w2").result()).isEqualTo("\"v1\"");
   }
-
-  // ------------------------------------------------------------------------------------------------ time
 
   @Test
   void aSleepTakesATenthLongerAtMostThoughALeaderBeforeWasAnHourAhead() {

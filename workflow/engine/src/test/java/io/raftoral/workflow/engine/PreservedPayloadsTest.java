@@ -161,9 +161,6 @@ class PreservedPayloadsTest {
     assertThat(cluster.describe(id).result()).isEqualTo("\"tea WINTER\"");
   }
 
-  // -------------------------------------------------------------------------------------- pending
-  // signals
-
   enum OldSpeed {
     STANDARD
   }

@@ -17,9 +17,6 @@ import org.junit.jupiter.api.Test;
 
 /** Signals, updates and queries of a run, whatever happens to its nodes. */
 class SignalsTest extends SchedulerScenarios {
-  // ---------------------------------------------------------------------------------------------
-  // signals
-
   @Test
   void signalsAreReceivedInOrderAndOnceWhateverHappensInBetween() {
     everywhere(
@@ -147,9 +144,6 @@ class SignalsTest extends SchedulerScenarios {
     assertThat(((RefusedException) late.exceptionNow()).code())
         .isEqualTo(RefusedException.Code.RUN_ENDED);
   }
-
-  // ---------------------------------------------------------------------------------------------
-  // updates
 
   private static final WorkflowCode<String, String> BASKET =
       (context, input) -> {

@@ -57,9 +57,6 @@ class ToleratedChangesTest {
     return cluster;
   }
 
-  // --------------------------------------------------------------------------------------------
-  // arguments
-
   @DistributedWorkflow
   static class Configured {
     private final String sender;
@@ -89,9 +86,6 @@ class ToleratedChangesTest {
         .isNotEmpty()
         .allSatisfy(each -> assertThat(each.problem().message()).contains("argument"));
   }
-
-  // -------------------------------------------------------------------------------------------
-  // properties
 
   record Cart(String customer, Map<String, Integer> items) {}
 
@@ -203,9 +197,6 @@ class ToleratedChangesTest {
     cluster.assertNoAlert();
   }
 
-  // -----------------------------------------------------------------------------------------------
-  // timers
-
   private static String awaitShipment(WorkflowContext context, long minutes) {
     return context.receive("ship", String.class, Duration.ofMinutes(minutes)).orElse("expired");
   }
@@ -234,9 +225,6 @@ class ToleratedChangesTest {
     cluster.assertAllCompleted("'expired'");
     assertThat(cluster.describe("young").summary().status()).isEqualTo(RunStatus.RUNNING);
   }
-
-  // ----------------------------------------------------------------------------------------------
-  // retries
 
   /**
    * Calls an effect that always fails. The sleep in the catch block looks like a backoff in the
@@ -300,9 +288,6 @@ class ToleratedChangesTest {
     cluster.three.advance(20_000);
     assertThat(world).hasSize(4);
   }
-
-  // --------------------------------------------------------------------------------------
-  // non-determinism
 
   private static void assertReported(OwnersMode owners, WorkflowType<?, ?> type, String expected) {
     DeployedCluster cluster = new DeployedCluster(owners, type);

@@ -203,9 +203,6 @@ class UnreadableHistoryTest {
     assertThat(world).containsOnly("charge").hasSameSizeAs(IDS);
   }
 
-  // ------------------------------------------------------------------------------------------
-  // exceptions
-
   /**
    * Catches a declined voucher, and then waits. Its loader decides whether the exception class
    * exists.
@@ -263,9 +260,6 @@ class UnreadableHistoryTest {
         owners, withoutDeclined(), build(Voucher.class, world), "the failure of effect redeem");
   }
 
-  // --------------------------------------------------------------------------- failures without a
-  // deployment
-
   /** Can be encoded, but not decoded. */
   record OneWay(String text) {
     OneWay {
@@ -305,9 +299,6 @@ class UnreadableHistoryTest {
     assertThat(cluster.describe("a").variables()).containsEntry("status", "\"unreadable\"");
     assertThat(world).filteredOn("assess"::equals).hasSameSizeAs(IDS);
   }
-
-  // ------------------------------------------------------------------------------ runs of earlier
-  // releases
 
   @ParameterizedTest
   @EnumSource

@@ -206,8 +206,6 @@ class SecretValuesTest {
     assertThat(leaks("secret", CODEC)).isEmpty();
   }
 
-  // -------------------------------------------------------------------------------------------- changing keys
-
   private static final EncryptionKeys OLD = EncryptionKeys.NONE.withEncrypting("k1", new byte[32]);
   private static final byte[] NEW = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16};
 
