@@ -23,7 +23,7 @@ class NodeClockTest {
   }
 
   @Test
-  void onlyTheWallClockGoesOnWhileTheMachineIsSuspended() {
+  void onlyTheWallClockAdvancesWhileTheMachineIsSuspended() {
     passes(100);
     clock.suspend(1_000_000_000);
     passes(400);

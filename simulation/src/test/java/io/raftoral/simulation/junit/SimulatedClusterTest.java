@@ -202,7 +202,7 @@ class SimulatedClusterTest {
   }
 
   @Test
-  void sleepSurvivesThatEveryNodeDiesAndIsNeitherShortenedNorBegunAnew() {
+  void sleepSurvivesAFullClusterCrashAndKeepsItsDeadline() {
     Instant before = cluster.now();
     SimulatedRun<String> run = cluster.start(reminder, "r", "milk");
     cluster.advance(Duration.ofDays(29));
@@ -214,7 +214,7 @@ class SimulatedClusterTest {
   }
 
   @Test
-  void anotherNodeGoesOnWhenTheLeaderIsKilled() {
+  void anotherNodeTakesOverWhenTheLeaderIsKilled() {
     SimulatedRun<Integer> run = cluster.start(charging, "c", 5);
     cluster.advance(Duration.ofMinutes(90));
     assertThat(run.describe().variables()).containsEntry("paid", "10");

@@ -35,14 +35,18 @@ class StartAgainTest {
   /** Begins a child, and asks for its result when it is told to. */
   private static final WorkflowType<String, Integer> PARENT =
       WorkflowType.of(
-          "parent", 1, String.class, Integer.class,
+          "parent",
+          1,
+          String.class,
+          Integer.class,
           (context, input) -> {
             var child = context.startChild(SUM, "child", "");
             context.receive("go", String.class);
             return child.result();
           });
 
-  private final SimulatedCluster cluster = SimulatedCluster.of(3).register(SUM, PARENT).build().open();
+  private final SimulatedCluster cluster =
+      SimulatedCluster.of(3).register(SUM, PARENT).build().open();
   private final RaftoralClient client = cluster.client();
 
   @AfterEach
@@ -82,13 +86,14 @@ class StartAgainTest {
 
     assertThatThrownBy(() -> start(add(3)))
         .isInstanceOfSatisfying(
-            RefusedException.class, refused -> assertThat(refused.code()).isEqualTo(RefusedException.Code.RUN_ENDED));
+            RefusedException.class,
+            refused -> assertThat(refused.code()).isEqualTo(RefusedException.Code.RUN_ENDED));
     // That one was taken, and its client may not have heard of it.
     assertThat(start(add(2).withRequestId("last")).result()).isEqualTo(3);
   }
 
   @Test
-  void anIdBeginsAnewWhereItsRunHasEnded() {
+  void anIdCanBeReusedAfterItsRunHasEnded() {
     start(add(1));
     start(add(2)).result();
     StartOptions anew = add(10).withIdReuse(IdReuse.IF_ENDED).withRequestId("anew");
@@ -103,7 +108,7 @@ class StartAgainTest {
   }
 
   @Test
-  void anIdOfAFailedRunMayBeginAnewWhileOneThatCompletedStays() {
+  void theIdOfAFailedRunCanBeReusedWhileACompletedRunIsKept() {
     StartOptions again = StartOptions.DEFAULT.withIdReuse(IdReuse.IF_FAILED);
     WorkflowHandle<Integer> failed = start(add(-1));
     assertThatThrownBy(failed::result).isInstanceOf(WorkflowFailedException.class);
@@ -147,7 +152,8 @@ class StartAgainTest {
 
     assertThatThrownBy(() -> client.start(SUM, "s", "other", add(9)))
         .isInstanceOfSatisfying(
-            RefusedException.class, refused -> assertThat(refused.code()).isEqualTo(RefusedException.Code.ID_IN_USE));
+            RefusedException.class,
+            refused -> assertThat(refused.code()).isEqualTo(RefusedException.Code.ID_IN_USE));
     assertThat(start(add(2)).result()).isEqualTo(3);
   }
 }

@@ -322,7 +322,7 @@ class ValuesTest {
 
   /** It has done its work up to there: an exception would have that done again. */
   @Test
-  void anEffectGoesOnWhoseProgressCannotBeKept() {
+  void anEffectContinuesWhenItsProgressCannotBeStored() {
     WorkflowType<String, String> type =
         type(
             String.class,

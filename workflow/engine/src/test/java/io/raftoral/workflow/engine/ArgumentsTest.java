@@ -132,7 +132,7 @@ class ArgumentsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"number", "record", "list", "map", "array", "loop"})
-  void aDifferenceIsReportedAtOnceAndTheRunGoesOn(String how) {
+  void anArgumentMismatchIsReportedImmediatelyAndTheRunContinues(String how) {
     TestCluster three = run(cluster().open(), how);
     List<RunDivergence> divergences = three.describe(1, "w").divergences();
     assertThat(divergences).extracting(RunDivergence::node).containsExactlyInAnyOrder("n2", "n3");

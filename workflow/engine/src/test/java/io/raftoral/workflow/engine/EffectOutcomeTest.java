@@ -25,7 +25,10 @@ class EffectOutcomeTest {
   /** Who ran what, in order. */
   private final List<String> seen = new ArrayList<>();
 
-  /** Runs one effect that never comes back on the first node, and returns the node's name on any other. */
+  /**
+   * Runs one effect that never comes back on the first node, and returns the node's name on any
+   * other.
+   */
   private TestCluster running(int nodes, UnaryOperator<Effect<String>> options) {
     WorkflowType<String, String> type =
         WorkflowType.of(
@@ -86,18 +89,21 @@ class EffectOutcomeTest {
 
   @Test
   void aVerifierFindsTheOutcomeThatADeadLeaderTookWithIt() {
-    TestCluster three = running(3, effect -> once(effect).withVerify(saying(Verified.happened("paid"))));
+    TestCluster three =
+        running(3, effect -> once(effect).withVerify(saying(Verified.happened("paid"))));
     long run = three.describe(1, "w").summary().run();
     failOver(three);
     assertThat(result(three)).isEqualTo("\"paid\"");
-    assertThat(seen).containsExactly("run on n1, attempt 1", "verified on n2 for test/w/" + run + "/1");
+    assertThat(seen)
+        .containsExactly("run on n1, attempt 1", "verified on n2 for test/w/" + run + "/1");
     assertThat(three.describe(3, "w").result()).isEqualTo("\"paid\"");
   }
 
   @Test
   void anEffectThatWasRuledOutIsTriedAgainIfThePolicyHasAttemptsLeft() {
     RetryPolicy twice = RetryPolicy.exponential(2, Duration.ofSeconds(1));
-    TestCluster three = running(3, effect -> once(effect).withRetry(twice).withVerify(saying(Verified.ruledOut())));
+    TestCluster three =
+        running(3, effect -> once(effect).withRetry(twice).withVerify(saying(Verified.ruledOut())));
     failOver(three);
     assertThat(result(three)).isEqualTo("\"n2\"");
     assertThat(seen).hasSize(3).last().isEqualTo("run on n2, attempt 2");
@@ -114,14 +120,15 @@ class EffectOutcomeTest {
   @Test
   void whoCannotTellPermitsNothing() {
     RetryPolicy often = RetryPolicy.exponential(9, Duration.ofSeconds(1));
-    TestCluster three = running(3, effect -> once(effect).withRetry(often).withVerify(saying(Verified.unknown())));
+    TestCluster three =
+        running(3, effect -> once(effect).withRetry(often).withVerify(saying(Verified.unknown())));
     failOver(three);
     assertThat(result(three)).isEqualTo("\"unknown\"");
     assertThat(seen).hasSize(2);
   }
 
   @Test
-  void aVerifierThatFailsIsAskedAgainButNotForEver() {
+  void aFailingVerifierIsRetriedButNotForever() {
     for (int failures : new int[] {2, 99}) {
       seen.clear();
       TestCluster three =
@@ -149,7 +156,11 @@ class EffectOutcomeTest {
       seen.clear();
       TestCluster one =
           running(
-              1, effect -> once(effect).withTimeout(Duration.ofSeconds(5)).withVerify(saying(Verified.happened("paid"))));
+              1,
+              effect ->
+                  once(effect)
+                      .withTimeout(Duration.ofSeconds(5))
+                      .withVerify(saying(Verified.happened("paid"))));
       if (restart) {
         one.crash(1);
         one.restart(1);
@@ -163,15 +174,18 @@ class EffectOutcomeTest {
 
   @Test
   void aWorkflowThatIsToEndStillLearnsWhatHappenedAndCanUndoIt() {
-    TestCluster three = running(3, effect -> once(effect).withVerify(saying(Verified.happened("paid"))));
-    assertThat(three.engine(1).requests().execute(new Request.Cancel("w", "c", "not wanted", false))).isNotNull();
+    TestCluster three =
+        running(3, effect -> once(effect).withVerify(saying(Verified.happened("paid"))));
+    assertThat(
+            three.engine(1).requests().execute(new Request.Cancel("w", "c", "not wanted", false)))
+        .isNotNull();
     three.advance(10_000);
     assertThat(result(three)).isEqualTo("\"paid\"");
     assertThat(seen).hasSize(2);
   }
 
   @Test
-  void aLaterAttemptGoesOnWhereTheLastReportWas() {
+  void aRetryResumesFromTheLastReportedProgress() {
     for (int nodes : new int[] {1, 3}) {
       seen.clear();
       WorkflowType<String, Integer> type =
@@ -218,7 +232,8 @@ class EffectOutcomeTest {
   @Test
   void anAttemptThatReportsNothingIsInterruptedAndOneThatDoesIsNot() {
     RetryPolicy twice = RetryPolicy.exponential(2, Duration.ofSeconds(1));
-    TestCluster three = running(3, effect -> effect.withRetry(twice).withHeartbeatTimeout(Duration.ofSeconds(5)));
+    TestCluster three =
+        running(3, effect -> effect.withRetry(twice).withHeartbeatTimeout(Duration.ofSeconds(5)));
     three.advance(4_000);
     assertThat(seen).hasSize(1);
     three.advance(4_000);

@@ -135,7 +135,7 @@ class LeaseRulesTest {
   }
 
   @Test
-  void anEffectGoesOnAfterAPauseInWhichNobodyElseWasElected() {
+  void anEffectContinuesAfterAPauseWithoutALeaderChange() {
     TestCluster three = withAnEffectUnderASecondOfLease();
     three.node(1).group.quorum(true);
     for (int pauses = 0; pauses < 3; pauses++) {

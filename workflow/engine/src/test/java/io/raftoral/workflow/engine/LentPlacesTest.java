@@ -377,7 +377,7 @@ class LentPlacesTest extends Scenarios {
   }
 
   @Test
-  void aLowerLimitHoldsOnceTheCallsUnderWayHaveEnded() {
+  void aLoweredLimitAppliesOnceInFlightCallsHaveEnded() {
     TestCluster three = cluster(false, QueueLimits.atMost(10));
     start(three, "plain", 8);
     three.advance(A_WHILE_MS);

@@ -147,7 +147,7 @@ class LimitedTypesTest {
   }
 
   @Test
-  void whenItsNodeDiesARunGoesOnOnAnotherThatHasTheType() {
+  void aRunFailsOverToAnotherNodeThatHasItsType() {
     TestCluster three = having(Set.of(2, 3));
     three.world.block();
     Request.Start start = request("order", "lal");

@@ -256,7 +256,7 @@ class ModelTest extends Scenarios {
   }
 
   @Test
-  void continueAsNewGoesOnUnderTheSameIdWithTheSignalsThatWait() {
+  void continueAsNewKeepsTheIdAndPendingSignals() {
     everywhere(
         (context, input) -> {
           String value = context.receive("s", String.class);

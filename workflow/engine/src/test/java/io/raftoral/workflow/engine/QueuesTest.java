@@ -43,14 +43,20 @@ class QueuesTest extends Scenarios {
         three(
             type(
                 (context, input) -> {
-                  context.sideEffect("begin", Boolean.class, effect -> begun.add(context.workflowId())).call();
+                  context
+                      .sideEffect("begin", Boolean.class, effect -> begun.add(context.workflowId()))
+                      .call();
                   if (input.equals("limited")) {
-                    return context.sideEffect("call", String.class, _ -> input).withLimit(QueueEntry.in("bank")).call();
+                    return context
+                        .sideEffect("call", String.class, _ -> input)
+                        .withLimit(QueueEntry.in("bank"))
+                        .call();
                   }
                   if (input.equals("wait")) {
                     return context.receive("go", String.class);
                   }
-                  context.sleep(input.startsWith("PT") ? Duration.parse(input) : Duration.ofSeconds(1));
+                  context.sleep(
+                      input.startsWith("PT") ? Duration.parse(input) : Duration.ofSeconds(1));
                   return input.equals("again") ? context.continueAsNew("in") : input;
                 }));
     three.announceAll();
@@ -83,7 +89,13 @@ class QueuesTest extends Scenarios {
 
   private Request.StartAgain start(String id, QueueEntry entry, String input, long timeoutMs) {
     return new Request.StartAgain(
-        new Request.Start("w", 0, id, json("\"" + input + "\""), timeoutMs, Map.of()), "r" + request++, IdReuse.NEVER, "", new byte[0], false, entry);
+        new Request.Start("w", 0, id, json("\"" + input + "\""), timeoutMs, Map.of()),
+        "r" + request++,
+        IdReuse.NEVER,
+        "",
+        new byte[0],
+        false,
+        entry);
   }
 
   private void start(TestCluster three, String id, QueueEntry entry) {
@@ -97,7 +109,12 @@ class QueuesTest extends Scenarios {
   private void startAll(TestCluster three, List<String> ids, Function<String, QueueEntry> entry) {
     List<CompletableFuture<Answer>> answers =
         ids.stream()
-            .map(id -> three.engine(three.leader()).requests().execute(start(id, entry.apply(id), "in", Request.Start.NO_TIMEOUT)))
+            .map(
+                id ->
+                    three
+                        .engine(three.leader())
+                        .requests()
+                        .execute(start(id, entry.apply(id), "in", Request.Start.NO_TIMEOUT)))
             .toList();
     three.settle();
     assertThat(answers).allSatisfy(answer -> assertThat(answer).isCompleted());
@@ -108,7 +125,8 @@ class QueuesTest extends Scenarios {
   }
 
   private static QueueDescription queue(TestCluster three) {
-    Answer.Queues answer = (Answer.Queues) three.engine(three.leader()).views().answer(new Request.AskQueues(Q));
+    Answer.Queues answer =
+        (Answer.Queues) three.engine(three.leader()).views().answer(new Request.AskQueues(Q));
     return answer.queues().getFirst();
   }
 
@@ -128,25 +146,31 @@ class QueuesTest extends Scenarios {
         start(three, id, QueueEntry.in(Q));
       }
       assertThat(begun).containsExactly("w1", "w2");
-      assertThat(queue(three)).extracting(QueueDescription::waiting, QueueDescription::running).containsExactly(5L, 2L);
-      assertThat(three.describe(2, "w3").activities()).singleElement().satisfies(
-          activity -> assertThat(activity.brief()).isEqualTo("waits in queue q"));
+      assertThat(queue(three))
+          .extracting(QueueDescription::waiting, QueueDescription::running)
+          .containsExactly(5L, 2L);
+      assertThat(three.describe(2, "w3").activities())
+          .singleElement()
+          .satisfies(activity -> assertThat(activity.brief()).isEqualTo("waits in queue q"));
       make(trouble, three);
       assertThat(begun).as("%s", trouble).hasSize(2);
       for (int more = 4; more <= 8; more += 2) {
         three.advance(1_100);
-        assertThat(begun).as("%s", trouble).containsExactlyElementsOf(names("w", 1, Math.min(7, more)));
+        assertThat(begun)
+            .as("%s", trouble)
+            .containsExactlyElementsOf(names("w", 1, Math.min(7, more)));
       }
       three.advance(2_000);
       for (String id : names("w", 1, 7)) {
         assertThat(status(three, id)).isEqualTo(RunStatus.COMPLETED);
       }
-      assertThat(queue(three)).satisfies(
-          queue -> {
-            assertThat(queue.waiting() + queue.running()).isZero();
-            assertThat(queue.begun()).isEqualTo(7);
-            assertThat(queue.oldest()).isNull();
-          });
+      assertThat(queue(three))
+          .satisfies(
+              queue -> {
+                assertThat(queue.waiting() + queue.running()).isZero();
+                assertThat(queue.begun()).isEqualTo(7);
+                assertThat(queue.oldest()).isNull();
+              });
       alike(three);
     }
   }
@@ -157,7 +181,9 @@ class QueuesTest extends Scenarios {
       TestCluster three = cluster(QueueLimits.NONE.withRate(4, Duration.ofSeconds(1)));
       startAll(three, names("w", 1, 200));
       three.advance(4_000);
-      assertThat(queue(three).begunPerSecond()).as("while it is younger than the window").isBetween(3.0, 5.0);
+      assertThat(queue(three).begunPerSecond())
+          .as("while it is younger than the window")
+          .isBetween(3.0, 5.0);
       make(trouble, three);
       three.advance(12_000);
       assertThat(queue(three).begunPerSecond()).as("%s", trouble).isEqualTo(4.0);
@@ -184,8 +210,10 @@ class QueuesTest extends Scenarios {
     three.advance(1_100);
     assertThat(begun).as("c has waited for longest").hasSize(4).contains("c1");
     three.advance(10_000);
-    assertThat(begun.stream().filter(id -> id.startsWith("a"))).containsExactlyElementsOf(names("a", 1, 5));
-    assertThat(begun.stream().filter(id -> id.startsWith("b"))).containsExactlyElementsOf(names("b", 1, 2));
+    assertThat(begun.stream().filter(id -> id.startsWith("a")))
+        .containsExactlyElementsOf(names("a", 1, 5));
+    assertThat(begun.stream().filter(id -> id.startsWith("b")))
+        .containsExactlyElementsOf(names("b", 1, 2));
     alike(three);
   }
 
@@ -205,14 +233,18 @@ class QueuesTest extends Scenarios {
       three.advance(3_500);
       make(trouble, three);
       three.advance(60_000);
-      assertThat(begun.stream().filter(id -> id.startsWith("a"))).as("%s", trouble).containsExactlyElementsOf(stay);
-      assertThat(begun.stream().filter(id -> id.startsWith("k"))).as("%s", trouble).containsExactlyElementsOf(names("k", 1, 90));
+      assertThat(begun.stream().filter(id -> id.startsWith("a")))
+          .as("%s", trouble)
+          .containsExactlyElementsOf(stay);
+      assertThat(begun.stream().filter(id -> id.startsWith("k")))
+          .as("%s", trouble)
+          .containsExactlyElementsOf(names("k", 1, 90));
       alike(three);
     }
   }
 
   @Test
-  void urgentRunsGoFirstButNotForEver() {
+  void highPriorityRunsGoFirstWithoutStarvingOthers() {
     TestCluster three = cluster(QueueLimits.atMost(1));
     start(three, "first", QueueEntry.in(Q));
     start(three, "late", QueueEntry.in(Q).withPriority(9));
@@ -221,7 +253,8 @@ class QueuesTest extends Scenarios {
     }
     three.advance(30_000);
     List<String> order = new ArrayList<>(begun);
-    assertThat(order.subList(0, 9)).containsExactly("first", "u1", "u2", "u3", "u4", "u5", "u6", "u7", "u8");
+    assertThat(order.subList(0, 9))
+        .containsExactly("first", "u1", "u2", "u3", "u4", "u5", "u6", "u7", "u8");
     assertThat(order.indexOf("late")).as("each tenth place is for the eldest").isEqualTo(9);
     assertThat(order).hasSize(22);
   }
@@ -229,7 +262,8 @@ class QueuesTest extends Scenarios {
   @Test
   void soManyBeginInASecondAndNoLeaderIsNeededTwice() {
     for (Trouble trouble : Trouble.values()) {
-      TestCluster three = cluster(QueueLimits.NONE.withRate(10, Duration.ofSeconds(1)).withBurst(3));
+      TestCluster three =
+          cluster(QueueLimits.NONE.withRate(10, Duration.ofSeconds(1)).withBurst(3));
       long fromMs = three.runtime.nowMs();
       for (String id : names("w", 1, 40)) {
         start(three, id, QueueEntry.in(Q));
@@ -246,7 +280,10 @@ class QueuesTest extends Scenarios {
     }
   }
 
-  /** A queue at one rate is used up, and then gets another one. Returns how many begin within so long after that. */
+  /**
+   * A queue at one rate is used up, and then gets another one. Returns how many begin within so
+   * long after that.
+   */
   private int begunAfterAChange(QueueLimits before, QueueLimits after, long ms) {
     TestCluster three = cluster(before);
     startAll(three, names("w", 1, 40));
@@ -265,15 +302,29 @@ class QueuesTest extends Scenarios {
   void aChangedRateHoldsAtOnceAndBringsNoNewBurst() {
     Duration second = Duration.ofSeconds(1);
     Duration hour = Duration.ofHours(1);
-    assertThat(begunAfterAChange(rate(1, hour, 2), rate(10, second, 2), 1_050)).as("raised").isEqualTo(10);
-    assertThat(begunAfterAChange(rate(5, hour, 2), rate(5, second, 2), 1_050)).as("by its period").isEqualTo(5);
+    assertThat(begunAfterAChange(rate(1, hour, 2), rate(10, second, 2), 1_050))
+        .as("raised")
+        .isEqualTo(10);
+    assertThat(begunAfterAChange(rate(5, hour, 2), rate(5, second, 2), 1_050))
+        .as("by its period")
+        .isEqualTo(5);
     assertThat(begunAfterAChange(rate(1, hour, 2), QueueLimits.NONE, 0)).as("gone").isEqualTo(38);
-    assertThat(begunAfterAChange(rate(100, second, 10), rate(1, second, 2), 2_500)).as("lowered").isEqualTo(2);
-    assertThat(begunAfterAChange(rate(1, second, 20), rate(1, second, 1), 2_500)).as("a smaller burst").isEqualTo(2);
-    assertThat(begunAfterAChange(rate(1, hour, 2), rate(1, hour, 5), 1_000)).as("a larger burst").isEqualTo(3);
-    assertThat(begunAfterAChange(rate(1, hour, 2), rate(1, hour, 2).withRunning(9), 1_000)).as("another limit").isZero();
+    assertThat(begunAfterAChange(rate(100, second, 10), rate(1, second, 2), 2_500))
+        .as("lowered")
+        .isEqualTo(2);
+    assertThat(begunAfterAChange(rate(1, second, 20), rate(1, second, 1), 2_500))
+        .as("a smaller burst")
+        .isEqualTo(2);
+    assertThat(begunAfterAChange(rate(1, hour, 2), rate(1, hour, 5), 1_000))
+        .as("a larger burst")
+        .isEqualTo(3);
+    assertThat(begunAfterAChange(rate(1, hour, 2), rate(1, hour, 2).withRunning(9), 1_000))
+        .as("another limit")
+        .isZero();
     QueueLimits most = rate(QueueLimits.MAX_RATE, Duration.ofDays(1), 3);
-    assertThat(begunAfterAChange(rate(1, Duration.ofDays(1), 3), most, 900)).as("the largest numbers").isEqualTo(10);
+    assertThat(begunAfterAChange(rate(1, Duration.ofDays(1), 3), most, 900))
+        .as("the largest numbers")
+        .isEqualTo(10);
   }
 
   @Test
@@ -318,8 +369,16 @@ class QueuesTest extends Scenarios {
     TestCluster three = cluster(QueueLimits.atMost(1));
     String seen = queue(three).revision();
     // Both are on their way before either has been decided.
-    CompletableFuture<Answer> one = three.engine(three.leader()).requests().execute(new Request.PutQueue(Q, QueueLimits.atMost(2), false, "one", seen));
-    CompletableFuture<Answer> other = three.engine(three.leader()).requests().execute(new Request.PutQueue(Q, QueueLimits.atMost(3), false, "other", seen));
+    CompletableFuture<Answer> one =
+        three
+            .engine(three.leader())
+            .requests()
+            .execute(new Request.PutQueue(Q, QueueLimits.atMost(2), false, "one", seen));
+    CompletableFuture<Answer> other =
+        three
+            .engine(three.leader())
+            .requests()
+            .execute(new Request.PutQueue(Q, QueueLimits.atMost(3), false, "other", seen));
     three.settle();
     assertThat(one).isCompletedWithValueMatching(Answer.Accepted.class::isInstance);
     assertThat(other).isCompletedExceptionally();
@@ -327,10 +386,17 @@ class QueuesTest extends Scenarios {
 
     done(three, new Request.PutQueue(Q, QueueLimits.atMost(2), false, "again", seen));
     for (Kind kind : List.of(Kind.PAUSE, Kind.DRAIN, Kind.PURGE, Kind.DELETE)) {
-      refused(three, new Request.ChangeQueue(Q, kind, "late", seen), RefusedException.Code.ID_IN_USE);
+      refused(
+          three, new Request.ChangeQueue(Q, kind, "late", seen), RefusedException.Code.ID_IN_USE);
     }
-    refused(three, new Request.PutQueue(Q, QueueLimits.NONE, false, "new", Queues.NO_QUEUE), RefusedException.Code.ID_IN_USE);
-    refused(three, new Request.PutQueue("gone", QueueLimits.NONE, false, "gone", seen), RefusedException.Code.ID_IN_USE);
+    refused(
+        three,
+        new Request.PutQueue(Q, QueueLimits.NONE, false, "new", Queues.NO_QUEUE),
+        RefusedException.Code.ID_IN_USE);
+    refused(
+        three,
+        new Request.PutQueue("gone", QueueLimits.NONE, false, "gone", seen),
+        RefusedException.Code.ID_IN_USE);
     done(three, new Request.PutQueue("new", QueueLimits.NONE, false, "new", Queues.NO_QUEUE));
     alike(three);
   }
@@ -351,7 +417,8 @@ class QueuesTest extends Scenarios {
     three.advance(1);
     change(three, Kind.DELETE);
     put(three, QueueLimits.atMost(1));
-    refused(three, new Request.ChangeQueue(Q, Kind.PAUSE, "q", seen), RefusedException.Code.ID_IN_USE);
+    refused(
+        three, new Request.ChangeQueue(Q, Kind.PAUSE, "q", seen), RefusedException.Code.ID_IN_USE);
   }
 
   @Test
@@ -359,7 +426,8 @@ class QueuesTest extends Scenarios {
     TestCluster three = cluster(QueueLimits.atMost(1));
     start(three, "first", QueueEntry.in(Q));
     start(three, "purged", QueueEntry.in(Q));
-    Request.ChangeQueue purge = new Request.ChangeQueue(Q, Kind.PURGE, "purge", queue(three).revision());
+    Request.ChangeQueue purge =
+        new Request.ChangeQueue(Q, Kind.PURGE, "purge", queue(three).revision());
     done(three, purge);
     start(three, "later", QueueEntry.in(Q));
     done(three, purge);
@@ -402,7 +470,10 @@ class QueuesTest extends Scenarios {
     TestCluster three = cluster(QueueLimits.atMost(1));
     start(three, "w1", QueueEntry.in(Q));
     start(three, "w2", QueueEntry.in(Q).withDeduplicationKey("cart"));
-    refused(three, start("w3", QueueEntry.in(Q).withDeduplicationKey("cart"), "in", 1), RefusedException.Code.ID_IN_USE);
+    refused(
+        three,
+        start("w3", QueueEntry.in(Q).withDeduplicationKey("cart"), "in", 1),
+        RefusedException.Code.ID_IN_USE);
     start(three, "w2", QueueEntry.in(Q).withDeduplicationKey("cart"));
     three.advance(1_100);
     assertThat(begun).contains("w2");
@@ -412,16 +483,23 @@ class QueuesTest extends Scenarios {
   private void refused(TestCluster three, Request.Command command, RefusedException.Code code) {
     CompletableFuture<Answer> answer = ask(three, command);
     assertThat(answer).isCompletedExceptionally();
-    assertThat(answer.exceptionNow()).isInstanceOfSatisfying(RefusedException.class, refused -> assertThat(refused.code()).isEqualTo(code));
+    assertThat(answer.exceptionNow())
+        .isInstanceOfSatisfying(
+            RefusedException.class, refused -> assertThat(refused.code()).isEqualTo(code));
   }
 
   @Test
   void queuesThatAreFullDrainOrAreNotThereRefuseAndOneThatIsPurgedIsEmpty() {
     TestCluster three = cluster();
-    refused(three, start("w", QueueEntry.in("none"), "in", 1), RefusedException.Code.UNKNOWN_WORKFLOW);
-    refused(three, new Request.ChangeQueue("none", Kind.PAUSE, "p"), RefusedException.Code.UNKNOWN_WORKFLOW);
+    refused(
+        three, start("w", QueueEntry.in("none"), "in", 1), RefusedException.Code.UNKNOWN_WORKFLOW);
+    refused(
+        three,
+        new Request.ChangeQueue("none", Kind.PAUSE, "p"),
+        RefusedException.Code.UNKNOWN_WORKFLOW);
     for (String name : List.of("", " ", "q".repeat(101))) {
-      assertThat(ask(three, new Request.PutQueue(name, QueueLimits.NONE, false, "n"))).isCompletedExceptionally();
+      assertThat(ask(three, new Request.PutQueue(name, QueueLimits.NONE, false, "n")))
+          .isCompletedExceptionally();
     }
     put(three, QueueLimits.atMost(1).withWaiting(1_200));
     startAll(three, names("w", 0, 1_200));
@@ -438,7 +516,9 @@ class QueuesTest extends Scenarios {
     change(three, Kind.DELETE);
     put(three, QueueLimits.atMost(1));
     start(three, "more", QueueEntry.in(Q));
-    assertThat(begun).as("the one of the old queue has no place in the new one").containsExactly("w0", "more");
+    assertThat(begun)
+        .as("the one of the old queue has no place in the new one")
+        .containsExactly("w0", "more");
     three.advance(1_100);
     assertThat(queue(three).running()).isZero();
     alike(three);
@@ -452,14 +532,19 @@ class QueuesTest extends Scenarios {
     start(three, "w2", entry);
     three.advance(1_100);
     assertThat(begun).containsExactly("w1");
-    assertThat(queue(three).places()).singleElement().satisfies(place -> assertThat(place.run()).isGreaterThan(2));
+    assertThat(queue(three).places())
+        .singleElement()
+        .satisfies(place -> assertThat(place.run()).isGreaterThan(2));
     three.advance(1_100);
     assertThat(begun).containsExactly("w1", "w2");
 
     done(three, new Request.Restart("w1", 0, 0, "again"));
-    assertThat(Objects.requireNonNull(three.describe(1, "w1").summary().activity()).kind()).isEqualTo("queue");
+    assertThat(Objects.requireNonNull(three.describe(1, "w1").summary().activity()).kind())
+        .isEqualTo("queue");
     done(three, new Request.Restart("w2", 0, 0, "again"));
-    assertThat(Objects.requireNonNull(three.describe(1, "w2").summary().activity()).kind()).as("it had the place").isNotEqualTo("queue");
+    assertThat(Objects.requireNonNull(three.describe(1, "w2").summary().activity()).kind())
+        .as("it had the place")
+        .isNotEqualTo("queue");
     three.advance(5_000);
     assertThat(status(three, "w1")).isEqualTo(RunStatus.COMPLETED);
     assertThat(queue(three).running()).isZero();
@@ -469,7 +554,11 @@ class QueuesTest extends Scenarios {
   @Test
   void aRunThatSleepsForLongGivesItsPlaceBackIfTheQueueSaysSo() {
     for (boolean givesBack : new boolean[] {false, true}) {
-      TestCluster three = cluster(QueueLimits.atMost(1).withRunningPerKey(1).withLongSleep(givesBack ? Duration.ofMinutes(1) : Duration.ZERO));
+      TestCluster three =
+          cluster(
+              QueueLimits.atMost(1)
+                  .withRunningPerKey(1)
+                  .withLongSleep(givesBack ? Duration.ofMinutes(1) : Duration.ZERO));
       QueueEntry entry = QueueEntry.in(Q).withKey("k");
       done(three, start("w1", entry, "wait", Request.Start.NO_TIMEOUT));
       start(three, "w2", entry);
@@ -480,7 +569,9 @@ class QueuesTest extends Scenarios {
       three.advance(5_000);
       assertThat(status(three, "w1")).isEqualTo(RunStatus.COMPLETED);
       assertThat(status(three, "w3")).isEqualTo(RunStatus.COMPLETED);
-      assertThat(queue(three)).extracting(QueueDescription::waiting, QueueDescription::running, QueueDescription::begun).containsExactly(0L, 0L, 3L);
+      assertThat(queue(three))
+          .extracting(QueueDescription::waiting, QueueDescription::running, QueueDescription::begun)
+          .containsExactly(0L, 0L, 3L);
       alike(three);
     }
   }
@@ -499,7 +590,8 @@ class QueuesTest extends Scenarios {
   @Test
   void aRunWhoseEffectWaitsForAPlaceKeepsItsOwnThoughItSleeps() {
     for (Trouble trouble : Trouble.values()) {
-      TestCluster three = cluster(QueueLimits.NONE.withRunningPerKey(1).withLongSleep(Duration.ofDays(30)));
+      TestCluster three =
+          cluster(QueueLimits.NONE.withRunningPerKey(1).withLongSleep(Duration.ofDays(30)));
       done(three, new Request.PutQueue("bank", QueueLimits.atMost(1), false, "bank"));
       done(three, new Request.ChangeQueue("bank", Kind.PAUSE, "pause"));
       done(three, start("w1", QueueEntry.in(Q).withKey("k"), "limited", Request.Start.NO_TIMEOUT));
@@ -519,7 +611,10 @@ class QueuesTest extends Scenarios {
   @Test
   void runsThatWaitDoNotCountAsOpenOnes() {
     TestCluster three =
-        TestCluster.of(3, config -> config.withLimits(new RunLimits(1 << 20, 50_000, 2, 1_000)), type((context, input) -> context.receive("go", String.class)));
+        TestCluster.of(
+            3,
+            config -> config.withLimits(new RunLimits(1 << 20, 50_000, 2, 1_000)),
+            type((context, input) -> context.receive("go", String.class)));
     three.elect(1);
     three.settle();
     three.announceAll();
@@ -529,7 +624,8 @@ class QueuesTest extends Scenarios {
     }
     Request.Start plain = new Request.Start("w", 0, "plain", json("\"in\""));
     done(three, plain);
-    refused(three, new Request.Start("w", 0, "more", json("\"in\"")), RefusedException.Code.OVERLOADED);
+    refused(
+        three, new Request.Start("w", 0, "more", json("\"in\"")), RefusedException.Code.OVERLOADED);
     start(three, "w6", QueueEntry.in(Q));
   }
 
@@ -539,7 +635,8 @@ class QueuesTest extends Scenarios {
     put(three, QueueLimits.NONE);
     change(three, Kind.PAUSE);
     startAll(three, names("w", 1, 1_300));
-    assertThat(queue(three).oldest()).isBetween(Instant.EPOCH, Instant.ofEpochMilli(three.runtime.nowMs()));
+    assertThat(queue(three).oldest())
+        .isBetween(Instant.EPOCH, Instant.ofEpochMilli(three.runtime.nowMs()));
     change(three, Kind.RESUME);
     three.advance(3_000);
     assertThat(begun).hasSize(1_300);
@@ -549,7 +646,10 @@ class QueuesTest extends Scenarios {
   @Test
   void queuesAreRefusedWhileAMemberRunsAnOlderRelease() {
     TestCluster three = three(type((context, input) -> input));
-    refused(three, new Request.PutQueue(Q, QueueLimits.NONE, false, "r"), RefusedException.Code.UNAVAILABLE);
+    refused(
+        three,
+        new Request.PutQueue(Q, QueueLimits.NONE, false, "r"),
+        RefusedException.Code.UNAVAILABLE);
     refused(three, start("w", QueueEntry.in(Q), "in", 1), RefusedException.Code.UNAVAILABLE);
     for (Kind kind : Kind.values()) {
       refused(three, new Request.ChangeQueue(Q, kind, "r"), RefusedException.Code.UNAVAILABLE);

@@ -152,7 +152,7 @@ class RecoveryTest {
   }
 
   @Test
-  void aFollowerThatIsFarBehindGoesOnFromASnapshot() {
+  void aLaggingFollowerCatchesUpFromASnapshot() {
     TestCluster three = program.on(3);
     three.elect(1);
     three.settle();

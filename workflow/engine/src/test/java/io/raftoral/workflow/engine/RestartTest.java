@@ -151,7 +151,7 @@ class RestartTest {
   }
 
   @Test
-  void whoeverWaitsForAWorkflowGoesOnWaitingWhenItIsRestarted() {
+  void aCallerKeepsWaitingWhenTheWorkflowIsRestarted() {
     broken.set(false);
     TestCluster three = TestCluster.of(3, order, PART);
     three.elect(1);

@@ -231,7 +231,7 @@ class RetentionTest {
   }
 
   @Test
-  void aNewLeaderGoesOnRemoving() {
+  void aNewLeaderContinuesRemovingExpiredRuns() {
     TestCluster three = three();
     three.submit("program", "w", "\"a\"");
     three.settle();

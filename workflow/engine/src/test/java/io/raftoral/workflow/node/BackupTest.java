@@ -319,7 +319,7 @@ class BackupTest {
   }
 
   @Test
-  void whenTheNodeThatGivesTheBackupIsLostAnotherOneBeginsAnew() {
+  void aBackupRestartsOnAnotherNodeWhenItsSourceIsLost() {
     Path file = directory.resolve("backup");
     byte[] header = BackupFile.header(new Backup("id", "c", "", "n1", Instant.EPOCH, 9, 2, 3, 0));
     byte[] none = {};

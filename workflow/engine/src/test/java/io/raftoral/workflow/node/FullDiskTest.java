@@ -99,7 +99,7 @@ class FullDiskTest {
   }
 
   @Test
-  void runsThatAreKeptForEverAreWarnedOfBeforeTheDiskIsFull() {
+  void unlimitedRetentionCausesAWarningBeforeTheDiskIsFull() {
     for (int run = 0; run < 100; run++) {
       assertThat(client().start(ECHO, "kept-" + run, run).result()).isEqualTo(run);
     }

@@ -40,14 +40,17 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** A cluster that encrypts values, looked through for one of them: its files, its log, its backup. */
+/**
+ * A cluster that encrypts values, looked through for one of them: its files, its log, its backup.
+ */
 @Isolated("reads what is written to System.err")
 @Timeout(180)
 class SecretValuesTest {
   /** Stands in every value, and nowhere else. */
   private static final String SECRET = "Zaphod7Beeblebrox";
 
-  private static final ValueCodec CODEC = AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32]));
+  private static final ValueCodec CODEC =
+      AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32]));
 
   record Person(String name, int round) {}
 
@@ -72,10 +75,16 @@ class SecretValuesTest {
               (context, person) -> {
                 var seen = context.replicated("seen", String.class, "nobody but " + person.name());
                 seen.set("first " + person.name());
-                context.onUpdate("greet", String.class, String.class, SecretValuesTest::check, name -> "hello " + name);
+                context.onUpdate(
+                    "greet",
+                    String.class,
+                    String.class,
+                    SecretValuesTest::check,
+                    name -> "hello " + name);
                 AtomicInteger tries = new AtomicInteger();
                 String charged =
-                    context.<String>sideEffect(
+                    context
+                        .<String>sideEffect(
                             "charge",
                             String.class,
                             effect -> {
@@ -85,28 +94,51 @@ class SecretValuesTest {
                               }
                               return "receipt for " + person.name();
                             })
-                        .withRecordedInput(person).withRetry(RetryPolicy.exponential(3, Duration.ofMillis(50)))
+                        .withRecordedInput(person)
+                        .withRetry(RetryPolicy.exponential(3, Duration.ofMillis(50)))
                         .call();
-                seen.set(charged + context.<String>compute("draw", String.class, () -> "drawn " + person.name()));
-                seen.set(context.all(List.of(() -> "left " + person.name(), () -> "right " + person.name())).toString());
+                seen.set(
+                    charged
+                        + context.<String>compute(
+                            "draw", String.class, () -> "drawn " + person.name()));
+                seen.set(
+                    context
+                        .all(List.of(() -> "left " + person.name(), () -> "right " + person.name()))
+                        .toString());
                 seen.set(context.receive("go", String.class));
                 if (person.round() == 0) {
                   return context.continueAsNew(new Person(person.name(), 1));
                 }
-                String child = context.startChild(WorkflowType.of("child", 1, String.class, String.class, (c, i) -> i), context.workflowId() + "-c", person.name()).result();
+                String child =
+                    context
+                        .startChild(
+                            WorkflowType.of("child", 1, String.class, String.class, (c, i) -> i),
+                            context.workflowId() + "-c",
+                            person.name())
+                        .result();
                 try {
-                  var _ = context.<String>sideEffect("fail", String.class, effect -> { throw new Declined(person.name()); }).call();
+                  var _ =
+                      context
+                          .<String>sideEffect(
+                              "fail",
+                              String.class,
+                              effect -> {
+                                throw new Declined(person.name());
+                              })
+                          .call();
                 } catch (RuntimeException declined) {
                   seen.set(String.valueOf(declined.getCause()));
                 }
                 if (person.name().startsWith("bad")) {
-                  throw new IllegalStateException("no place for " + person.name(), new Declined(person.name()));
+                  throw new IllegalStateException(
+                      "no place for " + person.name(), new Declined(person.name()));
                 }
                 return "done with " + child;
               })
           .withQuery("who", String.class, (run, none) -> run.input(Person.class).name());
 
-  private static final WorkflowType<String, String> CHILD = WorkflowType.of("child", 1, String.class, String.class, (context, input) -> input);
+  private static final WorkflowType<String, String> CHILD =
+      WorkflowType.of("child", 1, String.class, String.class, (context, input) -> input);
 
   @TempDir private Path directory;
 
@@ -130,12 +162,17 @@ class SecretValuesTest {
 
   private TestCluster cluster(String name, @Nullable ValueCodec codec) {
     TestCluster cluster = new TestCluster(directory.resolve(name), 3, EVERYTHING, CHILD);
-    cluster.others = (_, builder) -> (codec == null ? builder : builder.valueCodec(codec)).interceptor(new Wrapping());
+    cluster.others =
+        (_, builder) ->
+            (codec == null ? builder : builder.valueCodec(codec)).interceptor(new Wrapping());
     return cluster;
   }
 
   private static RaftoralClient client(TestCluster cluster, @Nullable ValueCodec codec) {
-    return RaftoralClient.connect(ClientOptions.of(cluster.addresses()).withTimeout(TestCluster.PATIENCE).withValueCodec(codec));
+    return RaftoralClient.connect(
+        ClientOptions.of(cluster.addresses())
+            .withTimeout(TestCluster.PATIENCE)
+            .withValueCodec(codec));
   }
 
   /** Has a cluster do everything, and returns where the secret can be read afterwards. */
@@ -149,9 +186,18 @@ class SecretValuesTest {
         RaftoralClient client = client(cluster.startAll(), codec)) {
       works(client, "good");
       fails(client);
-      client.schedules().create("daily", ScheduleTiming.every(Duration.ofHours(1)), CHILD, "from " + SECRET, ScheduleOptions.DEFAULT);
+      client
+          .schedules()
+          .create(
+              "daily",
+              ScheduleTiming.every(Duration.ofHours(1)),
+              CHILD,
+              "from " + SECRET,
+              ScheduleOptions.DEFAULT);
       client.schedules().trigger("daily");
-      await().atMost(TestCluster.PATIENCE).until(() -> client.schedules().describe("daily").started() == 1);
+      await()
+          .atMost(TestCluster.PATIENCE)
+          .until(() -> client.schedules().describe("daily").started() == 1);
       assertThat(client.schedules().describe("daily").input()).contains(SECRET);
       client.restart("good", 2);
       client.handle("good").signal("go", "again " + SECRET);
@@ -164,10 +210,19 @@ class SecretValuesTest {
     }
     if (log.toString(StandardCharsets.UTF_8).contains(SECRET)) {
       leaks.add("log");
-      original.println(log.toString(StandardCharsets.UTF_8).lines().filter(line -> line.contains(SECRET)).limit(20).toList());
+      original.println(
+          log.toString(StandardCharsets.UTF_8)
+              .lines()
+              .filter(line -> line.contains(SECRET))
+              .limit(20)
+              .toList());
     }
     try (Stream<Path> files = Files.walk(directory)) {
-      for (Path file : files.filter(Files::isRegularFile).filter(file -> file.startsWith(directory.resolve(name)) || file.equals(backup)).toList()) {
+      for (Path file :
+          files
+              .filter(Files::isRegularFile)
+              .filter(file -> file.startsWith(directory.resolve(name)) || file.equals(backup))
+              .toList()) {
         if (new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1).contains(SECRET)) {
           leaks.add(directory.relativize(file).toString());
         }
@@ -179,14 +234,17 @@ class SecretValuesTest {
   private static void works(RaftoralClient client, String id) {
     WorkflowHandle<String> run = client.start(EVERYTHING, id, new Person(SECRET, 0));
     assertThat(run.<String>update("greet", String.class, SECRET)).isEqualTo("hello " + SECRET);
-    assertThatThrownBy(() -> run.<String>update("greet", String.class, "no " + SECRET)).hasMessageContaining("not no " + SECRET);
+    assertThatThrownBy(() -> run.<String>update("greet", String.class, "no " + SECRET))
+        .hasMessageContaining("not no " + SECRET);
     assertThat(run.query("who", String.class)).isEqualTo(SECRET);
     run.signal("go", "go " + SECRET);
     run.signal("go", "once more " + SECRET);
     assertThat(run.result()).isEqualTo("done with " + SECRET);
     // The same start again, from here on by its id and input.
-    assertThat(client.start(EVERYTHING, id, new Person(SECRET, 0)).result()).isEqualTo("done with " + SECRET);
-    assertThatThrownBy(() -> client.start(EVERYTHING, id, new Person("Trillian", 0))).hasMessageContaining("with another input");
+    assertThat(client.start(EVERYTHING, id, new Person(SECRET, 0)).result())
+        .isEqualTo("done with " + SECRET);
+    assertThatThrownBy(() -> client.start(EVERYTHING, id, new Person("Trillian", 0)))
+        .hasMessageContaining("with another input");
   }
 
   private static void fails(RaftoralClient client) {
@@ -197,12 +255,17 @@ class SecretValuesTest {
         .hasMessageContaining("no place for bad " + SECRET)
         .hasStackTraceContaining("the card of bad " + SECRET);
     assertThat(client.describe("bad").failureTrace()).contains("the card of bad " + SECRET);
-    assertThat(client.history("bad", "").entries()).extracting(HistoryEntry::value).anyMatch(value -> value.contains(SECRET));
+    assertThat(client.history("bad", "").entries())
+        .extracting(HistoryEntry::value)
+        .anyMatch(value -> value.contains(SECRET));
   }
 
   @Test
   void aSecretIsInNoFileNorLogNorBackup() throws IOException {
-    assertThat(leaks("open", null)).as("what is there without a codec").contains("log", "open-backup").hasSizeGreaterThan(4);
+    assertThat(leaks("open", null))
+        .as("what is there without a codec")
+        .contains("log", "open-backup")
+        .hasSizeGreaterThan(4);
     assertThat(leaks("secret", CODEC)).isEmpty();
   }
 
@@ -210,24 +273,32 @@ class SecretValuesTest {
   private static final byte[] NEW = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16};
 
   private static final WorkflowType<String, String> WAITING =
-      WorkflowType.of("waiting", 1, String.class, String.class, (context, name) -> {
-        var got = context.replicated("got", String.class, "");
-        for (int i = 0; i < 3; i++) {
-          got.set(got.get() + context.receive("go", String.class) + name);
-        }
-        return got.get();
-      });
+      WorkflowType.of(
+          "waiting",
+          1,
+          String.class,
+          String.class,
+          (context, name) -> {
+            var got = context.replicated("got", String.class, "");
+            for (int i = 0; i < 3; i++) {
+              got.set(got.get() + context.receive("go", String.class) + name);
+            }
+            return got.get();
+          });
 
   /** Nodes whose keys can be changed while they run. */
   private TestCluster waiting(Map<String, EncryptionKeys> keys) {
     TestCluster cluster = new TestCluster(directory, 3, WAITING);
-    cluster.others = (node, builder) -> builder.valueCodec(AesGcm.of(() -> keys.getOrDefault(node, EncryptionKeys.NONE)));
+    cluster.others =
+        (node, builder) ->
+            builder.valueCodec(AesGcm.of(() -> keys.getOrDefault(node, EncryptionKeys.NONE)));
     return cluster;
   }
 
   @Test
   void aNewKeyIsBroughtToOneNodeAfterTheOther() {
-    Map<String, EncryptionKeys> keys = new ConcurrentHashMap<>(Map.of("n1", OLD, "n2", OLD, "n3", OLD));
+    Map<String, EncryptionKeys> keys =
+        new ConcurrentHashMap<>(Map.of("n1", OLD, "n2", OLD, "n3", OLD));
     try (TestCluster cluster = waiting(keys).startAll()) {
       WorkflowHandle<String> run = cluster.node("n1").client().start(WAITING, "w", "a");
       run.signal("go", "1");
@@ -240,7 +311,8 @@ class SecretValuesTest {
       // Inputs encrypted with either key are the same, wherever they come from.
       for (String node : List.of("n1", "n2", "n3")) {
         cluster.node(node).client().start(WAITING, "w", "a");
-        assertThatThrownBy(() -> cluster.node(node).client().start(WAITING, "w", "b")).hasMessageContaining("with another input");
+        assertThatThrownBy(() -> cluster.node(node).client().start(WAITING, "w", "b"))
+            .hasMessageContaining("with another input");
       }
       cluster.kill(cluster.leader());
       cluster.leader().client().handle("w").signal("go", "3");
@@ -251,7 +323,8 @@ class SecretValuesTest {
 
   @Test
   void aNodeWithoutTheKeyWaitsForItAndTheWorkflowGoesOn() {
-    Map<String, EncryptionKeys> keys = new ConcurrentHashMap<>(Map.of("n1", OLD, "n2", OLD, "n3", OLD));
+    Map<String, EncryptionKeys> keys =
+        new ConcurrentHashMap<>(Map.of("n1", OLD, "n2", OLD, "n3", OLD));
     try (TestCluster cluster = waiting(keys).startAll()) {
       WorkflowHandle<String> run = cluster.leader().client().start(WAITING, "w", "a");
       String late = cluster.follower().name();
@@ -263,11 +336,16 @@ class SecretValuesTest {
               () -> cluster.leader().client().replicas("w").toString(),
               all -> all.contains("BLOCKED") && all.contains("encryption key k2 is missing"));
       run.signal("go", "2");
-      await().atMost(TestCluster.PATIENCE).until(() -> cluster.leader().client().describe("w").variables().containsValue("\"1a2a\""));
+      await()
+          .atMost(TestCluster.PATIENCE)
+          .until(
+              () -> cluster.leader().client().describe("w").variables().containsValue("\"1a2a\""));
       keys.put(late, OLD.withDecrypting("k2", NEW));
       await()
           .atMost(TestCluster.PATIENCE)
-          .until(() -> cluster.leader().client().replicas("w").toString(), all -> !all.contains("BLOCKED"));
+          .until(
+              () -> cluster.leader().client().replicas("w").toString(),
+              all -> !all.contains("BLOCKED"));
       run.signal("go", "3");
       assertThat(run.result()).isEqualTo("1a2a3a");
     }
@@ -277,8 +355,13 @@ class SecretValuesTest {
   void aClusterWithOpenRunsGetsItsCodecNodeByNode() {
     try (TestCluster cluster = new TestCluster(directory, 3, WAITING).startAll()) {
       cluster.leader().client().start(WAITING, "w", "a").signal("go", "1");
-      await().atMost(TestCluster.PATIENCE).until(() -> "\"1a\"".equals(cluster.leader().client().describe("w").variables().get("got")));
-      for (ValueCodec codec : List.of(AesGcm.of(EncryptionKeys.NONE.withDecrypting("k1", new byte[32])), CODEC)) {
+      await()
+          .atMost(TestCluster.PATIENCE)
+          .until(
+              () ->
+                  "\"1a\"".equals(cluster.leader().client().describe("w").variables().get("got")));
+      for (ValueCodec codec :
+          List.of(AesGcm.of(EncryptionKeys.NONE.withDecrypting("k1", new byte[32])), CODEC)) {
         cluster.others = (node, builder) -> builder.valueCodec(codec);
         for (String node : List.of("n1", "n2", "n3")) {
           cluster.stop(cluster.node(node));
@@ -300,7 +383,8 @@ class SecretValuesTest {
             .isInstanceOf(PayloadException.class)
             .hasMessageContaining("encrypted (key k1, 53 bytes)")
             .hasMessageContaining("value codec");
-        assertThat(without.describe("x").variables()).containsEntry("got", "\"encrypted (key k1, 53 bytes)\"");
+        assertThat(without.describe("x").variables())
+            .containsEntry("got", "\"encrypted (key k1, 53 bytes)\"");
       }
     }
   }

@@ -235,7 +235,7 @@ class ApplierTest {
   }
 
   @Test
-  void aTimerIsInTheIndexUntilItsBranchGoesOn() {
+  void aTimerStaysIndexedUntilItsBranchResumes() {
     RunInfo run = started("w");
     apply(1, checkpoint(run, FIRST, 0, 1, new Outcome.TimerSet(50, 250)));
     assertThat(store.get(keys.timer(run.slot(), 250, run.run(), BranchPath.MAIN, 1))).isNotNull();

@@ -318,7 +318,7 @@ class ManyKeysTest {
   }
 
   @Test
-  void aQueueThatIsMadeAnewDoesNotCountThePlacesOfTheOneBefore() {
+  void aRecreatedQueueDoesNotCountItsPredecessorsPermits() {
     put(QueueLimits.NONE.withRunningPerKey(1));
     start("run", "customer");
     long before = ask("account");
