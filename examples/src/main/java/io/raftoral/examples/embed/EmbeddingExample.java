@@ -11,31 +11,18 @@ public final class EmbeddingExample {
   // README begin
   record Order(String id, int cents) {}
 
-  static final WorkflowType<Order, String> CHECKOUT =
-      WorkflowType.of(
-          "checkout",
-          1,
-          Order.class,
-          String.class,
-          (ctx, order) -> {
-            var status = ctx.replicated("status", String.class, "NEW");
-            String receipt =
-                ctx.sideEffect(
-                        "charge",
-                        String.class,
-                        call -> Bank.charge(order.cents(), call.idempotencyKey()))
-                    .withRetry(
-                        RetryPolicy.exponential(
-                            3, Duration.ofSeconds(1))) // attempts and back-off survive a failover
-                    .call(); // runs on one node only; the outcome is checkpointed
-            status.set("PAID"); // a replicated checkpoint; does not wait
-            ctx.sleep(Duration.ofSeconds(2)); // durable: survives the death of every node
-            return receipt;
-          });
-
+  static final WorkflowType<Order, String> CHECKOUT = WorkflowType.of("checkout", 1, Order.class, String.class, (ctx, order) -> {
+    var status = ctx.replicated("status", String.class, "NEW");
+    String receipt = ctx.sideEffect("charge", String.class, call -> Bank.charge(order.cents(), call.idempotencyKey()))
+        .withRetry(RetryPolicy.exponential(3, Duration.ofSeconds(1)))   // attempts and back-off survive a failover
+        .call();                                // runs on one node only; the outcome is checkpointed
+    status.set("PAID");                         // a replicated checkpoint; does not wait
+    ctx.sleep(Duration.ofSeconds(2));           // durable: survives the death of every node
+    return receipt;
+  });
   // README end
 
-  /** A fake payment service with idempotency keys. */
+  /** Stands for a payment service that knows idempotency keys. */
   static final class Bank {
     private Bank() {}
 
