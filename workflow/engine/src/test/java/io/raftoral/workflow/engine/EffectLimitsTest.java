@@ -149,7 +149,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void neverMoreRunThanMayWhicheverNodesRunThem() {
+  void theConcurrencyLimitHoldsAcrossNodes() {
     for (boolean shared : new boolean[] {false, true}) {
       TestCluster three = cluster(shared, 2, effect -> effect);
       start(three, 9);
@@ -192,7 +192,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void aPlaceIsTakenUntilTheBodyHasReallyReturned() {
+  void aPermitIsHeldUntilTheEffectBodyReturns() {
     TestCluster three = cluster(false, 1, effect -> effect.withTimeout(Duration.ofSeconds(5)));
     start(three, 2);
     three.advance(60_000);
@@ -212,7 +212,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void aDeadNodesPlaceIsFreeAfterAMinute() {
+  void aDeadNodesPermitIsReleasedAfterAMinute() {
     TestCluster three = cluster(false, 1, effect -> effect);
     start(three, 1);
     three.crash(1);
@@ -228,7 +228,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void placesThatComeForADeadNodeAreSoonFreeAgain() {
+  void permitsGrantedToADeadNodeAreSoonReleased() {
     for (long waitedMs : new long[] {1_000, 100_000}) {
       TestCluster three = cluster(true, 2, effect -> effect);
       start(three, 18);
@@ -250,7 +250,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void placesThatComeForADeadLeaderAreSoonFreeAgain() {
+  void permitsGrantedToADeadLeaderAreSoonReleased() {
     TestCluster three = cluster(false, 2, effect -> effect);
     var _ =
         three
@@ -274,7 +274,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void aProcessThatIsNotHeardDoesNotUseAPlaceThatComesLongAfterItsLastWord() {
+  void aProcessDoesNotUseAPermitGrantedLongAfterItsLastHeartbeat() {
     TestCluster three = cluster(true, 1, effect -> effect);
     var _ =
         three
@@ -393,7 +393,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void aDeadNodesPlaceIsKeptForAsLongAsItsQueueSays() {
+  void aDeadNodesPermitIsHeldForTheQueuesPermitTimeout() {
     TestCluster three = cluster(false, 1, effect -> effect);
     putLimits(three, QueueLimits.atMost(1).withKeptFor(Duration.ofSeconds(8)));
     start(three, 1);
@@ -410,7 +410,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void theBankMayStillBeAtItWhenACallWasInterrupted() {
+  void permitReleaseIsDelayedAfterAnInterrupt() {
     for (boolean deposed : new boolean[] {false, true}) {
       TestCluster three =
           cluster(false, 1, effect -> effect.withTimeout(Duration.ofSeconds(deposed ? 1_000 : 5)));
@@ -429,7 +429,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void aProcessThatLivesKeepsItsPlaceThoughNobodyLeadsForLong() {
+  void aLiveProcessKeepsItsPermitThroughALongLeaderlessPeriod() {
     TestCluster three = cluster(false, 1, effect -> effect);
     putLimits(three, QueueLimits.atMost(1).withKeptFor(Duration.ofSeconds(8)));
     start(three, 1);
@@ -511,7 +511,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void aProcessGivesBackWhatItHasNeverAskedFor() {
+  void aProcessReleasesPermitsThatItNeverRequested() {
     TestCluster three = cluster(false, 1, effect -> effect);
     start(three, 2);
     // Processes have the same numbers here again, as in a cluster that is restored from a backup.
@@ -534,7 +534,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void whoeverIsCancelledWhileItWaitsDoesNotRun() {
+  void anEffectCancelledWhileQueuedDoesNotRun() {
     TestCluster three = cluster(false, 1, effect -> effect);
     start(three, 3);
     var _ = three.engine(1).requests().execute(new Request.Cancel("w2", "c", "enough", false));
@@ -571,7 +571,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void aQuestionThatIsRepeatedWhileTheQueueDrainsLeavesNoPlaceTaken() {
+  void aRequestRetriedWhileTheQueueDrainsLeaksNoPermit() {
     TestCluster three = cluster(false, 1, effect -> effect);
     start(three, 2);
     var _ =
@@ -618,7 +618,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void aPlaceGoesBackWithTheNextQuestion() {
+  void aPermitReleaseIsBatchedWithTheNextRequest() {
     TestCluster three = twoInARow(() -> {});
     int before = three.node(1).group.proposals();
 
@@ -633,7 +633,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void aPlaceGoesBackThoughTheCodeComputesForLongAfterItsEffect() {
+  void aPermitIsReleasedEvenIfALongComputationFollowsTheEffect() {
     TestCluster three = twoInARow(this::computes);
     three.submit("w", "w1", "\"in\"");
     three.advance(10);
@@ -652,7 +652,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void aPlaceGoesBackThoughTheQuestionIsRefusedThatHasItWithIt() {
+  void aPermitIsReleasedEvenIfTheRequestCarryingTheReleaseIsRejected() {
     AtomicBoolean first = new AtomicBoolean(true);
     TestCluster three =
         twoInARow(
@@ -721,7 +721,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void whoeverIsEndedWhileItSleepsLeavesTheQueue() {
+  void aRunEndedWhileSuspendedLeavesTheQueue() {
     TestCluster three = cluster(false, 1, effect -> effect);
     start(three, 4);
     three.advance(100_000);
@@ -738,7 +738,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void whoeverSleepsInAQueueThatIsPurgedAsksAgain() {
+  void aSuspendedRunRequestsItsPermitAgainAfterAPurge() {
     TestCluster three = cluster(false, 1, effect -> effect);
     start(three, 3);
     three.advance(100_000);
@@ -799,7 +799,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void whoeverSleepsKeepsItsTurnAndSleepsOnWhateverHappensToNodes() {
+  void aSuspendedRunKeepsItsQueuePositionAndStaysSuspendedDespiteNodeFailures() {
     for (boolean shared : new boolean[] {false, true}) {
       for (Trouble trouble : Trouble.values()) {
         TestCluster three = sleeping(shared, 9);
@@ -836,7 +836,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void whoeverIsWokenBeforeItsTurnKeepsThat() {
+  void aRunWokenEarlyKeepsItsQueuePosition() {
     TestCluster three = sleeping(false, 3);
     List<QueueWait> before = bank(three).waits();
     for (int round = 0; round < 2; round++) {
@@ -863,7 +863,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void whoeverSleepsHasItsTurnThoughTheQueueDrains() {
+  void aSuspendedRunGetsItsPermitWhileTheQueueDrains() {
     TestCluster three = sleeping(false, 3);
     change(three, Request.ChangeQueue.Kind.RESUME);
     change(three, Request.ChangeQueue.Kind.DRAIN);
@@ -897,7 +897,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void aPlaceWaitsTenSecondsForTheRunThatItHasWoken() {
+  void aPermitIsReservedForTenSecondsForTheRunItWoke() {
     TestCluster three = sleeping(false, 2);
     resumeUnheard(three);
     three.advance(9_000);
@@ -917,7 +917,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void aPlaceWaitsForTheNextOwnerOfTheRunThatItHasWoken() {
+  void aPermitIsReservedForTheNextOwnerOfTheRunItWoke() {
     TestCluster three = sleeping(false, 2);
     resumeUnheard(three);
     three.crash(1);
@@ -929,7 +929,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void aPlaceIsFreeWhoseRunEndsBeforeItHasClaimedIt() {
+  void aPermitIsReleasedIfItsRunEndsBeforeClaimingIt() {
     TestCluster three = sleeping(false, 2);
     resumeUnheard(three);
     appendUnheard(three, new Command.Cancel(three.runtime.nowMs(), "w1", "t", "enough", true));
@@ -938,7 +938,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void whoeverIsCancelledWhileItSleepsLeavesTheQueueThoughItGoesOn() {
+  void aRunCancelledWhileSuspendedLeavesTheQueueEvenIfItContinues() {
     TestCluster three =
         announced(
             false,
@@ -1000,7 +1000,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void aRunStaysAwakeOfWhichMoreThanAHundredBranchesWaitForPlaces() {
+  void aRunIsNotSuspendedWhileOverAHundredBranchesWaitForPermits() {
     TestCluster three =
         announced(
             false,
@@ -1068,7 +1068,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void aPlaceOfAQueueThatWasDeletedIsNoneOfTheNextOne() {
+  void aPermitOfADeletedQueueIsInvalidInTheRecreatedQueue() {
     TestCluster three = sleeping(false, 1);
     resumeUnheard(three);
     long nowMs = three.runtime.nowMs();
@@ -1096,7 +1096,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void eachBranchOfARunThatSleepsKeepsItsTurn() {
+  void eachBranchOfASuspendedRunKeepsItsQueuePosition() {
     TestCluster three =
         announced(
             false,

@@ -157,7 +157,7 @@ class OwnersTest {
   }
 
   @Test
-  void aNodeThatIsNoMemberAnyMoreLosesItsWorkflowsThoughItGoesOnAsking() {
+  void aRemovedMemberLosesItsWorkflowsDespiteRequestingLeaseRenewals() {
     TestCluster three = three();
     String id = idOf(three, 2, "order-");
     CompletableFuture<Answer> started = start(three, 2, id, "ltl");
@@ -219,7 +219,7 @@ class OwnersTest {
   }
 
   @Test
-  void anOwnerThatAppliesNothingLosesItsWorkflowsThoughItGoesOnAskingAndGetsAShareAgainLater() {
+  void aStalledOwnerLosesItsWorkflowsDespiteLeaseRequestsAndLaterRegainsAShare() {
     TestCluster three = three();
     String id = idOf(three, 2, "order-");
     three.node(2).hangs = true;
@@ -512,7 +512,7 @@ class OwnersTest {
   }
 
   @Test
-  void theWorkflowsOfADeadNodeGoOnElsewhereAndNobodyElsesAreTouched() {
+  void onlyTheWorkflowsOfADeadNodeAreReassigned() {
     TestCluster three = three();
     String dead = idOf(three, 3, "dead-");
     String other = idOf(three, 2, "other-");
@@ -604,7 +604,7 @@ class OwnersTest {
   }
 
   @Test
-  void effectsOfAWorkflowThatRunBesideEachOtherHaveOneToken() {
+  void concurrentEffectsOfAWorkflowShareAFencingToken() {
     List<Long> arrived = new ArrayList<>();
     AtomicReference<TestCluster> cluster = new AtomicReference<>();
     EffectBody<Boolean> quick = effect -> arrived.add(effect.fencingToken());
@@ -676,7 +676,7 @@ class OwnersTest {
   }
 
   @Test
-  void whatComesBackWhileItIsBeingGivenAwayGoesOn() {
+  void aWorkflowReassignedToItsOwnerDuringHandoffContinues() {
     TestCluster three = three();
     String id = idOf(three, 3, "order-");
     OwnerTable before = owners(three, 3);

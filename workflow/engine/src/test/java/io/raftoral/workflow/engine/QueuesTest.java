@@ -139,7 +139,7 @@ class QueuesTest extends Scenarios {
   }
 
   @Test
-  void neverMoreRunThanMayAndAllDoInTheirOrderWhateverHappensToNodes() {
+  void concurrencyLimitAndOrderHoldDespiteNodeFailures() {
     for (Trouble trouble : Trouble.values()) {
       TestCluster three = cluster(QueueLimits.atMost(2));
       for (String id : names("w", 1, 7)) {
@@ -176,7 +176,7 @@ class QueuesTest extends Scenarios {
   }
 
   @Test
-  void aQueueSaysHowManyBeginASecondWhateverHappensToNodesAndThatFallsWhenNothingHappens() {
+  void theReportedStartRateSurvivesNodeFailuresAndDecaysWhenIdle() {
     for (Trouble trouble : Trouble.values()) {
       TestCluster three = cluster(QueueLimits.NONE.withRate(4, Duration.ofSeconds(1)));
       startAll(three, names("w", 1, 200));
@@ -353,7 +353,7 @@ class QueuesTest extends Scenarios {
   }
 
   @Test
-  void whatAnOperatorHasSetStaysUntilAReleaseDeclaresSomethingNew() {
+  void operatorSettingsPersistUntilADeploymentChangesTheDeclaration() {
     TestCluster three = cluster();
     Request.PutQueue declared = new Request.PutQueue(Q, QueueLimits.atMost(50), true, "a");
     done(three, declared);
@@ -365,7 +365,7 @@ class QueuesTest extends Scenarios {
   }
 
   @Test
-  void ofTwoWhoHaveSeenTheSameQueueOneChangesIt() {
+  void onlyOneOfTwoConflictingQueueUpdatesSucceeds() {
     TestCluster three = cluster(QueueLimits.atMost(1));
     String seen = queue(three).revision();
     // Both are on their way before either has been decided.
@@ -422,7 +422,7 @@ class QueuesTest extends Scenarios {
   }
 
   @Test
-  void aPurgeThatIsRepeatedEndsNoneThatHaveComeSince() {
+  void aRetriedPurgeSparesRunsEnqueuedSince() {
     TestCluster three = cluster(QueueLimits.atMost(1));
     start(three, "first", QueueEntry.in(Q));
     start(three, "purged", QueueEntry.in(Q));
@@ -525,7 +525,7 @@ class QueuesTest extends Scenarios {
   }
 
   @Test
-  void aRunKeepsItsPlaceWhileItGoesOnAsAnotherOneAndOneThatIsRestartedWaitsAgain() {
+  void continueAsNewKeepsThePermitButARestartedRunIsRequeued() {
     TestCluster three = cluster(QueueLimits.atMost(1).withRunningPerKey(1));
     QueueEntry entry = QueueEntry.in(Q).withKey("k");
     done(three, start("w1", entry, "again", Request.Start.NO_TIMEOUT));
@@ -552,7 +552,7 @@ class QueuesTest extends Scenarios {
   }
 
   @Test
-  void aRunThatSleepsForLongGivesItsPlaceBackIfTheQueueSaysSo() {
+  void aLongSleepReleasesThePermitIfTheQueueIsSoConfigured() {
     for (boolean givesBack : new boolean[] {false, true}) {
       TestCluster three =
           cluster(
@@ -588,7 +588,7 @@ class QueuesTest extends Scenarios {
   }
 
   @Test
-  void aRunWhoseEffectWaitsForAPlaceKeepsItsOwnThoughItSleeps() {
+  void aSuspendedRunKeepsItsPermitWhileItsEffectWaitsForAnother() {
     for (Trouble trouble : Trouble.values()) {
       TestCluster three =
           cluster(QueueLimits.NONE.withRunningPerKey(1).withLongSleep(Duration.ofDays(30)));

@@ -187,7 +187,7 @@ class RecoveryTest {
   }
 
   @Test
-  void aSnapshotMovesAThreadThatWasUnderWayFurther() {
+  void aSnapshotAdvancesARunningWorkflowThread() {
     TestCluster three = started("cataca");
     three.settle();
     three.runtime.pass(1_000);

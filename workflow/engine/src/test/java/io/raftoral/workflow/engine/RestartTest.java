@@ -112,7 +112,7 @@ class RestartTest {
   }
 
   @Test
-  void aWorkflowThatFailedGoesOnFromEachPositionBeforeItsEnd() {
+  void aFailedWorkflowCanRestartFromEveryEarlierPosition() {
     for (int nodes : new int[] {1, 3}) {
       charges.set(0);
       broken.set(true);

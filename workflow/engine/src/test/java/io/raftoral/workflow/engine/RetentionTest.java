@@ -37,7 +37,7 @@ class RetentionTest {
   }
 
   @Test
-  void aRunThatIsOverForLongEnoughIsRemovedWithAllThatBelongsToIt() {
+  void anExpiredRunIsRemovedWithAllItsData() {
     TestCluster three = three();
     String empty = three.engine(1).stateDigest().sha256();
     three.submit("program", "w", "\"catnl\"");

@@ -75,7 +75,7 @@ class SagaLimitsTest {
   }
 
   @Test
-  void aRunWithAnOpenSagaIsUndoneWhenItsTimeIsOver() {
+  void anOpenSagaIsCompensatedWhenTheRunTimesOut() {
     start((context, input) -> charge(context, Duration.ofDays(1)), true, 10_000);
     three.advance(9_000);
     assertThat(calls()).containsExactly("charge");
@@ -85,7 +85,7 @@ class SagaLimitsTest {
   }
 
   @Test
-  void soIsOneThatSleepsWithoutAThreadByThen() {
+  void aSuspendedRunsSagaIsCompensatedWhenTheRunTimesOut() {
     start((context, input) -> charge(context, Duration.ofDays(1)), true, 10 * HOUR);
     three.advance(9 * HOUR);
     assertThat(three.engine(1).status().asleepRuns()).isEqualTo(1);
@@ -95,7 +95,7 @@ class SagaLimitsTest {
   }
 
   @Test
-  void itIsUndoneByWhoeverLeadsThen() {
+  void aNewLeaderCompensatesTheSagaOfATimedOutRun() {
     start((context, input) -> charge(context, Duration.ofDays(1)), true, 10_000);
     three.advance(9_000);
     three.crash(1);
@@ -110,7 +110,7 @@ class SagaLimitsTest {
   }
 
   @Test
-  void aRunThatDoesNotEndIsEndedAnHourAfterItsTime() {
+  void aRunStillOpenAnHourAfterItsTimeoutIsForciblyEnded() {
     start(
         (context, input) -> {
           try {
@@ -148,7 +148,7 @@ class SagaLimitsTest {
   }
 
   @Test
-  void aRunThatComputesForEverEndsSoonAfterItsTime() {
+  void aRunInAnInfiniteLoopEndsSoonAfterItsTimeout() {
     boolean[] released = new boolean[1];
     start(
         (context, input) -> {
@@ -183,7 +183,7 @@ class SagaLimitsTest {
   }
 
   @Test
-  void aSagaIsUndoneWhoseJournalIsFull() {
+  void aSagaIsCompensatedWhenItsJournalIsFull() {
     start((context, input) -> endless(context), true, HOUR);
     assertThat(calls().stream().filter("charge"::equals)).hasSize(98);
     assertThat(calls().stream().filter("refund"::equals)).as("with the one that did not happen").hasSize(99);

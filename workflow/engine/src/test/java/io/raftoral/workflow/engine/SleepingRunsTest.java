@@ -51,7 +51,7 @@ class SleepingRunsTest {
   }
 
   @Test
-  void aRunThatWaitsLongHasNoThreadOnAnyNodeAndGoesOnInTime() {
+  void aLongWaitReleasesTheThreadOnEveryNodeAndResumesOnTime() {
     TestCluster three = asleep(started("lat"));
     long deadline = three.runtime.nowMs() + ProgramWorkflow.SLEEP.toMillis() - 2 * IDLE_MS;
 
@@ -89,7 +89,7 @@ class SleepingRunsTest {
   }
 
   @Test
-  void manyRunsAreLaidToSleepSomeAtATime() {
+  void runsAreSuspendedInBatches() {
     WorkflowType<String, String> patient =
         WorkflowType.of(
             "patient",
