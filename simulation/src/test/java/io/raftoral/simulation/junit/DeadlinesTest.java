@@ -18,7 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Times that are over, and times that come again and again, as an application's tests see them. */
+/** Timeouts and recurring schedules in an application's tests. */
 class DeadlinesTest {
   private final List<String> bank = new ArrayList<>();
 

@@ -14,7 +14,7 @@ import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What side effects count belongs to the run, whatever happens to nodes. */
+/** Counters that side effects report belong to the run and survive node failures. */
 class EffectCountsTest {
   private static final String PAGES = "pages";
 

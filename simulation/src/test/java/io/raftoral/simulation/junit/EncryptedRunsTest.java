@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Workflows whose values are encrypted do the same as others, on whichever node and through disasters. */
+/** Encryption does not change a workflow's behaviour, on any node or after failures. */
 class EncryptedRunsTest {
   private static final ValueCodec CODEC = AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32])).withCompression();
 

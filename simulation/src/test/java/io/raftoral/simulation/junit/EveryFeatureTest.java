@@ -14,9 +14,9 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.TestFactory;
 
 /**
- * Each feature of the engine, on one node and on three, with a disaster at each step of its workflow: the result is the
- * same, all nodes have the same journal, and the world has seen each effect, in order, once under its key. Features take turns
- * with the disasters; builds with {@code -Dall} let each of them meet all four.
+ * Runs each engine feature on one node and on three, with a disaster at every step. The result must
+ * be unchanged, all journals must match, and each effect must happen in order and once per key. By
+ * default the disasters rotate among the features; {@code -Dall} runs all four for each.
  */
 @Order(1)
 class EveryFeatureTest {

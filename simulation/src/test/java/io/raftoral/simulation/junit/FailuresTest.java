@@ -8,7 +8,7 @@ import io.raftoral.workflow.WorkflowType;
 import java.net.ConnectException;
 import org.junit.jupiter.api.Test;
 
-/** What a test is told of a workflow that has failed. */
+/** How workflow failures are reported to a test. */
 class FailuresTest {
   private final WorkflowType<String, String> paying =
       WorkflowType.of(

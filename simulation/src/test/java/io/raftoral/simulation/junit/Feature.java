@@ -9,13 +9,13 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * A small workflow that shows one thing, and what has to come of it whatever befalls the cluster.
+ * A small workflow that exercises one feature, and its expected outcome under any failure.
  *
- * @param result what the run returns, or the message with which it ends
- * @param effects names of the effects that happen, in order; one that is repeated under its key counts once
- * @param once whether none of them may ever be repeated
- * @param requests of clients, soon after the start and again after the disaster
- * @param afterwards what is asked of the cluster when the run is over
+ * @param result the run's result or failure message
+ * @param effects the expected effect names, in order; repeats with the same key count once
+ * @param once whether repeating any effect is an error
+ * @param requests client requests, sent soon after the start and again after the disaster
+ * @param afterwards checks to run after the run has finished
  */
 record Feature(
     WorkflowType<String, String> type,

@@ -6,7 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** What the world has seen of effects, in order. */
+/** Records executed side effects in order. */
 final class Ledger {
   private final List<EffectContext> calls = new ArrayList<>();
 

@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Years pass in a moment, and nothing that is to be done is leapt over. */
+/** Virtual time advances by years without skipping any due work. */
 class LongTimesTest {
   private static final WorkflowType<Integer, String> SLEEPER =
       WorkflowType.of(

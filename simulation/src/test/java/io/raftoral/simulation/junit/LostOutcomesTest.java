@@ -13,7 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What a leader takes with it when it dies is found again, wherever in the journal that happens. */
+/** Outcomes lost in a leader crash are recovered at every journal position. */
 class LostOutcomesTest {
   /** Keys of the posts that the world has. */
   private final List<String> posts = new ArrayList<>();

@@ -19,7 +19,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What a test says first when the author of a workflow, or of the test, has made a mistake. */
+/** Error messages for common mistakes in workflows and their tests. */
 class MistakesTest {
   private static final AtomicInteger RUNS = new AtomicInteger();
 

@@ -13,7 +13,7 @@ import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Workflows that wait until a moment, and not for a while. */
+/** Workflows that wait until an instant instead of for a duration. */
 class MomentsTest {
   /** An offer that ends at a moment, which may be moved. */
   @DistributedWorkflow

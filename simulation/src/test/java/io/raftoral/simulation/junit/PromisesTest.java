@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** An effect whose result could not be recorded is not begun, so nothing has happened outside. */
+/** An effect whose return type cannot be recorded is rejected before it runs. */
 class PromisesTest {
   private final AtomicInteger begun = new AtomicInteger();
 

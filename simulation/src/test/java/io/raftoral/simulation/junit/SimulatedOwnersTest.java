@@ -13,7 +13,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Clusters in which each node acts for a share of the workflows. */
+/** Clusters in which each node owns a share of the workflows. */
 class SimulatedOwnersTest {
   private static final Duration MONTH = Duration.ofDays(30);
 

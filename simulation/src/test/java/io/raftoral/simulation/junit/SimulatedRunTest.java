@@ -15,7 +15,7 @@ import io.raftoral.workflow.annotation.Update;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** What a test starts it can also signal, update, query and cancel. */
+/** A test can signal, update, query and cancel the runs that it starts. */
 class SimulatedRunTest {
   @DistributedWorkflow
   static class Subscription {

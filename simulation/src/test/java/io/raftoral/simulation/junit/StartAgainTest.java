@@ -15,7 +15,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Starts that bring a signal, and starts of ids whose run has ended. */
+/** Signal-with-start, and reuse of the IDs of finished runs. */
 class StartAgainTest {
   /** Adds up two numbers that it is sent; fails at a negative one. */
   private static final WorkflowType<String, Integer> SUM =

@@ -12,7 +12,7 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Fields that a workflow's types do not have, in JSON that people write. */
+/** Unknown fields in hand-written JSON. */
 class StrictJsonTest {
   record Price(int cents) {}
 

@@ -19,7 +19,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Values that have gone wrong on one of their ways into a run, through it or out of it. */
+/** Regression tests for the serialization of inputs, recorded values and results. */
 class ValuesTest {
   sealed interface Event {
     record Paid(int cents) implements Event {}

@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What clients see while the network between the nodes is bad: every answer is one that a single
- * register could have given, and as long as a majority can talk, there are answers.
+ * Under network faults, responses are linearizable, and the cluster stays available while a
+ * majority is connected.
  */
 @Timeout(180)
 @Order(2)

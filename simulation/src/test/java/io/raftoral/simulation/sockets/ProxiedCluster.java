@@ -25,8 +25,8 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 
 /**
- * Three nodes. Each reaches each other one through a proxy of its own; clients reach all of them
- * directly. One keeps its log in another way than the others.
+ * Three nodes with a proxy on each directed link. Clients connect directly. One node uses a
+ * different log implementation.
  */
 final class ProxiedCluster implements AutoCloseable {
   static final List<String> NAMES = List.of("n1", "n2", "n3");

@@ -22,8 +22,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Clients that use registers from several threads while the network is bad, and write down what they saw. A register is a
- * workflow: updates change it, queries read it.
+ * Concurrent clients that record a history of register operations. A register is a workflow:
+ * updates write it and queries read it.
  */
 final class RegisterClients implements AutoCloseable {
   private static final int REGISTERS = 3;

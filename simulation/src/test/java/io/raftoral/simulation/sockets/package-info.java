@@ -1,6 +1,7 @@
 /**
- * Whole clusters on real sockets and disks, every link of which leads through a proxy that does what networks do; what
- * their clients saw is checked for linearizability. Slower and less thorough than the simulator, but nothing is simulated.
+ * Clusters on real sockets and disks, with a fault-injecting proxy on every link. Client histories
+ * are checked for linearizability. These tests are slower and less thorough than the simulator, but
+ * use real I/O.
  */
 @NullMarked
 package io.raftoral.simulation.sockets;

@@ -29,7 +29,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** Compares what workflow code can do with what random programs do. */
+/** Checks that random programs cover the workflow API. */
 class LanguageTest {
   /** What workflow code is given. */
   private static final List<Class<?>> API =

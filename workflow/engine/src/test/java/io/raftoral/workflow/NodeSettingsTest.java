@@ -13,7 +13,7 @@ import java.util.TreeMap;
 import org.assertj.core.api.AbstractThrowableAssert;
 import org.junit.jupiter.api.Test;
 
-/** What is refused before anything is opened. */
+/** Invalid settings are rejected before any resource is opened. */
 class NodeSettingsTest {
   private static final String PEERS = "n1=127.0.0.1:7101,n2=127.0.0.1:7102,n3=127.0.0.1:7103";
 

@@ -14,7 +14,10 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Clients on Java 21 see a workflow class as clients and nodes on newer releases do: all classes of this module's tests. */
+/**
+ * Reflection, which Java 21 clients use, and class-file parsing find the same workflow shape for
+ * every test class in this module.
+ */
 class LoadedShapeTest {
   @Test
   void reflectionFindsWhatTheClassFileSays() throws Exception {

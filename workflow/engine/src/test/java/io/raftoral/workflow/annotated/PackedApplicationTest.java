@@ -22,7 +22,7 @@ import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Registration says the same however an application is packed. */
+/** Registration reports the same findings however an application is packaged. */
 class PackedApplicationTest {
   private static final String SHOP =
       """

@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A service that release 0.1.0 registered comes up with this one, unless it asks for errors. */
+/**
+ * Workflows that release 0.1.0 accepted still register, unless the application opts in to stricter
+ * checks.
+ */
 class RegistrationLintTest {
   interface Bank {
     String charge(String order);

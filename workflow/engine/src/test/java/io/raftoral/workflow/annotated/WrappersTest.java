@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What a compiler puts around a method reference, and what only looks like it. */
+/** Distinguishes compiler-generated wrappers of method references from similar methods. */
 class WrappersTest {
   static final class Target {
     String run(long first, String second, int third) {

@@ -24,7 +24,10 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
-/** What a run does now can be seen on every node, whether it works, waits, fails or sleeps. */
+/**
+ * Every node reports a run's current activity, whether it is running, waiting, failing or
+ * suspended.
+ */
 class ActivityTest {
   private static final EngineConfig.Sleep QUICK = new EngineConfig.Sleep(100, 10_000);
 

@@ -18,10 +18,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Annotated code that does something else on each node: the report names the line that its author
- * wrote.
- */
+/** A divergence in an annotated workflow is reported with its original source line. */
 class AnnotatedDivergenceTest {
   /** Another number on each replica. */
   private static final AtomicInteger RUNS = new AtomicInteger();

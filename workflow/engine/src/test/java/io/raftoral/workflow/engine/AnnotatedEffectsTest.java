@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What {@code @SideEffect} says of time and of lost outcomes, which the plain API says with methods. */
+/** Timeouts, verifiers and limits configured through {@code @SideEffect}. */
 class AnnotatedEffectsTest {
   private static final List<String> SEEN = new ArrayList<>();
 

@@ -24,9 +24,7 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/**
- * What Java has, in annotated workflows: everything that javac makes of it has to survive weaving.
- */
+/** Java language constructs in annotated workflows still work after weaving. */
 @SuppressWarnings({
   "NullAway",
   "UnnecessaryLambda",

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Replicas compare with what side effects are called. */
+/** Replicas compare the arguments of side effects. */
 class ArgumentsTest {
   /** Another number on each replica. */
   private static final AtomicInteger RUNS = new AtomicInteger();

@@ -34,7 +34,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The same workflow in both styles leaves the same journal behind, whatever happens to nodes on the way. */
+/**
+ * The annotated and plain versions of a workflow write the same journal, even under node failures.
+ */
 class BothStylesTest {
 
   /** The world that both call. */

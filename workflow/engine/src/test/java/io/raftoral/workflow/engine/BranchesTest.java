@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Parallel branches of a run, whatever happens to its nodes. */
+/** Parallel branches under node failures. */
 class BranchesTest extends SchedulerScenarios {
   @Test
   void allJoinsItsBranchesInTheirOrderWhicheverEndsFirst() {

@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
-/** What a request to end reaches, and where: found by the simulator's random workflows. */
+/** Cancellation edge cases found by the simulator's random workflows. */
 class CancellationTest {
   private static final WorkflowType<String, String> CHILD =
       WorkflowType.of("child", 1, String.class, String.class, (context, input) -> input);

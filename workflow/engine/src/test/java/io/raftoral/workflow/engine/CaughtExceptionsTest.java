@@ -21,7 +21,7 @@ import java.util.NoSuchElementException;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** What the side effect of a class throws is caught by its type, with all that it had. */
+/** An exception from an annotated side effect can be caught by type and keeps its data. */
 class CaughtExceptionsTest {
   enum Reason {
     LIMIT,

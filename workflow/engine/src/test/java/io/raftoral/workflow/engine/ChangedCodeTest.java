@@ -23,10 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * A service gets new code while runs are open: what the engine says of it mends them, to the
- * letter.
- */
+/** When a deployment breaks open runs, the fix that the error message suggests repairs them. */
 class ChangedCodeTest {
   private static final Pattern ADVICE =
       Pattern.compile("if \\(changed\\(\"([^\"]+)\"\\)\\) \\{ new code } else \\{ old code }");

@@ -23,7 +23,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
-/** Whoever wants to remove old code asks the cluster which open runs still need it. */
+/** Searches for open runs that still need the old path of a version marker. */
 class ChangedWaysTest {
   private static final RunFilter OLD_WAY = RunFilter.ALL.withUnchanged("sms");
   private static final RunFilter NEW_WAY = RunFilter.ALL.withChanged("sms");

@@ -10,7 +10,7 @@ import io.raftoral.workflow.WorkflowContext;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** The id of a child means one child, as a client's start means one run. */
+/** Child starts are idempotent by ID, like client starts. */
 class ChildIdsTest extends Scenarios {
   private static ChildWorkflow<String> child(WorkflowContext context, String input) {
     return context.startChild(CHILD, "c", input, ParentClosePolicy.TERMINATE);

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** What owners bring to a leader who does not answer for long. */
+/** Commands that owners relay to an unresponsive leader. */
 class CommandRelayTest {
   private final SteppedRuntime runtime = new SteppedRuntime();
 

@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Runs whose code begins later than they do. */
+/** Runs with a start delay. */
 class DelayedStartTest extends Scenarios {
   private static final long WEEK_MS = Duration.ofDays(7).toMillis();
 

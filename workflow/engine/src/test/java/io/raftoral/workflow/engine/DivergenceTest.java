@@ -26,10 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Code that does something else on one node is found there, where it happens, and nothing else is
- * affected.
- */
+/** A divergence is detected on the node where it occurs and affects nothing else. */
 class DivergenceTest {
 
   private static WorkflowType<String, String> type(WorkflowCode<String, String> code) {

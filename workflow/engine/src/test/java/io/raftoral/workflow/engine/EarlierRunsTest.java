@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** An id may stand for many runs, one after the other. The earlier ones can still be looked at. */
+/** Earlier runs of a workflow ID can still be inspected. */
 class EarlierRunsTest {
   /** Continues as new until its input is used up, and assigns as often as that says. */
   private static final WorkflowType<Integer, String> COUNTDOWN =

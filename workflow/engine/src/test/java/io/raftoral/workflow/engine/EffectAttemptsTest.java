@@ -18,7 +18,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
-/** Attempts of an effect, their outcomes, and what the world is told of them. */
+/** Effect attempts, their outcomes, and the context that each receives. */
 class EffectAttemptsTest {
   private final AtomicReference<TestCluster> cluster = new AtomicReference<>();
 

@@ -38,10 +38,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/**
- * Side effects that wait for their turn: the bank never sees more at a time than may be, whatever
- * happens to nodes.
- */
+/** Queued side effects never exceed their concurrency limit, even under node failures. */
 class EffectLimitsTest extends Scenarios {
   private static final String BANK = "bank";
 

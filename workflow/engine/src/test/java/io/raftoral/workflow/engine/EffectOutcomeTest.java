@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
-/** What becomes of effects whose outcome was lost, and of those that take long. */
+/** Verification of lost outcomes, and progress reports of long-running effects. */
 class EffectOutcomeTest {
   private final AtomicReference<TestCluster> cluster = new AtomicReference<>();
 

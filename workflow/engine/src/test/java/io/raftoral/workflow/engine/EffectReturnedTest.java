@@ -19,7 +19,7 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** An effect whose body has returned has happened, whatever becomes of what it returned: nothing runs it again. */
+/** An effect whose body has returned is never retried, even if its result cannot be stored. */
 class EffectReturnedTest {
   private static final RetryPolicy OFTEN = RetryPolicy.exponential(5, Duration.ofSeconds(1));
 

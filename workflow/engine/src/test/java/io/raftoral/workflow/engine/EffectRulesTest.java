@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** Rules Output commit and At most once: when an effect may run, and how often. */
+/** The "Output commit" and "At most once" rules: when an effect may run, and how often. */
 class EffectRulesTest {
   private final ProgramWorkflow program = new ProgramWorkflow();
 

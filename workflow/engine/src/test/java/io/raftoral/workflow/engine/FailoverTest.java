@@ -8,8 +8,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The active node dies, or is deposed, anywhere: the journal goes on, and the world sees no more
- * than it may.
+ * After the active node crashes or is deposed at any point, runs continue and effects keep their
+ * delivery guarantees.
  */
 class FailoverTest {
   private static final String EVERYTHING = "acalnmauctal";

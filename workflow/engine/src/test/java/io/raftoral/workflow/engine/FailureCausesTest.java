@@ -16,9 +16,7 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/**
- * Whatever fails keeps its causes and the lines where it happened, wherever people look for them.
- */
+/** Failures keep their causes and stack traces wherever they are reported. */
 class FailureCausesTest extends Scenarios {
   private static final String ROOT = "Connection refused: bank:443";
 

@@ -6,7 +6,7 @@ import io.raftoral.workflow.wire.Format;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A group takes the newest format that all its members know. */
+/** A group uses the newest format that all its members support. */
 class FormatRaiseTest {
   private final ProgramWorkflow program = new ProgramWorkflow();
 

@@ -16,7 +16,7 @@ import io.raftoral.workflow.annotation.Update;
 import io.raftoral.workflow.lint.LintPolicy;
 import org.junit.jupiter.api.Test;
 
-/** Workflow classes that extend a generic class which is written in another one. */
+/** Workflow classes that extend a nested generic class. */
 class GenericBasesTest {
   static class Shop {
     abstract static class Charging<T> {

@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** Children outlive the run that has started them, and belong to the one that continues it. */
+/** A run that continues as new can pass its children to its successor. */
 class HandedOnChildrenTest extends Scenarios {
   private static final ContinueOptions WITH_CHILDREN = ContinueOptions.DEFAULT.withChildren();
   private static final long RETENTION_MS = 60_000;

@@ -21,7 +21,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Values, exceptions and placeholders whose own code throws, at the moments at which it hurts most. */
+/** Values, exceptions and placeholders whose own methods throw at critical points. */
 class HostileCodeTest {
 
   private static TestCluster running(WorkflowCode<String, String> code) {

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
-/** What metrics are told of runs and their effects, of all nodes by the one that did the work. */
+/** Only the node that executed a run or effect records its latency. */
 class LatencyRecorderTest {
   private static final WorkflowType<String, String> NAP =
       WorkflowType.of(

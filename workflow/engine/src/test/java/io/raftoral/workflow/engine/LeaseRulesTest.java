@@ -7,7 +7,7 @@ import io.raftoral.workflow.engine.cluster.EngineConfig;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Rule Transfer, and the lease: effects run only while no other node can run any. */
+/** The "Transfer" rule and the lease: effects run only while no other node can run any. */
 class LeaseRulesTest {
   private final ProgramWorkflow program = new ProgramWorkflow();
 

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Time-outs and cancellations take effect when they are due, whether an effect's body listens or not. */
+/** Timeouts and cancellations take effect on time, even if an effect's body ignores interrupts. */
 class LeftEffectsTest {
   private static final Duration SECOND = Duration.ofSeconds(1);
 

@@ -26,8 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Under load side effects pass their places on to one another: that spares commands, and takes
- * nothing from the limit.
+ * Under load, side effects reuse permits locally. This saves commands and still enforces the limit.
  */
 class LentPlacesTest extends Scenarios {
   private static final String BANK = "bank";

@@ -18,10 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * What is meant for the run that somebody has seen does nothing to another one that has taken its
- * place.
- */
+/** A request that names an expected run does not affect a run that has replaced it. */
 class MeantRunTest {
   private static final byte[] NOTHING = "null".getBytes(StandardCharsets.UTF_8);
 

@@ -23,10 +23,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
-/**
- * Code, requests and values that do what they should not: contained, reported, and the same on
- * every replica.
- */
+/** Faulty code, requests and values are contained and reported identically on every replica. */
 class MisbehaviourTest {
 
   private static WorkflowType<String, String> type(WorkflowCode<String, String> code) {

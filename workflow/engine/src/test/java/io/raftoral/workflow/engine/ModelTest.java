@@ -27,7 +27,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** Cancellation, sagas, children, new runs, versions and time, whatever happens to nodes. */
+/** Cancellation, sagas, children, continue-as-new, versions and time under node failures. */
 class ModelTest extends Scenarios {
   private static Consumer<TestCluster> cancel(boolean terminate) {
     return three -> {

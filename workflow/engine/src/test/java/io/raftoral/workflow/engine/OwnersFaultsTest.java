@@ -12,9 +12,9 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /**
- * Workflows with owners under random faults: processes that die, cannot reach one another or are
- * told late who leads, effects that take long, and slots that move. Whatever happens, a workflow's
- * effects run on one node at a time, and its journal is right.
+ * Workflow ownership under random crashes, partitions, late leader notifications, slow effects and
+ * slot reassignments. A workflow's effects must run on one node at a time, and its journal must
+ * stay consistent.
  */
 class OwnersFaultsTest {
   /** Builds with {@code -Dall} try 60. */

@@ -37,7 +37,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Each node acts for a share of the workflows. */
+/** Each node owns a share of the workflows. */
 class OwnersTest {
   private final ProgramWorkflow program = new ProgramWorkflow();
 

@@ -26,7 +26,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Children, and runs of schedules, that wait for their turn. */
+/** Queued child workflows and scheduled runs. */
 class QueuedFamiliesTest extends Scenarios {
   private static final String Q = "q";
 

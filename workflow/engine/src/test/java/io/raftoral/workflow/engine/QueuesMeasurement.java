@@ -26,9 +26,9 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.Semaphore;
 
 /**
- * What runs that wait in a queue cost one engine, and how fast they begin and end. Not a test: run
- * {@code main} with the number of runs, and with {@code -Xmx300m}. With {@code effects} after that,
- * the runs begin at once and their side effects wait.
+ * Measures the resource use and throughput of queued runs on one engine. This is not a test: run
+ * {@code main} with {@code -Xmx300m} and the number of runs. With the second argument {@code
+ * effects}, the side effects are queued instead of the runs.
  */
 public final class QueuesMeasurement {
   private static final int STARTS_UNDER_WAY = 2_000;

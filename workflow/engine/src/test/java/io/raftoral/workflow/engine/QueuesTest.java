@@ -27,7 +27,7 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Runs that wait for their turn, whatever happens to nodes. */
+/** Queued runs under node failures. */
 class QueuesTest extends Scenarios {
   private static final String Q = "q";
 

@@ -12,15 +12,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Random programs under random faults: elections, zombies, crashes, snapshots, and proposals that
- * are held back, refused or lost. Whatever happens, the rules hold at the end and every run has
- * ended. A failure names its seed; the same seed gives the same run.
+ * Random programs under random faults: elections, zombie leaders, crashes, snapshots, and delayed,
+ * rejected or lost proposals. All invariants must hold and every run must finish. A failure reports
+ * the seed that reproduces it.
  *
- * <p>The simulator checks the same rules, but puts the real driver under the engine, which keeps
- * proposals in order and answers each. Only here do random runs meet what that rules out: proposals
- * that overtake one another or vanish without an answer, and a node that goes on leading while it
- * is refused as not the leader, or loses its lease at any step. So this test shows that the
- * engine's own rules hold without the driver's promises.
+ * <p>The simulator checks the same invariants with the real Raft driver, which keeps proposals in
+ * order and responds to each. This test shows that the engine does not depend on those guarantees:
+ * proposals are reordered or dropped silently, an active leader gets not-leader rejections, and
+ * leases are lost at any step.
  */
 class RandomFaultsTest {
   private static final int SEEDS = 400;

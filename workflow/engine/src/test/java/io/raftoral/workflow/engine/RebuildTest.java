@@ -24,8 +24,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
 /**
- * Rule Rebuild barrier, and overload: what becomes of threads whose proposals are refused, rejected
- * or lost.
+ * The "Rebuild barrier" rule and overload: how threads recover from refused, rejected or lost
+ * proposals.
  */
 class RebuildTest {
   private final ProgramWorkflow program = new ProgramWorkflow();

@@ -22,7 +22,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** People find out with what side effects were called that record it. */
+/** Side effects can record their arguments in the history. */
 class RecordedInputTest {
   record Card(String number, BigDecimal limit) {}
 

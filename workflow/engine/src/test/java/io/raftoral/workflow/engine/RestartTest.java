@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** A workflow goes on from a position of its journal. */
+/** Restarting a workflow from a journal position. */
 class RestartTest {
   private static final WorkflowType<String, String> PART =
       WorkflowType.of("part", 1, String.class, String.class, (context, input) -> input + "!");

@@ -13,7 +13,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** What becomes of the children of runs that are restarted, whether these had taken them over or not. */
+/** Children of restarted runs, including inherited children. */
 class RestartedParentsTest {
   private static final ContinueOptions WITH_CHILDREN = ContinueOptions.DEFAULT.withChildren();
   private static final long RETENTION_MS = 60_000;

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Runs that are over are removed after a while, on every node alike. */
+/** Every node removes finished runs after the retention period. */
 class RetentionTest {
   private static final long RETENTION_MS = 10_000;
 

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** The index follows the state, however that changes. */
+/** The search index stays consistent with the state. */
 class RunIndexTest {
   private static final long RETENTION_MS = 10_000;
 

@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 
-/** What a saga has done is undone when a bound ends the run: its time, or the length of its journal. */
+/** A saga is compensated when its run times out or reaches the journal limit. */
 class SagaLimitsTest {
   private static final long HOUR = 3_600_000;
 

@@ -27,7 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
-/** Each time of a schedule starts one run, whatever becomes of nodes. */
+/** Each fire time of a schedule starts one run, even under node failures. */
 class ScheduleTest {
   private static final long MINUTE = 60_000;
 

@@ -9,7 +9,7 @@ import io.raftoral.workflow.WorkflowType;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
-/** What a workflow does one after the other is told to the others together, where that delays nothing. */
+/** Consecutive workflow steps are batched into one command when that adds no delay. */
 class SharedCommandsTest {
   private final AtomicReference<TestCluster> cluster = new AtomicReference<>();
 

@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Signals, updates and queries of a run, whatever happens to its nodes. */
+/** Signals, updates and queries under node failures. */
 class SignalsTest extends SchedulerScenarios {
   @Test
   void signalsAreReceivedInOrderAndOnceWhateverHappensInBetween() {

@@ -16,8 +16,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Consumer;
 
 /**
- * A log of one node that commits what is proposed at once and keeps nothing: what an engine does by itself, without
- * Raft's costs. One thread applies, in batches, as the driver's does.
+ * A single-node log that commits immediately and stores nothing, for measuring the engine without
+ * Raft. One thread applies entries in batches, as in the real driver.
  */
 final class SingleNodeLog implements Group, AutoCloseable {
   private static final int MAX_BATCH = 1_000;

@@ -20,8 +20,8 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.Semaphore;
 
 /**
- * What workflows that sleep cost one engine: heap, disk and the time to open it again. Not a test:
- * run {@code main} with the number of runs, and with {@code -Xmx300m}.
+ * Measures the heap, disk space and recovery time of suspended runs on one engine. This is not a
+ * test: run {@code main} with {@code -Xmx300m} and the number of runs.
  */
 public final class SleepingRunsMeasurement {
   private static final int STARTS_UNDER_WAY = 2_000;

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Runs that wait for long have no thread anywhere, and go on in time all the same. */
+/** Runs in a long wait hold no thread on any node, and still resume on time. */
 class SleepingRunsTest {
   private static final long IDLE_MS = 100;
   private static final long MIN_SLEEP_MS = 500;

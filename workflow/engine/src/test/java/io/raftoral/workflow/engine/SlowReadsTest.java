@@ -13,10 +13,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * A workflow's thread may be held up for long at any read of the store. Its node applies entries
- * meanwhile.
- */
+/** A workflow thread may stall at any store read while its node keeps applying entries. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class SlowReadsTest extends Scenarios {
   private final List<String> calls = new ArrayList<>();

@@ -13,8 +13,8 @@ import java.util.random.RandomGeneratorFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A runtime in which at most one thread runs at any time: the test's, or the thread to which it has
- * handed the baton. Everything happens in one order, and time passes when the test says so.
+ * A deterministic runtime that runs one thread at a time: the test thread, or the thread that it
+ * yields to. Only the test advances time.
  */
 final class SteppedRuntime implements EngineRuntime {
   private static final int MAX_STEPS = 1_000_000;

@@ -24,8 +24,6 @@ import org.jspecify.annotations.Nullable;
 final class StyledPrograms {
   private StyledPrograms() {}
 
-  // -------------------------------------------------------------- signals, updates, queries, waiting for a condition
-
   record Decision(String by, boolean approved) {}
 
   @DistributedWorkflow(name = "approval")
@@ -103,8 +101,6 @@ final class StyledPrograms {
     return state.get() + " " + limit.get();
   }
 
-  // ------------------------------------------------------------------------------- sagas and parallel branches
-
   @DistributedWorkflow(name = "trip")
   static class Trip {
     private final ReplicatedList<String> booked = new ReplicatedList<>("booked");
@@ -179,8 +175,6 @@ final class StyledPrograms {
       return "no flight: " + full.failureMessage() + " " + booked.get();
     }
   }
-
-  // ---------------------------------------------------------------------------------- children, maps, chance
 
   @DistributedWorkflow(name = "part")
   static class Part {

@@ -294,8 +294,6 @@ final class TestCluster {
     return leader == node;
   }
 
-  // ------------------------------------------------------------------------------------------------ Raft
-
   /**
    * Elects a node. What the old leader had not committed is lost; the old leader does not know yet.
    */
@@ -533,9 +531,6 @@ final class TestCluster {
     }
   }
 
-  // ---------------------------------------------------------------------------------------------
-  // crashes
-
   /** Kills a node; what its store has not made durable is gone. */
   void crash(int id) {
     crash(id, 0);
@@ -579,9 +574,6 @@ final class TestCluster {
     }
     target.delivered = engine(from).applied().index();
   }
-
-  // ---------------------------------------------------------------------------------------------
-  // requests
 
   CompletableFuture<Answer> start(String type, String id, String json) {
     return engine(leader)

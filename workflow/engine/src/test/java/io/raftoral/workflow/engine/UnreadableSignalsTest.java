@@ -22,8 +22,8 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /**
- * A signal that its run cannot read is refused, or stands in the journal with the reason: none is
- * dropped unseen.
+ * An unreadable signal is rejected, or recorded in the journal with the reason. It is never dropped
+ * silently.
  */
 class UnreadableSignalsTest extends Scenarios {
   /** Waits so long that it sleeps. */

@@ -11,7 +11,9 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Test;
 
-/** A disk that fails is one node's trouble. The workflow whose thread meets it does not fail, and goes on elsewhere. */
+/**
+ * A disk failure affects only its node. The workflow that encounters it continues on another node.
+ */
 class UnreadableStateTest extends Scenarios {
   private static final Duration NAP = Duration.ofSeconds(2);
 

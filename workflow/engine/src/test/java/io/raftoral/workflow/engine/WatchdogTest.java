@@ -27,7 +27,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Threads of real workflows that do not come out of their code. */
+/** Detection of workflow threads that loop or block in application code. */
 class WatchdogTest {
   private static final long STUCK_AFTER_MS = 100;
 

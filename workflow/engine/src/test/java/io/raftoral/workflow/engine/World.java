@@ -7,7 +7,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What the outside world has seen of side effects, how it answers them, and a source of values that never come twice.
+ * A fake external service that records side effects, controls their responses and generates unique
+ * values.
  */
 final class World {
   private final TestCluster cluster;

@@ -1,6 +1,6 @@
 /**
- * The engine without Raft: several engines on one replicated log that a test commits, delivers, delays and loses as it
- * likes, with threads that run one at a time and a clock that stands still. Start at {@link
+ * Tests of the engine without Raft. Several engines share a log whose entries the test commits,
+ * delivers, delays or drops. Threads run one at a time on a virtual clock. Start at {@link
  * io.raftoral.workflow.engine.TestCluster}.
  */
 @NullMarked

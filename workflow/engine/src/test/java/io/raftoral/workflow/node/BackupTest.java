@@ -38,10 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Backups of clusters that run, and the clusters that are made of them: real nodes, sockets and
- * disks.
- */
+/** Online backup and restore with real nodes, sockets and disks. */
 @Timeout(120)
 class BackupTest {
   /** Idempotency keys of all effects, by workflow id. */

@@ -18,10 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * More effects than there are processors never give their threads back, and do not listen to
- * interrupts.
- */
+/** Spinning effects that ignore interrupts and outnumber the CPUs. */
 @Timeout(120)
 class BusyEffectsTest {
   private static final int BUSY = Runtime.getRuntime().availableProcessors() + 2;

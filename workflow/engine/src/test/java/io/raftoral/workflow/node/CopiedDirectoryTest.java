@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node's directory was copied, and is started by mistake while the node runs: two processes say that they are the same one. */
+/**
+ * A copy of a running node's data directory is started by mistake, so two processes claim the same
+ * identity.
+ */
 @Timeout(120)
 class CopiedDirectoryTest {
   private static final WorkflowType<String, String> GREETING =

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Node 1 leads 2 and 3, and 4 learns. */
+/** Node 1 is the leader, nodes 2 and 3 are voters, and node 4 is a learner. */
 class DiskWatchTest {
   private static final long MIB = 1 << 20;
 

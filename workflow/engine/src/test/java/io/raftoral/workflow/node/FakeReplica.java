@@ -33,7 +33,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A replica that does as the test says. */
+/** A replica whose behaviour the test controls. */
 final class FakeReplica implements Replica {
   volatile RoleChange role = new RoleChange(1, 0, false);
   volatile Supplier<CompletableFuture<Answer>> onStart =

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three nodes whose disks fill as the test says. */
+/** Three nodes whose free disk space the test controls. */
 class FullDiskTest {
   private static final long MIB = 1 << 20;
   private static final WorkflowType<Integer, Integer> ECHO =

@@ -15,9 +15,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/**
- * The process writes its log into a pipe that nobody reads, so that whoever writes a line waits.
- */
+/** The process logs to a pipe that is never read, so every log write blocks. */
 @Isolated("sets System.err, where the log goes")
 @Timeout(120)
 class HangingLogTest {

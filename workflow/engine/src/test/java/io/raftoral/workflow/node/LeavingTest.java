@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A leader that goes, as in a rolling restart. */
+/** Graceful shutdown of a leader, as in a rolling restart. */
 @Timeout(120)
 class LeavingTest {
   private static final WorkflowType<String, String> GREETING =

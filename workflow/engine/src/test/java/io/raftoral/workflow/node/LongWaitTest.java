@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A caller that waits for a result is told whether the run goes on. */
+/** A caller that waits for a result learns whether the run is still making progress. */
 class LongWaitTest {
   private static final Duration SHORT = Duration.ofSeconds(2);
 

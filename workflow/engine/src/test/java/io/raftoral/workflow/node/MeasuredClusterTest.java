@@ -14,7 +14,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the metrics of three nodes say when one of them is gone and its service lives on. */
+/**
+ * Metrics of a three-node cluster after one node fails while its host application keeps running.
+ */
 @Timeout(60)
 class MeasuredClusterTest {
   private final SimpleMeterRegistry registry = new SimpleMeterRegistry();

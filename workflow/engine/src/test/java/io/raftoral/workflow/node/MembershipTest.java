@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Nodes join and leave a cluster that goes on working. */
+/** Nodes join and leave a running cluster. */
 @Timeout(120)
 @Order(1)
 class MembershipTest {

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** With certificates, what a node says of itself is taken from that node alone. */
+/** With certificates, a node's reports about itself are accepted only from that node. */
 @Timeout(120)
 class NodeImpersonationTest {
   private static final Duration DAY = Duration.ofDays(1);

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One node: how it starts, or refuses to, and how it ends. */
+/** Startup, startup failures and shutdown of a single node. */
 @Timeout(60)
 class NodeLifecycleTest {
   private static final WorkflowType<Integer, Integer> TWICE =

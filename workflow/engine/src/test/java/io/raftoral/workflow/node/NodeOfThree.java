@@ -27,7 +27,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 
-/** Node n1 of three, with a replica and channels to the others that do as the test says. */
+/** Node n1 of three, with a fake replica and fake peer channels. */
 abstract class NodeOfThree {
   static final Request.Start START = new Request.Start("t", 1, "id", new byte[] {'1'});
   static final RoleChange LEADS = new RoleChange(1, 1, true);

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whether old code may go is no matter of one node. */
+/** Deciding whether old code can be removed takes every node into account. */
 @Timeout(120)
 class OldCodeTest {
   private static final RunFilter OLD_WAY = RunFilter.ALL.withUnchanged("sms");

@@ -25,7 +25,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Each node of a real cluster acts for a share of the workflows. */
+/** Each node of a real cluster owns a share of the workflows. */
 class OwnersClusterTest {
   private static final int ORDERS = 60;
 

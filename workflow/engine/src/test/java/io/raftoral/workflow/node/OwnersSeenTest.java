@@ -16,7 +16,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whoever asks is told which node acts for a workflow. */
+/** Clients can see which node owns a workflow. */
 class OwnersSeenTest {
   private static final int RUNS = 20;
 

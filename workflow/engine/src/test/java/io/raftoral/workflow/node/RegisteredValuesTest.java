@@ -14,10 +14,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/**
- * What a plain workflow would lose, and what in its code is not deterministic, is said when it is
- * registered.
- */
+/** Registration of a plain workflow reports lossy value types and non-deterministic code. */
 class RegisteredValuesTest {
   interface Animal {}
 

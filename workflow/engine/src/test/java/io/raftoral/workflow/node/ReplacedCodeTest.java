@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A release is put in place of the one that runs, before anything was started. */
+/** A running node's class files are replaced before its first workflow starts. */
 class ReplacedCodeTest {
   /** A workflow's code. */
   public static class Code implements WorkflowCode<String, String> {

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What clients may ask of a node that encrypts values, and what they had better not. */
+/** Valid and invalid requests to a node that encrypts values. */
 @Timeout(60)
 class SecretRequestsTest {
   private static final EncryptionKeys OLD = EncryptionKeys.NONE.withEncrypting("k1", new byte[32]);

@@ -40,9 +40,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/**
- * A cluster that encrypts values, looked through for one of them: its files, its log, its backup.
- */
+/** An encrypting cluster leaks no plaintext into its files, logs or backups. */
 @Isolated("reads what is written to System.err")
 @Timeout(180)
 class SecretValuesTest {

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Certificates that are in no PEM files. */
+/** Certificates from key stores and SSL contexts instead of PEM files. */
 @Timeout(60)
 class TlsSourcesTest {
   private static final String PASSWORD = "secret";

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A list of peers with a mistake in it does not cost the cluster its redundancy, and is not passed over in silence. */
+/** A wrong peer address is reported and does not reduce the cluster's redundancy. */
 @Timeout(120)
 class WrongAddressTest {
   private static final WorkflowType<String, String> GREETING =

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Nodes whose clocks are as wrong as the test says. */
+/** Nodes whose clock skew the test controls. */
 class WrongClockTest {
   private static final long DAY = 86_400_000;
   private static final long MINUTE = 60_000;

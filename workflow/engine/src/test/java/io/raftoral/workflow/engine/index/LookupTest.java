@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Whatever is looked for, a table finds the same as a plain list that is filtered and sorted. */
+/** Index lookups return the same results as filtering and sorting a plain list. */
 class LookupTest {
   private static final List<RunStatus> OVER =
       Arrays.stream(RunStatus.values()).filter(RunStatus::ended).toList();

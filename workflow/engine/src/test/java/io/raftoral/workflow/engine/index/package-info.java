@@ -1,4 +1,4 @@
-/** The index of runs, held against a plain list. */
+/** Tests of the run index, with a plain list as the reference model. */
 @NullMarked
 package io.raftoral.workflow.engine.index;
 

@@ -11,7 +11,7 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What is counted of replicas that do not go on. */
+/** Metrics for blocked and stuck replicas. */
 class BlockageTest {
   private static final RunProblem LOOPS = RunProblem.of(RunProblem.Kind.STUCK, "it loops");
   private static final RunProblem UNKNOWN =

@@ -11,9 +11,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * A workflow's thread that waits for a monitor gets its next carrier after all side effects that
- * compute just then, and the node's threads stand behind it. What they share with each step has no
- * lock, or a {@code ShortLock}.
+ * Workflow steps must not share monitors with node threads. A virtual thread that waits for a
+ * monitor is rescheduled behind all CPU-bound side effects, which would stall the node threads
+ * waiting after it. Shared state must be lock-free or use a {@code ShortLock}.
  */
 class MonitorsTest {
   private static final Path SOURCES = Path.of("src/main/java/io/raftoral/workflow/engine");

@@ -14,8 +14,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * The rule, on a model of Java's scheduler with two carriers: they share processors fairly, and
- * none ends while work waits.
+ * Tests carrier pool sizing against a model of the JDK scheduler that starts with two carriers.
+ * Carriers share the CPUs fairly, and none exits while work is queued.
  */
 class CarrierNeedTest {
   private static final int USUAL = 2;

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Holds all carriers of the process. */
+/** These tests occupy every carrier thread of the JVM. */
 @Isolated
 @Timeout(60)
 class ShortLockTest {

@@ -49,8 +49,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Every node cuts the log into batches as it comes, and all have the same state. Random commands
- * are made for the state that one applier has after each of them; another one gets them in batches.
+ * The state does not depend on how a node batches the log. One applier applies random commands
+ * individually, and another applies the same commands in batches.
  */
 class BatchCutsTest {
   private static final int COMMANDS = 2_000;

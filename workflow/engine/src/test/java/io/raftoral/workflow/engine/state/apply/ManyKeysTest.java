@@ -43,9 +43,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Queues with more keys, turns and tickets than the applier keeps in memory. One applier takes each
- * command alone. Another one takes them in batches, is opened anew after some, and has to come to
- * the same state.
+ * Queues with more keys, positions and tickets than the applier caches. One applier applies
+ * commands individually. Another applies them in batches, is sometimes reopened, and must reach the
+ * same state.
  */
 class ManyKeysTest {
   private static final long NOW_MS = 1_000;

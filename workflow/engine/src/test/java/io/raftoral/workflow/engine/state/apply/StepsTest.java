@@ -28,7 +28,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Steps change a run without its head being written: its journal tells where it stands. */
+/** Steps do not rewrite a run's stored head. Its current position is derived from the journal. */
 class StepsTest {
   private static final Author AUTHOR = new Author(Epoch.of(1), 1);
   private static final RunInfo RUN =

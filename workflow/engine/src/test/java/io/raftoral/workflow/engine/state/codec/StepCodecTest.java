@@ -27,7 +27,7 @@ import org.assertj.core.api.recursive.comparison.RecursiveComparisonConfiguratio
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What is written and read by hand, against protoc's classes. */
+/** Compares the hand-written codec with the generated protobuf classes. */
 class StepCodecTest {
   private static final int TRIES = 2_000;
 
