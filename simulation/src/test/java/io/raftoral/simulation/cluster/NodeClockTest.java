@@ -35,7 +35,7 @@ class NodeClockTest {
   }
 
   @Test
-  void twoSuspensionsThatOverlapAreOne() {
+  void overlappingSuspensionsAreMerged() {
     clock.suspend(1_000_000_000);
     passes(500);
     clock.suspend(100_000_000);
@@ -50,7 +50,7 @@ class NodeClockTest {
   }
 
   @Test
-  void aClockThatRunsWrongDoesSoWhileAwakeAlone() {
+  void clockDriftAppliesOnlyWhileTheMachineIsAwake() {
     clock.runAt(0.5);
     clock.suspend(1_000_000_000);
     passes(1_200);

@@ -125,7 +125,7 @@ class SimDiskTest {
   }
 
   @Test
-  void batchIsTornAsAWholeOrNotAtAll() {
+  void aBatchSurvivesACrashEntirelyOrNotAtAll() {
     TreeSet<Long> left = new TreeSet<>();
     for (long seed = 0; seed < 100; seed++) {
       World other = new World(seed);
@@ -142,7 +142,7 @@ class SimDiskTest {
   }
 
   @Test
-  void deathOfTheProcessKeepsWhatTheMachineHas() {
+  void aProcessCrashKeepsThePageCache() {
     assumeThat(type)
         .as("the RocksDB model treats every crash as a power cut")
         .isEqualTo(LogLayout.SEGMENTS);
@@ -164,7 +164,7 @@ class SimDiskTest {
   }
 
   @Test
-  void crashAfterTheSyncLeavesEverythingAndTellsNobody() {
+  void aCrashAfterTheSyncKeepsTheDataWithoutAcknowledgingIt() {
     Told told = new Told();
     disk.onCrash(() -> disk.crash(true));
     disk.crashAt(DiskPoint.AFTER_SYNC, 1);

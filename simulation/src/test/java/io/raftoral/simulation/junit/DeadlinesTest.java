@@ -31,14 +31,18 @@ class DeadlinesTest {
           (context, days) ->
               context.saga(
                   saga -> {
-                    saga.compensateWith(() -> context.sideEffect("refund", Boolean.class, call -> bank.add("refund")).call());
+                    saga.compensateWith(
+                        () ->
+                            context
+                                .sideEffect("refund", Boolean.class, call -> bank.add("refund"))
+                                .call());
                     context.sideEffect("charge", Boolean.class, call -> bank.add("charge")).call();
                     context.sleep(Duration.ofDays(days));
                     return "sent";
                   }));
 
   @Test
-  void whatWasChargedIsRefundedWhenTheTimeOfAnOrderIsOver() {
+  void aChargeIsRefundedWhenTheOrderTimesOut() {
     try (SimulatedCluster cluster = SimulatedCluster.of(3).register(order).build().open()) {
       StartOptions week = StartOptions.DEFAULT.withTimeout(Duration.ofDays(7));
       WorkflowHandle<String> late = cluster.client().start(order, "late", 30, week);
@@ -47,23 +51,33 @@ class DeadlinesTest {
       cluster.restartAll();
       assertThatThrownBy(() -> late.result(Duration.ofDays(2)))
           .isInstanceOfSatisfying(
-              WorkflowFailedException.class, failed -> assertThat(failed.status()).isEqualTo(RunStatus.TIMED_OUT));
+              WorkflowFailedException.class,
+              failed -> assertThat(failed.status()).isEqualTo(RunStatus.TIMED_OUT));
       assertThat(bank).containsExactly("charge", "refund");
     }
   }
 
   @Test
-  void whatIsDueDailyRunsOnceADayAllYear() {
+  void aDailyScheduleRunsOnceADayAllYear() {
     WorkflowType<Integer, Integer> report =
         WorkflowType.of("report", 1, Integer.class, Integer.class, (context, number) -> number);
     try (SimulatedCluster cluster = SimulatedCluster.of(1).register(report).build().open()) {
       for (String zone : List.of("Europe/Berlin", "America/Santiago")) {
-        ScheduleTiming nightly = ScheduleTiming.cron(zone.startsWith("E") ? "30 2 * * *" : "@daily", ZoneId.of(zone));
-        cluster.client().schedules().create(zone, nightly, report, 1, ScheduleOptions.DEFAULT.withOverlap(OverlapPolicy.ALLOW));
+        ScheduleTiming nightly =
+            ScheduleTiming.cron(zone.startsWith("E") ? "30 2 * * *" : "@daily", ZoneId.of(zone));
+        cluster
+            .client()
+            .schedules()
+            .create(
+                zone, nightly, report, 1, ScheduleOptions.DEFAULT.withOverlap(OverlapPolicy.ALLOW));
       }
       cluster.advance(Duration.ofDays(365));
-      assertThat(cluster.client().schedules().list()).extracting(ScheduleDescription::started).containsExactly(365L, 365L);
-      assertThat(cluster.client().schedules().list()).extracting(ScheduleDescription::skipped).containsExactly(0L, 0L);
+      assertThat(cluster.client().schedules().list())
+          .extracting(ScheduleDescription::started)
+          .containsExactly(365L, 365L);
+      assertThat(cluster.client().schedules().list())
+          .extracting(ScheduleDescription::skipped)
+          .containsExactly(0L, 0L);
     }
   }
 }

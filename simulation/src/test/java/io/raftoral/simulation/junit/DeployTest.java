@@ -63,7 +63,7 @@ class DeployTest {
   }
 
   @Test
-  void openRunsGoOnWithTheNewCodeAndKeepTheOldWay() {
+  void openRunsKeepTheOldPathUnderTheNewCode() {
     List<String> world = new ArrayList<>();
     for (Owners owners : List.of(Owners.LEADER, Owners.EVERY_NODE)) {
       world.clear();

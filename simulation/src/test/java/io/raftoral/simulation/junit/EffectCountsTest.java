@@ -64,7 +64,7 @@ class EffectCountsTest {
   }
 
   @Test
-  void theSumsSurviveEachCrashAndGoOnInTheNextRun() {
+  void countersSurviveCrashesAndCarryOverToTheNextRun() {
     cluster
         .everyStepOf(printer, "p", 1)
         .withCheck(run -> assertThat(run.result()).contains("{looks=1, pages=8}"))
@@ -72,7 +72,7 @@ class EffectCountsTest {
   }
 
   @Test
-  void whoeverCountsTooManyThingsIsToldSo() {
+  void tooManyCountersAreRejected() {
     WorkflowType<String, String> careless =
         WorkflowType.of(
             "careless",

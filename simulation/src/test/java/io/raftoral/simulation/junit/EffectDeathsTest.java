@@ -20,32 +20,48 @@ class EffectDeathsTest {
   private final List<Charge> charges = new ArrayList<>();
 
   private final WorkflowType<Integer, String> paying =
-      WorkflowType.of("paying", 1, Integer.class, String.class, (context, cents) -> {
-        String receipt =
-            context
-                .<String>sideEffect("charge", String.class, effect -> {
-                  charges.add(new Charge(effect.node(), effect.operationKey()));
-                  return "paid by " + effect.node();
-                })
-                .call();
-        context.replicated("receipt", String.class, receipt);
-        return receipt;
-      });
+      WorkflowType.of(
+          "paying",
+          1,
+          Integer.class,
+          String.class,
+          (context, cents) -> {
+            String receipt =
+                context
+                    .<String>sideEffect(
+                        "charge",
+                        String.class,
+                        effect -> {
+                          charges.add(new Charge(effect.node(), effect.operationKey()));
+                          return "paid by " + effect.node();
+                        })
+                    .call();
+            context.replicated("receipt", String.class, receipt);
+            return receipt;
+          });
 
   private final WorkflowType<Integer, String> once =
-      WorkflowType.of("once", 1, Integer.class, String.class, (context, cents) -> {
-        try {
-          return context
-              .<String>sideEffect("charge", String.class, effect -> {
-                charges.add(new Charge(effect.node(), effect.operationKey()));
-                return "paid";
-              })
-              .withDelivery(Delivery.AT_MOST_ONCE)
-              .call();
-        } catch (OutcomeUnknownException unknown) {
-          return "unknown";
-        }
-      });
+      WorkflowType.of(
+          "once",
+          1,
+          Integer.class,
+          String.class,
+          (context, cents) -> {
+            try {
+              return context
+                  .<String>sideEffect(
+                      "charge",
+                      String.class,
+                      effect -> {
+                        charges.add(new Charge(effect.node(), effect.operationKey()));
+                        return "paid";
+                      })
+                  .withDelivery(Delivery.AT_MOST_ONCE)
+                  .call();
+            } catch (OutcomeUnknownException unknown) {
+              return "unknown";
+            }
+          });
 
   @DistributedWorkflow(name = "shop", version = 1)
   static class Shop {
@@ -60,10 +76,11 @@ class EffectDeathsTest {
   }
 
   @RegisterExtension
-  final SimulatedCluster cluster = SimulatedCluster.of(3).register(paying, once).register(Shop.class).build();
+  final SimulatedCluster cluster =
+      SimulatedCluster.of(3).register(paying, once).register(Shop.class).build();
 
   @Test
-  void beforeTheEffectTheWorldHasSeenNothing() {
+  void aCrashBeforeTheEffectMakesNoExternalCall() {
     String first = cluster.leader();
     cluster.killLeader(EffectMoment.BEFORE, "charge");
     assertThat(cluster.start(paying, "p", 5).result()).isNotEqualTo("paid by " + first);
@@ -71,7 +88,7 @@ class EffectDeathsTest {
   }
 
   @Test
-  void duringTheEffectItsWorkIsDoneAndItsOutcomeLost() {
+  void aCrashDuringTheEffectLosesItsOutcome() {
     String first = cluster.leader();
     cluster.killLeader(EffectMoment.DURING, "charge");
     assertThat(cluster.start(paying, "p", 5).result()).isNotEqualTo("paid by " + first);
@@ -81,7 +98,7 @@ class EffectDeathsTest {
   }
 
   @Test
-  void afterTheEffectTheNextLeaderHasItsOutcome() {
+  void aCrashAfterTheEffectKeepsItsOutcome() {
     String first = cluster.leader();
     cluster.killLeader(EffectMoment.AFTER, "charge");
     assertThat(cluster.start(paying, "p", 5).result()).isEqualTo("paid by " + first);
@@ -101,11 +118,12 @@ class EffectDeathsTest {
   }
 
   @Test
-  void oneLeaderAfterTheOtherDies() {
+  void successiveLeadersCanBeCrashed() {
     for (EffectMoment moment : EffectMoment.values()) {
       cluster.killLeader(moment, "charge");
     }
-    assertThat(cluster.start(paying, "p", 5).result()).isEqualTo("paid by " + charges.getLast().node());
+    assertThat(cluster.start(paying, "p", 5).result())
+        .isEqualTo("paid by " + charges.getLast().node());
     assertThat(charges).hasSize(2);
   }
 
@@ -116,10 +134,12 @@ class EffectDeathsTest {
   }
 
   @Test
-  void effectThatNeverCameFailsTheTest() {
+  void anExpectedEffectThatNeverRunsFailsTheTest() {
     SimulatedCluster other = SimulatedCluster.of(1).register(paying).build().open();
     other.killLeader(EffectMoment.BEFORE, "chrage");
     other.start(paying, "p", 5).result();
-    assertThatThrownBy(other::close).isInstanceOf(AssertionError.class).hasMessageContaining("BEFORE effect chrage");
+    assertThatThrownBy(other::close)
+        .isInstanceOf(AssertionError.class)
+        .hasMessageContaining("BEFORE effect chrage");
   }
 }

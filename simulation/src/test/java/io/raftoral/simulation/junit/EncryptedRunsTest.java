@@ -27,10 +27,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Encryption does not change a workflow's behaviour, on any node or after failures. */
 class EncryptedRunsTest {
-  private static final ValueCodec CODEC = AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32])).withCompression();
+  private static final ValueCodec CODEC =
+      AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32])).withCompression();
 
   private static final WorkflowType<String, String> CHILD =
-      WorkflowType.of("child", 1, String.class, String.class, (context, input) -> "child of " + input);
+      WorkflowType.of(
+          "child", 1, String.class, String.class, (context, input) -> "child of " + input);
 
   private static final AtomicInteger TRIES = new AtomicInteger();
 
@@ -44,7 +46,8 @@ class EncryptedRunsTest {
             var status = context.replicated("status", String.class, "new");
             status.set("of " + name);
             String receipt =
-                context.<String>sideEffect(
+                context
+                    .<String>sideEffect(
                         "charge",
                         String.class,
                         effect -> {
@@ -55,26 +58,49 @@ class EncryptedRunsTest {
                         })
                     .withRetry(RetryPolicy.exponential(3, Duration.ofSeconds(1)))
                     .call();
-            List<String> both = context.all(List.of(() -> receipt, () -> context.<String>compute("draw", String.class, () -> "drawn")));
-            return both + context.startChild(CHILD, context.workflowId() + "-child", name).result() + status.get();
+            List<String> both =
+                context.all(
+                    List.of(
+                        () -> receipt,
+                        () -> context.<String>compute("draw", String.class, () -> "drawn")));
+            return both
+                + context.startChild(CHILD, context.workflowId() + "-child", name).result()
+                + status.get();
           });
 
   @ParameterizedTest
   @ValueSource(strings = {"leader", "every-node"})
-  void theyGoOnFromEveryStep(String owners) {
-    SimulatedCluster cluster = SimulatedCluster.of(3).register(TYPE, CHILD).owners(Owners.of(owners)).valueCodec(CODEC).build().open();
-    cluster.assertSurvivesCrashAtEveryStep(TYPE, "Ada", run -> assertThat(run.result()).isEqualTo("\"[receipt, drawn]child of Adaof Ada\""));
+  void encryptedRunsRecoverFromEveryStep(String owners) {
+    SimulatedCluster cluster =
+        SimulatedCluster.of(3)
+            .register(TYPE, CHILD)
+            .owners(Owners.of(owners))
+            .valueCodec(CODEC)
+            .build()
+            .open();
+    cluster.assertSurvivesCrashAtEveryStep(
+        TYPE,
+        "Ada",
+        run -> assertThat(run.result()).isEqualTo("\"[receipt, drawn]child of Adaof Ada\""));
   }
 
   @Test
-  void aReplicaThatDoesSomethingElseIsStillFound() {
+  void divergenceIsStillDetected() {
     // Each replica that runs the code counts on.
     WorkflowType<String, String> moody =
-        WorkflowType.of("moody", 1, String.class, String.class, (context, name) -> {
-          context.replicated("mood", String.class, "").set(name + " " + TRIES.incrementAndGet());
-          return context.receive("never", String.class);
-        });
-    SimulatedCluster cluster = SimulatedCluster.of(3).register(moody).valueCodec(CODEC).build().open();
+        WorkflowType.of(
+            "moody",
+            1,
+            String.class,
+            String.class,
+            (context, name) -> {
+              context
+                  .replicated("mood", String.class, "")
+                  .set(name + " " + TRIES.incrementAndGet());
+              return context.receive("never", String.class);
+            });
+    SimulatedCluster cluster =
+        SimulatedCluster.of(3).register(moody).valueCodec(CODEC).build().open();
     assertThatThrownBy(
             () -> {
               cluster.start(moody, "m", "Ada");
@@ -104,11 +130,29 @@ class EncryptedRunsTest {
             });
     RaftoralTraces traces = new RaftoralTraces(registry);
     WorkflowType<String, String> failing =
-        WorkflowType.of("failing", 1, String.class, String.class, (context, name) -> context.<String>sideEffect("f", String.class, effect -> {
-          throw new IllegalStateException("no " + name, new IllegalArgumentException(name));
-        }).call());
+        WorkflowType.of(
+            "failing",
+            1,
+            String.class,
+            String.class,
+            (context, name) ->
+                context
+                    .<String>sideEffect(
+                        "f",
+                        String.class,
+                        effect -> {
+                          throw new IllegalStateException(
+                              "no " + name, new IllegalArgumentException(name));
+                        })
+                    .call());
     try (SimulatedCluster cluster =
-        SimulatedCluster.of(1).register(failing).interceptor(traces).clientInterceptor(traces).valueCodec(CODEC).build().open()) {
+        SimulatedCluster.of(1)
+            .register(failing)
+            .interceptor(traces)
+            .clientInterceptor(traces)
+            .valueCodec(CODEC)
+            .build()
+            .open()) {
       assertThatThrownBy(() -> cluster.client().start(failing, "f", "Ada").result())
           .isInstanceOf(WorkflowFailedException.class)
           .hasStackTraceContaining("no Ada");
@@ -116,6 +160,8 @@ class EncryptedRunsTest {
     assertThat(errors).hasSize(1);
     StringWriter trace = new StringWriter();
     errors.element().printStackTrace(new PrintWriter(trace));
-    assertThat(trace.toString()).contains("java.lang.IllegalStateException", "java.lang.IllegalArgumentException").doesNotContain("Ada");
+    assertThat(trace.toString())
+        .contains("java.lang.IllegalStateException", "java.lang.IllegalArgumentException")
+        .doesNotContain("Ada");
   }
 }

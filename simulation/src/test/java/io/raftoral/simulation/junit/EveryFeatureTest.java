@@ -27,37 +27,43 @@ class EveryFeatureTest {
   private final Features features = new Features(ledger);
 
   @TestFactory
-  Stream<DynamicContainer> survives() {
+  Stream<DynamicContainer> everyFeatureSurvivesADisasterAtEveryStep() {
     List<Feature> all = features.all();
     return IntStream.range(0, all.size())
-        .mapToObj(i -> {
-          Feature feature = all.get(i);
-          List<DynamicTest> disasters =
-              List.of(
-                  test(feature, 1, Disaster.COLD_RESTART),
-                  test(feature, 3, Disaster.LEADER_CRASH),
-                  test(feature, 3, Disaster.COLD_RESTART),
-                  test(feature, 3, Disaster.SNAPSHOT_CATCH_UP));
-          return DynamicContainer.dynamicContainer(
-              feature.toString(), IntStream.range(0, DISASTERS).mapToObj(turn -> disasters.get((i + turn) % disasters.size())));
-        });
+        .mapToObj(
+            i -> {
+              Feature feature = all.get(i);
+              List<DynamicTest> disasters =
+                  List.of(
+                      test(feature, 1, Disaster.COLD_RESTART),
+                      test(feature, 3, Disaster.LEADER_CRASH),
+                      test(feature, 3, Disaster.COLD_RESTART),
+                      test(feature, 3, Disaster.SNAPSHOT_CATCH_UP));
+              return DynamicContainer.dynamicContainer(
+                  feature.toString(),
+                  IntStream.range(0, DISASTERS)
+                      .mapToObj(turn -> disasters.get((i + turn) % disasters.size())));
+            });
   }
 
   private DynamicTest test(Feature feature, int nodes, Disaster disaster) {
-    return DynamicTest.dynamicTest(disaster + " of " + nodes, () -> {
-      SimulatedCluster cluster =
-          SimulatedCluster.of(nodes)
-              .register(features.children().toArray(WorkflowType<?, ?>[]::new))
-              .register(feature.type())
-              .reset(ledger::clear)
-              .build();
-      cluster.everyStepOf(feature.type(), Feature.ID, "")
-          .withOptions(feature.options())
-          .withRequests(feature.requests())
-          .withCheck(run -> check(feature, cluster, run))
-          .survives(disaster);
-      cluster.close();
-    });
+    return DynamicTest.dynamicTest(
+        disaster + " of " + nodes,
+        () -> {
+          SimulatedCluster cluster =
+              SimulatedCluster.of(nodes)
+                  .register(features.children().toArray(WorkflowType<?, ?>[]::new))
+                  .register(feature.type())
+                  .reset(ledger::clear)
+                  .build();
+          cluster
+              .everyStepOf(feature.type(), Feature.ID, "")
+              .withOptions(feature.options())
+              .withRequests(feature.requests())
+              .withCheck(run -> check(feature, cluster, run))
+              .survives(disaster);
+          cluster.close();
+        });
   }
 
   private void check(Feature feature, SimulatedCluster cluster, RunDescription run) {

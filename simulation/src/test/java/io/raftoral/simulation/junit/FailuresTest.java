@@ -22,20 +22,23 @@ class FailuresTest {
                       "pay",
                       String.class,
                       call -> {
-                        throw new IllegalStateException("payment failed", new ConnectException("Connection refused: bank:443"));
+                        throw new IllegalStateException(
+                            "payment failed", new ConnectException("Connection refused: bank:443"));
                       })
                   .call());
 
   @Test
-  void theRootOfAFailureIsInTheExceptionOfTheRunAndOfItsClient() {
+  void runAndClientExceptionsIncludeTheRootCause() {
     try (SimulatedCluster cluster = SimulatedCluster.of(3).register(paying).build().open()) {
       var run = cluster.start(paying, "w", "");
       assertThatThrownBy(run::result)
           .isInstanceOf(WorkflowFailedException.class)
           .hasRootCauseMessage("Connection refused: bank:443")
           .hasStackTraceContaining("FailuresTest.java");
-      assertThatThrownBy(() -> cluster.client().handle("w").result()).hasRootCauseMessage("Connection refused: bank:443");
-      assertThat(run.describe().failureTrace()).contains("Connection refused: bank:443", "FailuresTest.java");
+      assertThatThrownBy(() -> cluster.client().handle("w").result())
+          .hasRootCauseMessage("Connection refused: bank:443");
+      assertThat(run.describe().failureTrace())
+          .contains("Connection refused: bank:443", "FailuresTest.java");
     }
   }
 }

@@ -29,7 +29,8 @@ record Feature(
   /** The id of the run. */
   static final String ID = "w";
 
-  static Feature of(String name, WorkflowCode<String, String> code, String result, String... effects) {
+  static Feature of(
+      String name, WorkflowCode<String, String> code, String result, String... effects) {
     return new Feature(
         WorkflowType.of(name.replace(' ', '-'), 1, String.class, String.class, code),
         RunStatus.COMPLETED,

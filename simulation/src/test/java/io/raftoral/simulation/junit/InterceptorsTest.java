@@ -26,21 +26,29 @@ class InterceptorsTest {
 
   /** Takes an hour, two branches and an effect that succeeds with its second attempt. */
   private final WorkflowType<String, String> work =
-      WorkflowType.of("work", 1, String.class, String.class, (context, none) -> {
-        context.sleep(Duration.ofHours(1));
-        List<String> both = context.all(List.of(() -> "a", () -> "b"));
-        return String.join("", both)
-            + context
-                .<String>sideEffect("call", String.class, effect -> {
-                  seen.add("body " + effect.attempt());
-                  if (effect.attempt() == 1) {
-                    throw new IllegalStateException("busy");
-                  }
-                  return "c";
-                })
-                .withRetry(RetryPolicy.exponential(2, Duration.ofSeconds(1)))
-                .call();
-      });
+      WorkflowType.of(
+          "work",
+          1,
+          String.class,
+          String.class,
+          (context, none) -> {
+            context.sleep(Duration.ofHours(1));
+            List<String> both = context.all(List.of(() -> "a", () -> "b"));
+            return String.join("", both)
+                + context
+                    .<String>sideEffect(
+                        "call",
+                        String.class,
+                        effect -> {
+                          seen.add("body " + effect.attempt());
+                          if (effect.attempt() == 1) {
+                            throw new IllegalStateException("busy");
+                          }
+                          return "c";
+                        })
+                    .withRetry(RetryPolicy.exponential(2, Duration.ofSeconds(1)))
+                    .call();
+          });
 
   private SimulatedCluster cluster(WorkflowType<?, ?> type, WorkflowInterceptor... interceptors) {
     SimulatedCluster.Builder builder = SimulatedCluster.of(3).register(type);
@@ -58,7 +66,8 @@ class InterceptorsTest {
     }
 
     @Override
-    public <T extends @Nullable Object> T run(InterceptedRun run, Callable<T> code) throws Exception {
+    public <T extends @Nullable Object> T run(InterceptedRun run, Callable<T> code)
+        throws Exception {
       threads++;
       if (run.isLive()) {
         seen.add(name + " begins " + run.workflowType() + run.branch());
@@ -71,29 +80,43 @@ class InterceptorsTest {
     }
 
     @Override
-    public <T extends @Nullable Object> T effect(EffectContext effect, Callable<T> attempt) throws Exception {
-      seen.add(name + " attempt " + effect.attempt() + Workflow.attempt() + " of " + effect.workflowType());
+    public <T extends @Nullable Object> T effect(EffectContext effect, Callable<T> attempt)
+        throws Exception {
+      seen.add(
+          name
+              + " attempt "
+              + effect.attempt()
+              + Workflow.attempt()
+              + " of "
+              + effect.workflowType());
       return attempt.call();
     }
   }
 
   @Test
-  void seeEachThreadAndEachAttemptOnceInTheOrderOfTheirRegistration() {
+  void interceptorsSeeEachThreadAndAttemptOnceInRegistrationOrder() {
     Log outer = new Log("outer");
     try (SimulatedCluster cluster = cluster(work, outer, new Log("inner"))) {
       assertThat(cluster.start(work, "w", "").result()).isEqualTo("abc");
     }
     assertThat(seen)
         .containsSubsequence(
-            "outer begins work", "inner begins work", "outer attempt 11 of work", "inner attempt 11 of work", "body 1",
-            "outer attempt 22 of work", "body 2", "inner ends w", "outer ends w")
+            "outer begins work",
+            "inner begins work",
+            "outer attempt 11 of work",
+            "inner attempt 11 of work",
+            "body 1",
+            "outer attempt 22 of work",
+            "body 2",
+            "inner ends w",
+            "outer ends w")
         .contains("outer begins work3.0.", "inner ends w3.1.")
         .doesNotHaveDuplicates();
     assertThat(outer.threads).as("threads on all nodes").isGreaterThanOrEqualTo(9);
   }
 
   @Test
-  void whatARunDidBeforeAFailoverIsNotLiveAgain() {
+  void stepsReplayedAfterAFailoverAreNotReportedAsLive() {
     try (SimulatedCluster cluster = cluster(work, new Log("log"))) {
       SimulatedRun<String> run = cluster.start(work, "w", "");
       cluster.advance(Duration.ofMinutes(1));
@@ -108,7 +131,8 @@ class InterceptorsTest {
     private int calls;
 
     @Override
-    public <T extends @Nullable Object> T run(InterceptedRun run, Callable<T> code) throws Exception {
+    public <T extends @Nullable Object> T run(InterceptedRun run, Callable<T> code)
+        throws Exception {
       switch (calls++ % 4) {
         case 0 -> throw new IllegalStateException("before");
         case 1 -> Workflow.now();
@@ -125,7 +149,8 @@ class InterceptorsTest {
     }
 
     @Override
-    public <T extends @Nullable Object> T effect(EffectContext effect, Callable<T> attempt) throws Exception {
+    public <T extends @Nullable Object> T effect(EffectContext effect, Callable<T> attempt)
+        throws Exception {
       try {
         return attempt.call();
       } finally {
@@ -135,7 +160,7 @@ class InterceptorsTest {
   }
 
   @Test
-  void thatFailChangeNothing() {
+  void failingInterceptorsDoNotAffectTheRun() {
     try (SimulatedCluster cluster = cluster(work, new Nuisance(), new Log("log"))) {
       for (int i = 0; i < 4; i++) {
         assertThat(cluster.start(work, "w" + i, "").result()).isEqualTo("abc");
@@ -145,11 +170,12 @@ class InterceptorsTest {
   }
 
   @Test
-  void mayPreventAnAttempt() {
+  void anInterceptorCanPreventAnAttempt() {
     WorkflowInterceptor breaker =
         new WorkflowInterceptor() {
           @Override
-          public <T extends @Nullable Object> T effect(EffectContext effect, Callable<T> attempt) throws Exception {
+          public <T extends @Nullable Object> T effect(EffectContext effect, Callable<T> attempt)
+              throws Exception {
             if (effect.attempt() == 1) {
               throw new IllegalStateException("the circuit is open");
             }
@@ -163,13 +189,19 @@ class InterceptorsTest {
   }
 
   @Test
-  void ofClientsSeeEachCallAndGiveStartsHeaders() {
+  void clientInterceptorsSeeEachCallAndAddStartHeaders() {
     WorkflowType<String, String> type =
-        WorkflowType.of("asked", 1, String.class, String.class, (context, none) -> {
-          var sum = context.replicated("sum", Integer.class, 0);
-          context.<Integer, Integer>onUpdate("add", Integer.class, Integer.class, more -> sum.update(before -> before + more));
-          return context.receive("end", String.class) + context.headers();
-        });
+        WorkflowType.of(
+            "asked",
+            1,
+            String.class,
+            String.class,
+            (context, none) -> {
+              var sum = context.replicated("sum", Integer.class, 0);
+              context.<Integer, Integer>onUpdate(
+                  "add", Integer.class, Integer.class, more -> sum.update(before -> before + more));
+              return context.receive("end", String.class) + context.headers();
+            });
     ClientInterceptor interceptor =
         new ClientInterceptor() {
           @Override
@@ -180,17 +212,28 @@ class InterceptorsTest {
             return next.get();
           }
         };
-    try (SimulatedCluster cluster = SimulatedCluster.of(1).register(type).clientInterceptor(interceptor).build().open()) {
+    try (SimulatedCluster cluster =
+        SimulatedCluster.of(1).register(type).clientInterceptor(interceptor).build().open()) {
       WorkflowHandle<String> run =
-          cluster.client().with(StartOptions.DEFAULT.withHeader("tenant", "blue")).start(type, "w", "");
+          cluster
+              .client()
+              .with(StartOptions.DEFAULT.withHeader("tenant", "blue"))
+              .start(type, "w", "");
       assertThat(run.update("add", Integer.class, 2)).isEqualTo(2);
-      assertThat(run.query("sum", Integer.class)).as("each call was carried out twice, and counted once").isEqualTo(2);
+      assertThat(run.query("sum", Integer.class))
+          .as("each call was carried out twice, and counted once")
+          .isEqualTo(2);
       run.signal("end", "end");
       assertThat(run.result()).isEqualTo("end{tenant=blue, trace=7}");
       assertThat(run.describe().headers()).isEqualTo(Map.of("tenant", "blue", "trace", "7"));
     }
     assertThat(seen)
         .containsExactly(
-            "start asked of w", "update add of w", "query sum of w", "signal end of w", "result of w", "describe of w");
+            "start asked of w",
+            "update add of w",
+            "query sum of w",
+            "signal end of w",
+            "result of w",
+            "describe of w");
   }
 }

@@ -20,7 +20,10 @@ final class Ledger {
     return times(effect) > 0;
   }
 
-  /** The names of all effects in the order in which they happened first; one that was repeated counts once. */
+  /**
+   * The names of all effects in the order in which they happened first; one that was repeated
+   * counts once.
+   */
   List<String> effects() {
     Map<String, String> first = new LinkedHashMap<>();
     calls.forEach(call -> first.putIfAbsent(call.operationKey(), call.effect()));
@@ -33,7 +36,9 @@ final class Ledger {
   }
 
   private long times(EffectContext effect) {
-    return calls.stream().filter(call -> call.idempotencyKey().equals(effect.idempotencyKey())).count();
+    return calls.stream()
+        .filter(call -> call.idempotencyKey().equals(effect.idempotencyKey()))
+        .count();
   }
 
   /** For the next cluster. */

@@ -32,10 +32,11 @@ class LongTimesTest {
   }
 
   @Test
-  void whoWaitsForADayGetsWhatEndsWithinIt() {
+  void aOneDayWaitReturnsAResultThatArrivesWithinIt() {
     try (SimulatedCluster cluster = SimulatedCluster.of(3).register(SLEEPER).build().open()) {
       for (int i = 0; i < 20; i++) {
-        assertThat(cluster.client().start(SLEEPER, "run-" + i, 0).result(Duration.ofDays(1))).isEqualTo("awake");
+        assertThat(cluster.client().start(SLEEPER, "run-" + i, 0).result(Duration.ofDays(1)))
+            .isEqualTo("awake");
       }
     }
   }
@@ -54,24 +55,29 @@ class LongTimesTest {
             context.onSignal("end", Boolean.class, ended::set);
             StringBuilder bills = new StringBuilder();
             while (!context.await(ended::get, Duration.ofDays(30))) {
-              bills.append(context.<String>sideEffect("bill", String.class, call -> plan.get().substring(0, 1)).call());
+              bills.append(
+                  context
+                      .<String>sideEffect("bill", String.class, call -> plan.get().substring(0, 1))
+                      .call());
             }
             return bills.toString();
           });
 
   @Test
-  void clientsDoSomethingAfterDaysWhateverHappensInBetween() {
+  void requestsScheduledDaysLaterAreSentDespiteFailures() {
     try (SimulatedCluster cluster = SimulatedCluster.of(3).register(SUBSCRIPTION).build().open()) {
       AtomicInteger runs = new AtomicInteger();
       cluster
           .everyStepOf(SUBSCRIPTION, "s", "silver")
           .withRequestsAfter(Duration.ofDays(100), client -> client.handle("s").signal("end", true))
-          .withRequestsAfter(Duration.ofDays(45), client -> client.handle("s").signal("plan", "gold"))
+          .withRequestsAfter(
+              Duration.ofDays(45), client -> client.handle("s").signal("plan", "gold"))
           .withCheck(
               run -> {
                 runs.incrementAndGet();
                 assertThat(run.result()).isEqualTo("\"sgg\"");
-                assertThat(Duration.between(run.summary().startedAt(), cluster.now())).isBetween(Duration.ofDays(100), Duration.ofDays(101));
+                assertThat(Duration.between(run.summary().startedAt(), cluster.now()))
+                    .isBetween(Duration.ofDays(100), Duration.ofDays(101));
               })
           .survives(Disaster.LEADER_CRASH);
       assertThat(runs).hasValueGreaterThan(8);
@@ -79,7 +85,7 @@ class LongTimesTest {
   }
 
   @Test
-  void whatComesAfterTheEndIsNotMissed() {
+  void aRequestScheduledAfterTheRunEndsDoesNotFailTheTest() {
     try (SimulatedCluster cluster = SimulatedCluster.of(3).register(SLEEPER).build().open()) {
       cluster
           .everyStepOf(SLEEPER, "s", 1)

@@ -74,7 +74,8 @@ class LostOutcomesTest {
           Integer.class,
           String.class,
           (context, parts) -> {
-            ChildWorkflow<Integer> child = context.startChild(copying, context.workflowId() + "-copy", parts);
+            ChildWorkflow<Integer> child =
+                context.startChild(copying, context.workflowId() + "-copy", parts);
             return context.all(List.of(() -> "a", () -> "b")) + " " + child.result();
           });
 
@@ -95,12 +96,13 @@ class LostOutcomesTest {
   }
 
   @Test
-  void aLongEffectLeavesNothingOutAndGoesOnWhereItWas() {
-    cluster.assertSurvivesCrashAtEveryStep(copying, 5, run -> assertThat(copied).contains(1, 2, 3, 4, 5));
+  void aLongEffectResumesFromItsProgressWithoutSkippingWork() {
+    cluster.assertSurvivesCrashAtEveryStep(
+        copying, 5, run -> assertThat(copied).contains(1, 2, 3, 4, 5));
   }
 
   @Test
-  void branchesAndChildrenEndAlikeWhereverTheLeaderDies() {
+  void branchesAndChildrenHaveTheSameResultsWhereverTheLeaderDies() {
     cluster.assertSurvivesCrashAtEveryStep(family, 2);
   }
 }

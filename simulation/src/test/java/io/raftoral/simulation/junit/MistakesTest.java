@@ -66,7 +66,7 @@ class MistakesTest {
   }
 
   @Test
-  void aClockInWorkflowCodeIsNoFaultOfRaftoral() {
+  void readingTheClockInWorkflowCodeIsReportedAsAUserError() {
     WorkflowType<String, String> clock =
         WorkflowType.of(
             "clock",
@@ -86,7 +86,7 @@ class MistakesTest {
   }
 
   @Test
-  void theEndOfATestShowsThatFollowersCameToAnotherResult() {
+  void teardownReportsFollowersWithADifferentResult() {
     assertThatThrownBy(() -> run(code(RUNS::incrementAndGet)))
         .isInstanceOf(AssertionError.class)
         .hasMessageStartingWith("workflow w is not deterministic")
@@ -108,7 +108,7 @@ class MistakesTest {
   }
 
   @Test
-  void theEndOfATestShowsThatFollowersWouldHaveCalledWithSomethingElse() {
+  void teardownReportsFollowersWithDifferentEffectArguments() {
     assertThatThrownBy(
             () -> {
               try (SimulatedCluster cluster =
@@ -123,7 +123,7 @@ class MistakesTest {
   }
 
   @Test
-  void theEndOfATestFiresNoTimerAndBeginsNoSideEffect() {
+  void teardownFiresNoTimerAndStartsNoSideEffect() {
     AtomicInteger effects = new AtomicInteger();
     WorkflowType<String, String> reminding =
         WorkflowType.of(
@@ -193,7 +193,7 @@ class MistakesTest {
   }
 
   @Test
-  void whoWaitsForAnotherThreadIsToldWhereAndWhatToDo() {
+  void waitingForAnotherThreadIsReportedWithItsLocationAndAFix() {
     if (EngineThreads.Kind.best() == EngineThreads.Kind.SCHEDULED) {
       assertThatThrownBy(() -> run(effect(MistakesTest::answer)))
           .isInstanceOf(AssertionError.class)
@@ -208,14 +208,14 @@ class MistakesTest {
   }
 
   @Test
-  void aTypeThatIsRegisteredTwiceIsRefusedThere() {
+  void aDuplicateTypeIsRejectedAtRegistration() {
     assertThatThrownBy(() -> SimulatedCluster.of(3).register(OTHER, OTHER))
         .isInstanceOf(ConfigurationException.class)
         .hasMessage("workflow type other version 1 is registered twice");
   }
 
   @Test
-  void aSignalThatIsMisspeltOrOfAnotherTypeIsNamed() {
+  void aSignalWithAWrongNameOrTypeIsReported() {
     WorkflowType<String, String> approval =
         WorkflowType.of(
             "approval",
@@ -239,7 +239,7 @@ class MistakesTest {
   }
 
   @Test
-  void aRunThatNobodySignalsEndsTheTestAndSaysWhatItWaitsFor() {
+  void aRunThatIsNeverSignalledFailsTheTestAndReportsItsWait() {
     assertThatThrownBy(
             () -> run(WorkflowType.of("again", 1, String.class, String.class, OTHER.code())))
         .isInstanceOf(AssertionError.class)
@@ -248,7 +248,7 @@ class MistakesTest {
   }
 
   @Test
-  void ofARunThatGoesOnByItselfIsSaidHowATestEndsIt() {
+  void theErrorForAnEndlessRunExplainsHowToEndIt() {
     WorkflowType<String, String> endless =
         WorkflowType.of(
             "endless",

@@ -79,7 +79,7 @@ class MomentsTest {
           });
 
   @Test
-  void whoSleepsUntilAMomentWakesThenAndDoesNotWaitForOneThatHasPassed() {
+  void sleepUntilWakesOnTimeAndReturnsImmediatelyForAPastInstant() {
     try (SimulatedCluster cluster = SimulatedCluster.of(3).register(SLEEPER).build().open()) {
       Instant time = cluster.now().plus(Duration.ofDays(400));
       assertThat(cluster.start(SLEEPER, "s", time).result()).containsExactly(0L, 0L);

@@ -32,10 +32,12 @@ class PerRunTest {
 
   @RegisterExtension
   final SimulatedCluster cluster =
-      SimulatedCluster.of(3).register(Greeting.class, new PerRun<>(StringBuilder.class, StringBuilder::new), "ada").build();
+      SimulatedCluster.of(3)
+          .register(Greeting.class, new PerRun<>(StringBuilder.class, StringBuilder::new), "ada")
+          .build();
 
   @Test
-  void eachRunHasItsOwnOfWhatItsConstructorChanges() {
+  void eachRunGetsItsOwnMutableConstructorArguments() {
     for (String id : new String[] {"a", "b", "c"}) {
       SimulatedRun<String> run = cluster.start(Greeting::run, id);
       cluster.advance(Duration.ofDays(1));
@@ -46,8 +48,11 @@ class PerRunTest {
   }
 
   @Test
-  void aConstructorThatTakesSomethingElseIsNamed() {
-    assertThatThrownBy(() -> SimulatedCluster.of(1).register(Greeting.class, new PerRun<>(Integer.class, () -> 1), "ada"))
+  void aConstructorWithMismatchedParametersIsReported() {
+    assertThatThrownBy(
+            () ->
+                SimulatedCluster.of(1)
+                    .register(Greeting.class, new PerRun<>(Integer.class, () -> 1), "ada"))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("no constructor for (Integer, String)");
   }

@@ -63,7 +63,7 @@ class PromisesTest {
 
   @ParameterizedTest
   @MethodSource("promises")
-  void whatOnlyPromisesAnOutcomeIsRefusedBeforeItBegins(TypeRef<?> declared) {
+  void anEffectWithALazyOrAsyncReturnTypeIsRejectedBeforeItRuns(TypeRef<?> declared) {
     assertThatThrownBy(() -> run(declared))
         .hasMessageContaining("was not run because its return type")
         .hasMessageMatching("(?s).*(is not serializable|cannot be serialized).*");
@@ -71,7 +71,7 @@ class PromisesTest {
   }
 
   @Test
-  void valuesAreNot() {
+  void plainReturnTypesAreAccepted() {
     assertThat(run(new TypeRef<List<String>>() {})).isEqualTo("null");
     assertThat(begun).hasValue(1);
   }

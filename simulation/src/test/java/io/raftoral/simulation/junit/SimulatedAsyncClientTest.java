@@ -149,7 +149,7 @@ class SimulatedAsyncClientTest {
   }
 
   @Test
-  void workflowCodeMayNot() {
+  void workflowCodeMayNotMakeAsynchronousCalls() {
     TypedRun<Cart, String> cart = cluster.start(Cart::run, "c", "the shop");
 
     assertThatThrownBy(() -> cluster.start(payInCode, "p", "c").result())

@@ -192,7 +192,7 @@ class SimulatedClusterTest {
           .build();
 
   @Test
-  void sleepOfThirtyDaysIsLeaptOver() {
+  void virtualTimeSkipsAThirtyDaySleep() {
     Instant before = cluster.now();
     SimulatedRun<String> run = cluster.start(reminder, "r", "milk");
     assertThat(run.isDone()).isFalse();
@@ -270,7 +270,7 @@ class SimulatedClusterTest {
   }
 
   @Test
-  void workflowThatForgetsTheUnknownOutcomeIsFoundOutWithThePosition() {
+  void anUnhandledUnknownOutcomeIsReportedWithItsPosition() {
     assertThatThrownBy(() -> cluster.assertSurvivesCrashAtEveryStep(careless, "news"))
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining("workflow careless misbehaves when the leader dies at position")
@@ -279,7 +279,7 @@ class SimulatedClusterTest {
   }
 
   @Test
-  void workflowThatForgetsTheUnknownOutcomeIsFoundOutWhenAllNodesDieAtOnce() {
+  void anUnhandledUnknownOutcomeIsDetectedByAFullClusterCrash() {
     assertThatThrownBy(
             () -> cluster.everyStepOf(careless, "news", "x").survives(Disaster.COLD_RESTART))
         .isInstanceOf(AssertionError.class)
@@ -302,7 +302,7 @@ class SimulatedClusterTest {
   }
 
   @Test
-  void whatIsHandledWhileAWorkflowWaitsForItsBranchesAndChildrenSurvivesACrashAtEveryStep() {
+  void messagesHandledWhileAwaitingBranchesAndChildrenSurviveACrashAtEveryStep() {
     cluster.assertSurvivesCrashAtEveryStep(
         listening, "", run -> assertThat(run.result()).isEqualTo("\" branch, branch child\""));
   }

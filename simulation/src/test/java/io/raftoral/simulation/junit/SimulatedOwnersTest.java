@@ -22,18 +22,33 @@ class SimulatedOwnersTest {
 
   /** Charges, and once more a month later. Says who has. */
   private final WorkflowType<String, String> subscription =
-      WorkflowType.of("subscription", 1, String.class, String.class, (context, customer) -> {
-        String first = context.sideEffect("charge", String.class, effect -> charge(effect.node())).call();
-        context.sleep(MONTH);
-        return first + " " + context.sideEffect("renew", String.class, effect -> charge(effect.node())).call();
-      });
+      WorkflowType.of(
+          "subscription",
+          1,
+          String.class,
+          String.class,
+          (context, customer) -> {
+            String first =
+                context.sideEffect("charge", String.class, effect -> charge(effect.node())).call();
+            context.sleep(MONTH);
+            return first
+                + " "
+                + context.sideEffect("renew", String.class, effect -> charge(effect.node())).call();
+          });
 
   private final WorkflowType<String, String> render =
-      WorkflowType.of("render", 1, String.class, String.class, (_, page) -> page.toUpperCase(Locale.ROOT)).withRunsOn("gpu");
+      WorkflowType.of(
+              "render", 1, String.class, String.class, (_, page) -> page.toUpperCase(Locale.ROOT))
+          .withRunsOn("gpu");
 
   @RegisterExtension
   final SimulatedCluster cluster =
-      SimulatedCluster.of(3).owners(Owners.EVERY_NODE).register(subscription).register(render).reset(charges::clear).build();
+      SimulatedCluster.of(3)
+          .owners(Owners.EVERY_NODE)
+          .register(subscription)
+          .register(render)
+          .reset(charges::clear)
+          .build();
 
   private String charge(String node) {
     charges.add(node);
@@ -59,7 +74,7 @@ class SimulatedOwnersTest {
   }
 
   @Test
-  void anotherNodeGoesOnWithTheWorkflowsOfADeadOneAndNobodyElseNotices() {
+  void aDeadNodesWorkflowsFailOverWithoutAffectingOthers() {
     SimulatedRun<String> run = cluster.start(subscription, "s", "Ann");
     String other = "t";
     while (cluster.owner(other).equals(cluster.owner("s"))) {
@@ -77,7 +92,7 @@ class SimulatedOwnersTest {
 
   @ParameterizedTest
   @EnumSource(EffectMoment.class)
-  void theNodeDiesThatRunsTheSideEffect(EffectMoment moment) {
+  void aCrashAtASideEffectKillsTheNodeThatRunsIt(EffectMoment moment) {
     String id = "s";
     while (cluster.owner(id).equals(cluster.leader())) {
       id += "s";
@@ -97,27 +112,39 @@ class SimulatedOwnersTest {
   @EnumSource(Disaster.class)
   void workflowsSurviveADisasterAtEveryStep(Disaster disaster) {
     WorkflowType<String, String> order =
-        WorkflowType.of("order", 1, String.class, String.class, (context, item) -> {
-          context.replicated("item", String.class, "").set(item);
-          return context.sideEffect("ship", String.class, effect -> item + " shipped").call();
-        });
-    try (SimulatedCluster own = SimulatedCluster.of(3).owners(Owners.EVERY_NODE).register(order).build().open()) {
+        WorkflowType.of(
+            "order",
+            1,
+            String.class,
+            String.class,
+            (context, item) -> {
+              context.replicated("item", String.class, "").set(item);
+              return context.sideEffect("ship", String.class, effect -> item + " shipped").call();
+            });
+    try (SimulatedCluster own =
+        SimulatedCluster.of(3).owners(Owners.EVERY_NODE).register(order).build().open()) {
       own.everyStepOf(order, "o", "pen").survives(disaster);
     }
   }
 
   @Test
-  void whatIsDueWithinATimeIsDoneWhenItIsOver() {
+  void advancingTimeCompletesAllWorkThatBecomesDue() {
     List<String> pages = new ArrayList<>();
     WorkflowType<String, String> pager =
-        WorkflowType.of("pager", 1, String.class, String.class, (context, who) -> {
-          for (int i = 0; i < 3; i++) {
-            context.sideEffect("page", Boolean.class, effect -> pages.add(who)).call();
-            context.sleep(Duration.ofHours(4));
-          }
-          return who;
-        });
-    try (SimulatedCluster cluster = SimulatedCluster.of(3).owners(Owners.EVERY_NODE).register(pager).build().open()) {
+        WorkflowType.of(
+            "pager",
+            1,
+            String.class,
+            String.class,
+            (context, who) -> {
+              for (int i = 0; i < 3; i++) {
+                context.sideEffect("page", Boolean.class, effect -> pages.add(who)).call();
+                context.sleep(Duration.ofHours(4));
+              }
+              return who;
+            });
+    try (SimulatedCluster cluster =
+        SimulatedCluster.of(3).owners(Owners.EVERY_NODE).register(pager).build().open()) {
       String id = "a";
       while (cluster.owner(id).equals(cluster.leader())) {
         id += "a";

@@ -19,7 +19,10 @@ import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A flash sale: many orders at once, few payments at a time, one order at a time for each customer, and nodes that die. */
+/**
+ * A flash sale: many orders at once, few payments at a time, one order at a time for each customer,
+ * and nodes that die.
+ */
 class SimulatedQueuesTest {
   private static final int ORDERS = 60;
   private static final int CUSTOMERS = 9;
@@ -35,12 +38,19 @@ class SimulatedQueuesTest {
 
   private final WorkflowType<String, String> order =
       WorkflowType.of(
-          "order", 1, String.class, String.class,
+          "order",
+          1,
+          String.class,
+          String.class,
           (context, customer) -> {
-            context.sideEffect("begin", Boolean.class, effect -> begin(customer, effect.workflowId())).call();
+            context
+                .sideEffect("begin", Boolean.class, effect -> begin(customer, effect.workflowId()))
+                .call();
             context.sideEffect("charge", Boolean.class, effect -> true).withLimit("bank").call();
             context.sleep(Duration.ofSeconds(1));
-            return context.sideEffect("end", String.class, effect -> end(effect.workflowId())).call();
+            return context
+                .sideEffect("end", String.class, effect -> end(effect.workflowId()))
+                .call();
           });
 
   private boolean begin(String customer, String id) {
@@ -56,16 +66,25 @@ class SimulatedQueuesTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void neverMoreThanMayAndEachCustomersOrdersInTheirOrderWhateverNodesDie(boolean shared) {
+  void concurrencyLimitAndPerCustomerOrderHoldDespiteCrashes(boolean shared) {
     Owners owners = shared ? Owners.EVERY_NODE : Owners.LEADER;
-    try (SimulatedCluster cluster = SimulatedCluster.of(3).owners(owners).register(order).build().open()) {
-      cluster.client().queues().put("sale", QueueLimits.atMost(AT_A_TIME).withRunningPerKey(1).withRate(20, Duration.ofSeconds(1)));
+    try (SimulatedCluster cluster =
+        SimulatedCluster.of(3).owners(owners).register(order).build().open()) {
+      cluster
+          .client()
+          .queues()
+          .put(
+              "sale",
+              QueueLimits.atMost(AT_A_TIME)
+                  .withRunningPerKey(1)
+                  .withRate(20, Duration.ofSeconds(1)));
       cluster.client().queues().put("bank", QueueLimits.atMost(2));
       List<WorkflowHandle<String>> orders = new ArrayList<>();
       Map<String, List<String>> expected = new LinkedHashMap<>();
       for (int i = 0; i < ORDERS; i++) {
         String customer = "customer-" + i * i % CUSTOMERS;
-        StartOptions options = StartOptions.DEFAULT.withQueue(QueueEntry.in("sale").withKey(customer));
+        StartOptions options =
+            StartOptions.DEFAULT.withQueue(QueueEntry.in("sale").withKey(customer));
         orders.add(cluster.client().start(order, "o-" + i, customer, options));
         expected.computeIfAbsent(customer, _ -> new ArrayList<>()).add("o-" + i);
       }
@@ -80,8 +99,11 @@ class SimulatedQueuesTest {
         assertThat(each.result(Duration.ofHours(1))).isEqualTo(each.id());
       }
       assertThat(most).isEqualTo(AT_A_TIME);
-      seen.forEach((customer, ids) -> assertThat(ids).as(customer).containsExactlyElementsOf(expected.get(customer)));
-      assertThat(cluster.client().queues().list()).allSatisfy(queue -> assertThat(queue.waiting() + queue.running()).isZero());
+      seen.forEach(
+          (customer, ids) ->
+              assertThat(ids).as(customer).containsExactlyElementsOf(expected.get(customer)));
+      assertThat(cluster.client().queues().list())
+          .allSatisfy(queue -> assertThat(queue.waiting() + queue.running()).isZero());
     }
   }
 }

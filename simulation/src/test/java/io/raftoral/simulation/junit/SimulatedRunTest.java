@@ -53,18 +53,24 @@ class SimulatedRunTest {
   }
 
   private static final WorkflowType<Integer, Integer> SUM =
-      WorkflowType.of("sum", 1, Integer.class, Integer.class, (context, first) -> {
-        var sum = context.replicated("sum", Integer.class, first);
-        while (sum.get() < 100) {
-          int more = context.receive("add", Integer.class);
-          sum.set(sum.get() + more);
-        }
-        return sum.get();
-      });
+      WorkflowType.of(
+          "sum",
+          1,
+          Integer.class,
+          Integer.class,
+          (context, first) -> {
+            var sum = context.replicated("sum", Integer.class, first);
+            while (sum.get() < 100) {
+              int more = context.receive("add", Integer.class);
+              sum.set(sum.get() + more);
+            }
+            return sum.get();
+          });
 
   @Test
   void aRunOfAClassIsCalledByItsMethods() {
-    try (SimulatedCluster cluster = SimulatedCluster.of(3).register(Subscription.class).build().open()) {
+    try (SimulatedCluster cluster =
+        SimulatedCluster.of(3).register(Subscription.class).build().open()) {
       var run = cluster.start(Subscription::run, "s", "silver", 0);
       cluster.advance(Duration.ofDays(500));
       assertThat(run.query(Subscription::months)).isEqualTo(16);
@@ -77,7 +83,9 @@ class SimulatedRunTest {
       var other = cluster.start(Subscription::run, "t", "gold", 0);
       other.cancel("moved away");
       assertThatThrownBy(other::result)
-          .isInstanceOfSatisfying(WorkflowFailedException.class, e -> assertThat(e.status()).isEqualTo(RunStatus.CANCELLED))
+          .isInstanceOfSatisfying(
+              WorkflowFailedException.class,
+              e -> assertThat(e.status()).isEqualTo(RunStatus.CANCELLED))
           .hasMessageContaining("workflow \"t\"")
           .hasMessageContaining("moved away");
     }
@@ -99,11 +107,14 @@ class SimulatedRunTest {
   }
 
   @Test
-  void whatGoesOnForEverIsEndedByTheTest() {
-    try (SimulatedCluster cluster = SimulatedCluster.of(3).register(Subscription.class).build().open()) {
+  void aTestCanEndAnEndlessRun() {
+    try (SimulatedCluster cluster =
+        SimulatedCluster.of(3).register(Subscription.class).build().open()) {
       cluster
           .everyStepOf(Subscription::run, "s", "silver", 11)
-          .withRequestsAfter(Duration.ofDays(45), client -> client.find(Subscription.class, "s").cancel("the test is over"))
+          .withRequestsAfter(
+              Duration.ofDays(45),
+              client -> client.find(Subscription.class, "s").cancel("the test is over"))
           .withCheck(run -> assertThat(run.summary().status()).isEqualTo(RunStatus.CANCELLED))
           .survives(Disaster.LEADER_CRASH);
     }

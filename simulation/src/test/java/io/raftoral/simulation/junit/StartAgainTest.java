@@ -63,7 +63,7 @@ class StartAgainTest {
   }
 
   @Test
-  void theSignalReachesTheRunWhetherItBeginsOrWasThere() {
+  void signalWithStartReachesANewOrExistingRun() {
     start(add(1));
     WorkflowHandle<Integer> run = start(add(2));
 
@@ -71,7 +71,7 @@ class StartAgainTest {
   }
 
   @Test
-  void theSameRequestIsOneSignal() {
+  void aRepeatedRequestDeliversOneSignal() {
     start(add(1).withRequestId("first"));
     start(add(1).withRequestId("first"));
     WorkflowHandle<Integer> run = start(add(5).withRequestId("second"));
@@ -137,7 +137,7 @@ class StartAgainTest {
   }
 
   @Test
-  void optionsOfAClientAreForStartsThatBringNone() {
+  void clientOptionsApplyToStartsWithoutTheirOwn() {
     RaftoralClient adding = client.with(add(1));
 
     adding.start("sum", "s", "\"\"");

@@ -18,9 +18,17 @@ class StrictJsonTest {
 
   private static final WorkflowType<Price, Integer> TYPE =
       WorkflowType.of(
-              "w", 1, Price.class, Integer.class,
-              (context, input) -> input.cents() + context.<Price>receive("more", Price.class).cents())
-          .withQuery("plus", Price.class, Integer.class, (run, more) -> run.<Price>input(Price.class).cents() + more.cents());
+              "w",
+              1,
+              Price.class,
+              Integer.class,
+              (context, input) ->
+                  input.cents() + context.<Price>receive("more", Price.class).cents())
+          .withQuery(
+              "plus",
+              Price.class,
+              Integer.class,
+              (run, more) -> run.<Price>input(Price.class).cents() + more.cents());
 
   private final SimulatedCluster cluster = SimulatedCluster.of(3).register(TYPE).build().open();
   private final RaftoralClient lenient = cluster.client();
@@ -42,7 +50,7 @@ class StrictJsonTest {
   }
 
   @Test
-  void aFieldThatNobodyReadsIsRefusedByNameWhereverItComesIn() {
+  void anUnknownFieldIsRejectedByNameAtEveryEntryPoint() {
     assertNamesTheField(() -> strict.start("w", "a", "{\"cent\":1999}"));
     strict.start("w", "a", "{\"cents\":1}");
     // Of what a run waits for its type is known.
@@ -51,14 +59,19 @@ class StrictJsonTest {
     assertNamesTheField(() -> strict.signal("a", "more", "r", "{\"cent\":2}"));
     assertNamesTheField(() -> strict.query("a", "plus", "{\"cent\":2}"));
     assertNamesTheField(
-        () -> strict.start("w", "a", "{\"cents\":1}", StartOptions.DEFAULT.withSignalJson("more", "{\"cent\":2}")));
+        () ->
+            strict.start(
+                "w",
+                "a",
+                "{\"cents\":1}",
+                StartOptions.DEFAULT.withSignalJson("more", "{\"cent\":2}")));
 
     strict.signal("a", "more", "r", "{\"cents\":2}");
     assertThat(strict.handle("a").result()).isEqualTo("3");
   }
 
   @Test
-  void othersMayBringFieldsThatOnlyALaterReleaseHas() {
+  void lenientClientsMaySendUnknownFields() {
     lenient.start("w", "a", "{\"cents\":1,\"currency\":\"EUR\"}");
     lenient.signal("a", "more", "r", "{\"cents\":2,\"currency\":\"EUR\"}");
 

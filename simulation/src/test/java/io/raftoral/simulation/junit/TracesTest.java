@@ -75,7 +75,7 @@ class TracesTest {
   }
 
   @Test
-  void whatRunsOnAnotherNodeAfterAFailoverBelongsToTheTraceOfTheStart() {
+  void theTraceOfTheStartContinuesAfterAFailover() {
     try (SimulatedCluster cluster =
         SimulatedCluster.of(3)
             .register(order)
@@ -126,7 +126,7 @@ class TracesTest {
   }
 
   @Test
-  void aRunWithoutRoomForTheTraceBeginsWithout() {
+  void aRunStartsUntracedIfTheTraceHeadersDoNotFit() {
     try (SimulatedCluster cluster =
         SimulatedCluster.of(1)
             .register(order)

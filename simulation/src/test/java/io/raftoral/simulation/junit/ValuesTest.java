@@ -74,7 +74,7 @@ class ValuesTest {
   }
 
   @Test
-  void anEnumWithTextsIsTheSameOnEveryReplicaAndInTheNextRun() {
+  void anEnumWithCustomTextIsTheSameOnEveryReplicaAndInTheNextRun() {
     WorkflowType<Room, Room> type =
         type(
             Room.class,
@@ -114,7 +114,7 @@ class ValuesTest {
   }
 
   @Test
-  void aDateKeepsItsZoneAndADecimalItsDigitsInAMapOfAnything() {
+  void anUntypedMapPreservesTimeZonesAndDecimalPrecision() {
     ZonedDateTime start = ZonedDateTime.parse("2026-07-01T00:30+02:00[Europe/Paris]");
     WorkflowType<ZonedDateTime, Boolean> type =
         type(
@@ -137,7 +137,7 @@ class ValuesTest {
 
   /** The message is cut by the engine, within an emoji. */
   @Test
-  void aFailureWhoseMessageIsCutDoesNotBlockTheRun() {
+  void aTruncatedFailureMessageDoesNotBlockTheRun() {
     WorkflowType<String, String> type =
         type(
             String.class,
@@ -211,7 +211,7 @@ class ValuesTest {
 
   /** Clients of release 0.1.0 look for the texts of constants. */
   @Test
-  void anEnumIsAnsweredAsClientsOfEveryReleaseReadIt() {
+  void anEnumResponseIsReadableByClientsOfEveryRelease() {
     WorkflowType<String, String> type =
         type(
             String.class,
@@ -236,7 +236,7 @@ class ValuesTest {
   }
 
   @Test
-  void aDescriptionOfLongValuesFitsIntoAnAnswer() {
+  void aDescriptionWithLargeValuesFitsInOneResponse() {
     WorkflowType<String, String> type =
         type(
             String.class,
@@ -290,7 +290,7 @@ class ValuesTest {
   record Place(int x, int y) {}
 
   @Test
-  void anEffectIsNotRunWhoseOutcomeCouldNeverBeReadBack() {
+  void anEffectWithAnUnreadableResultTypeIsNotRun() {
     WorkflowType<String, String> type =
         type(
             String.class,
@@ -348,7 +348,7 @@ class ValuesTest {
   }
 
   @Test
-  void anUpdateWhoseAnswerCannotBeKeptSaysThatItWasCarriedOut() {
+  void anUpdateWhoseResultCannotBeStoredReportsThatItWasApplied() {
     WorkflowType<String, Integer> type =
         type(
             String.class,

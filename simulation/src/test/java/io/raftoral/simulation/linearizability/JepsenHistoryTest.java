@@ -18,13 +18,15 @@ class JepsenHistoryTest {
 
   private static String text(String name) throws IOException {
     try (InputStream in =
-        Objects.requireNonNull(JepsenHistoryTest.class.getResourceAsStream("/histories/" + name), name)) {
+        Objects.requireNonNull(
+            JepsenHistoryTest.class.getResourceAsStream("/histories/" + name), name)) {
       return new String(in.readAllBytes(), StandardCharsets.UTF_8);
     }
   }
 
   private static CheckResult check(String history, long budget) {
-    return new LinearizabilityChecker(budget).check(new CasRegister("nil"), JepsenHistory.read(history));
+    return new LinearizabilityChecker(budget)
+        .check(new CasRegister("nil"), JepsenHistory.read(history));
   }
 
   @ParameterizedTest
@@ -46,20 +48,23 @@ class JepsenHistoryTest {
   }
 
   @ParameterizedTest
-  @CsvSource(delimiter = '|', value = {
-    "[5 7]              | ILLEGAL",
-    "[5 7] :error :did-not-succeed | ILLEGAL",
-    "[6 7]              | LINEARIZABLE",
-    // Another reason says nothing about the value.
-    "[5 7] :error :timeout | LINEARIZABLE"
-  })
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "[5 7]              | ILLEGAL",
+        "[5 7] :error :did-not-succeed | ILLEGAL",
+        "[6 7]              | LINEARIZABLE",
+        // Another reason says nothing about the value.
+        "[5 7] :error :timeout | LINEARIZABLE"
+      })
   void compareAndSetThatFailsHasFoundAnotherValue(String answer, Verdict verdict) {
     String cas = answer.substring(0, 5);
     String history =
         """
         {:process 0 :type :invoke :f :write :value 5} {:process 0 :type :ok :f :write :value 5}
         {:process 1 :type :invoke :f :cas :value %s} {:process 1 :type :fail :f :cas :value %s}
-        """.formatted(cas, answer);
+        """
+            .formatted(cas, answer);
     assertThat(check(history, 10_000).verdict()).isEqualTo(verdict);
   }
 
@@ -71,12 +76,12 @@ class JepsenHistoryTest {
   }
 
   @Test
-  void budgetThatIsUsedUpGivesNoVerdict() throws IOException {
+  void anExhaustedBudgetGivesNoVerdict() throws IOException {
     assertThat(check(text("linearizable.edn"), 2).verdict()).isEqualTo(Verdict.UNKNOWN);
   }
 
   @Test
-  void keysAreRegistersOfTheirOwn() {
+  void eachKeyIsAnIndependentRegister() {
     String history =
         """
         {:process 0 :type :invoke :f :write :value [1 5]} {:process 0 :type :ok :f :write :value [1 5]}
@@ -91,17 +96,25 @@ class JepsenHistoryTest {
   void manyCallsWithoutAnswerDoNotMakeTheSearchExplode() {
     StringBuilder history = new StringBuilder();
     for (int i = 0; i < 40; i++) {
-      history.append("{:process ").append(100 + i).append(" :type :invoke :f :cas :value [").append(i).append(" 7]}\n");
+      history
+          .append("{:process ")
+          .append(100 + i)
+          .append(" :type :invoke :f :cas :value [")
+          .append(i)
+          .append(" 7]}\n");
     }
     for (int i = 0; i < 200; i++) {
-      history.append("{:process 0 :type :invoke :f :write :value ").append(i % 5 + 50).append("}\n");
+      history
+          .append("{:process 0 :type :invoke :f :write :value ")
+          .append(i % 5 + 50)
+          .append("}\n");
       history.append("{:process 0 :type :ok :f :write :value ").append(i % 5 + 50).append("}\n");
     }
     assertThat(check(history.toString(), 1_000).verdict()).isEqualTo(Verdict.LINEARIZABLE);
   }
 
   @Test
-  void whatIsNoHistorySaysWhy() {
+  void aMalformedHistoryIsRejectedWithTheReason() {
     assertThatThrownBy(() -> JepsenHistory.read("")).hasMessageContaining("no operation");
     assertThatThrownBy(() -> JepsenHistory.read("{:process 0 :type :invoke\n :f [}"))
         .isInstanceOf(IllegalArgumentException.class)

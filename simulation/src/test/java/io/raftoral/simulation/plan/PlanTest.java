@@ -24,8 +24,10 @@ class PlanTest {
 
   @Test
   void seedAndProfileDetermineThePlan() {
-    assertThat(PlanGenerator.generate(7, Profile.SWARM, 5)).isEqualTo(PlanGenerator.generate(7, Profile.SWARM, 5));
-    assertThat(PlanGenerator.generate(7, Profile.SWARM, 5)).isNotEqualTo(PlanGenerator.generate(8, Profile.SWARM, 5));
+    assertThat(PlanGenerator.generate(7, Profile.SWARM, 5))
+        .isEqualTo(PlanGenerator.generate(7, Profile.SWARM, 5));
+    assertThat(PlanGenerator.generate(7, Profile.SWARM, 5))
+        .isNotEqualTo(PlanGenerator.generate(8, Profile.SWARM, 5));
   }
 
   @Test
@@ -42,14 +44,17 @@ class PlanTest {
 
   @Test
   void faultsAreSortedByTime() {
-    SimPlan plan = SimPlan.calm(1, 3, 1_000).withFaults(
-        List.of(new Fault.PowerCut(500, 1), new Fault.Transfer(100, Target.LEADER)));
+    SimPlan plan =
+        SimPlan.calm(1, 3, 1_000)
+            .withFaults(
+                List.of(new Fault.PowerCut(500, 1), new Fault.Transfer(100, Target.LEADER)));
     assertThat(plan.faults()).extracting(Fault::atMs).containsExactly(100L, 500L);
   }
 
   @Test
-  void targetsReadAsTheyAreWritten() {
-    for (Target target : List.of(Target.LEADER, Target.LONGEST_LOG, Target.SHORTEST_LOG, Target.node(4))) {
+  void targetsRoundTripThroughStrings() {
+    for (Target target :
+        List.of(Target.LEADER, Target.LONGEST_LOG, Target.SHORTEST_LOG, Target.node(4))) {
       assertThat(Target.parse(target.toString())).isEqualTo(target);
     }
     assertThatThrownBy(() -> Target.parse("somebody")).isInstanceOf(IllegalArgumentException.class);
@@ -96,7 +101,8 @@ class PlanTest {
   @Test
   void shrinkingStaysWithinItsBudget() {
     AtomicInteger runs = new AtomicInteger();
-    new PlanShrinker(candidate -> runs.incrementAndGet() % 2 == 0, 25).shrink(planWithFaults(60), 10_000);
+    new PlanShrinker(candidate -> runs.incrementAndGet() % 2 == 0, 25)
+        .shrink(planWithFaults(60), 10_000);
     assertThat(runs.get()).isLessThanOrEqualTo(25);
   }
 }

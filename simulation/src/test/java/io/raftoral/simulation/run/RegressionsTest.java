@@ -22,17 +22,22 @@ class RegressionsTest {
 
   @ParameterizedTest
   @MethodSource("names")
-  void planThatOnceFailedHolds(String name) {
+  void previouslyFailingPlanPasses(String name) {
     SimPlan plan = Objects.requireNonNull(PlanJson.regressions().get(name));
     RunResult result = Simulation.run(plan);
-    assertThat(result.violation()).as(() -> Trace.columns(result.trace(), plan.allNodes())).isNull();
+    assertThat(result.violation())
+        .as(() -> Trace.columns(result.trace(), plan.allNodes()))
+        .isNull();
     assertThat(result.counts().elections()).isPositive();
   }
 
   @Test
   void everyPlanFileIsInTheIndex() throws IOException {
     try (Stream<Path> files = Files.list(Path.of("src/main/resources/regressions"))) {
-      assertThat(files.map(file -> file.getFileName().toString()).filter(name -> name.endsWith(".json")))
+      assertThat(
+              files
+                  .map(file -> file.getFileName().toString())
+                  .filter(name -> name.endsWith(".json")))
           .containsExactlyInAnyOrderElementsOf(PlanJson.regressions().keySet());
     }
   }

@@ -28,7 +28,8 @@ class SimulationTest {
   @Test
   void threeNodesElectALeaderAndReplicateUnderMessageLoss() {
     SimPlan plan =
-        SimPlan.calm(42, 3, 20_000).withFaults(List.of(new Fault.Links(0, 20_000, 0.2, 0.1, 0.1, 0, 2)));
+        SimPlan.calm(42, 3, 20_000)
+            .withFaults(List.of(new Fault.Links(0, 20_000, 0.2, 0.1, 0.1, 0, 2)));
     RunResult result = passes(plan);
     assertThat(result.counts().elections()).isPositive();
     assertThat(result.counts().operations()).isGreaterThan(200);
@@ -41,21 +42,27 @@ class SimulationTest {
     RunResult result = passes(SimPlan.calm(7, 5, 20_000).withTimes(20_000, 0));
     assertThat(result.counts().elections()).isEqualTo(1);
     // Only what is under way when the clients are told to stop stays without an answer.
-    assertThat(result.counts().unanswered()).isLessThanOrEqualTo(result.plan().workload().clients());
+    assertThat(result.counts().unanswered())
+        .isLessThanOrEqualTo(result.plan().workload().clients());
   }
 
   @Test
   void aPauseEndsWhenTheClusterIsHealed() {
     SimPlan calm = SimPlan.calm(7, 3, 5_000);
-    RunResult paused = passes(calm.withFaults(List.of(new Fault.Pause(4_990, Target.LEADER, 20_000))));
+    RunResult paused =
+        passes(calm.withFaults(List.of(new Fault.Pause(4_990, Target.LEADER, 20_000))));
     assertThat(paused.counts().elections()).isEqualTo(passes(calm).counts().elections());
   }
 
   @Test
-  void aLeaseIsOverWhenAMachineWakesThatWasSuspended() {
-    Knobs lease = new Knobs(10, 30, 5, true, true, true, false, 200, 300, 0, true, 20, 200, 400, 64, 16 * 1024, 20, 1);
+  void aLeaseHasExpiredWhenASuspendedMachineResumes() {
+    Knobs lease =
+        new Knobs(
+            10, 30, 5, true, true, true, false, 200, 300, 0, true, 20, 200, 400, 64, 16 * 1024, 20,
+            1);
     SimPlan plan = SimPlan.calm(13, 3, 20_000).withKnobs(lease);
-    RunResult result = passes(plan.withFaults(List.of(new Fault.Suspend(8_000, Target.LEADER, 5_000))));
+    RunResult result =
+        passes(plan.withFaults(List.of(new Fault.Suspend(8_000, Target.LEADER, 5_000))));
     assertThat(result.marks().count(Mark.LEADER_REPLACED_WHILE_SUSPENDED)).isEqualTo(1);
   }
 
@@ -67,14 +74,22 @@ class SimulationTest {
   @Test
   void killedLeaderIsReplaced() {
     RunResult result =
-        passes(SimPlan.calm(11, 3, 20_000).withFaults(List.of(new Fault.Crash(8_000, Target.LEADER, 5_000, true))));
+        passes(
+            SimPlan.calm(11, 3, 20_000)
+                .withFaults(List.of(new Fault.Crash(8_000, Target.LEADER, 5_000, true))));
     assertThat(result.counts().elections()).isGreaterThan(1);
   }
 
   @Test
   void powerCutOfAllNodesLosesNothingThatWasAcknowledged() {
-    RunResult result = passes(SimPlan.calm(12, 3, 20_000).withFaults(
-        List.of(new Fault.PowerCut(5_000, 100), new Fault.PowerCut(9_000, 100), new Fault.PowerCut(13_000, 100))));
+    RunResult result =
+        passes(
+            SimPlan.calm(12, 3, 20_000)
+                .withFaults(
+                    List.of(
+                        new Fault.PowerCut(5_000, 100),
+                        new Fault.PowerCut(9_000, 100),
+                        new Fault.PowerCut(13_000, 100))));
     assertThat(result.counts().elections()).isGreaterThan(3);
   }
 
@@ -89,12 +104,13 @@ class SimulationTest {
   @Test
   void laggingNodeCatchesUpBySnapshot() {
     SimPlan calm = SimPlan.calm(5, 3, 40_000);
-    RunResult result = passes(calm.withFaults(List.of(new Fault.Crash(1_000, Target.node(2), 38_000, true))));
+    RunResult result =
+        passes(calm.withFaults(List.of(new Fault.Crash(1_000, Target.node(2), 38_000, true))));
     assertThat(result.marks().count(Mark.SNAPSHOT_INSTALLED)).isPositive();
   }
 
   @Test
-  void aNodeWithDataDoesNotFollowThoseThatLostTheirs() {
+  void aNodeWithDataDoesNotFollowWipedNodes() {
     List<Fault> faults =
         List.of(
             new Fault.Partition(8_000, 4_000, Fault.Cut.ISOLATE, Target.node(3), 0),
@@ -105,8 +121,12 @@ class SimulationTest {
   }
 
   @Test
-  void oneOfTwoLosesItsDisk() {
+  void aTwoNodeClusterSurvivesTheLossOfOneDisk() {
     List<Fault> faults = List.of(new Fault.NewDisks(8_000, Target.LEADER, 1, 20));
-    assertThat(passes(SimPlan.calm(19, 2, 20_000).withFaults(faults)).marks().count(Mark.NODE_BACK_AFTER_DATA_LOSS)).isEqualTo(1);
+    assertThat(
+            passes(SimPlan.calm(19, 2, 20_000).withFaults(faults))
+                .marks()
+                .count(Mark.NODE_BACK_AFTER_DATA_LOSS))
+        .isEqualTo(1);
   }
 }

@@ -37,7 +37,7 @@ class BadNetworkClusterTest {
   @TempDir private Path directory;
 
   @Test
-  void aLeaderThatIsCutOffIsReplacedAndServesNothingOld() {
+  void aPartitionedLeaderIsReplacedAndServesNoStaleReads() {
     try (ProxiedCluster cluster =
             new ProxiedCluster(directory, USUAL_LOG, RegisterClients.REGISTER);
         RegisterClients clients = new RegisterClients(cluster)) {
@@ -61,7 +61,7 @@ class BadNetworkClusterTest {
   }
 
   @Test
-  void aLeaderThatIsHeardButHearsNobodyGivesWay() {
+  void aLeaderThatCanSendButNotReceiveStepsDown() {
     try (ProxiedCluster cluster =
             new ProxiedCluster(directory, USUAL_LOG, RegisterClients.REGISTER);
         RegisterClients clients = new RegisterClients(cluster)) {
@@ -82,7 +82,7 @@ class BadNetworkClusterTest {
   }
 
   @Test
-  void linksThatFlapAndDelayStopNobody() {
+  void flappingAndSlowLinksDoNotStopProgress() {
     try (ProxiedCluster cluster =
             new ProxiedCluster(directory, USUAL_LOG, RegisterClients.REGISTER);
         RegisterClients clients = new RegisterClients(cluster)) {
@@ -102,7 +102,7 @@ class BadNetworkClusterTest {
   }
 
   @Test
-  void aFollowerBehindASlowLineThatBreaksCatchesUpByASnapshot() {
+  void aFollowerCatchesUpBySnapshotOverASlowUnreliableLink() {
     try (ProxiedCluster cluster = new ProxiedCluster(directory, 1 << 20, RegisterClients.REGISTER);
         RegisterClients clients = new RegisterClients(cluster);
         RaftoralClient client = cluster.client(ProxiedCluster.PATIENCE)) {

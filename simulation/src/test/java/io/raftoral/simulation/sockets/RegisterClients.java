@@ -60,7 +60,8 @@ final class RegisterClients implements AutoCloseable {
             return context.receive("stop", Integer.class);
           });
 
-  private final ConcurrentLinkedQueue<Operation<Register.Input, Register.Output>> history = new ConcurrentLinkedQueue<>();
+  private final ConcurrentLinkedQueue<Operation<Register.Input, Register.Output>> history =
+      new ConcurrentLinkedQueue<>();
 
   /** A client that does not know what became of its call is another one from then on. */
   private final AtomicInteger processes = new AtomicInteger();
@@ -105,9 +106,11 @@ final class RegisterClients implements AutoCloseable {
       try {
         Register.Output output =
             switch (input) {
-              case Register.Input.Read _ -> new Register.Output(register.query("value", Long.class), true);
+              case Register.Input.Read _ ->
+                  new Register.Output(register.query("value", Long.class), true);
               case Register.Input.Add add -> change(register, new Change(null, add.delta()));
-              case Register.Input.Cas cas -> change(register, new Change(cas.expected(), cas.value()));
+              case Register.Input.Cas cas ->
+                  change(register, new Change(cas.expected(), cas.value()));
               case Register.Input.Write _ -> throw new IllegalStateException("not drawn above");
             };
         history.add(new Operation<>(process, input, output, callNs, System.nanoTime()));
@@ -131,7 +134,9 @@ final class RegisterClients implements AutoCloseable {
   /** Waits until so many more calls were answered: the cluster serves. */
   void awaitProgress(int calls) {
     int from = answered.get();
-    await("calls answered").atMost(ProxiedCluster.PATIENCE).until(() -> answered.get() >= from + calls);
+    await("calls answered")
+        .atMost(ProxiedCluster.PATIENCE)
+        .until(() -> answered.get() >= from + calls);
   }
 
   /** Stops the clients and checks everything that they have seen. */
@@ -140,9 +145,17 @@ final class RegisterClients implements AutoCloseable {
     List<Operation<Register.Input, Register.Output>> all = List.copyOf(history);
     CheckResult result = new LinearizabilityChecker().check(Register.MODEL, all);
     System.out.println(
-        all.size() + " calls, " + all.stream().filter(Operation::pending).count() + " of unknown outcome: "
-            + result.verdict() + " after " + result.steps() + " steps");
-    assertThat(result.verdict()).as(String.valueOf(result.explained())).isEqualTo(Verdict.LINEARIZABLE);
+        all.size()
+            + " calls, "
+            + all.stream().filter(Operation::pending).count()
+            + " of unknown outcome: "
+            + result.verdict()
+            + " after "
+            + result.steps()
+            + " steps");
+    assertThat(result.verdict())
+        .as(String.valueOf(result.explained()))
+        .isEqualTo(Verdict.LINEARIZABLE);
   }
 
   @Override

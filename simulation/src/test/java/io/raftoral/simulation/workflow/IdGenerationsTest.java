@@ -9,7 +9,7 @@ class IdGenerationsTest {
   private final IdGenerations lives = new IdGenerations();
 
   @Test
-  void aLateAnswerThatTellsOfTheLifeBeforeIsOldNews() {
+  void aLateResponseFromAnEarlierGenerationIsStale() {
     assertThat(lives.isPast(13)).isFalse();
     lives.next(13);
     assertThat(lives.isPast(13)).isTrue();
@@ -17,14 +17,14 @@ class IdGenerationsTest {
   }
 
   @Test
-  void aRestartThatNobodyHeardOfCountsThoughItsOriginIsRemoved() {
+  void anUnacknowledgedRestartCountsEvenIfItsOriginIsRemoved() {
     lives.restart(5, 3);
     assertThat(lives.wasRestarted(8)).isTrue();
     assertThat(lives.origin()).isEqualTo(new Origin(5, 3));
   }
 
   @Test
-  void whatIsRemovedIsNotRestartedAnyMore() {
+  void aRemovedRunIsNoLongerRestarted() {
     lives.restart(5, 3);
     assertThat(lives.wasRestarted(5)).isFalse();
     assertThat(lives.origin()).isEqualTo(Origin.NONE);

@@ -131,7 +131,7 @@ class LanguageTest {
   }
 
   @Test
-  void randomProgramsDoWhateverWorkflowCodeCanDo() {
+  void randomProgramsCoverTheWorkflowApi() {
     Set<String> missing = api();
     missing.removeAll(spoken());
     missing.removeIf(
@@ -142,7 +142,7 @@ class LanguageTest {
   }
 
   @Test
-  void whatIsLeftOutIsThereAndIsNotDone() {
+  void excludedMethodsExistAndAreUnused() {
     Set<String> api = api();
     api.removeAll(spoken());
     assertThat(

@@ -39,7 +39,7 @@ class PermitHolderModelTest {
   }
 
   @Test
-  void latePlaceMayBeUsedAndIsKeptOnceItsProcessIsHeard() {
+  void aLatePermitBecomesUsableAndIsRetainedAfterAHeartbeat() {
     assertThat(model.usable()).isEqualTo(1);
     model.onHeartbeat(at(1_200));
     assertThat(model.usable()).isEqualTo(2);
@@ -47,23 +47,23 @@ class PermitHolderModelTest {
   }
 
   @Test
-  void latePlaceIsKeptForTwoSeconds() {
+  void aLatePermitIsRetainedForTwoSeconds() {
     breaks("to lose nothing", () -> model.onRevoked(List.of(LATE), 3_100, KEPT_FOR_MS));
   }
 
   @Test
-  void turnsGoWithLatePlaces() {
+  void queuePositionsAreRevokedWithLatePermits() {
     breaks("its turns", () -> model.onRevoked(List.of(LATE), 3_101, KEPT_FOR_MS));
   }
 
   @Test
-  void promptPlaceDoesNotGoWithLateOnes() {
+  void aPromptPermitIsNotRevokedWithLateOnes() {
     breaks(
         "to be kept", () -> model.onRevoked(List.of(PROMPT, LATE, WAITING), 15_999, KEPT_FOR_MS));
   }
 
   @Test
-  void promptPlaceGoesAfterHalfAsLongAgainAsItIsKeptFor() {
+  void aPromptPermitIsRevokedAfterOneAndAHalfTimeouts() {
     model.onRevoked(List.of(LATE, WAITING), 3_101, KEPT_FOR_MS);
     model.checkOverdue(16_000, 0, KEPT_FOR_MS);
     breaks("silent process", () -> model.checkOverdue(18_000, 0, KEPT_FOR_MS));
@@ -72,7 +72,7 @@ class PermitHolderModelTest {
   }
 
   @Test
-  void newLeaderHasTwoSecondsMoreForALatePlace() {
+  void aNewLeaderGetsTwoMoreSecondsToRevokeALatePermit() {
     model.checkOverdue(5_000, 3_000, KEPT_FOR_MS);
     breaks("free after two seconds", () -> model.checkOverdue(5_000, 0, KEPT_FOR_MS));
   }

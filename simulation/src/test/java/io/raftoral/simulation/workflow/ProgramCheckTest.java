@@ -63,7 +63,7 @@ class ProgramCheckTest {
   }
 
   @Test
-  void aRunMayTimeOutWhenABranchHasLearnedThatItIsToEndAndHasNotEnded() {
+  void aRunMayTimeOutWhileACancelledBranchIsStillRunning() {
     HistoryEntry cancel = new HistoryEntry("1.0.", 1, TIME, "cancel", "", "", 1);
     assertThat(
             check(
@@ -100,7 +100,7 @@ class ProgramCheckTest {
   }
 
   @Test
-  void aRequestThatWasAcceptedBeforeTheRunWentToSleepHasToBeHeard() {
+  void aRequestAcceptedBeforeSuspensionMustBeDelivered() {
     assertThat(sleeper("end", 7))
         .contains("request end was accepted at index 7 and not heard at position 2");
     assertThat(sleeper("u1", 7))
@@ -110,7 +110,7 @@ class ProgramCheckTest {
   }
 
   @Test
-  void whatComesWhileAnEffectRunsMayBeHeardAfterIt() {
+  void aMessageArrivingDuringAnEffectMayBeDeliveredAfterIt() {
     LogOrder order = new LogOrder();
     order.started("w1", 5);
     order.filled(1, "", 1, 2, 10);
@@ -169,7 +169,7 @@ class ProgramCheckTest {
   }
 
   @Test
-  void whatARunBeforeHasHeardIsNotMissed() {
+  void aMessageDeliveredToAnEarlierRunIsNotReportedAsLost() {
     HistoryEntry timer = entry(1, "timer-set", "1970-01-01T00:00:01Z");
     String seen = "" + Program.see(0, "2");
     assertThat(

@@ -10,12 +10,16 @@ import org.junit.jupiter.api.Test;
 class ProgramTest {
 
   @Test
-  void aBlockEndsWithItsOwnBracketAndIsCutAtItsOwnBars() {
-    assertThat(Block.at("a(b|<c|d>|[e])f", 1)).isEqualTo(new Block(List.of("b", "<c|d>", "[e]"), 13));
+  void blockParsingIgnoresNestedBracketsAndSeparators() {
+    assertThat(Block.at("a(b|<c|d>|[e])f", 1))
+        .isEqualTo(new Block(List.of("b", "<c|d>", "[e]"), 13));
     assertThat(Block.at("+ab;c", 0)).isEqualTo(new Block(List.of("ab"), 3));
   }
 
-  /** Goes through a program and everything in it; an opening bracket without a closing one is an exception. */
+  /**
+   * Goes through a program and everything in it; an opening bracket without a closing one is an
+   * exception.
+   */
   private static void takeApart(String program) {
     for (int i = 0; i < program.length(); i++) {
       if ("(<{[+*".indexOf(program.charAt(i)) >= 0) {
@@ -28,7 +32,7 @@ class ProgramTest {
   }
 
   @Test
-  void everyProgramThatIsDrawnCanBeTakenApart() {
+  void everyGeneratedProgramParses() {
     for (long seed = 1; seed <= 2_000; seed++) {
       takeApart(Program.draw(SimRandom.named(seed, "program")));
     }

@@ -41,7 +41,7 @@ class QueueModelTest {
   }
 
   @Test
-  void workflowIsTakenOnceAndBeginsOnce() {
+  void aWorkflowIsEnqueuedOnceAndStartsOnce() {
     take(PLAIN, "a");
     begin(0, "a");
     breaks("to begin once", () -> begin(0, "a"));
@@ -72,7 +72,7 @@ class QueueModelTest {
   }
 
   @Test
-  void keyHasItsOwnLimitAndThoseWithoutOneHaveNone() {
+  void thePerKeyLimitDoesNotApplyToUnkeyedWorkflows() {
     model.put(QueueLimits.NONE.withRunningPerKey(1));
     take(PLAIN, "a", "b");
     begin(0, "a", "b");
@@ -93,7 +93,7 @@ class QueueModelTest {
   }
 
   @Test
-  void idleTimeSavesNoMoreThanTheBurstAndAnotherRateCountsAnew() {
+  void idleTimeAccruesAtMostTheBurstAndARateChangeResetsTheCount() {
     model.put(TEN_A_SECOND);
     take(PLAIN, "a", "b", "c", "d", "e");
     begin(0, "a");
@@ -105,13 +105,13 @@ class QueueModelTest {
   }
 
   @Test
-  void workflowThatOvertakesItsLineIsFound() {
+  void overtakingWithinAPerKeyQueueIsDetected() {
     take(PLAIN, "a", "b");
     breaks("order of their starts", () -> begin(0, "b"));
   }
 
   @Test
-  void keysTakeTurns() {
+  void keysAreServedRoundRobin() {
     take(PLAIN.withKey("many"), "a", "b", "c");
     take(PLAIN.withKey("few"), "x", "y");
     begin(0, "a", "x", "b");
@@ -119,7 +119,7 @@ class QueueModelTest {
   }
 
   @Test
-  void betterPriorityGoesFirstUnlessItsKeyHasNoRoom() {
+  void higherPriorityGoesFirstUnlessItsKeyIsAtItsLimit() {
     model.put(QueueLimits.NONE.withRunningPerKey(1));
     take(PLAIN, "a", "b");
     take(PLAIN.withKey("k").withPriority(1), "x", "y");
@@ -135,20 +135,20 @@ class QueueModelTest {
   }
 
   @Test
-  void tenthPlaceGoesToTheOldestTurn() {
+  void everyTenthPermitGoesToTheOldestWaiter() {
     giveNinePlacesPast("old");
     begin(0, "old", "10");
     assertThat(broken).isEmpty();
   }
 
   @Test
-  void priorityThatTakesTheTenthPlaceIsFound() {
+  void grantingTheTenthPermitByPriorityIsDetected() {
     giveNinePlacesPast("old");
     breaks("every tenth place", () -> begin(0, "10"));
   }
 
   @Test
-  void deduplicationKeyIsTakenJustWhileItsWorkflowWaits() {
+  void aDeduplicationKeyIsHeldOnlyWhileItsWorkflowIsQueued() {
     QueueEntry entry = PLAIN.withDeduplicationKey("cart");
     take(entry, "a");
     model.refusesAsDuplicate("b", entry);
@@ -159,7 +159,7 @@ class QueueModelTest {
   }
 
   @Test
-  void pausedQueueTakesWorkflowsAndLetsNoneBegin() {
+  void aPausedQueueAcceptsWorkflowsButStartsNone() {
     model.pause();
     take(PLAIN, "a", "b");
     model.settled();
@@ -170,7 +170,7 @@ class QueueModelTest {
   }
 
   @Test
-  void drainingQueueLetsWorkflowsBeginAndTakesNone() {
+  void aDrainingQueueStartsWorkflowsButAcceptsNone() {
     take(PLAIN, "a");
     model.drain();
     begin(0, "a");
@@ -181,7 +181,7 @@ class QueueModelTest {
   }
 
   @Test
-  void purgeEndsThoseThatWaitAtThatMoment() {
+  void aPurgeEndsTheCurrentlyQueuedWorkflows() {
     model.pause();
     take(PLAIN, "a");
     model.purge("first");
@@ -196,7 +196,7 @@ class QueueModelTest {
   }
 
   @Test
-  void startIsRefusedJustWhileAsManyWaitAsMay() {
+  void aStartIsRejectedOnlyWhileTheQueueIsFull() {
     model.put(QueueLimits.NONE.withWaiting(2));
     take(PLAIN, "a");
     breaks("until 2 wait", () -> model.refusesAsFull("b"));
@@ -209,7 +209,7 @@ class QueueModelTest {
   }
 
   @Test
-  void placeIsGivenBackForALongSleepAloneAndNotWhileASideEffectWaits() {
+  void aPermitIsReleasedForALongSleepButNotForAQueuedEffect() {
     model.put(QueueLimits.atMost(1));
     take(PLAIN, "a", "b");
     begin(0, "a");
@@ -224,7 +224,7 @@ class QueueModelTest {
   }
 
   @Test
-  void restartKeepsThePlaceOfAWorkflowThatRunsAndSendsOthersToTheEnd() {
+  void aRestartKeepsARunningWorkflowsPermitAndRequeuesOthers() {
     take(PLAIN, "a", "b", "c");
     begin(0, "a");
     model.restartWithoutQueueing("a");
@@ -237,7 +237,7 @@ class QueueModelTest {
   }
 
   @Test
-  void placesAreLentWithinOneLineAndBrieflyOnceAnotherWaits() {
+  void permitReuseStaysWithinOnePerKeyQueueAndIsBriefIfAnotherWaits() {
     take(PLAIN, "a", "b");
     model.allowReuse("a", PermitReuse.ONE_BATCH);
     model.put(QueueLimits.atMost(1));

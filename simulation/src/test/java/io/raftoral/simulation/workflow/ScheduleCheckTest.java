@@ -55,7 +55,7 @@ class ScheduleCheckTest {
   }
 
   @Test
-  void eachTimeOfAScheduleThatWasWatchedNeedsARunOrAReason() {
+  void everyObservedFireTimeNeedsARunOrASkipReason() {
     assertThat(check(OverlapPolicy.SKIP, run(12_000, 12_001, 13_500), run(14_000, 14_000, 14_100)))
         .isNull();
     assertThat(check(OverlapPolicy.SKIP, run(12_000, 12_001, 12_500), run(14_000, 14_000, 14_100)))
@@ -65,7 +65,7 @@ class ScheduleCheckTest {
   }
 
   @Test
-  void whatCameDueInAnOutageIsMadeUpForUnlessItWasMissedForTooLong() {
+  void fireTimesMissedInAnOutageRunWithinTheCatchUpWindow() {
     Map<Long, Long> outage = new TreeMap<>(IN_TIME);
     outage.put(11_000L, 11_900L);
     RunSummary[] watched = {
@@ -82,7 +82,7 @@ class ScheduleCheckTest {
   }
 
   @Test
-  void whatWaitedWhenTheScheduleWasDeletedIsNotMissed() {
+  void aPendingFireTimeOfADeletedScheduleIsNotReportedAsLost() {
     assertThat(
             check(
                 OverlapPolicy.BUFFER_ALL, run(12_000, 12_001, 19_000), run(13_000, 19_000, 19_100)))
@@ -108,7 +108,7 @@ class ScheduleCheckTest {
   }
 
   @Test
-  void aRunBelongsToATimeThatHasComeAndWasNotMissedForTooLong() {
+  void aRunMustMatchADueFireTimeWithinTheCatchUpWindow() {
     RunSummary[] rest = {
       run(12_000, 12_000, 12_100), run(13_000, 13_000, 13_100), run(14_000, 14_000, 14_100)
     };

@@ -48,7 +48,7 @@ class ScheduleModelTest {
   }
 
   @Test
-  void everyTimeOfAnOutageIsDecidedAboutThatWasNotMissedForTooLong() {
+  void everyMissedFireTimeWithinTheCatchUpWindowIsDecided() {
     create(500);
     due(4_000, 1_000, 2_000);
     due(4_001, 2_000, 3_000);
@@ -62,7 +62,7 @@ class ScheduleModelTest {
   }
 
   @Test
-  void whatWasMissedForTooLongIsPassedOver() {
+  void fireTimesOutsideTheCatchUpWindowAreSkipped() {
     create(500);
     due(9_500, 1_000, 5_000);
     assertThat(wrong).isEmpty();
@@ -70,7 +70,7 @@ class ScheduleModelTest {
   }
 
   @Test
-  void whoSpeaksOfAnotherTimeThanTheScheduleWaitsForChangesNothing() {
+  void aCommandForAnUnexpectedFireTimeIsIgnored() {
     create(500);
     due(999, 1_000, 9_000);
     due(2_000, 2_000, 9_000);

@@ -15,7 +15,7 @@ class ScheduledThreadsTest {
   private final ScheduledThreads threads = new ScheduledThreads(turns::add);
 
   @Test
-  void aMonitorThatAThreadOutsideHasEnteredMakesNoDifference() throws InterruptedException {
+  void aMonitorHeldByAnExternalThreadDoesNotAffectScheduling() throws InterruptedException {
     Object monitor = new Object();
     AtomicReference<Thread> inside = new AtomicReference<>();
     CountDownLatch entered = new CountDownLatch(1);
@@ -25,7 +25,8 @@ class ScheduledThreadsTest {
                 () -> {
                   synchronized (monitor) {
                     entered.countDown();
-                    while (inside.get() == null || inside.get().getState() != Thread.State.BLOCKED) {
+                    while (inside.get() == null
+                        || inside.get().getState() != Thread.State.BLOCKED) {
                       Thread.onSpinWait();
                     }
                   }

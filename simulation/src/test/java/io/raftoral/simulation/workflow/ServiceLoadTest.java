@@ -27,7 +27,7 @@ class ServiceLoadTest {
   }
 
   @Test
-  void callWhoseCallerHasHungUpCountsForAsLongAsItsPlaceIsKept() {
+  void anAbandonedCallCountsWhileItsPermitIsRetained() {
     service.limits(QueueLimits.atMost(1).withKeptFor(Duration.ofSeconds(5)));
     service.onDisconnect(call("q1", 0), 3_000_000_000L);
     service.onDisconnect(call("q2", 5_000), 5_000_000_000L);
@@ -46,7 +46,7 @@ class ServiceLoadTest {
   }
 
   @Test
-  void rateAllowsItsBurstAndAllThatHavePlaces() {
+  void theRateCheckAllowsTheBurstPlusAllPermitHolders() {
     service.limits(QueueLimits.atMost(2).withRate(1, Duration.ofSeconds(1)).withBurst(1));
     List.of(0, 0, 0, 1_000).forEach(ms -> service.ends(call("q1", ms)));
     assertThat(broken).isEmpty();

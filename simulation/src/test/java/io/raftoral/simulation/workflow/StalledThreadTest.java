@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 class StalledThreadTest {
   @Test
-  void whoeverLooksAtATestThatHangsIsToldWhere() {
+  void aHangingThreadIsReportedWithItsLocation() {
     Deque<Runnable> turns = new ArrayDeque<>();
     List<String> told = new CopyOnWriteArrayList<>();
     HandedOverThreads threads = new HandedOverThreads(turns::add, 1, told::add);
@@ -29,11 +29,14 @@ class StalledThreadTest {
 
     Objects.requireNonNull(turns.poll()).run();
 
-    assertThat(told).singleElement().asString().contains("order-42", "loops or blocks at ", "StalledThreadTest.java:");
+    assertThat(told)
+        .singleElement()
+        .asString()
+        .contains("order-42", "loops or blocks at ", "StalledThreadTest.java:");
   }
 
   @Test
-  void aTestWhoseTimeIsOverFailsThereAndNothingRunsAfterIt() {
+  void aTimedOutTestFailsAtTheStallAndRunsNothingFurther() {
     AtomicBoolean over = new AtomicBoolean();
     Thread test = Thread.currentThread();
     WorkflowType<String, String> endless =

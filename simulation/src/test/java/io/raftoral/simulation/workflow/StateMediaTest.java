@@ -15,11 +15,12 @@ class StateMediaTest {
   /** What others do while the state is made durable. */
   private Runnable meanwhile = () -> {};
 
-  private final ObservedState state = new ObservedState(media, (key, before, after) -> {}, key -> {}, () -> meanwhile.run());
+  private final ObservedState state =
+      new ObservedState(media, (key, before, after) -> {}, key -> {}, () -> meanwhile.run());
   private final TableStateStore store = new TableStateStore(state, "state store in memory");
 
   @Test
-  void aFailureExplainsTheEndOfTheProcessThatSawItEvenAfterTheDiskWasHealed() {
+  void anObservedDiskFailureExcusesACrashEvenAfterHealing() {
     media.fail(true);
     assertThatExceptionOfType(StorageException.class).isThrownBy(store::flush);
     media.heal();
@@ -31,7 +32,7 @@ class StateMediaTest {
   }
 
   @Test
-  void aFailureThatNobodySawExplainsNothingAfterTheDiskWasHealed() {
+  void anUnobservedDiskFailureExcusesNoCrashAfterHealing() {
     media.fail(true);
     media.heal();
     store.flush();
@@ -40,7 +41,7 @@ class StateMediaTest {
   }
 
   @Test
-  void whatIsWrittenDuringAFlushIsNotDurableYet() {
+  void writesDuringAFlushAreNotYetDurable() {
     write(1);
     meanwhile = () -> write(2);
     store.flush();

@@ -20,10 +20,9 @@ class WorkflowSimulationTest {
   }
 
   @Test
-  void workflowsOfACalmClusterEnd() {
+  void workflowsFinishWithoutFaults() {
     SimPlan calm = SimPlan.calm(1, 3, 20_000);
-    SimPlan plan =
-        calm.withKnobs(plan(1).knobs()).withWorkload(Workload.DEFAULT.withWorkflows(20));
+    SimPlan plan = calm.withKnobs(plan(1).knobs()).withWorkload(Workload.DEFAULT.withWorkflows(20));
     RunResult result = Simulation.run(plan);
     assertThat(result.violation()).isNull();
     assertThat(result.counts().workflows()).isGreaterThanOrEqualTo(20);
@@ -43,16 +42,20 @@ class WorkflowSimulationTest {
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
   void workflowsWithOwnersEndOnNodesThatCanRunThem(long seed) {
-    RunResult result = Simulation.run(PlanGenerator.generate(seed, Profile.OWNERS, 0), Trace.full());
+    RunResult result =
+        Simulation.run(PlanGenerator.generate(seed, Profile.OWNERS, 0), Trace.full());
     assertThat(result.violation()).isNull();
     assertThat(result.counts().workflows()).isPositive();
-    assertThat(result.trace()).anyMatch(line -> String.valueOf(line.subject()).startsWith("owners change"));
+    assertThat(result.trace())
+        .anyMatch(line -> String.valueOf(line.subject()).startsWith("owners change"));
   }
 
   @ParameterizedTest
   @ValueSource(longs = {11, 12, 13})
-  void theKindOfThreadsMakesNoDifferenceToWhatHappens(long seed) {
-    assertThat(ScheduledThreads.available()).as("tests run with --add-opens java.base/java.lang=ALL-UNNAMED").isTrue();
+  void theThreadImplementationDoesNotAffectTheSimulation(long seed) {
+    assertThat(ScheduledThreads.available())
+        .as("tests run with --add-opens java.base/java.lang=ALL-UNNAMED")
+        .isTrue();
     RunResult scheduled = Simulation.run(plan(seed), EngineThreads.Kind.SCHEDULED);
     RunResult handedOver = Simulation.run(plan(seed), EngineThreads.Kind.HANDED_OVER);
     assertThat(handedOver.counts()).isEqualTo(scheduled.counts());
@@ -60,15 +63,20 @@ class WorkflowSimulationTest {
   }
 
   @Test
-  void runsGoOnUnderTheirVersionWhileNodesAreUpgradedAndNewOnesTakeTheNext() {
+  void anUpgradeKeepsOpenRunsOnTheirVersionAndStartsNewRunsOnTheNext() {
     int withBothVersions = 0;
     // With some seeds all runs have begun before the last node is upgraded.
     for (long seed = 3; seed <= 8; seed++) {
-      RunResult result = Simulation.run(PlanGenerator.generate(seed, Profile.UPGRADE, 3), Trace.full());
+      RunResult result =
+          Simulation.run(PlanGenerator.generate(seed, Profile.UPGRADE, 3), Trace.full());
       assertThat(result.violation()).as("seed %d", seed).isNull();
       List<String> ends =
-          result.trace().stream().map(line -> String.valueOf(line.subject())).filter(s -> s.contains("has ended")).toList();
-      if (ends.stream().anyMatch(end -> end.contains("of version 1 ")) && ends.stream().anyMatch(end -> end.contains("of version 2 "))) {
+          result.trace().stream()
+              .map(line -> String.valueOf(line.subject()))
+              .filter(s -> s.contains("has ended"))
+              .toList();
+      if (ends.stream().anyMatch(end -> end.contains("of version 1 "))
+          && ends.stream().anyMatch(end -> end.contains("of version 2 "))) {
         withBothVersions++;
       }
     }
@@ -77,6 +85,7 @@ class WorkflowSimulationTest {
 
   @Test
   void workflowRunsAreRepeatable() {
-    assertThat(Simulation.run(plan(21)).hash()).isEqualTo(Simulation.run(plan(21), Trace.full()).hash());
+    assertThat(Simulation.run(plan(21)).hash())
+        .isEqualTo(Simulation.run(plan(21), Trace.full()).hash());
   }
 }

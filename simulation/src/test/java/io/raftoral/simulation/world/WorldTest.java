@@ -40,7 +40,7 @@ class WorldTest {
   }
 
   @Test
-  void tiesAreDrawnFromTheSeed() {
+  void theSeedBreaksTies() {
     Set<List<Integer>> orders = new HashSet<>();
     for (long seed = 0; seed < 20; seed++) {
       orders.add(orderOfTies(seed));
@@ -53,7 +53,8 @@ class WorldTest {
   void cancelledEventsDoNotHappen() {
     World world = new World(1);
     List<String> happened = new ArrayList<>();
-    World.Event event = world.after(10, World.NOBODY, EventKind.CLIENT, () -> happened.add("cancelled"));
+    World.Event event =
+        world.after(10, World.NOBODY, EventKind.CLIENT, () -> happened.add("cancelled"));
     world.after(20, World.NOBODY, EventKind.CLIENT, () -> happened.add("other"));
     event.cancel();
     assertThat(event.isPending()).isFalse();
@@ -78,7 +79,8 @@ class WorldTest {
   void eventsInThePastAreRefused() {
     World world = new World(1);
     world.step(50);
-    assertThatThrownBy(() -> world.at(49, 1, EventKind.TICK, () -> {})).isInstanceOf(IllegalArgumentException.class);
+    assertThatThrownBy(() -> world.at(49, 1, EventKind.TICK, () -> {}))
+        .isInstanceOf(IllegalArgumentException.class);
   }
 
   @Test

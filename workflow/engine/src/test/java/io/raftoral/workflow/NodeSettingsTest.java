@@ -73,14 +73,14 @@ class NodeSettingsTest {
   }
 
   @Test
-  void portZeroIsForNodesThatAreAlone() {
+  void portZeroIsAllowedOnlyForASingleNode() {
     assertRefused(valid().listen("127.0.0.1:0")).hasMessageContaining("port 0");
     assertRefused(valid().peers("n1=127.0.0.1:1,n2=127.0.0.1:0"))
         .hasMessageContaining("n2=127.0.0.1:0");
   }
 
   @Test
-  void plaintextToOtherMachinesHasToBeAskedFor() {
+  void plaintextToRemoteHostsRequiresOptIn() {
     assertRefused(valid().listen("0.0.0.0:7101"))
         .hasMessageContaining("0.0.0.0:7101")
         .hasMessageContaining("insecure");
@@ -90,7 +90,7 @@ class NodeSettingsTest {
   }
 
   @Test
-  void knobsOutOfTheirRangeAreRefusedWithTheRange() {
+  void outOfRangeSettingsAreRejectedWithTheValidRange() {
     assertRefused(valid().electionTimeout(Duration.ofMillis(99)))
         .hasMessage("electionTimeout must be 100 ms to 60000 ms, but is 99 ms");
     assertRefused(valid().electionTimeout(Duration.ofSeconds(61)))

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
  */
 class LoadedShapeTest {
   @Test
-  void reflectionFindsWhatTheClassFileSays() throws Exception {
+  void reflectionAgreesWithTheClassFile() throws Exception {
     List<Class<?>> classes = classes();
 
     assertThat(classes).hasSizeGreaterThan(30);
@@ -38,7 +38,8 @@ class LoadedShapeTest {
         assertThat(loaded.entry()).as("entry of %s", type).isEqualTo(read.entry());
         assertThat(loaded.handlers().stream().map(LoadedShapeTest::shown))
             .as("handlers of %s", type)
-            .containsExactlyInAnyOrderElementsOf(read.handlers().stream().map(LoadedShapeTest::shown).toList());
+            .containsExactlyInAnyOrderElementsOf(
+                read.handlers().stream().map(LoadedShapeTest::shown).toList());
       }
     }
   }
@@ -48,11 +49,16 @@ class LoadedShapeTest {
   }
 
   private static List<Class<?>> classes() throws IOException, URISyntaxException {
-    Path root = Path.of(LoadedShapeTest.class.getProtectionDomain().getCodeSource().getLocation().toURI());
+    Path root =
+        Path.of(LoadedShapeTest.class.getProtectionDomain().getCodeSource().getLocation().toURI());
     try (Stream<Path> files = Files.walk(root)) {
       return files
           .map(each -> root.relativize(each).toString())
-          .filter(each -> each.startsWith("io") && each.endsWith(".class") && !each.contains("package-info"))
+          .filter(
+              each ->
+                  each.startsWith("io")
+                      && each.endsWith(".class")
+                      && !each.contains("package-info"))
           .map(each -> load(each.substring(0, each.length() - ".class".length()).replace('/', '.')))
           .filter(each -> Stream.of(each.getAnnotations()).anyMatch(LoadedShapeTest::isWorkflow))
           .<Class<?>>map(each -> each)

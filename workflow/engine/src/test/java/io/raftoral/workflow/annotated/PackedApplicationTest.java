@@ -61,8 +61,16 @@ class PackedApplicationTest {
     ByteArrayOutputStream said = new ByteArrayOutputStream();
     int code =
         ToolProvider.getSystemJavaCompiler()
-            .run(null, said, said, "-proc:none", "-d", classes.toString(), "-cp",
-                System.getProperty("java.class.path") + java.io.File.pathSeparator + classes, file.toString());
+            .run(
+                null,
+                said,
+                said,
+                "-proc:none",
+                "-d",
+                classes.toString(),
+                "-cp",
+                System.getProperty("java.class.path") + java.io.File.pathSeparator + classes,
+                file.toString());
     assertThat(code).as(said.toString(java.nio.charset.StandardCharsets.UTF_8)).isZero();
   }
 
@@ -90,7 +98,8 @@ class PackedApplicationTest {
   }
 
   private void register(String codes) throws IOException, ClassNotFoundException {
-    compile("org/vendor/Library",
+    compile(
+        "org/vendor/Library",
         "package org.vendor; public class Library { static int calls; public static String text(String s) { calls++; return s; } }");
     compile("com/acme/text/Codes", codes);
     compile("com/acme/Shop", SHOP);
@@ -101,23 +110,30 @@ class PackedApplicationTest {
 
   @Test
   void librariesInTheSameJarAreNotTheApplicationsCode() throws Exception {
-    register("package com.acme.text; public class Codes { public static String of(String s) { return s; } }");
+    register(
+        "package com.acme.text; public class Codes { public static String of(String s) { return s; } }");
   }
 
   @Test
-  void rulesThatTheApplicationAddsCount() throws IOException {
+  void applicationDefinedRulesApply() throws IOException {
     Path rules = directory.resolve("classes/META-INF/raftoral/lint.rules");
     Files.createDirectories(rules.getParent());
     Files.writeString(rules, "static-state org.vendor.Library#text(String)");
 
-    assertThatThrownBy(() -> register("package com.acme.text; public class Codes { public static String of(String s) { return s; } }"))
+    assertThatThrownBy(
+            () ->
+                register(
+                    "package com.acme.text; public class Codes { public static String of(String s) { return s; } }"))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("[static-state] Library.text() in Shop.run");
   }
 
   @Test
-  void otherPackagesOfTheApplicationAre() {
-    assertThatThrownBy(() -> register("package com.acme.text; public class Codes { public static String of(String s) { return s + System.nanoTime(); } }"))
+  void otherApplicationPackagesCountAsApplicationCode() {
+    assertThatThrownBy(
+            () ->
+                register(
+                    "package com.acme.text; public class Codes { public static String of(String s) { return s + System.nanoTime(); } }"))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("[clock] System.nanoTime() in Codes.of")
         .message()

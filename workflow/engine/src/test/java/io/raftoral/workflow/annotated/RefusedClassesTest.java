@@ -40,7 +40,7 @@ class RefusedClassesTest {
   }
 
   @Test
-  void fieldsWhoseChangesCannotBeSeen() {
+  void rejectsFieldsWhoseChangesCannotBeTracked() {
     assertThatThrownBy(() -> Registration.of(BadFields.class, true, LintPolicy.NONE))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining(
@@ -86,7 +86,7 @@ class RefusedClassesTest {
   }
 
   @Test
-  void noneOrSeveralEntryMethods() {
+  void rejectsMissingOrMultipleEntryMethods() {
     assertThatThrownBy(() -> Registration.of(NoEntry.class, true, LintPolicy.NONE))
         .hasMessageContaining(
             "NoEntry has no entry method: add one public method without annotations");
@@ -116,7 +116,7 @@ class RefusedClassesTest {
   }
 
   @Test
-  void classesThatAreNoWorkflows() {
+  void rejectsClassesThatAreNotWorkflows() {
     assertThatThrownBy(() -> Registration.of(Plain.class, true, LintPolicy.NONE))
         .hasMessageContaining("Plain has no @DistributedWorkflow");
     assertThatThrownBy(() -> Registration.of(Inner.class, true, LintPolicy.NONE))
@@ -165,7 +165,7 @@ class RefusedClassesTest {
   }
 
   @Test
-  void verifiersThatDoNotFitTheirEffects() {
+  void rejectsVerifiersThatDoNotMatchTheirEffects() {
     assertThatThrownBy(() -> Registration.of(BadVerifiers.class, true, LintPolicy.NONE))
         .hasMessageContaining(
             "@SideEffect BadVerifiers.missing: verify = \"find\" names no method of the class")
@@ -229,7 +229,7 @@ class RefusedClassesTest {
   }
 
   @Test
-  void keysAndPrioritiesThatDoNotFitTheirEffects() {
+  void rejectsInvalidEffectKeysAndPriorities() {
     assertThatThrownBy(() -> Registration.of(BadLimits.class, true, LintPolicy.NONE))
         .hasMessageContaining(
             "@SideEffect BadLimits.missing: limitKey = \"numberOf\" names no method of the class: it must name one method that")
@@ -298,7 +298,7 @@ class RefusedClassesTest {
   }
 
   @Test
-  void valuesThatDoNotSurviveJson() {
+  void rejectsValuesThatDoNotRoundTripThroughJson() {
     assertThatThrownBy(() -> Registration.of(BadPayloads.class, true, LintPolicy.NONE))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining(
@@ -326,7 +326,7 @@ class RefusedClassesTest {
   }
 
   @Test
-  void handlersThatCannotBeCalled() {
+  void rejectsHandlersThatCannotBeCalled() {
     assertThatThrownBy(() -> Registration.of(BadHandlers.class, true, LintPolicy.NONE))
         .hasMessageContaining(
             "@Signal BadHandlers.answered returns a value, but signals have no result")
@@ -337,7 +337,7 @@ class RefusedClassesTest {
   }
 
   @Test
-  void annotationsAndConstructorsThatDoNotFit() {
+  void rejectsInvalidAnnotationsAndConstructors() {
     assertThatThrownBy(() -> Registration.of(BadEffect.class, true, LintPolicy.NONE))
         .hasMessageContaining(
             "@SideEffect BadEffect.effect, timeout: \"soon\" is not a valid duration");
@@ -348,7 +348,7 @@ class RefusedClassesTest {
   }
 
   @Test
-  void anUnwovenClassWhenWeavingIsSwitchedOff() {
+  void rejectsAnUnwovenClassWhenWeavingIsDisabled() {
     assertThatThrownBy(
             () -> Raftoral.node("n1").weaveAtRegistration(false).register(OneOfSeveral.class))
         .isInstanceOf(ConfigurationException.class)
@@ -373,7 +373,7 @@ class RefusedClassesTest {
   }
 
   @Test
-  void codeThatIsNotDeterministic() {
+  void rejectsNonDeterministicCode() {
     assertThatThrownBy(() -> Raftoral.node("n1").register(Careless.class))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining(
@@ -388,7 +388,7 @@ class RefusedClassesTest {
   }
 
   @Test
-  void twoClassesOfTheSameNameAndVersion(@TempDir Path directory) {
+  void rejectsTwoClassesWithTheSameNameAndVersion(@TempDir Path directory) {
     assertThatThrownBy(
             () ->
                 Raftoral.node("n1")

@@ -58,7 +58,7 @@ class RegistrationLintTest {
   }
 
   @Test
-  void whatAModelCallsIsWorkflowCodeAndNoEntry() {
+  void agentToolsAreLintedAsWorkflowCodeButAreNotEntryMethods() {
     assertThatThrownBy(() -> registered(Agent.class, LintPolicy.DEFAULT))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("[clock] System.nanoTime() in RegistrationLintTest.Agent.time");
@@ -73,7 +73,7 @@ class RegistrationLintTest {
   }
 
   @Test
-  void whatTheLintHasLearnedSinceIsAWarning() {
+  void newerLintRulesOnlyWarnByDefault() {
     Bank bank = order -> order;
 
     assertThat(registered(Careless.class, LintPolicy.DEFAULT, bank)).isEqualTo("Careless");
@@ -82,7 +82,7 @@ class RegistrationLintTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"error", "io=error", "lock=off,io=error"})
-  void itIsAnErrorForThoseWhoAsk(String policy) {
+  void newerLintRulesAreErrorsOnRequest(String policy) {
     assertThatThrownBy(
             () -> registered(Careless.class, LintPolicy.parse(policy), (Bank) order -> order))
         .isInstanceOf(ConfigurationException.class)
@@ -92,7 +92,7 @@ class RegistrationLintTest {
   }
 
   @Test
-  void aStreamIsRefusedForThoseWhoAsk() {
+  void aStreamIsRejectedOnRequest() {
     assertThatThrownBy(() -> registered(Flowing.class, LintPolicy.parse("error")))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining(

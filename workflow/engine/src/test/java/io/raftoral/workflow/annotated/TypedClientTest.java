@@ -249,7 +249,7 @@ class TypedClientTest {
   }
 
   @Test
-  void whatIsSentAgainWithItsRequestIdCountsOnce() {
+  void aRetryWithTheSameRequestIdTakesEffectOnce() {
     try (RaftoralNode node =
         Raftoral.node("n1")
             .listen("127.0.0.1:0")

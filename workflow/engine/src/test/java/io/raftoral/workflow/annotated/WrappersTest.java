@@ -49,14 +49,14 @@ class WrappersTest {
   static void hasNoCall() {}
 
   @Test
-  void findsWhatIsCalledWithTheSameParameters() {
+  void unwrapsAMethodThatOnlyForwardsItsParameters() {
     assertThat(wrapped("passes")).isEqualTo("run");
     assertThat(wrapped("boxes")).isEqualTo("boxed");
     assertThat(wrapped("casts")).isEqualTo("boxed");
   }
 
   @Test
-  void findsNothingWhereMoreIsDone() {
+  void doesNotUnwrapAMethodWithAdditionalLogic() {
     assertThat(wrapped("swaps")).isNull();
     assertThat(wrapped("givesAConstant")).isNull();
     assertThat(wrapped("decides")).isNull();

@@ -41,14 +41,14 @@ class CodeFingerprintTest {
   }
 
   @Test
-  void codeWhoseFilesCanBeReadNoMoreHasAnotherPrintAndRunsAllTheSame() throws Exception {
+  void codeWithUnreadableClassFilesGetsAnotherFingerprintAndStillRuns() throws Exception {
     assertThat(CodeFingerprint.of(new Code())).isEqualTo(CodeFingerprint.of(new Code()));
     assertThat(CodeFingerprint.of(new Replaced(bytes()).code))
         .isNotEqualTo(CodeFingerprint.of(new Code()));
   }
 
   @Test
-  void aTypeThatIsNamedOnlyInSignaturesChangesThePrint() throws Exception {
+  void aTypeNamedOnlyInSignaturesChangesTheFingerprint() throws Exception {
     for (Class<?> changed : List.of(Shipment.class, Speed.class)) {
       String file = changed.getName().replace('.', '/') + ".class";
       ClassLoader otherBuild =

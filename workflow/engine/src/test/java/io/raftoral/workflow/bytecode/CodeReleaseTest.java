@@ -25,12 +25,14 @@ class CodeReleaseTest {
   @TempDir Path directory;
 
   /** The release of the class, loaded from a jar with further files. */
-  private String release(String jar, Map<String, String> files) throws IOException, ReflectiveOperationException {
+  private String release(String jar, Map<String, String> files)
+      throws IOException, ReflectiveOperationException {
     String file = Code.class.getName().replace('.', '/') + ".class";
     Path path = directory.resolve(jar);
     Map<String, byte[]> entries = new TreeMap<>();
     files.forEach((name, text) -> entries.put(name, text.getBytes(StandardCharsets.UTF_8)));
-    try (InputStream bytes = Objects.requireNonNull(CodeReleaseTest.class.getClassLoader().getResourceAsStream(file))) {
+    try (InputStream bytes =
+        Objects.requireNonNull(CodeReleaseTest.class.getClassLoader().getResourceAsStream(file))) {
       entries.put(file, bytes.readAllBytes());
     }
     ByteArrayOutputStream written = new ByteArrayOutputStream();
@@ -41,26 +43,41 @@ class CodeReleaseTest {
       }
     }
     Files.write(path, written.toByteArray());
-    try (URLClassLoader loader = new URLClassLoader(new URL[] {path.toUri().toURL()}, ClassLoader.getPlatformClassLoader())) {
+    try (URLClassLoader loader =
+        new URLClassLoader(
+            new URL[] {path.toUri().toURL()}, ClassLoader.getPlatformClassLoader())) {
       return CodeRelease.of(loader.loadClass(Code.class.getName()).getConstructor().newInstance());
     }
   }
 
   private static Map<String, String> manifest(String version) {
-    return Map.of("META-INF/MANIFEST.MF", "Manifest-Version: 1.0\nImplementation-Version: " + version + "\n\n");
+    return Map.of(
+        "META-INF/MANIFEST.MF",
+        "Manifest-Version: 1.0\nImplementation-Version: " + version + "\n\n");
   }
 
   @Test
-  void aJarSaysItsReleaseInOneOfSeveralWays() throws Exception {
+  void theReleaseIsReadFromSeveralKindsOfJarMetadata() throws Exception {
     assertThat(release("shop.jar", manifest("2.4.1"))).isEqualTo("2.4.1");
-    assertThat(release("shop-9.jar", Map.of("META-INF/maven/com.example/shop/pom.properties", "version=2.4.2\n"))).isEqualTo("2.4.2");
+    assertThat(
+            release(
+                "shop-9.jar",
+                Map.of("META-INF/maven/com.example/shop/pom.properties", "version=2.4.2\n")))
+        .isEqualTo("2.4.2");
     assertThat(release("shop-web-2.4.3-SNAPSHOT.jar", Map.of())).isEqualTo("2.4.3-SNAPSHOT");
   }
 
   @Test
-  void aJarWithoutReleaseHasThatOfItsCode() throws Exception {
-    Map<String, String> others = Map.of("META-INF/maven/a/a/pom.properties", "version=1", "META-INF/maven/b/b/pom.properties", "version=2");
-    assertThat(release("app.jar", others)).matches("code [0-9a-f]{8}").isEqualTo(release("other.jar", Map.of()));
+  void anUnversionedJarUsesTheCodeFingerprintAsItsRelease() throws Exception {
+    Map<String, String> others =
+        Map.of(
+            "META-INF/maven/a/a/pom.properties",
+            "version=1",
+            "META-INF/maven/b/b/pom.properties",
+            "version=2");
+    assertThat(release("app.jar", others))
+        .matches("code [0-9a-f]{8}")
+        .isEqualTo(release("other.jar", Map.of()));
     assertThat(release("blank.jar", manifest(" "))).isEqualTo(release("other.jar", Map.of()));
     assertThat(CodeRelease.of(new Code())).matches("code [0-9a-f]{8}");
     Runnable lambda = () -> {};
@@ -68,7 +85,8 @@ class CodeReleaseTest {
   }
 
   @Test
-  void aLongNameIsCut() throws Exception {
-    assertThat(release("long.jar", manifest("1." + "0".repeat(60) + "-and-more"))).hasSize(CodeRelease.MAX_CHARS);
+  void aLongNameIsTruncated() throws Exception {
+    assertThat(release("long.jar", manifest("1." + "0".repeat(60) + "-and-more")))
+        .hasSize(CodeRelease.MAX_CHARS);
   }
 }

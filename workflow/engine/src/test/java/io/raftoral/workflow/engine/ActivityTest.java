@@ -69,7 +69,7 @@ class ActivityTest {
   }
 
   @Test
-  void anEffectThatHangsIsSeenOnEveryNodeWithItsThreadWhereItRuns() {
+  void aHangingEffectIsVisibleOnEveryNodeAndItsOwnerShowsTheThread() {
     TestCluster three = started((context, input) -> call(context, "charge"));
     three.world.block();
     three.settle();
@@ -95,7 +95,7 @@ class ActivityTest {
   }
 
   @Test
-  void anEffectThatFailsAgainAndAgainSaysWithWhatAndWhenItIsTriedAgain() {
+  void aRepeatedlyFailingEffectReportsItsErrorAndNextRetry() {
     TestCluster three = started((context, input) -> call(context, "charge"));
     three.settle();
     Instant begun = now(three);
@@ -123,7 +123,7 @@ class ActivityTest {
   }
 
   @Test
-  void whoeverLeadsNextKnowsSinceWhenAndWithWhatItFails() {
+  void aNewLeaderKnowsAnEffectsErrorAndFirstFailureTime() {
     TestCluster three = started((context, input) -> call(context, "charge"));
     three.settle();
     Instant begun = now(three);
@@ -139,7 +139,7 @@ class ActivityTest {
   }
 
   @Test
-  void progressOfAnEffectIsProgress() {
+  void effectProgressCountsAsRunProgress() {
     TestCluster three =
         started(
             (context, input) ->
@@ -168,7 +168,7 @@ class ActivityTest {
   }
 
   @Test
-  void whatAnEffectHasReportedIsShownByEveryNodeWhileItRuns() {
+  void everyNodeShowsTheProgressOfARunningEffect() {
     TestCluster three =
         started(
             (context, input) ->
@@ -205,7 +205,7 @@ class ActivityTest {
   }
 
   @Test
-  void everyBranchSaysWhatItDoesAndTheOneThatIsStuckSpeaksForTheRun() {
+  void everyBranchReportsItsActivityAndAStuckOneRepresentsTheRun() {
     TestCluster three =
         started(
             (context, input) ->
@@ -237,7 +237,7 @@ class ActivityTest {
   }
 
   @Test
-  void aRunThatSleepsStillSaysWhatItWaitsForAndIsNotStuck() {
+  void aSuspendedRunReportsItsWaitAndIsNotStuck() {
     TestCluster three =
         started(
             (context, input) -> context.receive("go", String.class, Duration.ofDays(3)).orElse(""));
@@ -308,7 +308,7 @@ class ActivityTest {
   }
 
   @Test
-  void aSignalThatNobodyReceivesIsSeen() {
+  void anUnconsumedSignalIsVisible() {
     TestCluster three = started((context, input) -> context.receive("go", String.class));
     three.settle();
     for (String name : List.of("goo", "og")) {
@@ -327,7 +327,7 @@ class ActivityTest {
   }
 
   @Test
-  void aReplicaThatCannotGoOnSaysSo() {
+  void aBlockedReplicaIsReported() {
     WorkflowType<String, String> type =
         WorkflowType.of(
             "w",

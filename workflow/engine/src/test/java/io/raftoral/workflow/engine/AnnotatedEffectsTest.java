@@ -88,7 +88,7 @@ class AnnotatedEffectsTest {
   }
 
   @Test
-  void theNamedMethodFindsTheOutcomeThatADeadLeaderTookWithIt() {
+  void theVerifyMethodRecoversAnOutcomeLostInALeaderCrash() {
     run(Pays.class);
     String key = SEEN.getFirst().substring("pay ".length());
     cluster.crash(1);
@@ -122,7 +122,7 @@ class AnnotatedEffectsTest {
   }
 
   @Test
-  void aVerifierMayTakeNothingAndKnowNothing() {
+  void aVerifierMayHaveNoParametersAndReturnUnknown() {
     run(Closes.class);
     cluster.crash(1);
     cluster.elect(2);
@@ -142,7 +142,9 @@ class AnnotatedEffectsTest {
       }
     }
 
-    @SideEffect(totalTimeout = "1m", retry = @Retry(attempts = 1000, backoff = "10s", maxBackoff = "10s"))
+    @SideEffect(
+        totalTimeout = "1m",
+        retry = @Retry(attempts = 1000, backoff = "10s", maxBackoff = "10s"))
     private int pay() {
       SEEN.add("pay");
       throw new IllegalStateException("closed");
@@ -150,7 +152,7 @@ class AnnotatedEffectsTest {
   }
 
   @Test
-  void noAttemptBeginsWhenTheTotalTimeIsOver() {
+  void noAttemptStartsAfterTheTotalTimeout() {
     run(Fails.class);
     cluster.advance(120_000);
     assertThat(result()).isEqualTo("\"closed\"");
@@ -197,12 +199,16 @@ class AnnotatedEffectsTest {
   }
 
   @Test
-  void oneWithALimitWaitsForItsQueue() {
+  void aLimitedEffectWaitsInItsQueue() {
     run(Calls.class);
     cluster.announceAll();
     cluster.advance(20_000);
     assertThat(result()).isEqualTo("null");
-    var _ = cluster.engine(cluster.leader()).requests().execute(new Request.PutQueue("bank", QueueLimits.atMost(1), false, "r"));
+    var _ =
+        cluster
+            .engine(cluster.leader())
+            .requests()
+            .execute(new Request.PutQueue("bank", QueueLimits.atMost(1), false, "r"));
     cluster.advance(5_000);
     assertThat(result()).isEqualTo("\"called\"");
   }
@@ -215,12 +221,16 @@ class AnnotatedEffectsTest {
 
     public List<String> run(int cents) {
       branch = "branch " + cents;
-      return Workflow.all(List.of(0, 1, 2, 3), 4, part -> switch (part) {
-        case 0 -> send(new Transfer("ada", cents), 1);
-        case 1 -> audit(cents);
-        case 2 -> refund(new Transfer("bob", cents));
-        default -> close(cents);
-      });
+      return Workflow.all(
+          List.of(0, 1, 2, 3),
+          4,
+          part ->
+              switch (part) {
+                case 0 -> send(new Transfer("ada", cents), 1);
+                case 1 -> audit(cents);
+                case 2 -> refund(new Transfer("bob", cents));
+                default -> close(cents);
+              });
     }
 
     @SideEffect(limit = "bank", limitKey = "accountOf", limitPriority = 2)
@@ -262,16 +272,21 @@ class AnnotatedEffectsTest {
   }
 
   @Test
-  void itWaitsWithTheKeyThatTheNamedMethodSaysAndItsPriority() {
+  void anEffectIsQueuedWithItsComputedKeyAndPriority() {
     run(Transfers.class);
     cluster.announceAll();
     ask(new Request.PutQueue("bank", QueueLimits.atMost(1), false, "put"));
     ask(new Request.ChangeQueue("bank", Request.ChangeQueue.Kind.PAUSE, "pause"));
     cluster.advance(5_000);
-    Answer.Queues queues = (Answer.Queues) cluster.engine(1).views().answer(new Request.AskQueues("bank"));
+    Answer.Queues queues =
+        (Answer.Queues) cluster.engine(1).views().answer(new Request.AskQueues("bank"));
     assertThat(queues.queues().getFirst().waits())
         .extracting(QueueWait::effect, QueueWait::key, QueueWait::priority)
-        .containsExactlyInAnyOrder(tuple("send", "ada 1", 2), tuple("audit", "branch 7", 5), tuple("refund", "bob", 5), tuple("close", "", 9));
+        .containsExactlyInAnyOrder(
+            tuple("send", "ada 1", 2),
+            tuple("audit", "branch 7", 5),
+            tuple("refund", "bob", 5),
+            tuple("close", "", 9));
 
     ask(new Request.ChangeQueue("bank", Request.ChangeQueue.Kind.RESUME, "resume"));
     cluster.advance(5_000);
@@ -305,9 +320,10 @@ class AnnotatedEffectsTest {
   }
 
   @Test
-  void aKeyThatCannotBeIsThrownToTheWorkflowOnEveryReplica() {
+  void anInvalidKeyThrowsInTheWorkflowOnEveryReplica() {
     run(HasBadKeys.class);
-    String isNull = "@SideEffect HasBadKeys.pay did not run: its limitKey is null; return \"\" for a call that is nobody's";
+    String isNull =
+        "@SideEffect HasBadKeys.pay did not run: its limitKey is null; return \"\" for a call that is nobody's";
     String isLong =
         "@SideEffect HasBadKeys.pay did not run: a key is text of at most 256 bytes of UTF-8, but this one has 257; let its limitKey"
             + " return an id or a hash";
@@ -339,7 +355,7 @@ class AnnotatedEffectsTest {
   }
 
   @Test
-  void theMethodsThatAnEffectNamesMayBeStaticThoughItIsNot() {
+  void anInstanceEffectMayReferToStaticMethods() {
     run(HasStaticHelpers.class);
     cluster.crash(1);
     cluster.elect(2);
@@ -385,9 +401,10 @@ class AnnotatedEffectsTest {
   }
 
   @Test
-  void onAThreadOfTheWorkflowsOwnNoneRunsOnEveryNode() {
+  void anEffectCalledFromAUserThreadIsRejected() {
     run(Strays.class);
-    assertThat(result()).contains("@SideEffect Strays.pay was called on", "would run on every node");
+    assertThat(result())
+        .contains("@SideEffect Strays.pay was called on", "would run on every node");
     assertThat(SEEN).isEmpty();
   }
 
@@ -410,7 +427,7 @@ class AnnotatedEffectsTest {
   }
 
   @Test
-  void theBodyOfOneMayCallOthersOnThreadsOfItsOwn() {
+  void anEffectBodyMayCallOtherEffectsFromItsOwnThreads() {
     run(Shares.class);
     assertThat(result()).isEqualTo("\"paid 6 and paid 1\"");
     assertThat(SEEN).hasSize(2);

@@ -160,7 +160,7 @@ class ArgumentsTest {
         "order of a set",
         "mutated"
       })
-  void whatIsTheSameOrJsonDoesNotKeepIsNone(String how) {
+  void equalOrNonSerializableArgumentsAreNotAMismatch(String how) {
     TestCluster three = run(cluster().share().open(), how);
     assertThat(three.describe(1, "w").divergences()).isEmpty();
     assertThat(three.node(1).blocked).isEmpty();
@@ -181,7 +181,7 @@ class ArgumentsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void releasesThatCallItWithSomethingElseAreNotCompared(boolean shared) {
+  void argumentsAreNotComparedAcrossReleases(boolean shared) {
     TestCluster three = cluster();
     three.node(2).registered = List.of(Registration.of(LaterShop.class, true, LintPolicy.NONE));
     run((shared ? three.share() : three).open(), "same");

@@ -83,7 +83,13 @@ class BothStylesTest {
       }
       String parcel = ship(order);
       status = Status.SHIPPED;
-      return parcel + " " + paid + " " + attempts + " " + Workflow.now().toEpochMilli() / 1_000_000_000_000_000L;
+      return parcel
+          + " "
+          + paid
+          + " "
+          + attempts
+          + " "
+          + Workflow.now().toEpochMilli() / 1_000_000_000_000_000L;
     }
 
     @SideEffect(delivery = AT_MOST_ONCE, timeout = "10s")
@@ -121,7 +127,13 @@ class BothStylesTest {
             .withRetry(RetryPolicy.exponential(3, Duration.ofSeconds(1)))
             .call();
     status.set(Status.SHIPPED);
-    return parcel + " " + paid + " " + attempts.get() + " " + context.now().toEpochMilli() / 1_000_000_000_000_000L;
+    return parcel
+        + " "
+        + paid
+        + " "
+        + attempts.get()
+        + " "
+        + context.now().toEpochMilli() / 1_000_000_000_000_000L;
   }
 
   /** A workflow in one of the styles, with the types of its children. */
@@ -161,7 +173,11 @@ class BothStylesTest {
             Program.of(Approval.class),
             new Program(StyledPrograms.APPROVAL)),
         Arguments.of(
-            "trip", "[\"Rome\",\"Oslo\"]", List.of(), Program.of(Trip.class), new Program(StyledPrograms.TRIP)),
+            "trip",
+            "[\"Rome\",\"Oslo\"]",
+            List.of(),
+            Program.of(Trip.class),
+            new Program(StyledPrograms.TRIP)),
         Arguments.of(
             "report",
             "7",
@@ -173,20 +189,29 @@ class BothStylesTest {
   private static WorkflowType<Order, String> plainCheckout() {
     Bank bank = new Bank();
     return WorkflowType.of(
-        "checkout", 1, Order.class, String.class, (context, order) -> checkout(context, order, bank));
+        "checkout",
+        1,
+        Order.class,
+        String.class,
+        (context, order) -> checkout(context, order, bank));
   }
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("programs")
-  void theJournalIsTheSame(String name, String input, List<Sent> sent, Program annotated, Program plain) {
-    assertThat(undisturbed(annotated, input, sent)).isEqualTo(undisturbed(plain, input, sent)).hasSizeGreaterThan(3);
+  void theJournalIsTheSame(
+      String name, String input, List<Sent> sent, Program annotated, Program plain) {
+    assertThat(undisturbed(annotated, input, sent))
+        .isEqualTo(undisturbed(plain, input, sent))
+        .hasSizeGreaterThan(3);
   }
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("programs")
   void theJournalIsTheSameAfterEveryNodeHasDied(
       String name, String input, List<Sent> sent, Program annotated, Program plain) {
-    assertThat(disturbed(annotated, input, sent)).isEqualTo(disturbed(plain, input, sent)).hasSizeGreaterThan(3);
+    assertThat(disturbed(annotated, input, sent))
+        .isEqualTo(disturbed(plain, input, sent))
+        .hasSizeGreaterThan(3);
   }
 
   private static List<String> undisturbed(Program program, String input, List<Sent> sent) {
@@ -220,7 +245,13 @@ class BothStylesTest {
             cluster
                 .engine(cluster.leader())
                 .requests()
-                .execute(new Request.Signal("w", each.toString(), each.name(), each.json().getBytes(StandardCharsets.UTF_8), each.update()));
+                .execute(
+                    new Request.Signal(
+                        "w",
+                        each.toString(),
+                        each.name(),
+                        each.json().getBytes(StandardCharsets.UTF_8),
+                        each.update()));
         cluster.settle();
         assertThat(accepted).isCompleted();
       }
@@ -243,11 +274,14 @@ class BothStylesTest {
     for (int node = 1; node <= nodes; node++) {
       RunDescription run = cluster.describe(node, "w");
       List<String> lines = new ArrayList<>();
-      run.journal().forEach(each -> lines.add(each.kind() + " " + each.name() + " " + each.value()));
+      run.journal()
+          .forEach(each -> lines.add(each.kind() + " " + each.name() + " " + each.value()));
       lines.add(run.summary().status() + " " + run.result() + " " + run.variables());
       if (run.summary().type().equals("approval")) {
         byte[] none = "null".getBytes(StandardCharsets.UTF_8);
-        lines.add(Payloads.text(Objects.requireNonNull(cluster.engine(node).views().query("w", "summary", none))));
+        lines.add(
+            Payloads.text(
+                Objects.requireNonNull(cluster.engine(node).views().query("w", "summary", none))));
       }
       assertThat(cluster.node(node).blocked).isEmpty();
       assertThat(run.summary().status()).isEqualTo(RunStatus.COMPLETED);

@@ -96,7 +96,7 @@ class BranchesTest extends SchedulerScenarios {
   }
 
   @Test
-  void effectsOfBranchesRunBesideEachOtherAndTheirKeysDiffer() {
+  void effectsOfBranchesRunConcurrentlyWithDistinctKeys() {
     TestCluster three =
         started(
             (context, input) -> {
@@ -170,7 +170,7 @@ class BranchesTest extends SchedulerScenarios {
   }
 
   @Test
-  void onlySoManyBranchesRunAtOnceOnWhicheverNode() {
+  void theBranchConcurrencyLimitHoldsOnAnyNode() {
     everywhere(
         (context, input) -> {
           Instant began = context.now();
@@ -191,7 +191,7 @@ class BranchesTest extends SchedulerScenarios {
   }
 
   @Test
-  void branchesWaitForTheirTurnWhileTheRunSleepsForDays() {
+  void pendingBranchesKeepWaitingWhileTheRunIsSuspendedForDays() {
     for (Trouble trouble : Trouble.values()) {
       TestCluster three =
           started(
@@ -216,7 +216,7 @@ class BranchesTest extends SchedulerScenarios {
   }
 
   @Test
-  void aNodeThatTakesOverBeginsNoMoreEffectsThanTheOneBefore() {
+  void theBranchConcurrencyLimitHoldsAfterAFailover() {
     AtomicInteger begun = new AtomicInteger();
     TestCluster three =
         started(
@@ -245,7 +245,7 @@ class BranchesTest extends SchedulerScenarios {
   }
 
   @Test
-  void afterAFailureTheBranchesThatWaitForTheirTurnEndToo() {
+  void aFailureAlsoEndsPendingBranches() {
     List<String> effects = new ArrayList<>();
     TestCluster three =
         started(
@@ -272,7 +272,7 @@ class BranchesTest extends SchedulerScenarios {
   }
 
   @Test
-  void aLimitIsAtLeastOneAndMayBeMoreThanThereAre() {
+  void theLimitMustBePositiveAndMayExceedTheBranchCount() {
     everywhere(
         (context, input) ->
             context.all(List.of(() -> "a", () -> "b"), Integer.MAX_VALUE)

@@ -24,7 +24,8 @@ class CancellationTest {
   private final AtomicReference<TestCluster> cluster = new AtomicReference<>();
 
   private TestCluster started(WorkflowCode<String, String> code) {
-    TestCluster three = TestCluster.of(3, WorkflowType.of("w", 1, String.class, String.class, code), CHILD);
+    TestCluster three =
+        TestCluster.of(3, WorkflowType.of("w", 1, String.class, String.class, code), CHILD);
     cluster.set(three);
     three.elect(1);
     three.settle();
@@ -44,7 +45,10 @@ class CancellationTest {
         });
   }
 
-  /** Cancels the run during an effect whose outcome is unknown then, so that it is told at what it does next. */
+  /**
+   * Cancels the run during an effect whose outcome is unknown then, so that it is told at what it
+   * does next.
+   */
   private void cancelledBefore(WorkflowCode<String, String> next) {
     TestCluster three =
         started(
@@ -55,7 +59,8 @@ class CancellationTest {
                 return next.run(context, input);
               }
             });
-    CompletableFuture<?> asked = three.engine(1).requests().execute(new Request.Cancel("w", "c", "not wanted", false));
+    CompletableFuture<?> asked =
+        three.engine(1).requests().execute(new Request.Cancel("w", "c", "not wanted", false));
     three.settle();
     assertThat(asked).isCompleted();
     for (int node = 1; node <= 3; node++) {
@@ -75,13 +80,16 @@ class CancellationTest {
   }
 
   @Test
-  void aRunIsCancelledWhenAllBranchesAreOfWhichOneHadToSucceed() {
+  void aRunIsCancelledWhenAllBranchesOfAnyAreCancelled() {
     TestCluster three =
         started(
             (context, input) ->
                 context.any(
-                    List.of(() -> context.receive("a", String.class), () -> context.receive("b", String.class))));
-    CompletableFuture<?> asked = three.engine(1).requests().execute(new Request.Cancel("w", "c", "not wanted", false));
+                    List.of(
+                        () -> context.receive("a", String.class),
+                        () -> context.receive("b", String.class))));
+    CompletableFuture<?> asked =
+        three.engine(1).requests().execute(new Request.Cancel("w", "c", "not wanted", false));
     three.settle();
     assertThat(asked).isCompleted();
     assertThat(three.describe(2, "w").summary().status()).isEqualTo(RunStatus.CANCELLED);
@@ -113,7 +121,7 @@ class CancellationTest {
   }
 
   @Test
-  void aSagaThatIsBeingUndoneIsNotDisturbedByARequestToEnd() {
+  void cancellationDoesNotInterruptACompensatingSaga() {
     TestCluster three =
         started(
             (context, input) -> {
@@ -128,7 +136,8 @@ class CancellationTest {
               }
               return "no";
             });
-    CompletableFuture<?> asked = three.engine(1).requests().execute(new Request.Cancel("w", "c", "not wanted", false));
+    CompletableFuture<?> asked =
+        three.engine(1).requests().execute(new Request.Cancel("w", "c", "not wanted", false));
     three.settle();
     assertThat(asked).isCompleted();
     assertThat(three.world.interruptions()).isZero();
@@ -142,7 +151,7 @@ class CancellationTest {
   }
 
   @Test
-  void aReplicaLearnsFromASnapshotThatItsRunIsToEnd() {
+  void aReplicaLearnsOfACancellationFromASnapshot() {
     TestCluster three = started((context, input) -> context.receive("never", String.class));
     var _ = three.engine(1).requests().execute(new Request.Cancel("w", "c", "not wanted", false));
     three.commit();

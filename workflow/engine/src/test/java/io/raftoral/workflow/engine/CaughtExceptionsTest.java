@@ -198,7 +198,7 @@ class CaughtExceptionsTest {
   }
 
   @Test
-  void oneWithFieldsHasThemAndItsMessage() {
+  void anExceptionKeepsItsFieldsAndMessage() {
     assertThat(result("declined")).isEqualTo("\"declined with 51, 51 STOLEN [PT3S]\"");
   }
 
@@ -225,13 +225,13 @@ class CaughtExceptionsTest {
   }
 
   @Test
-  void itsCausesHaveTheirTypesToo() {
+  void causesKeepTheirTypes() {
     assertThat(result("unavailable"))
         .isEqualTo("\"unavailable, 52, java.net.ConnectException: refused, fail\"");
   }
 
   @Test
-  void oneThatNobodyCatchesIsToldWithTheLinesOfEffectAndWorkflow() {
+  void anUncaughtExceptionReportsEffectAndWorkflowStackFrames() {
     String trace = String.valueOf(ran("lost").describe(2, "w").failureTrace());
     assertThat(trace)
         .startsWith("java.util.NoSuchElementException: lost")
@@ -244,17 +244,17 @@ class CaughtExceptionsTest {
   }
 
   @Test
-  void oneOfADatabaseHasItsState() {
+  void anSqlExceptionKeepsItsSqlState() {
     assertThat(result("taken")).isEqualTo("\"taken, 23505 7\"");
   }
 
   @Test
-  void oneThatIsNoValueArrivesByTheNameOfItsClass() {
+  void aNonSerializableExceptionIsReportedByClassName() {
     assertThat(result("broken")).isEqualTo("\"" + Broken.class.getName() + " true false\"");
   }
 
   @Test
-  void whoeverAsksForErrorsIsToldAtRegistration() {
+  void strictRegistrationRejectsANonSerializableException() {
     assertThatThrownBy(() -> Registration.of(Shop.class, true, LintPolicy.parse("error")))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("cannot store field thread of CaughtExceptionsTest.Broken, a Thread");

@@ -127,7 +127,7 @@ class ChangedCodeTest {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("changes")
-  void whatTheMessageSaysLetsOpenRunsGoOnAsTheyWereAndNewOnesTakeTheNewWay(
+  void theSuggestedFixKeepsOpenRunsOnTheOldPathAndNewRunsOnTheNew(
       String name,
       BiFunction<WorkflowContext, String, String> before,
       BiFunction<WorkflowContext, String, String> after,
@@ -204,7 +204,7 @@ class ChangedCodeTest {
   }
 
   @Test
-  void codeThatLostAChangedIsToldToPutItBack() {
+  void theErrorForARemovedMarkerSuggestsRestoringIt() {
     TestCluster three =
         TestCluster.of(
             3, order((context, input) -> context.changed("sms") ? effect(context, "sms") : ""));

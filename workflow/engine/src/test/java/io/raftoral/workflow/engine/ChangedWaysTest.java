@@ -157,7 +157,7 @@ class ChangedWaysTest {
   }
 
   @Test
-  void openRunsThatHadPassedThePlaceAreFoundWhetherTheySleepOrNot() {
+  void runsOnTheOldPathAreFoundEvenIfSuspended() {
     TestCluster three = of(order(ChangedWaysTest::before));
     begin(three, "order", "passed", "woken", "ended", "early", "later");
     for (String id : List.of("passed", "woken", "ended")) {
@@ -184,7 +184,7 @@ class ChangedWaysTest {
   }
 
   @Test
-  void aPlaceThatNoCodeHasComeToIsNotSaidToBePassedByNobody() {
+  void searchingForAMarkerThatNoRunHasReachedIsRejected() {
     TestCluster three = of(order(ChangedWaysTest::after));
     assertThat(ids(three, 1, OLD_WAY)).isEmpty();
     begin(three, "order", "early");
@@ -201,7 +201,7 @@ class ChangedWaysTest {
   }
 
   @Test
-  void runsWhoseCodeCannotTellAreAmongThem() {
+  void runsThatCannotBeReplayedCountAsOnTheOldPath() {
     TestCluster three = of(order(ChangedWaysTest::before));
     begin(three, "order", "passed", "early");
     signal(three, "passed", "begin");
@@ -221,7 +221,7 @@ class ChangedWaysTest {
   }
 
   @Test
-  void childrenAndRunsThatContinueGoTheirOwnWays() {
+  void childrenAndContinuationsChooseTheirPathsIndependently() {
     Function<Function<WorkflowContext, String>, WorkflowType<?, ?>[]> types =
         place -> {
           WorkflowType<String, String> part = order(place);
@@ -255,7 +255,7 @@ class ChangedWaysTest {
   }
 
   @Test
-  void aRunMayGoBothWaysInItsBranches() {
+  void branchesOfOneRunMayTakeDifferentPaths() {
     Function<Function<WorkflowContext, String>, WorkflowType<String, String>> type =
         place ->
             WorkflowType.of(
@@ -278,7 +278,7 @@ class ChangedWaysTest {
   }
 
   @Test
-  void aRestartFromBeforeThePlaceTakesTheNewWay() {
+  void aRestartBeforeTheMarkerTakesTheNewPath() {
     TestCluster three = of(order(ChangedWaysTest::before));
     begin(three, "order", "again", "behind");
     signal(three, "again", "begin");
@@ -319,7 +319,7 @@ class ChangedWaysTest {
   }
 
   @Test
-  void runsOfTheFirstFormatAndThoseOfASnapshotAreKnownToo() {
+  void runsInTheFirstFormatOrFromASnapshotAreAlsoFound() {
     TestCluster three = TestCluster.unopened(3, config -> config, order(ChangedWaysTest::before));
     for (int node = 1; node <= 3; node++) {
       three.node(node).format = Format.FIRST;

@@ -45,13 +45,17 @@ class ChildIdsTest extends Scenarios {
             result(
                 (context, input) -> {
                   ChildWorkflow<String> first = child(context, "one");
-                  return second(context, "two") + " " + first.result() + " " + second(context, "three");
+                  return second(context, "two")
+                      + " "
+                      + first.result()
+                      + " "
+                      + second(context, "three");
                 }))
         .isEqualTo("\"ID_IN_USE one ID_IN_USE\"");
   }
 
   @Test
-  void itIsRefusedByANewLeaderToo() {
+  void aNewLeaderAlsoRejectsAConflictingChildId() {
     assertThat(
             result(
                 (context, input) -> {
@@ -63,7 +67,8 @@ class ChildIdsTest extends Scenarios {
   }
 
   @Test
-  void theSameStartOnceMoreMeansTheSameChild() {
-    assertThat(result((context, input) -> child(context, "one").result() + second(context, "one"))).isEqualTo("\"oneone\"");
+  void anIdenticalStartReturnsTheSameChild() {
+    assertThat(result((context, input) -> child(context, "one").result() + second(context, "one")))
+        .isEqualTo("\"oneone\"");
   }
 }

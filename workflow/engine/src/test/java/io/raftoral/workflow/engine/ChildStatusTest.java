@@ -25,10 +25,20 @@ class ChildStatusTest extends QueueScenarios {
     return three;
   }
 
-  /** Names a side effect after the child's status, so a replica that sees another status diverges. */
+  /**
+   * Names a side effect after the child's status, so a replica that sees another status diverges.
+   */
   private static String parent(WorkflowContext context, String input) {
     Callable<String> child =
-        () -> context.startChild(CHILD, "c", input.equals("fail") ? input : "wait", ParentClosePolicy.TERMINATE, QueueEntry.in("q")).result();
+        () ->
+            context
+                .startChild(
+                    CHILD,
+                    "c",
+                    input.equals("fail") ? input : "wait",
+                    ParentClosePolicy.TERMINATE,
+                    QueueEntry.in("q"))
+                .result();
     String seen;
     try {
       seen = input.equals("branch") ? context.all(List.of(child)).getFirst() : child.call();
@@ -49,8 +59,14 @@ class ChildStatusTest extends QueueScenarios {
   }
 
   @ParameterizedTest
-  @CsvSource({"main, false, CANCELLED", "main, true, TERMINATED", "branch, false, CANCELLED", "branch, true, TERMINATED"})
-  void aChildThatIsEndedFromOutside(String input, boolean terminate, String status) {
+  @CsvSource({
+    "main, false, CANCELLED",
+    "main, true, TERMINATED",
+    "branch, false, CANCELLED",
+    "branch, true, TERMINATED"
+  })
+  void aParentSeesTheStatusOfAnExternallyEndedChild(
+      String input, boolean terminate, String status) {
     for (Trouble trouble : Trouble.values()) {
       TestCluster three = open(Format.NEWEST);
       accepted(three, start("w", input, null));
@@ -71,7 +87,7 @@ class ChildStatusTest extends QueueScenarios {
 
   @ParameterizedTest
   @CsvSource({"true, TERMINATED", "false, CANCELLED"})
-  void aChildThatEndsWhileItIsQueued(boolean purge, String status) {
+  void aParentSeesTheStatusOfAChildThatEndsWhileQueued(boolean purge, String status) {
     TestCluster three = open(Format.NEWEST);
     changeQueue(three, "q", Kind.PAUSE);
     accepted(three, start("w", "main", null));

@@ -76,7 +76,7 @@ class ClusterCapabilitiesTest {
   }
 
   @Test
-  void aMemberThatOnlyLearnsCountsAsWellForItMayVoteSoon() {
+  void learnersCountBecauseTheyMayBePromoted() {
     TestCluster three = cluster(3);
     three.configure(new ConfState(List.of(1L, 2L), List.of(3L), List.of(), List.of(), false));
     upgrade(three, 1);
@@ -89,7 +89,7 @@ class ClusterCapabilitiesTest {
   }
 
   @Test
-  void aSingleNodeStartsWhatItHas() {
+  void aSingleNodeStartsItsRegisteredTypes() {
     TestCluster one = cluster(1);
     assertThat(started(one, "a", 0)).isEqualTo(1);
     upgrade(one, 1);
@@ -97,7 +97,7 @@ class ClusterCapabilitiesTest {
   }
 
   @Test
-  void aMemberThatHasNeverBeenUpHoldsNothingUp() {
+  void aMemberThatHasNeverStartedDoesNotBlockStarts() {
     TestCluster three = TestCluster.of(3, version(1));
     three.elect(1);
     three.settle();
@@ -107,7 +107,7 @@ class ClusterCapabilitiesTest {
   }
 
   @Test
-  void whatMembersHaveSurvivesRestartsAndTravelsInSnapshots() {
+  void capabilitiesSurviveRestartsAndSnapshots() {
     TestCluster three = cluster(3);
     upgrade(three, 1);
     three.crash(3);
@@ -129,7 +129,7 @@ class ClusterCapabilitiesTest {
   }
 
   @Test
-  void aRunWhoseCodeAMemberHasLostIsShownAsBlockedThereAndGoesOnWhenItIsBack() {
+  void aRunIsBlockedOnAMemberWithoutItsCodeUntilTheCodeReturns() {
     TestCluster three = cluster(3);
     started(three, "a", 1);
     three.crash(3);
@@ -211,7 +211,7 @@ class ClusterCapabilitiesTest {
   }
 
   @Test
-  void aRunThatContinuesAsNewGoesOnInTheNewestVersionThatEveryMemberHas() {
+  void continueAsNewUsesTheNewestVersionThatEveryMemberHas() {
     TestCluster three = TestCluster.of(3, poll(1));
     three.elect(1);
     three.settle();

@@ -73,7 +73,7 @@ class CommandRelayTest {
   }
 
   @Test
-  void whatAnotherOwnerHasGivenUpSaysNothingOfThisOnesCommand() {
+  void anotherOwnersAbandonedCommandDoesNotRejectThisOwners() {
     Owner second = new Owner(2);
     Owner third = new Owner(3);
     byte[] command = {1, 2, 3};
@@ -94,7 +94,7 @@ class CommandRelayTest {
   }
 
   @Test
-  void whatTakesThePlaceOfALateCommandIsKnownToTheFirstRelease()
+  void thePlaceholderForALateCommandIsReadableByTheFirstRelease()
       throws InvalidProtocolBufferException {
     Owner second = new Owner(2);
     byte[] command = {1, 2, 3};

@@ -25,7 +25,9 @@ class DelayedStartTest extends Scenarios {
             type(
                 (context, input) -> {
                   Instant began = context.now();
-                  context.sideEffect("remind", Integer.class, effect -> reminders.incrementAndGet()).call();
+                  context
+                      .sideEffect("remind", Integer.class, effect -> reminders.incrementAndGet())
+                      .call();
                   String more = context.poll("more", String.class).orElse("");
                   return input.equals("again") ? context.continueAsNew("in") : began + more;
                 }));
@@ -33,10 +35,15 @@ class DelayedStartTest extends Scenarios {
     return three;
   }
 
-  private static CompletableFuture<Answer> start(TestCluster three, long delayMs, long timeoutMs, String input) {
-    Request.Start start = new Request.Start("w", 0, "w", json("\"" + input + "\""), timeoutMs, Map.of(), delayMs);
+  private static CompletableFuture<Answer> start(
+      TestCluster three, long delayMs, long timeoutMs, String input) {
+    Request.Start start =
+        new Request.Start("w", 0, "w", json("\"" + input + "\""), timeoutMs, Map.of(), delayMs);
     CompletableFuture<Answer> started =
-        three.engine(three.leader()).requests().execute(new Request.StartAgain(start, "r", IdReuse.NEVER, "", new byte[0]));
+        three
+            .engine(three.leader())
+            .requests()
+            .execute(new Request.StartAgain(start, "r", IdReuse.NEVER, "", new byte[0]));
     three.settle();
     return started;
   }
@@ -46,7 +53,7 @@ class DelayedStartTest extends Scenarios {
   }
 
   @Test
-  void theCodeBeginsAfterTheDelayWhateverHappensToNodes() {
+  void theCodeStartsAfterTheDelayDespiteNodeFailures() {
     for (Trouble trouble : Trouble.values()) {
       reminders.set(0);
       TestCluster three = reminding();
@@ -54,7 +61,9 @@ class DelayedStartTest extends Scenarios {
       assertThat(start(three, WEEK_MS, Request.Start.NO_TIMEOUT, "in")).isCompleted();
       three.advance(WEEK_MS / 2);
       make(trouble, three);
-      assertThat(start(three, WEEK_MS, Request.Start.NO_TIMEOUT, "in")).as("once more").isCompleted();
+      assertThat(start(three, WEEK_MS, Request.Start.NO_TIMEOUT, "in"))
+          .as("once more")
+          .isCompleted();
       send(three, "more", "r1", "!", false);
       three.advance(WEEK_MS / 2 - 1_000);
       assertThat(reminders).as("%s", trouble).hasValue(0);
@@ -62,7 +71,8 @@ class DelayedStartTest extends Scenarios {
 
       three.advance(2_000);
       assertThat(reminders).as("%s", trouble).hasValue(1);
-      String result = String.valueOf(three.describe(three.leader(), "w").result()).replace("\"", "");
+      String result =
+          String.valueOf(three.describe(three.leader(), "w").result()).replace("\"", "");
       assertThat(result).endsWith("!");
       assertThat(Instant.parse(result.replace("!", ""))).isBetween(due, due.plusSeconds(1));
       assertThat(three.digests()).containsOnly(three.digests().getFirst());
@@ -70,10 +80,11 @@ class DelayedStartTest extends Scenarios {
   }
 
   @Test
-  void oneThatIsCancelledMeanwhileNeverBegins() {
+  void aRunCancelledDuringItsDelayNeverStarts() {
     TestCluster three = reminding();
     var _ = start(three, WEEK_MS, Request.Start.NO_TIMEOUT, "in");
-    var cancelled = three.engine(1).requests().execute(new Request.Cancel("w", "r1", "paid", false));
+    var cancelled =
+        three.engine(1).requests().execute(new Request.Cancel("w", "r1", "paid", false));
     three.settle();
     assertThat(cancelled).isCompleted();
     assertThat(status(three)).isEqualTo(RunStatus.CANCELLED);
@@ -90,7 +101,7 @@ class DelayedStartTest extends Scenarios {
   }
 
   @Test
-  void whatFollowsTheRunBeginsAtOnce() {
+  void aSuccessorRunIsNotDelayed() {
     TestCluster three = reminding();
     var _ = start(three, WEEK_MS, Request.Start.NO_TIMEOUT, "again");
     three.advance(WEEK_MS + 1_000);
@@ -105,9 +116,12 @@ class DelayedStartTest extends Scenarios {
       TestCluster three = reminding();
       var _ = start(three, WEEK_MS, Request.Start.NO_TIMEOUT, "in");
       three.advance(WEEK_MS + 1_000);
-      var restarted = three.engine(1).requests().execute(new Request.Restart("w", position, 0, "r" + position));
+      var restarted =
+          three.engine(1).requests().execute(new Request.Restart("w", position, 0, "r" + position));
       three.settle();
-      assertThat(restarted).as("from position %s", position).isCompletedWithValueMatching(any -> true);
+      assertThat(restarted)
+          .as("from position %s", position)
+          .isCompletedWithValueMatching(any -> true);
       three.advance(1_000);
       assertThat(status(three)).as("from position %s", position).isEqualTo(RunStatus.COMPLETED);
       assertThat(three.node(2).blocked).isEmpty();
@@ -116,13 +130,15 @@ class DelayedStartTest extends Scenarios {
   }
 
   @Test
-  void aMemberOfAnOlderReleaseWouldBeginAtOnceSoItIsRefused() {
+  void aDelayIsRejectedWhileAMemberRunsAnOlderRelease() {
     TestCluster three = three(type((context, input) -> input));
     CompletableFuture<Answer> refused = start(three, 1, Request.Start.NO_TIMEOUT, "in");
     assertThat(refused).isCompletedExceptionally();
-    assertThat(refused.exceptionNow()).hasMessageContaining("needs every member of the cluster to run a newer release");
+    assertThat(refused.exceptionNow())
+        .hasMessageContaining("needs every member of the cluster to run a newer release");
     three.announceAll();
     assertThat(start(three, 1, Request.Start.NO_TIMEOUT, "in")).isCompleted();
-    assertThat(start(three, -1, Request.Start.NO_TIMEOUT, "in").exceptionNow()).hasMessageContaining("the delay of a run must be 0 to");
+    assertThat(start(three, -1, Request.Start.NO_TIMEOUT, "in").exceptionNow())
+        .hasMessageContaining("the delay of a run must be 0 to");
   }
 }

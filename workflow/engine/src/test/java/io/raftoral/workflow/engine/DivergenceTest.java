@@ -119,7 +119,7 @@ class DivergenceTest {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("wrongWays")
-  void aReplicaThatGoesAnotherWayIsBlockedAndSaysWhere(
+  void aDivergingReplicaIsBlockedAndReportsWhere(
       String name,
       WorkflowType<String, String> wrong,
       int position,
@@ -147,7 +147,7 @@ class DivergenceTest {
   }
 
   @Test
-  void aBlockedReplicaStaysBlockedWhileOthersGoOnAndOtherRunsAreNotAffected() {
+  void aBlockedReplicaStaysBlockedWithoutAffectingOtherReplicasOrRuns() {
     WorkflowCode<String, String> right =
         (context, input) -> {
           context.replicated("a", String.class, "").set(input);
@@ -262,7 +262,7 @@ class DivergenceTest {
   }
 
   @Test
-  void anOperatorHasAQuarantinedReplicaBuiltAgain() {
+  void anOperatorCanRebuildAQuarantinedReplica() {
     AtomicBoolean wrong = new AtomicBoolean(true);
     TestCluster three = quarantined(wrong);
     assertThat(three.engine(2).views().resolveBlocked("w", true).problem()).isNull();
@@ -297,7 +297,7 @@ class DivergenceTest {
   }
 
   @Test
-  void aTypeThatStandsByColdHasThreadsOnlyWhereItIsActive() {
+  void aColdStandbyTypeHasThreadsOnlyOnItsOwner() {
     AtomicInteger begun = new AtomicInteger();
     WorkflowType<String, String> cold =
         type((context, input) -> {

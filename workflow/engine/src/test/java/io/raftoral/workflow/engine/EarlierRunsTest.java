@@ -36,7 +36,9 @@ class EarlierRunsTest {
             for (int i = 0; i < 1_500 * left; i++) {
               step.set(i);
             }
-            return left == 0 ? context.receive("go", String.class) : context.continueAsNew(left - 1);
+            return left == 0
+                ? context.receive("go", String.class)
+                : context.continueAsNew(left - 1);
           });
 
   private static TestCluster counted(int from) {
@@ -69,8 +71,11 @@ class EarlierRunsTest {
       List<RunSummary> runs = runs(three, pageSize);
       assertThat(runs)
           .extracting(RunSummary::status)
-          .containsExactly(RunStatus.CONTINUED_AS_NEW, RunStatus.CONTINUED_AS_NEW, RunStatus.RUNNING);
-      assertThat(runs).extracting(RunSummary::successor).containsExactly(runs.get(1).run(), runs.get(2).run(), 0L);
+          .containsExactly(
+              RunStatus.CONTINUED_AS_NEW, RunStatus.CONTINUED_AS_NEW, RunStatus.RUNNING);
+      assertThat(runs)
+          .extracting(RunSummary::successor)
+          .containsExactly(runs.get(1).run(), runs.get(2).run(), 0L);
     }
   }
 
@@ -87,7 +92,7 @@ class EarlierRunsTest {
   }
 
   @Test
-  void workflowsAreListedAsTheyStandNowIfThatIsWanted() {
+  void aListingCanBeLimitedToCurrentRuns() {
     TestCluster three = counted(1);
     RunFilter newest = RunFilter.ALL.withNewest();
     assertThat(search(three, newest)).containsExactlyInAnyOrder("other RUNNING", "w RUNNING");
@@ -100,7 +105,10 @@ class EarlierRunsTest {
     three.settle();
     assertThat(search(three, newest)).containsExactlyInAnyOrder("other RUNNING", "w RUNNING");
     assertThat(listed(three, newest)).containsExactlyInAnyOrder("other RUNNING", "w RUNNING");
-    assertThat(((Answer.Statistics) three.engine(2).views().answer(new Request.AskStatistics(1))).statistics().workflows())
+    assertThat(
+            ((Answer.Statistics) three.engine(2).views().answer(new Request.AskStatistics(1)))
+                .statistics()
+                .workflows())
         .containsExactly(new RunStatistics.Count("countdown", RunStatus.RUNNING, 2));
   }
 
@@ -109,11 +117,19 @@ class EarlierRunsTest {
   }
 
   private static List<String> listed(TestCluster three, RunFilter filter) {
-    return three.engine(2).views().list(filter).runs().stream().map(EarlierRunsTest::shown).toList();
+    return three.engine(2).views().list(filter).runs().stream()
+        .map(EarlierRunsTest::shown)
+        .toList();
   }
 
   private static List<String> search(TestCluster three, RunFilter filter) {
-    RunMatches page = ((Answer.Matches) three.engine(2).views().answer(new Request.Search(RunSearch.ALL.withFilter(filter)))).page();
+    RunMatches page =
+        ((Answer.Matches)
+                three
+                    .engine(2)
+                    .views()
+                    .answer(new Request.Search(RunSearch.ALL.withFilter(filter))))
+            .page();
     assertThat(page.total()).isEqualTo(page.matches().size());
     return page.matches().stream().map(match -> shown(match.run())).toList();
   }
@@ -139,19 +155,23 @@ class EarlierRunsTest {
 
     assertThat(three.engine(3).views().answer(new Request.Describe("other", earlier.run())))
         .isInstanceOfSatisfying(
-            Answer.Refused.class, refused -> assertThat(refused.message()).contains("has no run " + earlier.run()));
+            Answer.Refused.class,
+            refused -> assertThat(refused.message()).contains("has no run " + earlier.run()));
     assertThat(three.engine(3).views().history("other", earlier.run() + ".")).isNull();
-    assertThatThrownBy(() -> three.engine(3).views().history("w", "x")).isInstanceOf(RefusedException.class);
+    assertThatThrownBy(() -> three.engine(3).views().history("w", "x"))
+        .isInstanceOf(RefusedException.class);
   }
 
   @Test
-  void aJournalThatIsReadInPagesStaysThatOfOneRun() {
+  void journalPaginationStaysOnOneRun() {
     TestCluster three = counted(1);
     long first = runs(three, 10).getFirst().run();
     HistoryPage page = Objects.requireNonNull(three.engine(2).views().history("w", first + "."));
     assertThat(page.nextPageToken()).startsWith(first + ".");
 
-    HistoryPage next = Objects.requireNonNull(three.engine(2).views().history("w", page.nextPageToken()));
-    assertThat(next.entries().getFirst().position()).isEqualTo(page.entries().getLast().position() + 1);
+    HistoryPage next =
+        Objects.requireNonNull(three.engine(2).views().history("w", page.nextPageToken()));
+    assertThat(next.entries().getFirst().position())
+        .isEqualTo(page.entries().getLast().position() + 1);
   }
 }

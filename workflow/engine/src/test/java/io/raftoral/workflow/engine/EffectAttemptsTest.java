@@ -96,12 +96,16 @@ class EffectAttemptsTest {
     three.advance(4_000);
 
     assertThat(three.describe(2, "w").result()).isEqualTo("\"attempt 4\"");
-    assertThat(three.world.calls()).extracting(call -> call.context().attempt()).containsExactly(1, 2, 3, 4);
-    assertThat(three.world.calls()).extracting(call -> call.context().idempotencyKey()).doesNotHaveDuplicates();
+    assertThat(three.world.calls())
+        .extracting(call -> call.context().attempt())
+        .containsExactly(1, 2, 3, 4);
+    assertThat(three.world.calls())
+        .extracting(call -> call.context().idempotencyKey())
+        .doesNotHaveDuplicates();
   }
 
   @Test
-  void aTargetThatSaysWhenItMayBeAskedAgainIsLeftAloneForSoLong() {
+  void aRetryWaitsForTheDelayThatTheServiceRequests() {
     TestCluster three =
         led(
             effect(
@@ -111,7 +115,9 @@ class EffectAttemptsTest {
                   cluster.get().world.call(context);
                   if (context.attempt() < 3) {
                     // The second time it asks for less than the policy's own wait of two seconds.
-                    throw new RetryLaterException(Duration.ofMillis(context.attempt() == 1 ? 30_000 : 5), new IOException("429"));
+                    throw new RetryLaterException(
+                        Duration.ofMillis(context.attempt() == 1 ? 30_000 : 5),
+                        new IOException("429"));
                   }
                   return "asked " + context.attempt() + " times";
                 }));
@@ -164,7 +170,10 @@ class EffectAttemptsTest {
         };
     TestCluster three =
         running(
-            effect(attempts(9).notExecutedOn(List.of(ConnectException.class)), Delivery.AT_MOST_ONCE, body));
+            effect(
+                attempts(9).notExecutedOn(List.of(ConnectException.class)),
+                Delivery.AT_MOST_ONCE,
+                body));
     three.advance(60_000);
     assertThat(three.world.calls()).hasSize(3);
     assertThat(three.describe(3, "w").result()).isEqualTo("\"java.io.IOException\"");
@@ -189,7 +198,8 @@ class EffectAttemptsTest {
     three.submit("effect", "w", "\"in\"");
     three.advance(60_000);
     assertThat(three.world.calls()).hasSize(2);
-    assertThat(three.describe(2, "w").result()).isEqualTo("\"" + TimeoutException.class.getName() + "\"");
+    assertThat(three.describe(2, "w").result())
+        .isEqualTo("\"" + TimeoutException.class.getName() + "\"");
 
     three = TestCluster.of(3, effect(attempts(2), Delivery.AT_MOST_ONCE, body));
     cluster.set(three);
@@ -203,7 +213,7 @@ class EffectAttemptsTest {
   }
 
   @Test
-  void theContextTellsTheWorldWhoCalls() {
+  void theEffectContextIdentifiesTheCaller() {
     TestCluster three =
         running(
             effect(
@@ -218,7 +228,16 @@ class EffectAttemptsTest {
 
     assertThat(three.world.calls()).hasSize(1);
     assertThat(three.world.calls().getFirst().context())
-        .isEqualTo(new EffectContext("w", "e", 1, "test/w/" + run + "/1", "test/w/" + run + "/1", 1, "n1", EffectProgress.NONE));
+        .isEqualTo(
+            new EffectContext(
+                "w",
+                "e",
+                1,
+                "test/w/" + run + "/1",
+                "test/w/" + run + "/1",
+                1,
+                "n1",
+                EffectProgress.NONE));
   }
 
   @Test
@@ -257,7 +276,8 @@ class EffectAttemptsTest {
     three.elect(2);
     three.advance(10_000);
     assertThat(three.world.calls())
-        .extracting(call -> call.context().effect() + (call.context().mayHaveBegun() ? " perhaps" : ""))
+        .extracting(
+            call -> call.context().effect() + (call.context().mayHaveBegun() ? " perhaps" : ""))
         .as("nobody knows of the first one of a run, nor of what was under way when its node died")
         .containsExactly("a perhaps", "b", "c", "c perhaps", "d", "d perhaps");
   }

@@ -168,7 +168,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void allRunInTheEndWhateverHappensToNodesWhileTheyWait() {
+  void allQueuedEffectsEventuallyRunDespiteNodeFailures() {
     for (Trouble trouble : Trouble.values()) {
       TestCluster three = cluster(trouble == Trouble.LEADER_CRASHES, 1, effect -> effect);
       start(three, 3);
@@ -302,7 +302,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void aProcessThatHasLostItsTurnsInPartsDoesNotAskForAllAgainAfterEach() {
+  void aBatchedRevocationDoesNotRepeatAllRequestsAfterEachBatch() {
     int runs = 1_200;
     TestCluster three = cluster(false, 1, effect -> effect);
     var _ =
@@ -336,7 +336,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void anEffectBeginsWhoseProcessIsHeardAfterItHasLostNothing() {
+  void anEffectStartsAfterAHeartbeatThatFollowsAnEmptyRevocation() {
     TestCluster three =
         announced(
             false,
@@ -443,7 +443,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void aProcessThatLearnsOfItsPlaceFromASnapshotLearnsHowSoonItWouldLoseIt() {
+  void aPermitReceivedInASnapshotIncludesItsTimeout() {
     TestCluster three =
         announced(
             true,
@@ -545,7 +545,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void whatMayHaveHappenedIsVerifiedThoughItsRunIsCancelledWhileItWaits() {
+  void anUnknownOutcomeIsVerifiedEvenIfTheRunIsCancelledWhileQueued() {
     List<String> verified = new ArrayList<>();
     EffectVerifier<String> verifier =
         effect -> {
@@ -683,7 +683,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void aRunSleepsWhileItsEffectWaitsForLongAndKeepsItsTurnAndItsTime() {
+  void aLongPermitWaitSuspendsTheRunWithoutLosingItsPositionOrTimingOut() {
     for (boolean shared : new boolean[] {false, true}) {
       TestCluster three =
           cluster(
@@ -752,7 +752,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void anotherNodeAsksForWhoeverSleepsWhereTheirsIsDead() {
+  void suspendedRunsGetTheirPermitsAfterTheirOwnerDies() {
     for (Trouble trouble : Trouble.values()) {
       TestCluster three = cluster(trouble == Trouble.LEADER_CRASHES, 1, effect -> effect);
       start(three, 3);
@@ -821,7 +821,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void noProcessKnowsOfEffectsThatSleep() {
+  void suspendedEffectsNeedNoHeartbeats() {
     TestCluster three = sleeping(false, 3);
     int before = three.node(1).group.proposals();
 
@@ -963,7 +963,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void aRunStaysAwakeWhoseCodeTakesTooLongToComeBackToItsPlace() {
+  void aRunThatReplaysTooSlowlyToClaimItsPermitStaysAwake() {
     AtomicBoolean slow = new AtomicBoolean();
     TestCluster three =
         cluster(
@@ -1029,7 +1029,7 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
-  void aTurnIsGivenUpThatOtherCodeHasNoUseFor() {
+  void aQueuePositionIsReleasedIfNewCodeUsesAnotherQueue() {
     for (boolean paused : new boolean[] {false, true}) {
       AtomicReference<String> queue = new AtomicReference<>(BANK);
       TestCluster three = cluster(false, 1, effect -> effect.withLimit(queue.get()));

@@ -88,7 +88,7 @@ class EffectOutcomeTest {
   }
 
   @Test
-  void aVerifierFindsTheOutcomeThatADeadLeaderTookWithIt() {
+  void aVerifierRecoversAnOutcomeLostInALeaderCrash() {
     TestCluster three =
         running(3, effect -> once(effect).withVerify(saying(Verified.happened("paid"))));
     long run = three.describe(1, "w").summary().run();
@@ -118,7 +118,7 @@ class EffectOutcomeTest {
   }
 
   @Test
-  void whoCannotTellPermitsNothing() {
+  void anInconclusiveVerifierPreventsRetries() {
     RetryPolicy often = RetryPolicy.exponential(9, Duration.ofSeconds(1));
     TestCluster three =
         running(3, effect -> once(effect).withRetry(often).withVerify(saying(Verified.unknown())));
@@ -173,7 +173,7 @@ class EffectOutcomeTest {
   }
 
   @Test
-  void aWorkflowThatIsToEndStillLearnsWhatHappenedAndCanUndoIt() {
+  void aCancelledWorkflowStillGetsTheOutcomeAndCanCompensate() {
     TestCluster three =
         running(3, effect -> once(effect).withVerify(saying(Verified.happened("paid"))));
     assertThat(
@@ -230,7 +230,7 @@ class EffectOutcomeTest {
   }
 
   @Test
-  void anAttemptThatReportsNothingIsInterruptedAndOneThatDoesIsNot() {
+  void onlyAnAttemptWithoutHeartbeatsIsInterrupted() {
     RetryPolicy twice = RetryPolicy.exponential(2, Duration.ofSeconds(1));
     TestCluster three =
         running(3, effect -> effect.withRetry(twice).withHeartbeatTimeout(Duration.ofSeconds(5)));

@@ -67,7 +67,10 @@ class EffectReturnedTest {
                     .call()
                     .toString();
               } catch (RaftoralException failed) {
-                return failed.getClass().getSimpleName() + (String.valueOf(failed.getMessage()).contains("was carried out") ? ", carried out" : "");
+                return failed.getClass().getSimpleName()
+                    + (String.valueOf(failed.getMessage()).contains("was carried out")
+                        ? ", carried out"
+                        : "");
               }
             });
     TestCluster three = TestCluster.unopened(3, config -> config, type);
@@ -93,36 +96,46 @@ class EffectReturnedTest {
   private static void assertOnce(TestCluster three, Class<?> thrown) {
     assertThat(three.world.calls()).hasSize(1);
     for (int node = 2; node <= 3; node++) {
-      assertThat(three.describe(node, "w").result()).isEqualTo("\"" + thrown.getSimpleName() + ", carried out\"");
+      assertThat(three.describe(node, "w").result())
+          .isEqualTo("\"" + thrown.getSimpleName() + ", carried out\"");
       assertThat(three.node(node).blocked).isEmpty();
     }
   }
 
   @ParameterizedTest
   @ValueSource(ints = {Format.FIRST, Format.NEWEST})
-  void whatIsTooLongToBeKeptIsNotAskedForAgain(int format) {
-    assertOnce(running(format, "x".repeat(2 << 20), effect -> effect.withRetry(OFTEN)), LimitExceededException.class);
+  void anOversizedResultIsNotRetried(int format) {
+    assertOnce(
+        running(format, "x".repeat(2 << 20), effect -> effect.withRetry(OFTEN)),
+        LimitExceededException.class);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {Format.FIRST, Format.NEWEST})
-  void neitherIsWhatCannotBeWritten(int format) {
-    assertOnce(running(format, new Receipt("7"), effect -> effect.withRetry(OFTEN)), PayloadException.class);
-    assertOnce(running(format, new Broken("7"), effect -> effect.withRetry(OFTEN)), SideEffectFailedException.class);
+  void aNonSerializableResultIsNotRetried(int format) {
+    assertOnce(
+        running(format, new Receipt("7"), effect -> effect.withRetry(OFTEN)),
+        PayloadException.class);
+    assertOnce(
+        running(format, new Broken("7"), effect -> effect.withRetry(OFTEN)),
+        SideEffectFailedException.class);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {Format.FIRST, Format.NEWEST})
-  void noPolicyTakesThatForAProofThatItDidNotHappen(int format) {
+  void aSerializationFailureNeverCountsAsNotExecuted(int format) {
     RetryPolicy any = OFTEN.notExecutedOn(List.of(RuntimeException.class));
     assertOnce(
-        running(format, new Receipt("7"), effect -> effect.withRetry(any).withDelivery(Delivery.AT_MOST_ONCE)),
+        running(
+            format,
+            new Receipt("7"),
+            effect -> effect.withRetry(any).withDelivery(Delivery.AT_MOST_ONCE)),
         PayloadException.class);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {Format.FIRST, Format.NEWEST})
-  void neitherIsAnEffectRunAgainWhoseOutcomeWasFoundAndCannotBeKept(int format) {
+  void aVerifiedResultThatCannotBeStoredIsNotRetried(int format) {
     RetryPolicy any = OFTEN.notExecutedOn(List.of(RuntimeException.class));
     TestCluster three =
         running(

@@ -23,7 +23,7 @@ class EffectRulesTest {
   }
 
   @Test
-  void outputCommitAnEffectStartsOnlyWhenEverythingBeforeItIsApplied() {
+  void anEffectStartsOnlyAfterAllEarlierStepsAreApplied() {
     TestCluster three = started("cal");
     three.runtime.runUntilIdle();
     three.commit();
@@ -38,7 +38,7 @@ class EffectRulesTest {
   }
 
   @Test
-  void atMostOnceTheEffectWaitsForItsIntentToBeApplied() {
+  void anAtMostOnceEffectWaitsForItsIntentToBeApplied() {
     TestCluster three = started("m");
     three.runtime.runUntilIdle();
     three.commit();
@@ -52,7 +52,7 @@ class EffectRulesTest {
   }
 
   @Test
-  void atMostOnceANewLeaderThatFindsAnIntentRecordsUnknown() {
+  void aNewLeaderThatFindsAnIntentRecordsAnUnknownOutcome() {
     TestCluster three = started("ma");
     three.world.block();
     three.settle();
@@ -69,7 +69,7 @@ class EffectRulesTest {
   }
 
   @Test
-  void atMostOnceARebuiltThreadInTheSameTermThatFindsAnIntentRecordsUnknown() {
+  void aThreadRebuiltInTheSameTermRecordsAnOpenIntentAsUnknown() {
     TestCluster three = started("ma");
     three.world.block();
     three.settle();

@@ -16,28 +16,42 @@ import org.junit.jupiter.api.Test;
 
 /** Members of older releases would fail runs whose values are encrypted. */
 class EncryptionFormatTest {
-  private static final Envelopes ENVELOPES = Envelopes.of(AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32])));
+  private static final Envelopes ENVELOPES =
+      Envelopes.of(AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32])));
 
   private static final WorkflowType<String, String> TYPE =
-      WorkflowType.of("w", 1, String.class, String.class, (context, name) -> {
-        context.replicated("name", String.class, "").set(name);
-        return context.receive("go", String.class);
-      });
+      WorkflowType.of(
+          "w",
+          1,
+          String.class,
+          String.class,
+          (context, name) -> {
+            context.replicated("name", String.class, "").set(name);
+            return context.receive("go", String.class);
+          });
 
   @Test
-  void theOutcomeOfAnEffectThatIsLeftBehindIsEncryptedToo() {
+  void theOutcomeOfAnAbandonedEffectIsEncrypted() {
     AtomicReference<TestCluster> cluster = new AtomicReference<>();
     WorkflowType<String, String> deaf =
-        WorkflowType.of("w", 1, String.class, String.class, (context, name) ->
-            context
-                .sideEffect("deaf", String.class, _ -> {
-                  while (true) {
-                    cluster.get().runtime.park();
-                  }
-                })
-                .withRecordedInput(name)
-                .withTimeout(Duration.ofSeconds(1))
-                .call());
+        WorkflowType.of(
+            "w",
+            1,
+            String.class,
+            String.class,
+            (context, name) ->
+                context
+                    .sideEffect(
+                        "deaf",
+                        String.class,
+                        _ -> {
+                          while (true) {
+                            cluster.get().runtime.park();
+                          }
+                        })
+                    .withRecordedInput(name)
+                    .withTimeout(Duration.ofSeconds(1))
+                    .call());
     TestCluster three = TestCluster.of(3, config -> config.withEnvelopes(ENVELOPES), deaf);
     cluster.set(three);
     three.elect(1);
@@ -46,13 +60,17 @@ class EncryptionFormatTest {
     three.submit("w", "a", "\"Ada Lovelace\"");
     three.advance(1_500);
     assertThat(three.engine(1).status().leftEffects()).isEqualTo(1);
-    assertThat(Objects.requireNonNull(three.engine(2).views().history("a", "")).entries().getFirst().toString())
+    assertThat(
+            Objects.requireNonNull(three.engine(2).views().history("a", ""))
+                .entries()
+                .getFirst()
+                .toString())
         .contains("deaf", "encrypted(k1:")
         .doesNotContain("Ada Lovelace");
   }
 
   @Test
-  void nothingBeginsInTheClearAndRunsAreEncryptedOnceAllMembersKnowHow() {
+  void noRunStartsUntilAllMembersSupportEncryption() {
     TestCluster three = TestCluster.of(3, config -> config.withEnvelopes(ENVELOPES), TYPE);
     three.elect(1);
     three.settle();

@@ -17,7 +17,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A run that is ended from outside leaves no thread behind on any node, whether shadows lag or not. */
+/**
+ * A run that is ended from outside leaves no thread behind on any node, whether shadows lag or not.
+ */
 class EndedShadowsTest extends Scenarios {
   private static final int STEPS = 5;
 
@@ -39,7 +41,10 @@ class EndedShadowsTest extends Scenarios {
     return counted(
         () -> {
           for (int step = 0; step < STEPS; step++) {
-            context.sideEffect("step", String.class, _ -> "").withNoOp(_ -> shadowed.incrementAndGet()).call();
+            context
+                .sideEffect("step", String.class, _ -> "")
+                .withNoOp(_ -> shadowed.incrementAndGet())
+                .call();
           }
           return context.receive("never", String.class);
         });
@@ -74,7 +79,7 @@ class EndedShadowsTest extends Scenarios {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1_000})
-  void shadowsOfATerminatedRunGoThroughItsJournalAndEnd(int lagMs) {
+  void shadowsOfATerminatedRunReplayItsJournalAndExit(int lagMs) {
     terminate(running(lagMs, (context, _) -> stepsAndWaits(context)));
 
     assertThat(shadowed).hasValue(2 * STEPS);
@@ -83,12 +88,16 @@ class EndedShadowsTest extends Scenarios {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1_000})
-  void everyBranchGoesThroughItsJournalAndEnds(int lagMs) {
+  void everyBranchReplaysItsJournalAndExits(int lagMs) {
     terminate(
         running(
             lagMs,
             (context, _) -> {
-              List<Callable<String>> tasks = List.of(() -> context.receive("never", String.class), () -> stepsAndWaits(context), () -> "");
+              List<Callable<String>> tasks =
+                  List.of(
+                      () -> context.receive("never", String.class),
+                      () -> stepsAndWaits(context),
+                      () -> "");
               return counted(() -> context.all(tasks).getFirst());
             }));
 
@@ -98,24 +107,30 @@ class EndedShadowsTest extends Scenarios {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1_000})
-  void aShadowEndsThatWaitsForTheOutcomeOfAnEffect(int lagMs) {
+  void aShadowWaitingForAnEffectOutcomeExits(int lagMs) {
     terminate(
         running(
             lagMs,
             (context, _) ->
                 counted(
-                    () -> context.sideEffect("slow", String.class, _ -> {
-                      while (true) {
-                        cluster.get().runtime.block();
-                      }
-                    }).call())));
+                    () ->
+                        context
+                            .sideEffect(
+                                "slow",
+                                String.class,
+                                _ -> {
+                                  while (true) {
+                                    cluster.get().runtime.block();
+                                  }
+                                })
+                            .call())));
 
     assertThat(threads).hasValue(0);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1_000})
-  void shadowsOfARunEndWhoseTimeIsOver(int lagMs) {
+  void shadowsOfATimedOutRunExit(int lagMs) {
     TestCluster three = cluster(lagMs, type((context, _) -> stepsAndWaits(context)));
 
     request(three, new Request.Start("w", 0, "w", json("\"in\""), 500, Map.of(), 0));
@@ -125,12 +140,17 @@ class EndedShadowsTest extends Scenarios {
   }
 
   @Test
-  void nothingWatchesTheTimeOfRunsThatHaveEnded() {
+  void finishedRunsLeaveNoTimeoutTimers() {
     TestCluster three = cluster(0, type((_, input) -> input));
     int before = three.runtime.alarms();
 
     for (int run = 0; run < 50; run++) {
-      var _ = three.engine(1).requests().execute(new Request.Start("w", 0, "w" + run, json("\"in\""), 3_600_000, Map.of(), 0));
+      var _ =
+          three
+              .engine(1)
+              .requests()
+              .execute(
+                  new Request.Start("w", 0, "w" + run, json("\"in\""), 3_600_000, Map.of(), 0));
     }
     three.settle();
 
@@ -180,7 +200,9 @@ class EndedShadowsTest extends Scenarios {
   @ParameterizedTest
   @ValueSource(ints = {0, 1_000})
   void shadowsOfAChildEndWithItsParent(int lagMs) {
-    WorkflowType<String, String> child = WorkflowType.of("child", 1, String.class, String.class, (context, _) -> stepsAndWaits(context));
+    WorkflowType<String, String> child =
+        WorkflowType.of(
+            "child", 1, String.class, String.class, (context, _) -> stepsAndWaits(context));
     TestCluster three =
         cluster(
             lagMs,

@@ -110,7 +110,7 @@ class FailoverTest {
   }
 
   @Test
-  void aZombieLeaderRunsAheadInVainAndIsRebuiltFromTheJournal() {
+  void aZombieLeadersUncommittedStateIsDiscardedAndRebuilt() {
     TestCluster three = program.on(3);
     three.elect(1);
     three.settle();
@@ -134,7 +134,7 @@ class FailoverTest {
   }
 
   @Test
-  void discardWhenDeposedNothingThatAThreadComputedInAnActivationOutlivesIt() {
+  void aDeposedLeaderDiscardsAllUncommittedThreadState() {
     TestCluster three = program.on(3);
     three.elect(1);
     three.settle();
@@ -159,7 +159,7 @@ class FailoverTest {
   }
 
   @Test
-  void fenceAnOldCommandInANewEntryOfTheSameLeaderIsRejected() {
+  void fencingRejectsAStaleCommandInANewEntryOfTheSameLeader() {
     TestCluster three = program.on(3);
     three.elect(1);
     three.settle();
@@ -189,7 +189,7 @@ class FailoverTest {
   }
 
   @Test
-  void activeOnlyAfterAnEntryOfTheOwnTermWasApplied() {
+  void aLeaderActivatesOnlyAfterApplyingAnEntryOfItsTerm() {
     TestCluster three = program.on(3);
     three.elect(1);
     three.settle();
@@ -260,7 +260,7 @@ class FailoverTest {
   }
 
   @Test
-  void outputCommitAnAnswerLeavesOnlyAfterTheEndIsCommitted() {
+  void aResultIsReturnedOnlyAfterItIsCommitted() {
     TestCluster three = program.on(3);
     three.elect(1);
     three.settle();

@@ -48,7 +48,7 @@ class FailureCausesTest extends Scenarios {
   }
 
   @Test
-  void anEffectsFailureIsFoundByItsRootInTheExceptionTheDescriptionAndTheHistoryOfEveryNode() {
+  void anEffectsRootCauseAppearsInTheExceptionDescriptionAndHistoryOnEveryNode() {
     TestCluster three =
         ran(
             (context, input) ->
@@ -93,7 +93,7 @@ class FailureCausesTest extends Scenarios {
   }
 
   @Test
-  void compensationsThatFailStandBesideTheFailureThatTheyWereToUndo() {
+  void failedCompensationsAreAttachedToTheOriginalFailure() {
     TestCluster three =
         ran(
             (context, input) ->
@@ -127,13 +127,13 @@ class FailureCausesTest extends Scenarios {
   }
 
   @Test
-  void aChildsFailureIsToldWithItsLines() {
+  void aChildsFailureIncludesItsStackTrace() {
     TestCluster three = ran((context, input) -> context.startChild(CHILD, "c", "fail").result());
     assertThat(three.describe(3, "w").failureTrace()).contains("the child fails", "Scenarios.");
   }
 
   @Test
-  void longChainsAndTextsAreCutAndTheRootStays() {
+  void truncatingLongCauseChainsAndMessagesKeepsTheRootCause() {
     String endless = "x".repeat(100_000);
     TestCluster three =
         ran(
@@ -153,7 +153,7 @@ class FailureCausesTest extends Scenarios {
   }
 
   @Test
-  void aCauseThatHasNoEndOrCannotBeHadDoesNotHoldTheRunUp() {
+  void anEndlessOrUnreadableCauseChainDoesNotBlockTheRun() {
     Exception first = new IllegalStateException("first");
     first.initCause(new IllegalStateException("second", first));
     assertThat(
@@ -177,7 +177,7 @@ class FailureCausesTest extends Scenarios {
   }
 
   @Test
-  void runsOfTheFirstFormatKeepTypeAndMessageAlone() {
+  void runsOfTheFirstFormatKeepOnlyTypeAndMessage() {
     TestCluster three = TestCluster.unopened(3, config -> config, type((context, input) -> pay()));
     List.of(1, 2, 3).forEach(node -> three.node(node).format = Format.FIRST);
     three.open();

@@ -11,7 +11,7 @@ class FormatRaiseTest {
   private final ProgramWorkflow program = new ProgramWorkflow();
 
   @Test
-  void oneLeaderRaisesTheFormatAgainWhenTheOthersKnowMore() {
+  void theSameLeaderRaisesTheFormatAgainAfterAnotherUpgrade() {
     TestCluster three = program.on(TestCluster.unopened(3, config -> config, program.type));
     List.of(2, 3).forEach(node -> three.node(node).format = Format.SECOND);
     three.open();

@@ -91,7 +91,7 @@ class FormatTest {
   }
 
   @Test
-  void isRaisedOnceTheLastMemberHasAnnouncedTheNewRelease() {
+  void theFormatIsRaisedOnceEveryMemberAnnouncesTheNewRelease() {
     TestCluster three = cluster(2, 3);
     three.announceAll();
     upgrade(three, 2);
@@ -123,7 +123,7 @@ class FormatTest {
   }
 
   @Test
-  void aMemberThatHasSaidThatItIsOldHoldsANewClusterDown() {
+  void anAnnouncedOldMemberKeepsANewClusterOnTheOldFormat() {
     TestCluster three = cluster(2);
     three.announce(1);
     three.announce(2);
@@ -144,7 +144,7 @@ class FormatTest {
   }
 
   @Test
-  void itIsKnownWhenAnOldMemberHoldsTheFormatDown() {
+  void anOldMemberThatBlocksAFormatUpgradeIsReported() {
     TestCluster three = cluster(3);
     three.announceAll();
     assertThat(three.engine(1).views().mayRaiseFormat()).isFalse();
@@ -180,7 +180,7 @@ class FormatTest {
   }
 
   @Test
-  void effectsAreCalledByTheClustersIdInRunsThatBeganWithIt() {
+  void effectKeysIncludeTheClusterIdOnlyInRunsStartedWithIt() {
     TestCluster three = cluster(3);
     three.announceAll();
     three.submit("keys", "before", "\"\"");
@@ -220,7 +220,7 @@ class FormatTest {
   }
 
   @Test
-  void headersThatARunCanDoWithoutAreLeftOutAsLongAsAMemberKnowsOfNone() {
+  void optionalHeadersAreOmittedUntilAllMembersSupportHeaders() {
     Map<String, String> headers = Map.of("trace", "7");
     TestCluster three = cluster(3);
     three.announceAll();
@@ -247,7 +247,7 @@ class FormatTest {
   }
 
   @Test
-  void isKeptByRestartsAndTravelsInSnapshots() {
+  void theFormatSurvivesRestartsAndSnapshots() {
     TestCluster three = cluster();
     three.crash(3);
     three.announce(1);
@@ -269,7 +269,7 @@ class FormatTest {
   }
 
   @Test
-  void whatNeedsANewerFormatIsRefusedNamingTheMembersThatHoldItUp() {
+  void aRequestNeedingANewerFormatIsRejectedAndNamesTheOldMembers() {
     TestCluster three = cluster(3);
     three.announce(1);
     three.announce(3);

@@ -63,12 +63,18 @@ class GenericBasesTest {
   }
 
   @Test
-  void theirSideEffectsRunAndTheirHandlersMayBeOverridden() {
+  void inheritedSideEffectsRunAndInheritedHandlersCanBeOverridden() {
     WorkflowType<?, ?> type = Registration.of(Checkout.class, true, LintPolicy.NONE);
     assertThat(type.queries()).containsOnlyKeys("last");
-    assertThat(type.queries().values()).extracting(WorkflowQuery::resultType).containsExactly(String.class);
-    assertThat(((SignalTypes) type.code()).signals()).containsOnlyKeys("change").containsValue(String.class);
-    assertThat(((SignalTypes) type.code()).updates()).containsOnlyKeys("replace").containsValue(String.class);
+    assertThat(type.queries().values())
+        .extracting(WorkflowQuery::resultType)
+        .containsExactly(String.class);
+    assertThat(((SignalTypes) type.code()).signals())
+        .containsOnlyKeys("change")
+        .containsValue(String.class);
+    assertThat(((SignalTypes) type.code()).updates())
+        .containsOnlyKeys("replace")
+        .containsValue(String.class);
 
     TestCluster three = TestCluster.of(3, type);
     three.elect(1);

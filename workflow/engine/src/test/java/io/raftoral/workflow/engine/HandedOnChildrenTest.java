@@ -53,7 +53,7 @@ class HandedOnChildrenTest extends Scenarios {
   }
 
   @Test
-  void aRunWaitsForWhatThoseBeforeItHaveStarted() {
+  void aRunCanAwaitChildrenOfItsPredecessors() {
     everywhere(
         LOOP,
         "wait!lateover",
@@ -92,7 +92,7 @@ class HandedOnChildrenTest extends Scenarios {
   }
 
   @Test
-  void theirPolicyHoldsWhenTheLastRunEnds() {
+  void theParentClosePolicyAppliesWhenTheLastRunEnds() {
     TestCluster three =
         looping(
             (context, input) -> {
@@ -111,7 +111,7 @@ class HandedOnChildrenTest extends Scenarios {
   }
 
   @Test
-  void withoutTheOptionTheyAreNotTakenOver() {
+  void childrenAreNotInheritedByDefault() {
     TestCluster three =
         looping(
             (context, input) -> {
@@ -132,7 +132,7 @@ class HandedOnChildrenTest extends Scenarios {
   }
 
   @Test
-  void aRestartedRunHasThemToo() {
+  void aRestartedRunKeepsInheritedChildren() {
     TestCluster three = looping(LOOP);
     signalTo("w", "begin").accept(three);
     three.settle();
@@ -145,7 +145,7 @@ class HandedOnChildrenTest extends Scenarios {
   }
 
   @Test
-  void whileSomeMemberIsOlderTheRunFailsAndSaysSo() {
+  void inheritingChildrenFailsTheRunInAMixedCluster() {
     WorkflowType<String, String> hasty =
         type((context, input) -> context.continueAsNew("1", WITH_CHILDREN));
     TestCluster three = three(hasty);

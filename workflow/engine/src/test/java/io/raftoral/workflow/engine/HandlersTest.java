@@ -85,7 +85,7 @@ class HandlersTest extends SchedulerScenarios {
   }
 
   @Test
-  void whileItWaitsForAChild() {
+  void handlersRunWhileTheWorkflowAwaitsAChild() {
     everywhere(
         (context, input) -> {
           ReplicatedVar<String> notes = notes(context);
@@ -192,7 +192,7 @@ class HandlersTest extends SchedulerScenarios {
   }
 
   @Test
-  void whileTheLosersOfARaceWindUp() {
+  void handlersRunWhileTheLosersOfARaceFinish() {
     everywhere(
         (context, input) -> {
           ReplicatedVar<String> notes = notes(context);
@@ -218,7 +218,7 @@ class HandlersTest extends SchedulerScenarios {
   }
 
   @Test
-  void whileAnEffectRuns() {
+  void handlersRunDuringAnEffect() {
     everywhere(
         (context, input) -> {
           ReplicatedVar<String> notes = notes(context);
@@ -231,7 +231,7 @@ class HandlersTest extends SchedulerScenarios {
   }
 
   @Test
-  void anEffectThatRunsAgainAfterAFailoverHasTheSameKeyThoughSomethingWasHandledMeanwhile() {
+  void anEffectKeepsItsKeyAcrossAFailoverEvenIfAHandlerRan() {
     TestCluster three =
         started(
             (context, input) -> {
@@ -252,7 +252,7 @@ class HandlersTest extends SchedulerScenarios {
   }
 
   @Test
-  void whileAnEffectRunsThatMayRunAtMostOnceWhichItStillDoes() {
+  void handlersRunDuringAnAtMostOnceEffectWithoutRepeatingIt() {
     TestCluster three =
         started(
             (context, input) -> {
@@ -270,7 +270,7 @@ class HandlersTest extends SchedulerScenarios {
   }
 
   @Test
-  void whatAnEffectReportsAfterSomethingWasHandledIsThereAfterAFailover() {
+  void progressReportedAfterAHandlerRanSurvivesAFailover() {
     TestCluster three =
         started(
             (context, input) -> {
@@ -386,7 +386,7 @@ class HandlersTest extends SchedulerScenarios {
   }
 
   @Test
-  void anEffectThatIsInterruptedWhileSomethingIsHandledEndsWithTheRun() {
+  void anEffectInterruptedDuringAHandlerEndsWithTheRun() {
     TestCluster three =
         started(
             (context, input) -> {

@@ -25,7 +25,8 @@ import org.junit.jupiter.api.Test;
 class HostileCodeTest {
 
   private static TestCluster running(WorkflowCode<String, String> code) {
-    TestCluster three = TestCluster.of(3, WorkflowType.of("w", 1, String.class, String.class, code));
+    TestCluster three =
+        TestCluster.of(3, WorkflowType.of("w", 1, String.class, String.class, code));
     three.elect(1);
     three.settle();
     three.submit("w", "w", "\"in\"");
@@ -61,7 +62,7 @@ class HostileCodeTest {
   }
 
   @Test
-  void atMostOnceAnErrorInWritingTheValueOfAnEffectIsItsOutcome() {
+  void aSerializationErrorBecomesTheOutcomeOfAnAtMostOnceEffect() {
     AtomicInteger ran = new AtomicInteger();
     RunDescription run =
         everywhere(
@@ -87,7 +88,9 @@ class HostileCodeTest {
 
     assertThat(ran).hasValue(1);
     assertThat(run.result()).isEqualTo("\"java.lang.AssertionError\"");
-    assertThat(run.journal()).extracting(RunDescription.Checkpoint::kind).containsExactly("effect", "completed");
+    assertThat(run.journal())
+        .extracting(RunDescription.Checkpoint::kind)
+        .containsExactly("effect", "completed");
   }
 
   @Test
@@ -152,7 +155,7 @@ class HostileCodeTest {
   }
 
   @Test
-  void aTimeoutBeyondAllNumbersIsNone() {
+  void anOverflowingTimeoutMeansNoTimeout() {
     RunDescription run =
         everywhere(
             running(
@@ -166,7 +169,7 @@ class HostileCodeTest {
   }
 
   @Test
-  void atMostOnceThatTheTimeWasOverProvesNothingWhateverThePolicyNames() {
+  void aTimeoutNeverProvesThatAnAtMostOnceEffectDidNotRun() {
     AtomicInteger ran = new AtomicInteger();
     TestCluster[] cluster = new TestCluster[1];
     TestCluster three =
@@ -241,7 +244,7 @@ class HostileCodeTest {
   public record Wide(String first, String second, String third, String fourth) {}
 
   @Test
-  void anInputThatGrowsBeyondTheLimitWhenWrittenInFullIsRefusedAndHoldsNoPlace() {
+  void anInputThatExceedsTheLimitWhenNormalizedIsRejectedWithoutLeakingCapacity() {
     TestCluster three =
         TestCluster.of(
             1,
@@ -300,7 +303,8 @@ class HostileCodeTest {
   void aStartIsTheSameAfterItsInputHasGrownInAnotherRelease() throws Exception {
     WorkflowType<Narrow, String> before =
         WorkflowType.of("w", 1, Narrow.class, String.class, (context, input) -> "done");
-    WorkflowType<Wide, String> after = WorkflowType.of("w", 1, Wide.class, String.class, (context, input) -> "done");
+    WorkflowType<Wide, String> after =
+        WorkflowType.of("w", 1, Wide.class, String.class, (context, input) -> "done");
     TestCluster two = TestCluster.unopened(2, config -> config, before);
     two.node(2).registered = List.of(after);
     two.open();
@@ -311,7 +315,8 @@ class HostileCodeTest {
     two.elect(2);
     two.settle();
 
-    assertThat(two.start("w", "w", "{\"first\":\"a\"}").get()).isEqualTo(new Answer.Started(two.describe(1, "w").summary().run()));
+    assertThat(two.start("w", "w", "{\"first\":\"a\"}").get())
+        .isEqualTo(new Answer.Started(two.describe(1, "w").summary().run()));
     assertThatThrownBy(() -> two.start("w", "w", "{\"first\":\"b\"}").get())
         .cause()
         .isInstanceOfSatisfying(

@@ -75,7 +75,7 @@ class LatencyRecorderTest {
   }
 
   @Test
-  void theEndOfARunIsToldByTheNodeThatLedThen() {
+  void runLatencyIsRecordedByTheLeaderAtCompletion() {
     TestCluster three = led(NAP);
     three.submit("nap", "a", "\"\"");
     three.advance(5_000);
@@ -88,7 +88,7 @@ class LatencyRecorderTest {
   }
 
   @Test
-  void anEndThatASuccessorCommitsIsToldByTheNodeThatHasWrittenIt() {
+  void aCompletionCommittedByTheNextLeaderIsRecordedByItsProposer() {
     TestCluster three = led(ECHO);
     three.submit("echo", "a", "\"\"");
     three.commit();
@@ -116,7 +116,7 @@ class LatencyRecorderTest {
   }
 
   @Test
-  void eachAttemptOfAnEffectIsToldWithItsEnd() {
+  void eachEffectAttemptIsRecordedWithItsOutcome() {
     TestCluster three =
         led(
             effect(
@@ -140,7 +140,7 @@ class LatencyRecorderTest {
   }
 
   @Test
-  void anEffectThatIsInterruptedIsToldByBothLeaders() {
+  void anInterruptedEffectIsRecordedByBothLeaders() {
     TestCluster three =
         led(
             effect(

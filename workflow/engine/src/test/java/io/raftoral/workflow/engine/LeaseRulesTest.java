@@ -102,7 +102,7 @@ class LeaseRulesTest {
   }
 
   @Test
-  void anEffectDoesNotRunUnderTheLeaseOfALaterTermOfWhichItsEngineHasNotHeard() {
+  void anEffectDoesNotUseTheLeaseOfATermUnknownToItsEngine() {
     TestCluster three = program.on(3);
     three.elect(1);
     three.settle();
@@ -166,7 +166,7 @@ class LeaseRulesTest {
   }
 
   @Test
-  void aSecondPauseWhileTheOthersAreAskedLeavesThemTimeToAnswer() {
+  void aSecondPauseExtendsTheWaitForTheQuorum() {
     TestCluster three = withAnEffectUnderASecondOfLease();
     three.runtime.pass(2_000);
     three.advance(5);
@@ -176,7 +176,7 @@ class LeaseRulesTest {
   }
 
   @Test
-  void anEffectIsInterruptedAfterAPauseAsSoonAsTheNodeKnowsThatItLeadsNoMore() {
+  void anEffectIsInterruptedAfterAPauseOnceTheNodeLearnsItWasDeposed() {
     TestCluster three = withAnEffectUnderASecondOfLease();
     three.runtime.pass(2_000);
     three.elect(2);
@@ -188,7 +188,7 @@ class LeaseRulesTest {
   }
 
   @Test
-  void aLeaderThatIsCutOffAsksBeforeItsLeaseEndsAndInterruptsItsEffectsByThen() {
+  void aPartitionedLeaderChecksTheQuorumAndInterruptsEffectsBeforeItsLeaseExpires() {
     TestCluster three = withAnEffectUnderASecondOfLease();
     long marginMs = EngineConfig.of("c", "n", 1).leaseMarginMs();
     three.advance(1_000 - marginMs - 5);
@@ -199,7 +199,7 @@ class LeaseRulesTest {
   }
 
   @Test
-  void nobodyIsAskedWhileNoEffectRuns() {
+  void theQuorumIsNotCheckedWhileNoEffectRuns() {
     TestCluster three = program.on(3);
     three.elect(1);
     three.settle();
@@ -214,7 +214,7 @@ class LeaseRulesTest {
   }
 
   @Test
-  void aNodeThatIsAboutToCloseLetsAtMostOnceEffectsEndAndBeginsOnlyOthers() {
+  void aClosingNodeFinishesAtMostOnceEffectsAndStartsOnlyRepeatableOnes() {
     TestCluster three = program.on(3);
     three.elect(1);
     three.settle();
@@ -242,7 +242,7 @@ class LeaseRulesTest {
   }
 
   @Test
-  void transferEffectsStopBeforeLeadershipIsHandedOverAndNeverStartAgainInThatTerm() {
+  void effectsStopBeforeALeadershipTransferForTheRestOfTheTerm() {
     TestCluster three = started("cltl");
     three.world.block();
     three.settle();
@@ -265,7 +265,7 @@ class LeaseRulesTest {
   }
 
   @Test
-  void transferIsTriedAgainAtOthersWhileItHasNotHappened() {
+  void anIncompleteTransferIsRetriedWithOtherTargets() {
     TestCluster three = started("t");
     three.settle();
     three.engine(1).transferLeadership(2);
@@ -300,7 +300,7 @@ class LeaseRulesTest {
   }
 
   @Test
-  void transferToItselfOrToWhomDoesNotVoteStopsNoEffects() {
+  void transferToSelfOrANonVoterStopsNoEffects() {
     TestCluster three = started("cltl");
     three.world.block();
     three.settle();

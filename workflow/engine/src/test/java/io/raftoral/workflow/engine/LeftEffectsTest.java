@@ -65,7 +65,9 @@ class LeftEffectsTest {
   private void ends(RunStatus status, String result) {
     for (int node = 1; node <= 3; node++) {
       assertThat(three.node(node).blocked).isEmpty();
-      assertThat(three.describe(node, "w").summary().status()).as("on node %s", node).isEqualTo(status);
+      assertThat(three.describe(node, "w").summary().status())
+          .as("on node %s", node)
+          .isEqualTo(status);
       assertThat(String.valueOf(three.describe(node, "w").result())).contains(result);
     }
     assertThat(three.digests()).containsOnly(three.digests().getFirst());
@@ -80,10 +82,13 @@ class LeftEffectsTest {
   }
 
   @Test
-  void theNextAttemptRunsBesideABodyThatDoesNotListen() {
+  void aRetryRunsConcurrentlyWithABodyThatIgnoresInterrupts() {
     start(
         (context, input) ->
-            deaf(context, "e").withTimeout(SECOND).withRetry(RetryPolicy.exponential(3, SECOND)).call());
+            deaf(context, "e")
+                .withTimeout(SECOND)
+                .withRetry(RetryPolicy.exponential(3, SECOND))
+                .call());
     three.advance(5_000);
     assertThat(calls).hasSize(2);
     assertThat(calls.getFirst().operationKey()).isEqualTo(calls.getLast().operationKey());
@@ -94,7 +99,7 @@ class LeftEffectsTest {
   }
 
   @Test
-  void othersAreNotDisturbedInAnotherBranch() {
+  void abandoningAnEffectDoesNotAffectOtherBranches() {
     start(
         (context, input) ->
             String.join(
@@ -130,7 +135,8 @@ class LeftEffectsTest {
   @Test
   void aCancelledRunEndsAlthoughItsEffectDoesNot() {
     start((context, input) -> deaf(context, "e").call());
-    CompletableFuture<?> asked = three.engine(1).requests().execute(new Request.Cancel("w", "c", "not wanted", false));
+    CompletableFuture<?> asked =
+        three.engine(1).requests().execute(new Request.Cancel("w", "c", "not wanted", false));
     three.advance(1_000);
     assertThat(asked).isCompleted();
     ends(RunStatus.CANCELLED, "");
@@ -138,11 +144,14 @@ class LeftEffectsTest {
   }
 
   @Test
-  void theOutcomeIsUnknownOfWhatRunsAtMostOnce() {
+  void anAbandonedAtMostOnceEffectHasAnUnknownOutcome() {
     start(
         (context, input) -> {
           try {
-            return deaf(context, "e").withDelivery(Delivery.AT_MOST_ONCE).withTimeout(SECOND).call();
+            return deaf(context, "e")
+                .withDelivery(Delivery.AT_MOST_ONCE)
+                .withTimeout(SECOND)
+                .call();
           } catch (OutcomeUnknownException unknown) {
             return "unknown";
           }
@@ -154,7 +163,7 @@ class LeftEffectsTest {
   }
 
   @Test
-  void onlySoManyAreLeftToThemselves() {
+  void theNumberOfAbandonedEffectsIsBounded() {
     start(
         (context, input) -> {
           for (int i = 0; ; i++) {

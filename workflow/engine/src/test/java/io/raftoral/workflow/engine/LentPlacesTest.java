@@ -164,14 +164,14 @@ class LentPlacesTest extends Scenarios {
   }
 
   @Test
-  void aLimitThatIsNotReachedTakesFewCommands() {
+  void anUnsaturatedLimitNeedsFewCommands() {
     double free = commandsOfACall("free", QueueLimits.atMost(10));
     assertThat(commandsOfACall("plain", QueueLimits.atMost(10))).isBetween(free, free + 0.1);
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aLimitThatIsReachedTakesFewCommandsAndAllItsPlacesAreUsed(boolean shared) {
+  void aSaturatedLimitNeedsFewCommandsAndUsesAllPermits(boolean shared) {
     TestCluster three = full(shared);
     calls.clear();
 
@@ -194,7 +194,7 @@ class LentPlacesTest extends Scenarios {
   }
 
   @Test
-  void thoseThatWereHeldBackAreShownWhenCallsHangAndGoOnAfterTheirSleep() {
+  void deferredEffectsAreListedWhenCallsHangAndResumeAfterSuspension() {
     TestCluster three = full(false);
     hangs = true;
     three.advance(A_WHILE_MS);
@@ -218,7 +218,7 @@ class LentPlacesTest extends Scenarios {
   }
 
   @Test
-  void thoseThatWereHeldBackBeginAtOnceWhenTheLimitIsRaised() {
+  void deferredEffectsStartImmediatelyWhenTheLimitIsRaised() {
     TestCluster three = full(false);
     put(three, QueueLimits.atMost(100));
 
@@ -227,7 +227,7 @@ class LentPlacesTest extends Scenarios {
   }
 
   @Test
-  void thoseThatWereHeldBackWaitInAQueueThatIsPaused() {
+  void deferredEffectsWaitWhileTheQueueIsPaused() {
     TestCluster three = full(false);
     ask(three, new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PAUSE, "pause"));
     assertThat(callsIn(three, 2 * CALL_MS)).isEmpty();
@@ -241,7 +241,7 @@ class LentPlacesTest extends Scenarios {
   }
 
   @Test
-  void allThatAQueueShowsAsWaitingBeginWhenItDrains() {
+  void allEffectsListedAsWaitingStartWhenTheQueueDrains() {
     TestCluster three = full(false);
     long shown = bank(three).waiting();
     hangs = true;
@@ -257,7 +257,7 @@ class LentPlacesTest extends Scenarios {
   }
 
   @Test
-  void thoseThatAreCancelledWhileHeldBackMakeNoCallAndHoldUpNobody() {
+  void cancelledDeferredEffectsNeitherRunNorBlockOthers() {
     TestCluster three = full(false);
     List<String> running = open.stream().map(EffectContext::workflowId).toList();
     for (int run = 1; run <= MANY; run++) {
@@ -275,7 +275,7 @@ class LentPlacesTest extends Scenarios {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2})
-  void whateverAnOperatorDoesTheLimitHoldsIsUsedAndLeavesNobodyOut(long seed) {
+  void operatorActionsNeverExceedTheLimitWastePermitsOrStarveEffects(long seed) {
     Random random = new Random(seed);
     callMs = () -> 1 + random.nextInt(random.nextInt(20) == 0 ? 40 : 12);
     TestCluster three = cluster(seed % 2 == 0, QueueLimits.atMost(4));
@@ -307,7 +307,7 @@ class LentPlacesTest extends Scenarios {
   }
 
   @Test
-  void anUrgentEffectDoesNotWaitForAParty() {
+  void anUrgentEffectDoesNotWaitForAWholeBatch() {
     TestCluster three = full(false);
     start(three, "urgent", 1);
 
@@ -315,7 +315,7 @@ class LentPlacesTest extends Scenarios {
   }
 
   @Test
-  void withARateOrAKeyEachCallAsksTheGroup() {
+  void rateLimitedOrKeyedCallsEachRequestAPermit() {
     assertThat(
             commandsOfACall(
                 "plain", QueueLimits.atMost(10).withRate(10_000, Duration.ofSeconds(1))))
@@ -324,7 +324,7 @@ class LentPlacesTest extends Scenarios {
   }
 
   @Test
-  void everyCallIsCountedAndNoPlaceIsLeftOver() {
+  void everyCallIsCountedAndNoPermitLeaks() {
     for (int limit : new int[] {3, 30}) {
       TestCluster three = cluster(true, QueueLimits.atMost(limit));
       start(three, "plain", 12);
@@ -351,7 +351,7 @@ class LentPlacesTest extends Scenarios {
   }
 
   @Test
-  void otherProcessesGetTheirTurn() {
+  void otherProcessesAreNotStarved() {
     TestCluster three = cluster(true, QueueLimits.atMost(3));
     start(three, "plain", 12);
     for (int times = 0; times < 10; times++) {
@@ -390,7 +390,7 @@ class LentPlacesTest extends Scenarios {
   }
 
   @Test
-  void nothingBeginsInAQueueThatIsPausedDrainsOrIsGone() {
+  void nothingStartsInAPausedDrainingOrDeletedQueue() {
     for (Request.ChangeQueue.Kind kind :
         List.of(
             Request.ChangeQueue.Kind.PAUSE,
@@ -406,7 +406,7 @@ class LentPlacesTest extends Scenarios {
   }
 
   @Test
-  void aRateThatIsAddedHoldsAtOnce() {
+  void aNewRateLimitAppliesImmediately() {
     TestCluster three = cluster(false, QueueLimits.atMost(10));
     start(three, "plain", 6);
     three.advance(A_WHILE_MS);
@@ -416,7 +416,7 @@ class LentPlacesTest extends Scenarios {
   }
 
   @Test
-  void aQueueShowsWhoHasItsPlacesWhenCallsHang() {
+  void aQueueListsItsPermitHoldersWhenCallsHang() {
     TestCluster three = cluster(false, QueueLimits.atMost(4));
     start(three, "plain", 7);
     three.advance(1_111);
@@ -430,7 +430,7 @@ class LentPlacesTest extends Scenarios {
   }
 
   @Test
-  void whoeverWaitsForASparePlaceGetsItAtOnce() {
+  void aWaiterGetsASparePermitImmediately() {
     TestCluster three = cluster(false, QueueLimits.atMost(6));
     start(three, "plain", 6);
     three.advance(A_WHILE_MS);
@@ -444,7 +444,7 @@ class LentPlacesTest extends Scenarios {
   }
 
   @Test
-  void whoeverIsCancelledWhileItsLastCallIsCommittedMakesNoFurtherOne() {
+  void aRunCancelledWhileItsLastCallCommitsMakesNoFurtherCall() {
     TestCluster three = cluster(false, QueueLimits.atMost(10));
     start(three, "plain", 6);
     three.advance(A_WHILE_MS);
@@ -459,7 +459,7 @@ class LentPlacesTest extends Scenarios {
   }
 
   @Test
-  void placesThatArePassedOnAreKeptForAsLongAsTheQueueSaysNow() {
+  void reusedPermitsFollowTheQueuesCurrentTimeout() {
     TestCluster three = cluster(false, QueueLimits.atMost(6));
     start(three, "plain", 6);
     three.advance(A_WHILE_MS);
@@ -473,7 +473,7 @@ class LentPlacesTest extends Scenarios {
   }
 
   @Test
-  void aNodeThatIsAboutToCloseKeepsNoSparePlace() {
+  void aClosingNodeKeepsNoSparePermit() {
     TestCluster three = cluster(false, QueueLimits.atMost(10));
     start(three, "plain", 6);
     three.advance(A_WHILE_MS);

@@ -228,7 +228,7 @@ class LimitedTypesTest {
   }
 
   @Test
-  void whenNoMemberHasANewVersionAnyMoreTheOldOneBegins() {
+  void startsFallBackToTheOldVersionWhenNoMemberHasTheNewOne() {
     WorkflowType<String, String> second =
         WorkflowType.of("program", 2, String.class, String.class, program.type.code())
             .withRunsOn(WorkflowType.SOME_NODES);
@@ -272,7 +272,7 @@ class LimitedTypesTest {
   }
 
   @Test
-  void aNodeThatHadBetterNotActKeepsWhatNoOtherCanRunAndNothingElse() {
+  void aDrainingNodeKeepsOnlyRunsThatNoOtherCanExecute() {
     for (Set<Integer> suited : List.of(Set.of(2), Set.of(2, 3))) {
       TestCluster three = labelled(suited);
       three.engine(2).ownership().lease().setDrainReason("disk", true);
@@ -287,7 +287,7 @@ class LimitedTypesTest {
   }
 
   @Test
-  void theLeaderTakesWhatIsSentToRunsForWhichNobodyActs() {
+  void theLeaderAcceptsRequestsForUnownedRuns() {
     TestCluster three = labelled(Set.of(2));
     for (String id : List.of("ended", "cancelled")) {
       var _ = start(three, 1, id, "ltl");
@@ -376,7 +376,7 @@ class LimitedTypesTest {
   }
 
   @Test
-  void aNodeThatComesBackWithoutItsLabelActsForNothingThatNeedsIt() {
+  void aNodeRestartedWithoutItsLabelOwnsNoRunThatRequiresIt() {
     TestCluster three = labelled(Set.of(2, 3));
     assertThat(start(three, 1, "order", "ltltltltl")).isNotCompletedExceptionally();
     three.advance(100);
@@ -401,7 +401,7 @@ class LimitedTypesTest {
   }
 
   @Test
-  void whatANodeKnowsFromASnapshotAloneIsTheSame() {
+  void aNodeRestoredFromASnapshotAgreesOnOwnership() {
     TestCluster three = having(Set.of(2));
     assertThat(start(three, 1, "order", "ltl")).isNotCompletedExceptionally();
     three.advance(100);
@@ -413,7 +413,7 @@ class LimitedTypesTest {
   }
 
   @Test
-  void noRunBeginsWhileANodeThatMayLackItsTypeHasSaidNothing() {
+  void noRunStartsUntilANodeThatMayLackItsTypeHasAnnounced() {
     TestCluster three =
         program.on(
             TestCluster.unopened(
@@ -463,7 +463,7 @@ class LimitedTypesTest {
   }
 
   @Test
-  void whereTheLeaderActsForAllEveryMemberHasToBeSuitable() {
+  void leaderOnlyOwnershipRequiresEveryMemberToBeEligible() {
     TestCluster two =
         program.on(TestCluster.unopened(2, config -> config, program.type.withRunsOn("gpu")));
     two.node(1).labels = Set.of("gpu");
@@ -484,7 +484,7 @@ class LimitedTypesTest {
   }
 
   @Test
-  void aClassSaysItInItsAnnotation() {
+  void aClassDeclaresItsPlacementInItsAnnotation() {
     assertThat(WorkflowType.of(Render.class).runsOn()).isEqualTo("gpu");
     assertThatThrownBy(() -> WorkflowType.of(Unclear.class))
         .isInstanceOf(ConfigurationException.class)

@@ -13,11 +13,14 @@ import org.slf4j.spi.NOPLoggingEventBuilder;
 class LiveLoggerTest {
 
   @Test
-  void ofThreeNodesOneSpeaksAlsoInTheFluentStyle() {
+  void onlyOneOfThreeNodesLogsEvenWithTheFluentApi() {
     List<LoggingEventBuilder> builders = new ArrayList<>();
     WorkflowType<String, String> type =
         WorkflowType.of(
-            "speaks", 1, String.class, String.class,
+            "speaks",
+            1,
+            String.class,
+            String.class,
             (context, input) -> {
               builders.add(context.logger().atError());
               builders.add(context.logger().atLevel(Level.ERROR));
@@ -30,6 +33,8 @@ class LiveLoggerTest {
     three.settle();
 
     assertThat(builders).hasSize(6);
-    assertThat(builders).filteredOn(builder -> !(builder instanceof NOPLoggingEventBuilder)).hasSize(2);
+    assertThat(builders)
+        .filteredOn(builder -> !(builder instanceof NOPLoggingEventBuilder))
+        .hasSize(2);
   }
 }

@@ -94,7 +94,7 @@ class MeantRunTest {
   }
 
   @Test
-  void twoPeopleWhoRestartOneFailedRunChargeItOnceMore() {
+  void twoRestartsOfTheSameFailedRunTakeEffectOnce() {
     TestCluster three = started();
     assertThat(ask(three, word("fail", Request.Command.ANY_RUN))).isCompleted();
     long failed = run(three);
@@ -107,7 +107,7 @@ class MeantRunTest {
   }
 
   @Test
-  void theApplierDecidesWhereOneOvertakesTheOther() {
+  void theApplierResolvesRacingRequests() {
     TestCluster three = started();
     assertThat(ask(three, word("fail", Request.Command.ANY_RUN))).isCompleted();
     long failed = run(three);
@@ -149,7 +149,7 @@ class MeantRunTest {
   }
 
   @Test
-  void aNewStartTakesThePlaceOfARunThatIsOver() {
+  void aNewStartReplacesAFinishedRun() {
     TestCluster three = started();
     long first = run(three);
     assertThat(ask(three, word("end", first))).isCompleted();
@@ -164,7 +164,7 @@ class MeantRunTest {
   }
 
   @Test
-  void aRequestThatIsRepeatedHasItsAnswerThoughItHasTakenItsOwnRunsPlace() {
+  void aRetriedRequestSucceedsEvenIfItReplacedItsTargetRun() {
     TestCluster three = started();
     Request.Restart restart = restart(0, run(three));
     assertThat(ask(three, restart)).isCompleted();
@@ -173,7 +173,7 @@ class MeantRunTest {
   }
 
   @Test
-  void itIsKnownAfterTheStateWasReadAgain() {
+  void theExpectedRunIsStillCheckedAfterAClusterRestart() {
     TestCluster three = started();
     long first = run(three);
     assertThat(ask(three, word("continue", first))).isCompleted();
@@ -189,7 +189,7 @@ class MeantRunTest {
 
   @ParameterizedTest
   @ValueSource(ints = {Format.FIRST, Format.SECOND})
-  void itIsRefusedAtOnceWhileAMemberWouldNotKnowWhichRunIsMeant(int format) {
+  void anExpectedRunIsRejectedWhileAMemberLacksSupport(int format) {
     TestCluster three = TestCluster.unopened(3, config -> config, order);
     three.node(3).format = format;
     three.open();

@@ -283,7 +283,7 @@ class MisbehaviourTest {
   }
 
   @Test
-  void requestsThatMakeNoSenseAreRefusedAtOnce() throws Exception {
+  void invalidRequestsAreRejectedImmediately() throws Exception {
     TestCluster three = running((context, input) -> input);
 
     assertThat(refusal(three.start("nothing", "x", "\"in\"")))
@@ -318,7 +318,7 @@ class MisbehaviourTest {
   }
 
   @Test
-  void aStartThatIsLostOrRefusedIsAnsweredSo() throws Exception {
+  void aLostOrRejectedStartIsReportedToTheCaller() throws Exception {
     TestCluster three = running((context, input) -> input);
     var lost = three.start("w", "x", "\"in\"");
     three.runLater();
@@ -399,7 +399,7 @@ class MisbehaviourTest {
   }
 
   @Test
-  void aStoppedEngineAnswersNobodyAnyMore() throws Exception {
+  void aStoppedEngineServesNoRequests() throws Exception {
     TestCluster three = running((context, input) -> input);
     var end = three.engine(1).waits().awaitEnd("never");
     var index = three.engine(1).waits().awaitIndex(1_000);

@@ -44,7 +44,7 @@ class ModelTest extends Scenarios {
   }
 
   @Test
-  void cancellationIsLearnedOfOnceAndCompensationRunsUndisturbed() {
+  void cancellationIsDeliveredOnceAndDoesNotInterruptCompensation() {
     everywhere(
         (context, input) -> {
           try {
@@ -138,7 +138,7 @@ class ModelTest extends Scenarios {
   }
 
   @Test
-  void aRunWhoseTimeIsOverEndsEvenAfterAFailover() {
+  void aRunTimesOutEvenAfterAFailover() {
     TestCluster three = three(type((context, input) -> context.receive("never", String.class)));
     CompletableFuture<Answer> start =
         three.engine(1).requests().execute(new Request.Start("w", 0, "w", json("\"in\""), 10_000));
@@ -154,7 +154,7 @@ class ModelTest extends Scenarios {
   }
 
   @Test
-  void aSagaUndoesWhatWasDoneInReverseOrder() {
+  void aSagaCompensatesInReverseOrder() {
     everywhere(
         (context, input) -> {
           ReplicatedVar<String> log = context.replicated("log", String.class, "");
@@ -240,7 +240,7 @@ class ModelTest extends Scenarios {
   }
 
   @Test
-  void anOpenChildEndsAsItWasSaidWhenItsParentDoes() {
+  void anOpenChildFollowsItsParentClosePolicy() {
     TestCluster three =
         started(
             (context, input) -> {
@@ -273,7 +273,7 @@ class ModelTest extends Scenarios {
   }
 
   @Test
-  void versionIsRecordedWhenItIsAskedForFirst() {
+  void aVersionIsRecordedOnFirstUse() {
     everywhere(
         (context, input) -> {
           int version = context.version("change", 3);
@@ -285,7 +285,7 @@ class ModelTest extends Scenarios {
   }
 
   @Test
-  void aRunThatHasPassedAPlaceBeforeItWasChangedKeepsTheOldCode() {
+  void aRunAlreadyPastANewMarkerKeepsTheOldPath() {
     WorkflowType<String, String> old =
         type(
             (context, input) -> {
@@ -324,7 +324,7 @@ class ModelTest extends Scenarios {
   }
 
   @Test
-  void aSleepTakesATenthLongerAtMostThoughALeaderBeforeWasAnHourAhead() {
+  void aSleepOverrunsByAtMostTenPercentAfterALeaderWhoseClockWasAhead() {
     TestCluster three =
         started(
             (context, input) -> {
@@ -387,7 +387,7 @@ class ModelTest extends Scenarios {
   }
 
   @Test
-  void theStaticMethodsActForTheBranchThatCallsThem() {
+  void staticMethodsApplyToTheCallingBranch() {
     everywhere(
         (context, input) ->
             String.join(

@@ -33,14 +33,14 @@ class OwnersFaultsTest {
   private int called;
 
   @Test
-  void effectsOfAWorkflowRunOnOneNodeAtATimeAndItsJournalIsRight() {
+  void effectsRunOnOneNodeAtATimeAndJournalsStayConsistent() {
     for (int seed = FIRST; seed < FIRST + SEEDS; seed++) {
       run(seed, program.shared(3));
     }
   }
 
   @Test
-  void theSameWhereOnlySomeNodesCanRunThem() {
+  void invariantsAlsoHoldForTypesRestrictedToSomeNodes() {
     for (int seed = FIRST; seed < FIRST + SEEDS_WITH_SOME_NODES; seed++) {
       TestCluster cluster =
           program.on(TestCluster.unopened(3, config -> config, program.type.withRunsOn("gpu")));

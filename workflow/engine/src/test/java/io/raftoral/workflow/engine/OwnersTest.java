@@ -91,7 +91,7 @@ class OwnersTest {
   }
 
   @Test
-  void workflowsSpreadOverAllNodesOnceEveryMemberWantsThat() {
+  void workflowsSpreadOverAllNodesOnceEveryMemberOptsIn() {
     TestCluster three = program.shared(3);
     three.elect(1);
     three.settle();
@@ -122,7 +122,7 @@ class OwnersTest {
   }
 
   @Test
-  void anElectionThatTookLongMovesNoWorkflowOfANodeThatLives() {
+  void aSlowElectionMovesNoWorkflowOffALiveNode() {
     TestCluster three = three();
     int slot = KeyLayout.slot(idOf(three, 2, "order-"));
     Epoch epoch = owners(three, 3).epoch(slot);
@@ -265,7 +265,7 @@ class OwnersTest {
   }
 
   @Test
-  void aLeaderThatAppliesNothingHandsOverAndLosesItsWorkflowsAndGetsAShareAgainLater() {
+  void aStalledLeaderLosesLeadershipAndItsWorkflowsAndLaterRegainsAShare() {
     TestCluster three = three();
     String id = idOf(three, 1, "order-");
     hang(three, 1, true);
@@ -287,7 +287,7 @@ class OwnersTest {
   }
 
   @Test
-  void aLeaderThatIsNotToldOfItsSuccessorGivesUpTakingTheWorkflowsOfOthers() {
+  void aLeaderUnawareOfItsSuccessorStopsReassigningWorkflows() {
     TestCluster three = three();
     hang(three, 1, true);
     three.elect(2);
@@ -298,7 +298,7 @@ class OwnersTest {
   }
 
   @Test
-  void aNodeThatIsElectedWhileItAppliesNothingHandsOverThoughItDoesNotKnowThatItLeads() {
+  void aNodeElectedWhileStalledTransfersLeadershipWithoutActivating() {
     TestCluster three = three();
     hang(three, 2, true);
     three.elect(2);
@@ -307,7 +307,7 @@ class OwnersTest {
   }
 
   @Test
-  void aLeaderThatHasBegunToHandOverAsksOthersUntilOneHasTakenOverEvenIfItAppliesAgain() {
+  void aLeadershipTransferIsRetriedUntilDoneEvenIfTheStallEnds() {
     TestCluster three = three();
     hang(three, 1, true);
     work(three, 2, "order-", 1);
@@ -331,7 +331,7 @@ class OwnersTest {
 
   @ParameterizedTest
   @CsvSource({"hangs, 2", "hangs, 3", "leaves, 2", "leaves, 3", "learns, 2", "learns, 3"})
-  void aLeaderThatAppliesNothingPassesOverANodeThatWouldDoNoBetter(String trouble, int unfit) {
+  void aStalledLeaderSkipsUnhealthyTransferTargets(String trouble, int unfit) {
     int fit = 5 - unfit;
     TestCluster three = three();
     hang(three, 1, true);
@@ -347,7 +347,7 @@ class OwnersTest {
   }
 
   @Test
-  void aLeaderThatFallsFurtherAndFurtherBehindStaysAsLongAsItAppliesAnything() {
+  void aLaggingLeaderStaysWhileItMakesProgress() {
     TestCluster three = three();
     for (int round = 0; round < 6; round++) {
       three.node(1).hangs = true;
@@ -360,7 +360,7 @@ class OwnersTest {
   }
 
   @Test
-  void aLeaderStaysWhereNoNodeAppliesAnything() {
+  void aLeaderStaysIfAllNodesAreStalled() {
     TestCluster three = three();
     String id = idOf(three, 1, "order-");
     IntStream.rangeClosed(1, 3).forEach(node -> hang(three, node, true));
@@ -370,7 +370,7 @@ class OwnersTest {
   }
 
   @Test
-  void timeInWhichALeaderHeardNobodyDoesNotCountAgainstIt() {
+  void aPauseOfAllNodesDoesNotCountAsALeaderStall() {
     TestCluster three = three();
     hang(three, 1, true);
     work(three, 2, "order-", 5);
@@ -381,7 +381,7 @@ class OwnersTest {
   }
 
   @Test
-  void aProcessWithALowerNumberThanTheOneBeforeItGetsWorkDone() {
+  void aProcessWithALowerGenerationThanItsPredecessorMakesProgress() {
     TestCluster three = three();
     work(three, 2, "before-", 1);
     three.crash(2);
@@ -406,7 +406,7 @@ class OwnersTest {
   }
 
   @Test
-  void nodesThatAllCloseWaitForTheEffectsOfAllAndForNothingElse() {
+  void nodesClosingTogetherWaitOnlyForInFlightEffects() {
     TestCluster three = three();
     String id = idOf(three, 2, "order-");
     three.world.block();
@@ -429,7 +429,7 @@ class OwnersTest {
   }
 
   @Test
-  void aNodeThatHasGivenAllAwayStaysWhileAnotherOneThatClosesWaitsForAnEffect() {
+  void aDrainedNodeStaysUpWhileAnotherClosingNodeAwaitsAnEffect() {
     TestCluster three = three();
     three.world.block();
     var _ = start(three, 2, idOf(three, 2, "order-"), "l");
@@ -447,7 +447,7 @@ class OwnersTest {
   }
 
   @Test
-  void aLeaderThatActsForAllAgainClosesAsIfThereHadNeverBeenOwners() {
+  void aLeaderClosesNormallyAfterRevertingToLeaderOnlyOwnership() {
     TestCluster three = three();
     var _ =
         three
@@ -539,7 +539,7 @@ class OwnersTest {
   }
 
   @Test
-  void workflowsThatAlwaysHaveAnEffectRunningMoveBetweenTwoOfThem() {
+  void continuouslyBusyWorkflowsMoveBetweenEffects() {
     TestCluster three = three();
     three.crash(3);
     three.advance(3_000);
@@ -570,7 +570,7 @@ class OwnersTest {
   }
 
   @Test
-  void aTargetThatKeepsOneHighestFencingTokenTakesEffectsOfAllNodes() {
+  void aServiceWithOneFencingHighWaterMarkAcceptsEffectsFromAllNodes() {
     TestCluster three = three();
     three.crash(3);
     three.advance(3_000);
@@ -583,7 +583,7 @@ class OwnersTest {
   }
 
   @Test
-  void anEffectThatHadToWaitForItsPermitHasTheTokenOfTheMomentInWhichItBegins() {
+  void anEffectThatWaitedForTheLeaseGetsACurrentFencingToken() {
     TestCluster three = three();
     three.node(1).group.quorum(false);
     three.advance(1_000);

@@ -115,18 +115,25 @@ final class ProgramWorkflow {
     return running;
   }
 
-  /** Checks everything that must be true of a run that has ended, on the node {@code id} and in the world. */
+  /**
+   * Checks everything that must be true of a run that has ended, on the node {@code id} and in the
+   * world.
+   */
   static void check(TestCluster cluster, int id, String workflow) {
     RunDescription run = cluster.describe(id, workflow);
-    assertThat(run.summary().status()).as("%s on n%s: %s", workflow, id, run).isEqualTo(RunStatus.COMPLETED);
+    assertThat(run.summary().status())
+        .as("%s on n%s: %s", workflow, id, run)
+        .isEqualTo(RunStatus.COMPLETED);
     List<String> seenBefore = new ArrayList<>();
     seenBefore.add("");
     StringBuilder trace = new StringBuilder();
     for (RunDescription.Checkpoint checkpoint : run.journal()) {
       String value = checkpoint.value();
       switch (checkpoint.kind()) {
-        case "assign" -> assertThat(value).as("causal: %s", checkpoint).isEqualTo("\"" + trace + "\"");
-        case "completed" -> assertThat(value).as("causal: %s", checkpoint).isEqualTo("\"" + trace + "\"");
+        case "assign" ->
+            assertThat(value).as("causal: %s", checkpoint).isEqualTo("\"" + trace + "\"");
+        case "completed" ->
+            assertThat(value).as("causal: %s", checkpoint).isEqualTo("\"" + trace + "\"");
         case "timer-set", "timer-fired" -> {}
         default -> see(trace, value);
       }
@@ -153,7 +160,9 @@ final class ProgramWorkflow {
           .as("output commit: %s started after everything before it was applied", call)
           .isGreaterThanOrEqualTo(position - 1L);
       if (call.context().effect().equals("amo")) {
-        assertThat(atMostOnce.add(call.context().idempotencyKey())).as("at most once: %s", call).isTrue();
+        assertThat(atMostOnce.add(call.context().idempotencyKey()))
+            .as("at most once: %s", call)
+            .isTrue();
       }
     }
     for (RunDescription.Checkpoint checkpoint : run.journal()) {
@@ -165,7 +174,8 @@ final class ProgramWorkflow {
 
   /** How many positions the journal of a program has, its end included. */
   static int positions(String program) {
-    return (int) (program.length() + program.chars().filter(operation -> operation == 't').count() + 1);
+    return (int)
+        (program.length() + program.chars().filter(operation -> operation == 't').count() + 1);
   }
 
   static String result(TestCluster cluster, int node, String workflow) {

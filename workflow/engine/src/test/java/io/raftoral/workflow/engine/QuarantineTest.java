@@ -261,7 +261,7 @@ class QuarantineTest {
   }
 
   @Test
-  void anEffectThatKillsOnlyAfterAWhileIsToldFromLaterInnocentOnes() {
+  void anEffectThatCrashesAfterADelayIsDistinguishedFromHarmlessOnes() {
     open(1, false);
     start("poison", "delayed");
     supervise(500);

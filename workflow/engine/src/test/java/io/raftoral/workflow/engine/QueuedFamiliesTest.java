@@ -38,9 +38,14 @@ class QueuedFamiliesTest extends Scenarios {
   /** Takes a second. */
   private final WorkflowType<String, String> leaf =
       WorkflowType.of(
-          "leaf", 1, String.class, String.class,
+          "leaf",
+          1,
+          String.class,
+          String.class,
           (context, input) -> {
-            context.sideEffect("begin", Boolean.class, effect -> begun.add(context.workflowId())).call();
+            context
+                .sideEffect("begin", Boolean.class, effect -> begun.add(context.workflowId()))
+                .call();
             context.sleep(Duration.ofSeconds(1));
             return context.workflowId();
           });
@@ -58,7 +63,9 @@ class QueuedFamiliesTest extends Scenarios {
     List<ChildWorkflow<String>> children = new ArrayList<>();
     for (String id : List.of("a", "b", "c")) {
       try {
-        children.add(context.startChild(leaf, id, "in", ParentClosePolicy.TERMINATE, QueueEntry.in(queue).withKey("k")));
+        children.add(
+            context.startChild(
+                leaf, id, "in", ParentClosePolicy.TERMINATE, QueueEntry.in(queue).withKey("k")));
       } catch (RefusedException refused) {
         return refused.code() + " " + refused.getMessage();
       }
@@ -73,37 +80,47 @@ class QueuedFamiliesTest extends Scenarios {
   }
 
   private static QueueDescription queue(TestCluster three) {
-    return ((Answer.Queues) three.engine(three.leader()).views().answer(new Request.AskQueues(Q))).queues().getFirst();
+    return ((Answer.Queues) three.engine(three.leader()).views().answer(new Request.AskQueues(Q)))
+        .queues()
+        .getFirst();
   }
 
   @Test
-  void childrenFollowOneAnotherWhateverHappensToNodes() {
+  void queuedChildrenRunSequentiallyDespiteNodeFailures() {
     for (Trouble trouble : Trouble.values()) {
       TestCluster three = cluster(QueueLimits.NONE.withRunningPerKey(1));
       three.submit("w", "w", "\"q\"");
       three.settle();
       assertThat(begun).containsExactly("a");
-      assertThat(queue(three).waits()).hasSize(2).first().satisfies(wait -> assertThat(wait.workflowId()).isEqualTo("b"));
+      assertThat(queue(three).waits())
+          .hasSize(2)
+          .first()
+          .satisfies(wait -> assertThat(wait.workflowId()).isEqualTo("b"));
       make(trouble, three);
       three.advance(1_100);
       assertThat(begun).as("%s", trouble).containsExactly("a", "b");
       three.advance(5_000);
-      assertThat(three.describe(three.leader(), "w").result()).as("%s", trouble).isEqualTo("\"abc\"");
+      assertThat(three.describe(three.leader(), "w").result())
+          .as("%s", trouble)
+          .isEqualTo("\"abc\"");
       assertThat(queue(three).running()).isZero();
       assertThat(three.digests()).containsOnly(three.digests().getFirst());
     }
   }
 
   @Test
-  void childrenThatWaitEndWithTheirParentAndAQueueThatIsNotThereIsSaid() {
+  void queuedChildrenEndWithTheirParentAndAMissingQueueIsReported() {
     TestCluster three = cluster(QueueLimits.NONE.withRunningPerKey(1));
     three.submit("w", "lost", "\"nowhere\"");
     three.settle();
-    assertThat(three.describe(1, "lost").result()).contains("UNAVAILABLE", "there is no queue", "raftoral queue put");
+    assertThat(three.describe(1, "lost").result())
+        .contains("UNAVAILABLE", "there is no queue", "raftoral queue put");
     done(three, new Request.ChangeQueue(Q, Kind.DRAIN, "d"));
     three.submit("w", "w", "\"q\"");
     three.settle();
-    assertThat(queue(three).waiting()).as("a queue that drains takes the children of what it has").isEqualTo(2);
+    assertThat(queue(three).waiting())
+        .as("a queue that drains takes the children of what it has")
+        .isEqualTo(2);
     done(three, new Request.Cancel("w", "t", "enough", true));
     three.advance(2_000);
     assertThat(begun).containsExactly("a");
@@ -112,17 +129,30 @@ class QueuedFamiliesTest extends Scenarios {
 
   private static Schedule everySecond(OverlapPolicy overlap) {
     return new Schedule(
-            "s", "leaf", json("\"in\""), ScheduleTiming.every(Duration.ofSeconds(1)), overlap, 60_000, Map.of(), 0, Schedule.Progress.NONE)
+            "s",
+            "leaf",
+            json("\"in\""),
+            ScheduleTiming.every(Duration.ofSeconds(1)),
+            overlap,
+            60_000,
+            Map.of(),
+            0,
+            Schedule.Progress.NONE)
         .withQueue(QueueEntry.in(Q));
   }
 
   private static Schedule.Progress progress(TestCluster three) {
-    return ((Answer.Schedules) three.engine(three.leader()).views().answer(new Request.AskSchedules("s"))).schedules().getFirst().progress();
+    return ((Answer.Schedules)
+            three.engine(three.leader()).views().answer(new Request.AskSchedules("s")))
+        .schedules()
+        .getFirst()
+        .progress();
   }
 
   @Test
-  void runsOfSchedulesWaitAndTimesThatTheQueueDoesNotTakeAreSkipped() {
-    TestCluster three = cluster(QueueLimits.atMost(1).withRate(1, Duration.ofSeconds(3)).withBurst(1));
+  void scheduledRunsAreQueuedOrSkippedIfTheQueueRejectsThem() {
+    TestCluster three =
+        cluster(QueueLimits.atMost(1).withRate(1, Duration.ofSeconds(3)).withBurst(1));
     done(three, new Request.CreateSchedule(everySecond(OverlapPolicy.ALLOW), "c"));
     three.advance(6_500);
     assertThat(begun).hasSizeBetween(2, 3);
@@ -137,8 +167,9 @@ class QueuedFamiliesTest extends Scenarios {
   }
 
   @Test
-  void aScheduleHearsInTheSameCommandThatItsRunWasPurged() {
-    for (OverlapPolicy overlap : List.of(OverlapPolicy.BUFFER_ONE, OverlapPolicy.BUFFER_ALL, OverlapPolicy.SKIP)) {
+  void purgingARunUpdatesItsScheduleInTheSameCommand() {
+    for (OverlapPolicy overlap :
+        List.of(OverlapPolicy.BUFFER_ONE, OverlapPolicy.BUFFER_ALL, OverlapPolicy.SKIP)) {
       TestCluster three = cluster(QueueLimits.atMost(1));
       done(three, new Request.ChangeQueue(Q, Kind.PAUSE, "p"));
       done(three, new Request.CreateSchedule(everySecond(overlap), "c"));
@@ -157,22 +188,31 @@ class QueuedFamiliesTest extends Scenarios {
   }
 
   @Test
-  void aRunThatItsScheduleEndsMakesRoomInTheQueueForTheNext() {
-    for (OverlapPolicy overlap : List.of(OverlapPolicy.TERMINATE_OTHER, OverlapPolicy.CANCEL_OTHER)) {
+  void aRunEndedByItsScheduleFreesQueueCapacityForTheNext() {
+    for (OverlapPolicy overlap :
+        List.of(OverlapPolicy.TERMINATE_OTHER, OverlapPolicy.CANCEL_OTHER)) {
       for (boolean deduplicated : new boolean[] {false, true}) {
-        TestCluster three = cluster(deduplicated ? QueueLimits.NONE : QueueLimits.NONE.withWaiting(1));
+        TestCluster three =
+            cluster(deduplicated ? QueueLimits.NONE : QueueLimits.NONE.withWaiting(1));
         done(three, new Request.ChangeQueue(Q, Kind.PAUSE, "p"));
-        done(three, new Request.CreateSchedule(everySecond(overlap).withQueue(QueueEntry.in(Q).withDeduplicationKey(deduplicated ? "d" : "")), "c"));
+        done(
+            three,
+            new Request.CreateSchedule(
+                everySecond(overlap)
+                    .withQueue(QueueEntry.in(Q).withDeduplicationKey(deduplicated ? "d" : "")),
+                "c"));
         three.advance(4_500);
 
-        assertThat(progress(three).skipped()).as("%s, deduplicated: %s", overlap, deduplicated).isZero();
+        assertThat(progress(three).skipped())
+            .as("%s, deduplicated: %s", overlap, deduplicated)
+            .isZero();
         assertThat(queue(three).waiting()).isOne();
       }
     }
   }
 
   @Test
-  void aRunThatWaitsIsOpenForItsSchedule() {
+  void aScheduleTreatsAQueuedRunAsOpen() {
     TestCluster three = cluster(QueueLimits.atMost(1));
     done(three, new Request.ChangeQueue(Q, Kind.PAUSE, "p"));
     done(three, new Request.CreateSchedule(everySecond(OverlapPolicy.SKIP), "c"));

@@ -197,7 +197,7 @@ class QueuesTest extends Scenarios {
   }
 
   @Test
-  void runsOfOneKeyFollowOneAnotherAndKeysTakeTurns() {
+  void runsOfOneKeyAreSequentialAndKeysAreServedRoundRobin() {
     TestCluster three = cluster(QueueLimits.atMost(2).withRunningPerKey(1));
     for (String id : names("a", 1, 5)) {
       start(three, id, QueueEntry.in(Q).withKey("a"));
@@ -218,7 +218,7 @@ class QueuesTest extends Scenarios {
   }
 
   @Test
-  void longLinesAndManyKeysKeepTheirOrderWhoeverLeavesAndWhateverHappens() {
+  void longQueuesWithManyKeysKeepTheirOrderDespiteRemovalsAndFailures() {
     for (Trouble trouble : Trouble.values()) {
       TestCluster three = cluster(QueueLimits.atMost(10).withRunningPerKey(1));
       change(three, Kind.PAUSE);
@@ -260,7 +260,7 @@ class QueuesTest extends Scenarios {
   }
 
   @Test
-  void soManyBeginInASecondAndNoLeaderIsNeededTwice() {
+  void theRateLimitHoldsDespiteNodeFailures() {
     for (Trouble trouble : Trouble.values()) {
       TestCluster three =
           cluster(QueueLimits.NONE.withRate(10, Duration.ofSeconds(1)).withBurst(3));
@@ -299,7 +299,7 @@ class QueuesTest extends Scenarios {
   }
 
   @Test
-  void aChangedRateHoldsAtOnceAndBringsNoNewBurst() {
+  void aRateChangeAppliesImmediatelyWithoutANewBurst() {
     Duration second = Duration.ofSeconds(1);
     Duration hour = Duration.ofHours(1);
     assertThat(begunAfterAChange(rate(1, hour, 2), rate(10, second, 2), 1_050))
@@ -402,7 +402,7 @@ class QueuesTest extends Scenarios {
   }
 
   @Test
-  void onlyWhatPeopleSetCountsAsAChange() {
+  void onlyConfigurationChangesAlterTheRevision() {
     TestCluster three = cluster(QueueLimits.atMost(1));
     String seen = queue(three).revision();
     put(three, QueueLimits.atMost(1));
@@ -436,7 +436,7 @@ class QueuesTest extends Scenarios {
   }
 
   @Test
-  void aRunThatWaitsIsCancelledTerminatedAndSignalledAndItsTimeBeginsWithItsCode() {
+  void aQueuedRunAcceptsRequestsAndItsTimeoutExcludesQueueTime() {
     TestCluster three = cluster(QueueLimits.atMost(1));
     done(three, start("first", QueueEntry.in(Q), "wait", Request.Start.NO_TIMEOUT));
     start(three, "cancelled", QueueEntry.in(Q).withDeduplicationKey("d"));
@@ -489,7 +489,7 @@ class QueuesTest extends Scenarios {
   }
 
   @Test
-  void queuesThatAreFullDrainOrAreNotThereRefuseAndOneThatIsPurgedIsEmpty() {
+  void fullDrainingOrMissingQueuesRejectStartsAndAPurgeEmptiesTheQueue() {
     TestCluster three = cluster();
     refused(
         three, start("w", QueueEntry.in("none"), "in", 1), RefusedException.Code.UNKNOWN_WORKFLOW);
@@ -577,7 +577,7 @@ class QueuesTest extends Scenarios {
   }
 
   @Test
-  void aSleepIsLongByItsWholeLengthAndNotByWhatIsLeftWhenTheRunFallsAsleep() {
+  void theLongSleepThresholdUsesTheTotalDurationNotTheRemainder() {
     for (String sleep : List.of("PT59M59S", "PT1H", "PT1H1S")) {
       TestCluster three = cluster(QueueLimits.atMost(1).withLongSleep(Duration.ofHours(1)));
       done(three, start("w1", QueueEntry.in(Q), sleep, Request.Start.NO_TIMEOUT));
@@ -609,7 +609,7 @@ class QueuesTest extends Scenarios {
   }
 
   @Test
-  void runsThatWaitDoNotCountAsOpenOnes() {
+  void queuedRunsDoNotCountAsOpen() {
     TestCluster three =
         TestCluster.of(
             3,
@@ -630,7 +630,7 @@ class QueuesTest extends Scenarios {
   }
 
   @Test
-  void manyThatMayBeginAtOnceDoSoInParts() {
+  void manyEligibleRunsStartInBatches() {
     TestCluster three = cluster();
     put(three, QueueLimits.NONE);
     change(three, Kind.PAUSE);

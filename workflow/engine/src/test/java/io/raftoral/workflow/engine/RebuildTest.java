@@ -46,7 +46,7 @@ class RebuildTest {
   }
 
   @Test
-  void rebuildBarrierNoThreadIsRebuiltInATermWhileAProposalOfTheOldOneIsInFlight() {
+  void aThreadIsNotRebuiltInATermWhileItsProposalIsInFlight() {
     TestCluster three = program.on(3);
     three.elect(1);
     three.settle();
@@ -203,7 +203,7 @@ class RebuildTest {
   }
 
   @Test
-  void overloadRefusesNewStartsFirstAndLetsRunningWorkGoOn() {
+  void overloadRejectsNewStartsFirstAndLetsOpenRunsContinue() {
     TestCluster three = started("calma");
     three.commit();
     three.deliver(1);
@@ -227,7 +227,7 @@ class RebuildTest {
   }
 
   @Test
-  void whatTheLeaderWasTooBusyForIsSentAgainAndNothingOvertakesIt() {
+  void proposalsRejectedForOverloadAreRetriedInOrder() {
     AtomicInteger threads = new AtomicInteger();
     TestCluster one =
         TestCluster.of(
@@ -266,7 +266,7 @@ class RebuildTest {
   }
 
   @Test
-  void aLostProposalIsMadeGoodByTheNextLeader() {
+  void theNextLeaderRecoversFromALostProposal() {
     TestCluster three = started("cacal");
     three.commit();
     three.deliver(1);

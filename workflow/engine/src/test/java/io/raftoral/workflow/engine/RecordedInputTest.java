@@ -90,7 +90,8 @@ class RecordedInputTest {
   }
 
   private static TestCluster cluster() {
-    return TestCluster.unopened(3, config -> config, Registration.of(Shop.class, true, LintPolicy.NONE));
+    return TestCluster.unopened(
+        3, config -> config, Registration.of(Shop.class, true, LintPolicy.NONE));
   }
 
   /** What each attempt of an effect in the journal was called with. */
@@ -115,13 +116,13 @@ class RecordedInputTest {
   }
 
   @Test
-  void oneParameterIsItselfAndSeveralHaveNames() {
+  void oneArgumentIsRecordedDirectlyAndSeveralByName() {
     assertThat(inputs("one")).containsExactly("{\"limit\":10.50,\"number\":\"4711\"}");
     assertThat(inputs("several")).containsExactly("{\"cents\":7,\"from\":\"a\",\"note\":\"rent\"}");
   }
 
   @Test
-  void nothingIsRecordedThatIsNotToBe() {
+  void inputIsNotRecordedWhenDisabledOrUnsupported() {
     assertThat(inputs("none")).containsExactly("");
     assertThat(inputs("secret")).containsExactly("");
     TestCluster upgrading = cluster();
@@ -130,26 +131,30 @@ class RecordedInputTest {
   }
 
   @Test
-  void whatIsTooLongIsCutAndWhatJsonCannotHaveSaysSo() {
-    assertThat(inputs("long").getFirst()).startsWith("\"\\\"\u20ac\u20ac").endsWith("\u2026 (150002 bytes in all)\"").hasSizeLessThan(4_096);
-    assertThat(inputs("controls").getFirst().getBytes(StandardCharsets.UTF_8)).hasSizeBetween(10, 4_096);
+  void longInputIsTruncatedAndNonSerializableInputIsMarked() {
+    assertThat(inputs("long").getFirst())
+        .startsWith("\"\\\"\u20ac\u20ac")
+        .endsWith("\u2026 (150002 bytes in all)\"")
+        .hasSizeLessThan(4_096);
+    assertThat(inputs("controls").getFirst().getBytes(StandardCharsets.UTF_8))
+        .hasSizeBetween(10, 4_096);
     assertThat(inputs("ring").getFirst()).startsWith("\"not recorded: ");
   }
 
   @Test
-  void itIsWhatTheEffectWasGivenBeforeItBegan() {
+  void inputIsCapturedBeforeTheEffectRuns() {
     assertThat(inputs("mutated")).containsExactly("[\"a\",\"b\"]");
     assertThat(inputs("once")).containsExactly("\"x\"");
     assertThat(inputs("branch")).containsExactlyInAnyOrder("\"left\"", "\"right\"");
   }
 
   @Test
-  void theFirstAttemptHasItForAll() {
+  void onlyTheFirstAttemptRecordsTheInput() {
     assertThat(inputs("flaky")).containsExactly("\"x\"", "");
   }
 
   @Test
-  void plainWorkflowsSayWhatIsRecorded() {
+  void plainWorkflowsSpecifyTheRecordedInput() {
     WorkflowType<String, String> plain =
         WorkflowType.of(
             "plain",
@@ -157,7 +162,11 @@ class RecordedInputTest {
             String.class,
             String.class,
             (context, input) ->
-                context.sideEffect("charge", String.class, effect -> "ok").withRecordedInput(Map.of("cents", 5)).call());
-    assertThat(inputs(TestCluster.unopened(3, config -> config, plain).open(), "plain", "x")).containsExactly("{\"cents\":5}");
+                context
+                    .sideEffect("charge", String.class, effect -> "ok")
+                    .withRecordedInput(Map.of("cents", 5))
+                    .call());
+    assertThat(inputs(TestCluster.unopened(3, config -> config, plain).open(), "plain", "x"))
+        .containsExactly("{\"cents\":5}");
   }
 }

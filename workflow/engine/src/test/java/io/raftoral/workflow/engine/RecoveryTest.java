@@ -43,7 +43,7 @@ class RecoveryTest {
   }
 
   @Test
-  void aColdStartGoesThroughTheJournalWithoutRunningEffects() {
+  void aColdStartReplaysTheJournalWithoutRunningEffects() {
     TestCluster three = started("clmuntla");
     three.settle();
     int calls = three.world.calls().size();
@@ -65,7 +65,7 @@ class RecoveryTest {
   }
 
   @Test
-  void whatWasNotFlushedIsAppliedAgainFromTheLog() {
+  void unflushedEntriesAreReappliedFromTheLog() {
     TestCluster three = started("clt");
     three.settle();
     three.crash(3);
@@ -141,7 +141,7 @@ class RecoveryTest {
   }
 
   @Test
-  void anEndlessSleepIsNoOverflow() {
+  void anInfiniteSleepDoesNotOverflow() {
     TestCluster one = TestCluster.of(1, sleeper(Duration.ofSeconds(Long.MAX_VALUE)));
     one.elect(1);
     one.settle();
@@ -206,7 +206,7 @@ class RecoveryTest {
   }
 
   @Test
-  void theStateBecomesDurableByItselfOnceEnoughWasApplied() {
+  void stateIsFlushedAutomaticallyAfterEnoughEntries() {
     TestCluster one =
         program.on(TestCluster.of(1, config -> config.withFlushBytes(200), program.type));
     one.elect(1);

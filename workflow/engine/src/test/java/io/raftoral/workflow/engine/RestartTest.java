@@ -205,7 +205,7 @@ class RestartTest {
   }
 
   @Test
-  void childrenOfTheRunBeforeAreTakenOverAndEndWithTheNewOne() {
+  void aRestartedRunInheritsChildrenWhichEndWithIt() {
     WorkflowType<String, String> slow =
         WorkflowType.of(
             "part",
@@ -264,7 +264,7 @@ class RestartTest {
   }
 
   @Test
-  void whatWasHandledWhileBranchesRanIsNoPlaceToRestartFrom() {
+  void aMessageHandledDuringAForkIsNotARestartPoint() {
     WorkflowType<String, String> listener =
         WorkflowType.of(
             "listener",
@@ -301,7 +301,7 @@ class RestartTest {
   }
 
   @Test
-  void laterSignalsAreDroppedIfToldToAndThoseThatWaitAreNot() {
+  void droppingLaterSignalsKeepsPendingOnes() {
     WorkflowType<String, String> sum =
         WorkflowType.of(
             "sum",

@@ -30,11 +30,15 @@ class RestartedParentsTest {
               context.sleep(Duration.ofSeconds(1));
               return "rested";
             }
-            return input.equals("wait") ? context.receive("go", String.class) : context.randomUuid().toString();
+            return input.equals("wait")
+                ? context.receive("go", String.class)
+                : context.randomUuid().toString();
           });
 
   private static TestCluster started(WorkflowCode<String, String> code) {
-    TestCluster three = TestCluster.of(3, config -> config.withRetentionMs(RETENTION_MS), Scenarios.type(code), CHILD);
+    TestCluster three =
+        TestCluster.of(
+            3, config -> config.withRetentionMs(RETENTION_MS), Scenarios.type(code), CHILD);
     three.elect(1);
     three.settle();
     three.announceAll();
@@ -63,12 +67,14 @@ class RestartedParentsTest {
 
   private static String result(TestCluster three, String id) {
     assertThat(three.digests()).containsOnly(three.digests().getFirst());
-    assertThat(three.describe(2, id).summary().status()).as("%s", three.describe(2, id)).isEqualTo(RunStatus.COMPLETED);
+    assertThat(three.describe(2, id).summary().status())
+        .as("%s", three.describe(2, id))
+        .isEqualTo(RunStatus.COMPLETED);
     return Objects.requireNonNull(three.describe(2, id).result());
   }
 
   @Test
-  void theyDoNotTakeTheIdsOfStrangers() {
+  void aRestartedParentDoesNotReplaceAnUnrelatedRunWithItsChildsId() {
     TestCluster three =
         started(
             (context, input) -> {
@@ -85,7 +91,7 @@ class RestartedParentsTest {
   }
 
   @Test
-  void whatIsDoneAgainHasNewResultsAndIsDoneOnce() {
+  void aRepeatedChildRunsOnceMoreWithANewResult() {
     TestCluster three =
         started(
             (context, input) -> {
@@ -127,17 +133,17 @@ class RestartedParentsTest {
   }
 
   @Test
-  void theirResultsComeLongAfterTheRestart() {
+  void childResultsArriveLongAfterARestart() {
     keepsItsChild(1);
   }
 
   @Test
-  void theirResultsComeLongAfterSeveralRestarts() {
+  void childResultsArriveLongAfterSeveralRestarts() {
     keepsItsChild(3);
   }
 
   @Test
-  void theyAreClosedLongAfterTheRestart() {
+  void childrenAreClosedLongAfterARestart() {
     TestCluster three = started(WAITING);
     submit(three, "w", "w", "\"in\"");
     restart(three, 1, "again");
@@ -148,9 +154,11 @@ class RestartedParentsTest {
   }
 
   @Test
-  void theyAreHeardOfIfTheRunThatWasFirstIsOverForLong() {
+  void childResultsArriveAfterTheOriginalParentsRetentionExpires() {
     TestCluster three =
-        started((context, input) -> context.startChild(CHILD, context.randomUuid().toString(), "nap").result());
+        started(
+            (context, input) ->
+                context.startChild(CHILD, context.randomUuid().toString(), "nap").result());
     submit(three, "w", "w", "\"in\"");
     three.advance(RETENTION_MS * 9 / 10);
     restart(three, 0, "again");

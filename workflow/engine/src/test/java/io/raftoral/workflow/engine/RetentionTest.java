@@ -79,7 +79,7 @@ class RetentionTest {
   }
 
   @Test
-  void moreThanASliceIsRemovedSliceBySlice() {
+  void manyExpiredRunsAreRemovedInBatches() {
     TestCluster three = three();
     for (int i = 0; i < 100; i++) {
       three.submit("program", "w" + i, "\"a\"");
@@ -243,7 +243,7 @@ class RetentionTest {
   }
 
   @Test
-  void aNodeThatIsFarBehindGivesUpWhatWasRemovedMeanwhile() {
+  void aLaggingNodeDropsRunsThatWereRemovedMeanwhile() {
     TestCluster three = three();
     three.crash(3);
     // More than is kept in memory for threads that are behind.
@@ -263,7 +263,7 @@ class RetentionTest {
   }
 
   @Test
-  void aChildStaysUntilItsParentIsOverAndHoldsNobodyElseUp() {
+  void aChildIsRetainedUntilItsParentEndsWithoutDelayingOtherRemovals() {
     WorkflowType<String, String> parent =
         WorkflowType.of(
             "parent",

@@ -54,19 +54,19 @@ class RollForwardTest {
 
   @ParameterizedTest
   @EnumSource
-  void runsThatTookAMarker(OwnersMode owners) {
+  void runsThatTookAMarkerResumeAfterARollForward(OwnersMode owners) {
     assertBlocksUntilRolledForward(owners, UNMARKED, List.of(MARKED), "no longer calls changed", 1);
   }
 
   @ParameterizedTest
   @EnumSource
-  void runsThatRecordedAHigherVersionOfAMarker(OwnersMode owners) {
+  void runsWithAHigherMarkerVersionResumeAfterARollForward(OwnersMode owners) {
     assertBlocksUntilRolledForward(owners, MARKED, List.of(MARKED_TWICE), "has only version 1", 2);
   }
 
   @ParameterizedTest
   @EnumSource
-  void runsOfAVersionThatIsRemoved(OwnersMode owners) {
+  void runsOfARemovedVersionResumeAfterARollForward(OwnersMode owners) {
     assertBlocksUntilRolledForward(
         owners, UNMARKED, List.of(UNMARKED, SECOND_VERSION), "version 2 is not registered", 3);
   }

@@ -37,11 +37,13 @@ class RunIndexTest {
 
   /** What is there without an index. */
   private List<String> stored(int node) {
-    return three.engine(node).views().list(RunFilter.ALL).runs().stream().map(RunSummary::workflowId).toList();
+    return three.engine(node).views().list(RunFilter.ALL).runs().stream()
+        .map(RunSummary::workflowId)
+        .toList();
   }
 
   @Test
-  void runsThatBeganBeforeAndAfterItWasAskedForAreFoundUntilTheyAreRemoved() {
+  void runsStartedBeforeAndAfterIndexCreationAreFoundUntilRemoved() {
     three.elect(1);
     three.settle();
     three.submit("program", "a", "\"a\"");
@@ -54,7 +56,8 @@ class RunIndexTest {
     three.settle();
     for (int node = 1; node <= 3; node++) {
       assertThat(ids(node)).containsExactly("a", "open", "b");
-      assertThat(search(node, RunSearch.ALL.withStatuses(Set.of(RunStatus.COMPLETED))).total()).isEqualTo(2);
+      assertThat(search(node, RunSearch.ALL.withStatuses(Set.of(RunStatus.COMPLETED))).total())
+          .isEqualTo(2);
     }
     three.advance(3 * RETENTION_MS);
     for (int node = 1; node <= 3; node++) {
@@ -63,7 +66,7 @@ class RunIndexTest {
   }
 
   @Test
-  void whatHappenedIsCountedOnEveryNode() {
+  void runCountsAreAvailableOnEveryNode() {
     three.elect(1);
     three.settle();
     three.submit("program", "a", "\"a\"");
@@ -71,19 +74,25 @@ class RunIndexTest {
     three.advance(1_000);
     for (int node = 1; node <= 3; node++) {
       RunStatistics statistics =
-          ((Answer.Statistics) three.engine(node).views().answer(new Request.AskStatistics(60))).statistics();
-      assertThat(statistics.seconds().stream().mapToInt(RunStatistics.Second::starts).sum()).isEqualTo(1);
-      assertThat(statistics.seconds().stream().mapToInt(RunStatistics.Second::ends).sum()).isEqualTo(1);
-      assertThat(statistics.counts()).containsExactly(new RunStatistics.Count("program", RunStatus.COMPLETED, 1));
+          ((Answer.Statistics) three.engine(node).views().answer(new Request.AskStatistics(60)))
+              .statistics();
+      assertThat(statistics.seconds().stream().mapToInt(RunStatistics.Second::starts).sum())
+          .isEqualTo(1);
+      assertThat(statistics.seconds().stream().mapToInt(RunStatistics.Second::ends).sum())
+          .isEqualTo(1);
+      assertThat(statistics.counts())
+          .containsExactly(new RunStatistics.Count("program", RunStatus.COMPLETED, 1));
     }
   }
 
   private List<String> releases(int node) {
-    return search(node, RunSearch.ALL.withGroupBy(RunSearch.RELEASE)).groups().stream().map(group -> group.value() + " " + group.runs()).toList();
+    return search(node, RunSearch.ALL.withGroupBy(RunSearch.RELEASE)).groups().stream()
+        .map(group -> group.value() + " " + group.runs())
+        .toList();
   }
 
   @Test
-  void runsHaveTheReleaseWhoseCodeHasEndedThem() {
+  void runsRecordTheReleaseThatFinishedThem() {
     three.elect(1);
     three.settle();
     three.announceAll();
@@ -99,16 +108,20 @@ class RunIndexTest {
     assertThat(releases(2)).containsExactly(release + " 2", " 1");
     RunFilter ofRelease = RunFilter.ALL.where(RunSearch.RELEASE, Comparison.EQUAL, release);
     assertThat(search(2, RunSearch.ALL.withFilter(ofRelease)).total()).isEqualTo(2);
-    assertThat(search(3, RunSearch.ALL.withFilter(ofRelease.where("nothing", Comparison.EQUAL, "1"))).matches()).isEmpty();
+    assertThat(
+            search(3, RunSearch.ALL.withFilter(ofRelease.where("nothing", Comparison.EQUAL, "1")))
+                .matches())
+        .isEmpty();
   }
 
   @Test
-  void conditionsOnVariablesAreJudgedByTheState() {
+  void variableConditionsAreEvaluatedAgainstStoredState() {
     three.elect(1);
     three.settle();
     three.submit("program", "a", "\"a\"");
     three.settle();
-    RunMatches page = search(1, RunSearch.ALL.withFilter(RunFilter.ALL.where("nothing", Comparison.EQUAL, "1")));
+    RunMatches page =
+        search(1, RunSearch.ALL.withFilter(RunFilter.ALL.where("nothing", Comparison.EQUAL, "1")));
     assertThat(page.matches()).isEmpty();
     assertThat(page.total()).isEqualTo(RunMatches.UNKNOWN);
     assertThat(page.examined()).isEqualTo(1);

@@ -34,13 +34,19 @@ class SagaLimitsTest {
       three.announceAll();
     }
     CompletableFuture<Answer> start =
-        three.engine(1).requests().execute(new Request.Start("w", 0, "w", "\"in\"".getBytes(StandardCharsets.UTF_8), timeoutMs));
+        three
+            .engine(1)
+            .requests()
+            .execute(
+                new Request.Start(
+                    "w", 0, "w", "\"in\"".getBytes(StandardCharsets.UTF_8), timeoutMs));
     three.settle();
     assertThat(start).isCompleted();
   }
 
   private void call(WorkflowContext context, String name) {
-    context.sideEffect(
+    context
+        .sideEffect(
             name,
             String.class,
             effect -> {
@@ -58,7 +64,9 @@ class SagaLimitsTest {
   private void endsAs(RunStatus status, Class<?> failure) {
     for (int node = 1; node <= 3; node++) {
       assertThat(three.node(node).blocked).isEmpty();
-      assertThat(three.describe(node, "w").summary().status()).as("on node %s", node).isEqualTo(status);
+      assertThat(three.describe(node, "w").summary().status())
+          .as("on node %s", node)
+          .isEqualTo(status);
       assertThat(three.describe(node, "w").failureType()).isEqualTo(failure.getName());
     }
     assertThat(three.digests()).containsOnly(three.digests().getFirst());
@@ -186,12 +194,14 @@ class SagaLimitsTest {
   void aSagaIsCompensatedWhenItsJournalIsFull() {
     start((context, input) -> endless(context), true, HOUR);
     assertThat(calls().stream().filter("charge"::equals)).hasSize(98);
-    assertThat(calls().stream().filter("refund"::equals)).as("with the one that did not happen").hasSize(99);
+    assertThat(calls().stream().filter("refund"::equals))
+        .as("with the one that did not happen")
+        .hasSize(99);
     endsAs(RunStatus.FAILED, LimitExceededException.class);
   }
 
   @Test
-  void undoingHasABoundToo() {
+  void compensationAlsoHasAJournalLimit() {
     start(
         (context, input) ->
             context.saga(

@@ -135,7 +135,7 @@ class ScheduleTest {
   }
 
   @Test
-  void aRunBeginsAtEachTimeOnOneNodeAndOnThree() {
+  void eachFireTimeStartsARunOnOneNodeAndOnThree() {
     for (int nodes : new int[] {1, 3}) {
       TestCluster cluster = cluster(nodes);
       long fromMs = cluster.runtime.nowMs() - 1;
@@ -155,7 +155,7 @@ class ScheduleTest {
   }
 
   @Test
-  void itKnowsHowItsLastRunsHaveEndedAndTheLeaderCountsThoseThatFail() {
+  void aScheduleTracksRecentOutcomesAndTheLeaderCountsFailures() {
     WorkflowType<Integer, Integer> fails =
         WorkflowType.of(
             "sleeper",
@@ -203,7 +203,7 @@ class ScheduleTest {
   }
 
   @Test
-  void itsRunsHaveItsHeadersOnceEveryMemberKnowsOfThem() {
+  void scheduledRunsInheritHeadersOnceAllMembersSupportThem() {
     TestCluster three = cluster(3);
     Schedule plain = everyMinute(OverlapPolicy.SKIP, 1);
     Schedule schedule =
@@ -232,7 +232,7 @@ class ScheduleTest {
   }
 
   @Test
-  void noTimeIsStartedTwiceOrLostWhenTheLeaderDiesAtAnyPointOfIt() {
+  void aLeaderCrashNeverDuplicatesOrLosesAFireTime() {
     // How many entries the dying leader still gets to its successor, out of those that the due time
     // makes.
     for (int kept = 0; kept <= 3; kept++) {
@@ -262,7 +262,7 @@ class ScheduleTest {
   }
 
   @Test
-  void whatWasMissedWhileAllNodesWereDownIsMadeUpForWithinReason() {
+  void fireTimesMissedInAnOutageAreCaughtUpWithinLimits() {
     TestCluster three = cluster(3);
     create(three, everyMinute(OverlapPolicy.BUFFER_ALL, 1));
     three.engine(1).makeDurable();
@@ -283,7 +283,7 @@ class ScheduleTest {
   }
 
   @Test
-  void everyTimeIsCountedThatWasMissedForTooLong() {
+  void fireTimesOutsideTheCatchUpWindowAreCounted() {
     ScheduleTiming eachMinute = ScheduleTiming.cron("* * * * *", ZoneId.of("UTC"));
     for (ScheduleTiming timing : List.of(ScheduleTiming.every(Duration.ofMinutes(1)), eachMinute)) {
       TestCluster one = cluster(1);
@@ -355,7 +355,7 @@ class ScheduleTest {
   }
 
   @Test
-  void whatHappensWhenRunsOverlapIsTheSchedulesPolicy() {
+  void overlappingRunsFollowTheOverlapPolicy() {
     assertThat(overlapping(OverlapPolicy.SKIP))
         .containsExactly("COMPLETED", "RUNNING", "2 skipped, 0 wait");
     assertThat(overlapping(OverlapPolicy.ALLOW))
@@ -371,7 +371,7 @@ class ScheduleTest {
   }
 
   @Test
-  void aPausedScheduleStartsNothingAndBackfillMakesUpForItOnce() {
+  void aPausedScheduleStartsNothingAndABackfillRunsMissedTimesOnce() {
     TestCluster three = cluster(3);
     long fromMs = three.runtime.nowMs() - 1;
     create(three, everyMinute(OverlapPolicy.SKIP, 1));
@@ -394,7 +394,7 @@ class ScheduleTest {
   }
 
   @Test
-  void aTriggerStartsOneNowAndADeletedScheduleNoneAnyMore() {
+  void aTriggerStartsARunImmediatelyAndADeletedScheduleStartsNone() {
     TestCluster one = cluster(1);
     create(one, everyMinute(OverlapPolicy.SKIP, 1));
     long nowMs = one.runtime.nowMs();
@@ -408,7 +408,7 @@ class ScheduleTest {
   }
 
   @Test
-  void creatingTheSameAgainChangesNothingAndAnotherOfItsIdIsRefused() {
+  void creationIsIdempotentAndRejectsAConflictingDefinition() {
     TestCluster one = cluster(1);
     create(one, everyMinute(OverlapPolicy.SKIP, 1));
     Schedule before = one.engine(1).views().schedule("s");
@@ -463,7 +463,7 @@ class ScheduleTest {
   }
 
   @Test
-  void ofTwoWhoChangeTheSameScheduleTheSecondIsRefused() {
+  void theSecondOfTwoConflictingUpdatesIsRejected() {
     TestCluster three = cluster(3);
     three.announceAll();
     create(three, everyMinute(OverlapPolicy.SKIP, 1));
@@ -487,7 +487,7 @@ class ScheduleTest {
   }
 
   @Test
-  void ofTwoWhoTriggerTheSameScheduleTheSecondIsRefusedAndOneWhoRepeatsItIsNot() {
+  void aConflictingTriggerIsRejectedButARetryIsAccepted() {
     for (OverlapPolicy overlap : OverlapPolicy.values()) {
       TestCluster one = cluster(1);
       one.announceAll();
@@ -505,7 +505,7 @@ class ScheduleTest {
   }
 
   @Test
-  void aScheduleThatWasDeletedIsNotCreatedAgainByWhoeverWantedToChangeIt() {
+  void anUpdateDoesNotRecreateADeletedSchedule() {
     TestCluster one = cluster(1);
     one.announceAll();
     create(one, everyMinute(OverlapPolicy.SKIP, 1));
@@ -536,7 +536,7 @@ class ScheduleTest {
   }
 
   @Test
-  void aTimeThatHasComeOrWaitsIsNotLostWhenAnotherScheduleIsPut() {
+  void replacingAScheduleKeepsDueAndBufferedFireTimes() {
     TestCluster one = cluster(1);
     one.announceAll();
     create(one, everyMinute(OverlapPolicy.BUFFER_ALL, 150));
@@ -553,7 +553,7 @@ class ScheduleTest {
   }
 
   @Test
-  void anotherTypeIsStartedInAVersionOfItsOwn() {
+  void changingTheWorkflowTypeUsesThatTypesVersion() {
     WorkflowType<Integer, Integer> other =
         WorkflowType.of("other", 7, Integer.class, Integer.class, (context, input) -> -input);
     for (OverlapPolicy overlap :
@@ -602,7 +602,7 @@ class ScheduleTest {
   }
 
   @Test
-  void aRunKnowsForWhichTimeItWasStartedHoweverLateItBegins() {
+  void aLateRunKnowsItsScheduledTime() {
     WorkflowType<Integer, String> daily =
         WorkflowType.of(
             "sleeper",

@@ -30,9 +30,14 @@ class SharedCommandsTest {
   }
 
   @Test
-  void theOutcomeOfAnEffectSharesACommandWithWhatFollowsIt() {
+  void anEffectOutcomeIsBatchedWithTheNextStep() {
     int none = proposalsOf(run(type((context, input) -> input)));
-    assertThat(proposalsOf(run(type((context, input) -> context.sideEffect("e", String.class, effect -> "paid").call()))))
+    assertThat(
+            proposalsOf(
+                run(
+                    type(
+                        (context, input) ->
+                            context.sideEffect("e", String.class, effect -> "paid").call()))))
         .as("the run's end brings it along")
         .isEqualTo(none);
     int atMostOnce =
@@ -40,12 +45,15 @@ class SharedCommandsTest {
             run(
                 type(
                     (context, input) ->
-                        context.sideEffect("e", String.class, effect -> "paid").withDelivery(Delivery.AT_MOST_ONCE).call())));
+                        context
+                            .sideEffect("e", String.class, effect -> "paid")
+                            .withDelivery(Delivery.AT_MOST_ONCE)
+                            .call())));
     assertThat(atMostOnce).as("an intent, and an outcome that does not wait").isEqualTo(none + 2);
   }
 
   @Test
-  void anOutcomeThatNothingFollowsLeavesAMomentLater() {
+  void anOutcomeWithoutANextStepIsProposedAfterAShortDelay() {
     TestCluster three =
         run(
             type(

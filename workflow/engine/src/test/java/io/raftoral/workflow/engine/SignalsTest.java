@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 /** Signals, updates and queries under node failures. */
 class SignalsTest extends SchedulerScenarios {
   @Test
-  void signalsAreReceivedInOrderAndOnceWhateverHappensInBetween() {
+  void signalsAreReceivedOnceAndInOrderDespiteFailures() {
     everywhere(
         (context, input) ->
             context.receive("a", String.class)
@@ -32,7 +32,7 @@ class SignalsTest extends SchedulerScenarios {
   }
 
   @Test
-  void aSignalThatNobodyWantsYetStaysWhileManyLaterOnesAreReceived() {
+  void anUnconsumedSignalStaysWhileManyLaterOnesAreReceived() {
     TestCluster three =
         started(
             (context, input) -> {
@@ -52,7 +52,7 @@ class SignalsTest extends SchedulerScenarios {
   }
 
   @Test
-  void aRunThatContinuesAnotherFindsItsSignalsAtTheFirstLook() {
+  void aContinuationSeesInheritedSignalsImmediately() {
     TestCluster three =
         started(
             (context, input) -> {
@@ -68,7 +68,7 @@ class SignalsTest extends SchedulerScenarios {
   }
 
   @Test
-  void receiveWithATimeoutAndPollSayThatNothingCame() {
+  void timedReceiveAndPollReturnEmptyWithoutASignal() {
     everywhere(
         (context, input) -> {
           Optional<String> polled = context.poll("a", String.class);
@@ -86,7 +86,7 @@ class SignalsTest extends SchedulerScenarios {
   }
 
   @Test
-  void aHandlerRunsWhereTheWorkflowWaitsAndAwaitLooksAgain() {
+  void aHandlerRunsDuringAWaitAndAwaitRechecksItsCondition() {
     everywhere(
         (context, input) -> {
           ReplicatedVar<String> seen = context.replicated("seen", String.class, "");
@@ -114,7 +114,7 @@ class SignalsTest extends SchedulerScenarios {
   }
 
   @Test
-  void signalForNobodyIsRefusedAndOnlyCooperativeHandlersMayWait() {
+  void aSignalToAnUnknownWorkflowIsRejectedAndOnlyCooperativeHandlersMayWait() {
     TestCluster three =
         started(
             (context, input) -> {
@@ -187,7 +187,7 @@ class SignalsTest extends SchedulerScenarios {
   }
 
   @Test
-  void updatesSurviveTrouble() {
+  void updatesSurviveNodeFailures() {
     everywhere(
         BASKET,
         "sum 3",

@@ -47,7 +47,9 @@ final class SingleNodeLog implements Group, AutoCloseable {
         List<byte[]> batch = new ArrayList<>();
         batch.add(queue.take());
         queue.drainTo(batch, MAX_BATCH);
-        engine.apply(List.of(new Committed.Commands(engine.applied().index() + 1, term, List.copyOf(batch))));
+        engine.apply(
+            List.of(
+                new Committed.Commands(engine.applied().index() + 1, term, List.copyOf(batch))));
       }
     } catch (InterruptedException stopped) {
       return;

@@ -67,7 +67,7 @@ class SleepingRunsTest {
   }
 
   @Test
-  void aRunThatWaitsForAMomentKeepsItsThread() {
+  void aShortWaitKeepsTheThread() {
     WorkflowType<String, String> nap =
         WorkflowType.of(
             "nap",
@@ -113,7 +113,7 @@ class SleepingRunsTest {
   }
 
   @Test
-  void anEffectIsNotAWait() {
+  void aRunIsNotSuspendedDuringAnEffect() {
     TestCluster three = started("l");
     three.world.block();
     three.advance(20 * IDLE_MS);
@@ -123,7 +123,7 @@ class SleepingRunsTest {
   }
 
   @Test
-  void aNewLeaderWakesWhatSleeps() {
+  void aNewLeaderWakesSuspendedRuns() {
     TestCluster three = asleep(started("latma"));
     three.elect(2);
     three.settle();
@@ -134,7 +134,7 @@ class SleepingRunsTest {
   }
 
   @Test
-  void whatIsOverdueWhenANodeBecomesActiveIsWokenAtOnce() {
+  void overdueRunsWakeAsSoonAsANodeActivates() {
     TestCluster three = asleep(started("lata"));
     three.crash(1);
     three.advance(10 * ProgramWorkflow.SLEEP.toMillis());
@@ -166,7 +166,7 @@ class SleepingRunsTest {
   }
 
   @Test
-  void aSnapshotBringsRunsThatSleepAndTakesThreadsFromThem() {
+  void installingASnapshotReleasesTheThreadsOfSuspendedRuns() {
     TestCluster three = started("lat");
     three.settle();
     three.crash(3);
@@ -182,7 +182,7 @@ class SleepingRunsTest {
   }
 
   @Test
-  void aThreadThatIsBuiltAgainInTheSameTermIsAnother() {
+  void aRunCanResumeRepeatedlyInOneTermWithoutRepeatingEffects() {
     TestCluster three = asleep(started("mtmtl"));
     three.advance(ProgramWorkflow.SLEEP.toMillis());
     asleep(three);
@@ -193,14 +193,14 @@ class SleepingRunsTest {
   }
 
   @Test
-  void aClockThatIsSetForwardWakesInTime() {
+  void runsWakeOnTimeAfterTheClockJumpsForward() {
     TestCluster three = asleep(started("ta"));
     three.runtime.jump(10 * ProgramWorkflow.SLEEP.toMillis());
     completes(three);
   }
 
   @Test
-  void whatARunHasDoneSinceItWasSeenWaitingKeepsItAwake() {
+  void aRunThatProgressedSinceItWasSeenIdleIsNotSuspended() {
     TestCluster three = started("tl");
     three.world.block();
     three.settle();

@@ -71,10 +71,14 @@ final class StyledPrograms {
           .withQuery(
               "summary",
               String.class,
-              (run, none) -> run.variable("state", String.class, "waiting") + ":" + run.variable("limit", Integer.class, 0));
+              (run, none) ->
+                  run.variable("state", String.class, "waiting")
+                      + ":"
+                      + run.variable("limit", Integer.class, 0));
 
   private static String approval(WorkflowContext context, int amount) {
-    ReplicatedVar<@Nullable Decision> decision = context.replicated("decision", Decision.class, null);
+    ReplicatedVar<@Nullable Decision> decision =
+        context.replicated("decision", Decision.class, null);
     ReplicatedVar<Integer> limit = context.replicated("limit", Integer.class, 0);
     ReplicatedVar<String> state = context.replicated("state", String.class, "waiting");
     context.<Decision>onSignal("decide", Decision.class, decision::set);
@@ -136,7 +140,8 @@ final class StyledPrograms {
   }
 
   static final WorkflowType<Cities, String> TRIP =
-      WorkflowType.of("trip", 1, Cities.class, String.class, (context, cities) -> trip(context, cities));
+      WorkflowType.of(
+          "trip", 1, Cities.class, String.class, (context, cities) -> trip(context, cities));
 
   /** The plain API knows classes only. */
   static final class Cities extends ArrayList<String> {
@@ -154,10 +159,18 @@ final class StyledPrograms {
                     cities.stream()
                         .<java.util.concurrent.Callable<String>>map(
                             city ->
-                                () -> context.<String>sideEffect("hotel", String.class, call -> "hotel in " + city).call())
+                                () ->
+                                    context
+                                        .<String>sideEffect(
+                                            "hotel", String.class, call -> "hotel in " + city)
+                                        .call())
                         .toList());
             for (String hotel : hotels) {
-              saga.compensateWith(() -> context.<@Nullable Void>sideEffect("cancel", Void.class, call -> null).call());
+              saga.compensateWith(
+                  () ->
+                      context
+                          .<@Nullable Void>sideEffect("cancel", Void.class, call -> null)
+                          .call());
               List<String> more = new ArrayList<>(booked.get());
               more.add(hotel);
               booked.set(more);
@@ -216,7 +229,8 @@ final class StyledPrograms {
       WorkflowType.of("report", 1, Integer.class, Integer.class, StyledPrograms::report);
 
   private static int report(WorkflowContext context, int parts) {
-    ReplicatedVar<Map<String, Integer>> results = context.replicated("results", Map.class, Map.of());
+    ReplicatedVar<Map<String, Integer>> results =
+        context.replicated("results", Map.class, Map.of());
     List<ChildWorkflow<Integer>> running = new ArrayList<>();
     for (int i = 1; i <= parts; i++) {
       running.add(context.startChild(PART, context.workflowId() + "-" + i, i));

@@ -45,7 +45,7 @@ class TypeChangeTest {
       [Request|Order];             {'order':{'id':2}}; in[.order|].id; 2;      another class
       Widened;                     {'n':1,'time':5};  in.time;         PT5S;
       """)
-  void changedInput(
+  void aChangedInputTypeKeepsItsMeaningOrIsReported(
       String type, String input, String value, String result, @Nullable String problem) {
     check(
         """
@@ -68,7 +68,8 @@ class TypeChangeTest {
     "[int|boolean], [5|true], was a number",
     "[int|long], 5,"
   })
-  void changedResult(String type, String value, @Nullable String problem) {
+  void aChangedResultTypeKeepsItsMeaningOrIsReported(
+      String type, String value, @Nullable String problem) {
     check(
         """
         @SideEffect %s fetch() { return %s; }
@@ -92,7 +93,8 @@ class TypeChangeTest {
       String code = "A"[|, added = "B"]        # code                #
       String code = "A"[, removed = "B"|]      # code                #
       """)
-  void changedException(String fields, String value, @Nullable String problem) {
+  void aChangedExceptionKeepsItsMeaningOrIsReported(
+      String fields, String value, @Nullable String problem) {
     check(
         """
         public enum Code { [A|B] }
@@ -110,7 +112,7 @@ class TypeChangeTest {
   }
 
   @Test
-  void renamedFieldOfACause() {
+  void aRenamedFieldOfACauseIsReported() {
     check(
         """
         public static class Declined extends RuntimeException { int [code|reason] = 51; }
@@ -131,7 +133,8 @@ class TypeChangeTest {
     "String, return null;,",
     "[String|void], [return null;|],"
   })
-  void nullResult(String type, String body, @Nullable String problem) {
+  void aNullResultIsCheckedAgainstAChangedReturnType(
+      String type, String body, @Nullable String problem) {
     check(
         """
         @SideEffect %s fetch() { %s }

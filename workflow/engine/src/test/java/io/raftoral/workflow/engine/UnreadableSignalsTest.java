@@ -64,7 +64,7 @@ class UnreadableSignalsTest extends Scenarios {
   }
 
   @Test
-  void oneThatIsHandledOrWaitedForIsRefusedOnArrival() {
+  void anUnreadableHandledOrAwaitedSignalIsRejectedOnArrival() {
     TestCluster three =
         running(
             (context, input) -> {
@@ -83,7 +83,7 @@ class UnreadableSignalsTest extends Scenarios {
   }
 
   @Test
-  void ofAClassItIsRefusedWhetherTheRunIsAwakeOrNot() {
+  void anUnreadableSignalToAWorkflowClassIsRejectedEvenWhileSuspended() {
     TestCluster three = running(Registration.of(Counter.class, true, LintPolicy.parse("warning")));
     assertRefused(sent(three, "add", "r1", "many", false));
     three.advance(3_600_000);
@@ -101,7 +101,7 @@ class UnreadableSignalsTest extends Scenarios {
   }
 
   @Test
-  void whatIsSentForALaterReceiveIsNotJudgedByThePresentOne() {
+  void aSignalForALaterReceiveIsNotValidatedAgainstTheCurrentOne() {
     TestCluster three =
         running(
             (context, input) ->
@@ -124,7 +124,7 @@ class UnreadableSignalsTest extends Scenarios {
   }
 
   @Test
-  void elsewhereTheJournalSaysWhyItWasIgnored() {
+  void theJournalRecordsWhyAnUnvalidatedSignalWasIgnored() {
     TestCluster three =
         running(
             (context, input) -> {
@@ -194,7 +194,7 @@ class UnreadableSignalsTest extends Scenarios {
   }
 
   @Test
-  void whereNoNodeHasSeenAsWhatItIsReadTheRunIgnoresAMisspeltField() {
+  void aSignalWithAMisspeltFieldIsIgnoredIfNoNodeCouldValidateIt() {
     TestCluster three = running(UnreadableSignalsTest::purchase);
     three.advance(3_600_000);
     for (int node = 1; node <= 3; node++) {

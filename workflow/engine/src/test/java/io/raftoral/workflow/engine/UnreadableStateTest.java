@@ -18,7 +18,11 @@ class UnreadableStateTest extends Scenarios {
   private static final Duration NAP = Duration.ofSeconds(2);
 
   private static void signal(TestCluster three) {
-    var _ = three.engine(1).requests().execute(new Request.Signal("w", "r", "go", json("\"!\""), false));
+    var _ =
+        three
+            .engine(1)
+            .requests()
+            .execute(new Request.Signal("w", "r", "go", json("\"!\""), false));
   }
 
   /** Every record that the leader has, while the workflow naps. */
@@ -59,7 +63,7 @@ class UnreadableStateTest extends Scenarios {
   }
 
   @Test
-  void codeThatCatchesEverythingDoesNotGoAnotherWay() {
+  void codeThatCatchesEverythingDoesNotDiverge() {
     goesOnElsewhere(
         signalledAndDamaged(
             (context, input) -> {
@@ -73,7 +77,12 @@ class UnreadableStateTest extends Scenarios {
 
   @Test
   void aBranchThatCannotReadFailsNoWorkflow() {
-    goesOnElsewhere(signalledAndDamaged((context, input) -> context.all(List.<Callable<String>>of(() -> context.receive("go", String.class))).getFirst()));
+    goesOnElsewhere(
+        signalledAndDamaged(
+            (context, input) ->
+                context
+                    .all(List.<Callable<String>>of(() -> context.receive("go", String.class)))
+                    .getFirst()));
   }
 
   @Test

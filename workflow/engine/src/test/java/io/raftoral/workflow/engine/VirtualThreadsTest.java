@@ -215,7 +215,7 @@ class VirtualThreadsTest {
   }
 
   @Test
-  void anAlarmThatGoesOffAtOnceWakesItsThread() throws Exception {
+  void aTimerThatFiresImmediatelyWakesItsThread() throws Exception {
     WorkflowType<Integer, String> sleeper =
         WorkflowType.of(
             "sleeper",

@@ -172,7 +172,7 @@ class WatchdogTest {
   }
 
   @Test
-  void effectsAndTimersMayTakeTheirTime() {
+  void slowEffectsAndTimersAreNotReported() {
     WorkflowEngine engine =
         running(
             (context, input) -> {

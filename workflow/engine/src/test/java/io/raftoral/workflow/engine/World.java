@@ -47,7 +47,10 @@ final class World {
     return ++fresh;
   }
 
-  /** Takes a call. While {@link #block} holds, it does not return before {@link #unblock} or an interrupt. */
+  /**
+   * Takes a call. While {@link #block} holds, it does not return before {@link #unblock} or an
+   * interrupt.
+   */
   void call(EffectContext context) throws InterruptedException {
     call(context, "");
   }

@@ -115,7 +115,7 @@ class RaftoralMetricsTest {
   }
 
   @Test
-  void queuesAreMeasuredOneByOneAlsoThoseThatWereThereBefore() {
+  void eachQueueHasMetersIncludingPreexistingQueues() {
     WorkflowType<Integer, Integer> order = ORDER;
     try (RaftoralNode node = measured()) {
       node.client().queues().put("q", QueueLimits.atMost(1));
@@ -136,7 +136,7 @@ class RaftoralMetricsTest {
   }
 
   @Test
-  void timersHaveBucketsSoThatNodesCanBeAddedUp() {
+  void timersHaveBucketsForAggregationAcrossNodes() {
     try (RaftoralNode node = measured()) {
       assertThat(node.client().start(ORDER, "o-1", 0).result()).isEqualTo(1);
       awaitCount(1, "raftoral.log.fsync");

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 class TimersTest {
 
   @Test
-  void whatComesAfterTheBoundIsOneValue() {
+  void tagValuesBeyondTheLimitAreGroupedAsOther() {
     LatencyTimers.TagValues values = new LatencyTimers.TagValues(2);
     assertThat(values.bounded("charge")).isEqualTo("charge");
     assertThat(values.bounded("ship")).isEqualTo("ship");

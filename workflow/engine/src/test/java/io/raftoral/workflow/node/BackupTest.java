@@ -82,7 +82,7 @@ class BackupTest {
   }
 
   @Test
-  void aClusterOfOtherNodesGoesOnWhereTheBackupEnds() {
+  void aClusterRestoredOnOtherNodesResumesFromTheBackup() {
     Path file = directory.resolve("backup");
     Backup backup;
     try (TestCluster old = cluster("old", 3).startAll();
@@ -156,7 +156,7 @@ class BackupTest {
   }
 
   @Test
-  void queuesAreRestoredWithThoseWhoWaitAndWithTheirPlaces() {
+  void queuesAreRestoredWithTheirWaitersAndPermits() {
     Path file = directory.resolve("backup");
     Duration keptFor = Duration.ofSeconds(QueueLimits.MIN_KEPT_SECONDS);
     WorkflowType<Integer, String> hanging = paying(_ -> new SynchronousQueue<String>().take());
@@ -230,7 +230,7 @@ class BackupTest {
   }
 
   @Test
-  void whatOneSurvivorHasIsABackupWhenTheMajorityIsLost() {
+  void aSurvivorsDataServesAsABackupAfterQuorumLoss() {
     Path file = directory.resolve("backup");
     try (TestCluster old = cluster("old", 3).startAll()) {
       old.leader().client().start(TWO_EFFECTS, "1", 1).signal("go", 1);

@@ -24,7 +24,7 @@ class BusyEffectsTest {
   private static final int BUSY = Runtime.getRuntime().availableProcessors() + 2;
 
   @Test
-  void othersGoOnAndTheirOwnTimeOutsTakeEffect(@TempDir Path directory) {
+  void spinningEffectsTimeOutAndDoNotBlockOtherWorkflows(@TempDir Path directory) {
     AtomicBoolean released = new AtomicBoolean();
     WorkflowType<Integer, String> busy =
         WorkflowType.of(

@@ -40,7 +40,7 @@ class CertificateWatchTest {
   }
 
   @Test
-  void aMonthBeforeItsEndACertificateIsToBeReplaced() throws Exception {
+  void warnsAMonthBeforeACertificateExpires() throws Exception {
     assertThat(warnings(Duration.ofDays(365), Duration.ofDays(330))).isEmpty();
     assertThat(warnings(Duration.ofDays(365), Duration.ofDays(340)))
         .singleElement()
@@ -53,7 +53,7 @@ class CertificateWatchTest {
   }
 
   @Test
-  void oneThatAMachineRenewsEveryDayIsAllRightForMostOfIt() throws Exception {
+  void aDailyRenewedCertificateIsHealthyForMostOfItsLifetime() throws Exception {
     assertThat(warnings(Duration.ofHours(24), Duration.ofHours(16))).isEmpty();
     assertThat(warnings(Duration.ofHours(24), Duration.ofHours(21)))
         .singleElement()
@@ -62,7 +62,7 @@ class CertificateWatchTest {
   }
 
   @Test
-  void whoAsksForTheStatusOfTheNodeIsTold() throws Exception {
+  void nodeStatusReportsCertificateExpiry() throws Exception {
     Instant now = Instant.now();
     TlsFiles files =
         new TestAuthority(directory.resolve("tls"))
@@ -86,7 +86,7 @@ class CertificateWatchTest {
   }
 
   @Test
-  void whereThereIsNoneNothingEnds() {
+  void noExpiryIsReportedWithoutACertificate() {
     try (VirtualThreadRuntime runtime = new VirtualThreadRuntime("n1");
         CertificateMonitor watch = new CertificateMonitor(runtime, "n1", Security.loopbackOnly())) {
       assertThat(watch.remainingSeconds()).isNaN();

@@ -11,7 +11,7 @@ class ClockWatchTest {
   private static final OptionalLong NO_TIME = OptionalLong.empty();
 
   @Test
-  void theMedianIsRightWhereMostClocksAre() {
+  void theMedianIsCorrectIfMostClocksAre() {
     assertThat(ClockSkewMonitor.ClockMedian.of(3, List.of(0L, 20L, -30L), NO_TIME).isSkewed())
         .isFalse();
     assertThat(ClockSkewMonitor.ClockMedian.of(3, List.of(0L, -31 * DAY, -31 * DAY + 40), NO_TIME))
@@ -32,7 +32,7 @@ class ClockWatchTest {
   }
 
   @Test
-  void ofTwoThatDifferTheGroupsTimeTellsTheRightOne() {
+  void groupTimeDecidesBetweenTwoDisagreeingClocks() {
     assertThat(
             ClockSkewMonitor.ClockMedian.of(
                     3, List.of(0L, -31 * DAY), OptionalLong.of(-31 * DAY - 500))
@@ -50,7 +50,7 @@ class ClockWatchTest {
   }
 
   @Test
-  void whereThereIsNoTimeYetTheEarlierOneCounts() {
+  void withoutGroupTimeTheEarlierClockWins() {
     assertThat(ClockSkewMonitor.ClockMedian.of(3, List.of(0L, 31 * DAY), NO_TIME))
         .isEqualTo(new ClockSkewMonitor.ClockMedian(true, 0));
     assertThat(ClockSkewMonitor.ClockMedian.of(3, List.of(0L, -31 * DAY), NO_TIME))

@@ -234,7 +234,7 @@ class ClusterTest {
   }
 
   @Test
-  void aListThatIsReadWhileRunsComeAndGoHasEveryOneThatStaysOnce() {
+  void aListingDuringChurnContainsEachRetainedRunOnce() {
     try (TestCluster cluster = cluster().startAll()) {
       List<RaftoralClient> clients = cluster.nodes().stream().map(RaftoralNode::client).toList();
       List<String> staying = IntStream.range(0, 20).mapToObj(i -> "staying " + i).toList();

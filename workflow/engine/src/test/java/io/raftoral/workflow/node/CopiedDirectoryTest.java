@@ -23,7 +23,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 class CopiedDirectoryTest {
   private static final WorkflowType<String, String> GREETING =
-      WorkflowType.of("greeting", 1, String.class, String.class, (context, whom) -> "hello " + whom);
+      WorkflowType.of(
+          "greeting", 1, String.class, String.class, (context, whom) -> "hello " + whom);
 
   @TempDir private Path directory;
 
@@ -46,7 +47,7 @@ class CopiedDirectoryTest {
   }
 
   @Test
-  void theNodeThatWasThereFirstStaysAndTheOthersSayWhatIsWrong() throws IOException {
+  void theOriginalNodeStaysAndItsPeersReportTheDuplicate() throws IOException {
     try (TestCluster cluster = new TestCluster(directory, 3, GREETING)) {
       cluster.startAll();
       cluster.kill(cluster.node("n2"));
@@ -59,18 +60,29 @@ class CopiedDirectoryTest {
         for (String other : List.of("n1", "n3")) {
           await()
               .atMost(TestCluster.PATIENCE)
-              .untilAsserted(() -> assertThat(warnings(cluster.node(other))).singleElement().asString().contains("n2", "copied"));
+              .untilAsserted(
+                  () ->
+                      assertThat(warnings(cluster.node(other)))
+                          .singleElement()
+                          .asString()
+                          .contains("n2", "copied"));
         }
         // From here on nothing is committed without the first n2.
         cluster.kill(cluster.node("n3"));
-        assertThat(cluster.node("n1").client().start(GREETING, "after", "you").result()).isEqualTo("hello you");
+        assertThat(cluster.node("n1").client().start(GREETING, "after", "you").result())
+            .isEqualTo("hello you");
         assertThat(second.health().leader()).isNull();
       }
-      await().atMost(TestCluster.PATIENCE).untilAsserted(() -> assertThat(warnings(cluster.node("n1"))).isEmpty());
+      await()
+          .atMost(TestCluster.PATIENCE)
+          .untilAsserted(() -> assertThat(warnings(cluster.node("n1"))).isEmpty());
     }
   }
 
-  /** By whoever tidies up /tmp, say. Its open files outlive that, so that nothing else would show before it is started anew. */
+  /**
+   * By whoever tidies up /tmp, say. Its open files outlive that, so that nothing else would show
+   * before it is started anew.
+   */
   @Test
   void aNodeWhoseDirectoryIsRemovedSaysSo() throws IOException {
     try (TestCluster cluster = new TestCluster(directory, 1, GREETING)) {
@@ -78,14 +90,23 @@ class CopiedDirectoryTest {
       Files.delete(cluster.directory("n1").resolve("identity"));
       await()
           .atMost(TestCluster.PATIENCE)
-          .untilAsserted(() -> assertThat(warnings(cluster.node("n1"))).singleElement().asString().contains("was removed", "backup"));
-      assertThat(cluster.node("n1").client().start(GREETING, "after", "you").result()).isEqualTo("hello you");
+          .untilAsserted(
+              () ->
+                  assertThat(warnings(cluster.node("n1")))
+                      .singleElement()
+                      .asString()
+                      .contains("was removed", "backup"));
+      assertThat(cluster.node("n1").client().start(GREETING, "after", "you").result())
+          .isEqualTo("hello you");
     }
   }
 
-  /** A machine that was lost says no good-bye: its node may come back elsewhere while its last connection seems to stand. */
+  /**
+   * A machine that was lost says no good-bye: its node may come back elsewhere while its last
+   * connection seems to stand.
+   */
   @Test
-  void aNodeThatIsStartedAnewIsTakenBackAtOnce() {
+  void aRestartedNodeIsAcceptedImmediately() {
     try (TestCluster cluster = new TestCluster(directory, 3, GREETING)) {
       cluster.startAll();
       for (int i = 0; i < 3; i++) {

@@ -58,7 +58,7 @@ class DiskWatchTest {
   };
 
   @Test
-  void aLeaderWithRoomGoesOnWhereMostVotersHaveSome() {
+  void aLeaderContinuesIfItAndMostVotersHaveFreeSpace() {
     assertThat(advice(ample(900), Map.of(2L, low(1)), ALL))
         .isEqualTo(DiskSpaceMonitor.LowDiskAction.NONE);
     assertThat(advice(ample(900), Map.of(), ALL))
@@ -67,14 +67,14 @@ class DiskWatchTest {
   }
 
   @Test
-  void leadershipGoesToTheVoterWithMostRoom() {
+  void leadershipMovesToTheVoterWithTheMostFreeSpace() {
     Map<Long, NodeCondition> others = Map.of(2L, ample(900), 3L, ample(4_000), 4L, ample(9_000));
     assertThat(advice(low(100), others, ALL))
         .isEqualTo(new DiskSpaceMonitor.LowDiskAction(3, null));
   }
 
   @Test
-  void aVoterThatIsSilentOrFarBehindIsPassedOver() {
+  void anUnresponsiveOrLaggingVoterIsSkipped() {
     Map<Long, NodeCondition> others = Map.of(2L, ample(900), 3L, ample(4_000));
     assertThat(advice(low(100), others, peer(2, 4_900, true), peer(3, 5_000, false)).successor())
         .isEqualTo(2);
@@ -83,7 +83,7 @@ class DiskWatchTest {
   }
 
   @Test
-  void withoutClearlyMoreRoomElsewhereTheLeaderStaysAndTakesNothingNew() {
+  void withoutAClearlyBetterVoterTheLeaderStaysAndRejectsNewWork() {
     DiskSpaceMonitor.LowDiskAction alike =
         advice(low(100), Map.of(2L, low(110), 3L, ample(260)), ALL);
     assertThat(alike.successor()).isEqualTo(Message.NOBODY);
@@ -95,7 +95,7 @@ class DiskWatchTest {
   }
 
   @Test
-  void aLeaderWithRoomTakesNothingNewWhereMostVotersHaveNone() {
+  void aLeaderRejectsNewWorkIfMostVotersLackFreeSpace() {
     DiskSpaceMonitor.LowDiskAction advice = advice(ample(900), Map.of(2L, low(1), 3L, low(2)), ALL);
     assertThat(advice.successor()).isEqualTo(Message.NOBODY);
     assertThat(advice.refusal()).contains("n2 1 MiB, n3 2 MiB");

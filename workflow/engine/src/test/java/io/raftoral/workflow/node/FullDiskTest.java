@@ -65,7 +65,7 @@ class FullDiskTest {
   }
 
   @Test
-  void aLeaderMakesWayBeforeItsDiskIsFull() {
+  void aLeaderTransfersLeadershipBeforeItsDiskIsFull() {
     NodeStatus full = leader();
     freeMib.put(full.node(), 20L);
 
@@ -120,7 +120,7 @@ class FullDiskTest {
   }
 
   @Test
-  void whoeverIsElectedTheNodeWithRoomLeadsInTheEnd() {
+  void theNodeWithFreeSpaceEventuallyLeads() {
     freeMib.put("n1", 20L);
     freeMib.put("n2", 30L);
     await().atMost(TestCluster.PATIENCE).until(() -> leader().node().equals("n3"));
@@ -131,7 +131,7 @@ class FullDiskTest {
   }
 
   @Test
-  void whereNobodyHasRoomNothingNewBeginsUntilThereIsSome() {
+  void noRunStartsWhileAllDisksAreFull() {
     freeMib.replaceAll((name, free) -> 20L);
 
     // A leader that has just been elected looks at its disk within a second: until then it takes

@@ -46,7 +46,7 @@ class HangingLogTest {
   }
 
   @Test
-  void nodesElectALeaderRunWorkflowsAndCloseAllTheSame() {
+  void nodesElectALeaderRunWorkflowsAndCloseWhileLoggingBlocks() {
     PrintStream original = System.err;
     try (TestCluster cluster = new TestCluster(directory, 3, GREETING)) {
       cluster.startAll();

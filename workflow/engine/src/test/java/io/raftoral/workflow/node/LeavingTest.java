@@ -26,12 +26,13 @@ class LeavingTest {
           1,
           String.class,
           String.class,
-          (context, whom) -> context.sideEffect("greet", String.class, effect -> "hello " + whom).call());
+          (context, whom) ->
+              context.sideEffect("greet", String.class, effect -> "hello " + whom).call());
 
   @TempDir private Path directory;
 
   @Test
-  void aNodeThatClosesWaitsForAnEffectThatMayRunOnlyOnceAndGoesOnServing() throws InterruptedException {
+  void aClosingNodeKeepsServingWhileItAwaitsAnAtMostOnceEffect() throws InterruptedException {
     CountDownLatch begun = new CountDownLatch(1);
     CountDownLatch mayEnd = new CountDownLatch(1);
     CompletableFuture<String> paid = new CompletableFuture<>();
@@ -71,7 +72,9 @@ class LeavingTest {
     node.client().start(payment, "payment", "order");
     begun.await();
 
-    CompletableFuture<Void> closed = CompletableFuture.runAsync(() -> node.close(TestCluster.PATIENCE), Thread::startVirtualThread);
+    CompletableFuture<Void> closed =
+        CompletableFuture.runAsync(
+            () -> node.close(TestCluster.PATIENCE), Thread::startVirtualThread);
     assertThat(node.client().start(GREETING, "greeting", "you").result()).isEqualTo("hello you");
     assertThat(closed).isNotDone();
     mayEnd.countDown();
@@ -81,7 +84,7 @@ class LeavingTest {
   }
 
   @Test
-  void leadershipMovesWhenItIsAskedTo() {
+  void leadershipIsTransferredOnRequest() {
     try (TestCluster cluster = new TestCluster(directory, 3, GREETING)) {
       cluster.startAll();
       RaftoralNode leader = cluster.leader();
@@ -103,11 +106,12 @@ class LeavingTest {
 
   /** One that has just left was heard of a moment ago, and has as much of the log. */
   @Test
-  void leadershipGoesToANodeThatIsStillThere() {
+  void leadershipIsTransferredToALiveNode() {
     try (TestCluster cluster = new TestCluster(directory, 3, GREETING)) {
       cluster.startAll();
       RaftoralNode leader = cluster.leader();
-      List<RaftoralNode> others = cluster.nodes().stream().filter(node -> !node.equals(leader)).toList();
+      List<RaftoralNode> others =
+          cluster.nodes().stream().filter(node -> !node.equals(leader)).toList();
       cluster.stop(others.getFirst());
       leader.transferLeadership();
       await().atMost(TestCluster.PATIENCE).until(() -> others.getLast().health().leads());

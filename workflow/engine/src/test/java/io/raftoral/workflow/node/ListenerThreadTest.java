@@ -21,7 +21,7 @@ class ListenerThreadTest {
   private final List<Long> terms = new CopyOnWriteArrayList<>();
 
   @Test
-  void aListenerThatBlocksHoldsUpNobodyAndHearsAllInOrderLater() {
+  void aBlockedListenerDelaysNothingAndLaterReceivesAllEventsInOrder() {
     CountDownLatch free = new CountDownLatch(1);
     try (ListenerThread thread =
         new ListenerThread(

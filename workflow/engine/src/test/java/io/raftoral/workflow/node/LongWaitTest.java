@@ -32,7 +32,7 @@ class LongWaitTest {
   @TempDir Path directory;
 
   @Test
-  void aRunThatGoesOnSaysSoAndCanBeWaitedForToItsEnd() {
+  void anOpenRunIsReportedAsRunningAndCanBeAwaitedToCompletion() {
     try (TestCluster one = new TestCluster(directory, 1, WAITING).startAll();
         RaftoralClient client = one.remote()) {
       WorkflowHandle<String> run = client.start(WAITING, "w", "");

@@ -22,7 +22,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Nodes whose data directory is gone are started again with the same settings, while the cluster works. */
+/**
+ * Nodes whose data directory is gone are started again with the same settings, while the cluster
+ * works.
+ */
 @Timeout(180)
 class LostDirectoryTest {
   private static final WorkflowType<Integer, Integer> TWICE =
@@ -42,7 +45,8 @@ class LostDirectoryTest {
               () -> {
                 try (RaftoralClient client = cluster.remote()) {
                   for (int i = 0; goesOn.get(); i++) {
-                    assertThat(client.start(TWICE, "load-" + i, i).result(TestCluster.PATIENCE)).isEqualTo(2 * i);
+                    assertThat(client.start(TWICE, "load-" + i, i).result(TestCluster.PATIENCE))
+                        .isEqualTo(2 * i);
                     ended.incrementAndGet();
                   }
                 }
@@ -106,8 +110,12 @@ class LostDirectoryTest {
         load.awaitMore();
 
         // What they got again is worth as much as what they had: they carry the cluster.
-        String third = cluster.nodes().stream().map(RaftoralNode::name)
-            .filter(name -> !name.equals(follower) && !name.equals(leader)).findFirst().orElseThrow();
+        String third =
+            cluster.nodes().stream()
+                .map(RaftoralNode::name)
+                .filter(name -> !name.equals(follower) && !name.equals(leader))
+                .findFirst()
+                .orElseThrow();
         cluster.kill(cluster.node(third));
         load.awaitMore();
         delete(cluster.directory(third));
@@ -126,12 +134,15 @@ class LostDirectoryTest {
 
   /** Operators restart nodes one after the other by this. */
   @Test
-  void aNodeWithoutDataHasNotCaughtUpBeforeAMajorityHasTakenItIn() {
+  void aWipedNodeIsNotCaughtUpUntilAMajorityAdmitsIt() {
     try (TestCluster cluster = new TestCluster(directory, 3, TWICE).startAll()) {
       RaftoralNode leader = cluster.leader();
       RaftoralNode lost = cluster.follower();
       RaftoralNode other =
-          cluster.nodes().stream().filter(node -> !node.equals(leader) && !node.equals(lost)).findFirst().orElseThrow();
+          cluster.nodes().stream()
+              .filter(node -> !node.equals(leader) && !node.equals(lost))
+              .findFirst()
+              .orElseThrow();
       cluster.kill(lost);
       delete(cluster.directory(lost.name()));
       cluster.kill(other);
@@ -149,7 +160,7 @@ class LostDirectoryTest {
   }
 
   @Test
-  void aLearnerLosesItsDirectory() {
+  void aLearnerRecoversFromLosingItsDirectory() {
     String address = "127.0.0.1:" + FreePorts.next();
     try (TestCluster cluster = new TestCluster(directory, 3, TWICE).startAll();
         Load load = new Load(cluster)) {
@@ -163,7 +174,9 @@ class LostDirectoryTest {
         await()
             .atMost(TestCluster.PATIENCE)
             .ignoreExceptions()
-            .until(() -> again.client().handle("load-" + last, Integer.class).result(), result -> result == 2 * last);
+            .until(
+                () -> again.client().handle("load-" + last, Integer.class).result(),
+                result -> result == 2 * last);
         assertThat(again.status().appliedIndex()).isPositive();
       }
     }
@@ -183,7 +196,7 @@ class LostDirectoryTest {
   }
 
   @Test
-  void aBackupOfTheRunningClusterBringsItBackToo() {
+  void aWipedNodeCanRecoverFromABackupOfTheRunningCluster() {
     Path file = directory.resolve("backup");
     try (TestCluster cluster = new TestCluster(directory, 3, TWICE).startAll();
         Load load = new Load(cluster)) {
@@ -202,7 +215,7 @@ class LostDirectoryTest {
 
   /** The way back is the one that the runbook names. */
   @Test
-  void aNodeWithDataDoesNotFollowAClusterThatWasFoundedWithoutIt() {
+  void aNodeWithDataDoesNotFollowAClusterBootstrappedWithoutIt() {
     Path file = directory.resolve("backup");
     try (TestCluster cluster = new TestCluster(directory, 3, TWICE).startAll()) {
       assertThat(cluster.leader().client().start(TWICE, "paid", 21).result()).isEqualTo(42);

@@ -58,7 +58,7 @@ class MeasuredClusterTest {
   }
 
   @Test
-  void theLeaderTellsHowManyMembersItDoesNotHear() {
+  void theLeaderReportsTheNumberOfUnresponsiveMembers() {
     RaftoralNode leader = cluster.leader();
     await().atMost(TestCluster.PATIENCE).until(() -> leads(leader) == 1);
     assertThat(silentMembers(leader)).isZero();

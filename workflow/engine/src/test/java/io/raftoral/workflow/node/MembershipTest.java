@@ -64,7 +64,7 @@ class MembershipTest {
   }
 
   @Test
-  void aDeadNodeIsReplacedAndItsSuccessorCarriesTheCluster() {
+  void aDeadNodesReplacementCountsTowardsTheQuorum() {
     try (TestCluster cluster = new TestCluster(directory, 3, TWICE).startAll();
         RaftoralClient client = cluster.remote()) {
       client.start(TWICE, "before", 1).result();
@@ -92,7 +92,7 @@ class MembershipTest {
   }
 
   @Test
-  void nodesThatJoinedAndFoundersFindEachOtherAfterAllWereKilled() {
+  void joinedAndInitialMembersReconnectAfterAllWereKilled() {
     try (TestCluster cluster = new TestCluster(directory, 3, TWICE).startAll()) {
       cluster.leader().client().addNode("n4", fourth);
       RaftoralNode joined = joining(cluster, "n4", fourth).start();
@@ -114,7 +114,7 @@ class MembershipTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aFounderComesBackUnderALeaderThatJoinedWhileItWasAway(boolean withoutItsData)
+  void anInitialMemberFollowsALeaderThatJoinedWhileItWasDown(boolean withoutItsData)
       throws IOException {
     try (TestCluster cluster = new TestCluster(directory, 3, TWICE).startAll();
         RaftoralClient client = cluster.remote()) {
@@ -195,7 +195,7 @@ class MembershipTest {
   }
 
   @Test
-  void aNodeThatWasRemovedAndRunsOnLearnsOfItAndSaysWhereToGo() {
+  void aRemovedNodeDetectsItsRemovalAndPointsToTheRemainingMembers() {
     try (TestCluster cluster = new TestCluster(directory, 3, TWICE).startAll();
         RaftoralClient client = cluster.remote()) {
       RaftoralNode follower = cluster.follower();
@@ -214,7 +214,7 @@ class MembershipTest {
   }
 
   @Test
-  void aLearnerVotesOnlyWhenItIsTold() {
+  void aLearnerVotesOnlyAfterPromotion() {
     try (TestCluster cluster = new TestCluster(directory, 1, TWICE).startAll()) {
       RaftoralClient client = cluster.leader().client();
       client.addNode("n4", fourth, false);
@@ -230,7 +230,7 @@ class MembershipTest {
   }
 
   @Test
-  void changesThatWouldStopTheClusterOrMakeNoSenseAreRefused() {
+  void unsafeOrInvalidMembershipChangesAreRejected() {
     try (TestCluster cluster = new TestCluster(directory, 3, TWICE).startAll();
         RaftoralClient client =
             RaftoralClient.connect(cluster.addresses(), Duration.ofSeconds(1))) {

@@ -74,7 +74,7 @@ class NodeImpersonationTest {
   }
 
   @Test
-  void clientsAndOtherNodesCannotSpeakForANode() throws Exception {
+  void clientsAndOtherNodesCannotImpersonateANode() throws Exception {
     TestAuthority authority = new TestAuthority(directory.resolve("ca"));
     try (TestCluster cluster = new TestCluster(directory, 3, GREETING)) {
       cluster.owners = Owners.EVERY_NODE;
@@ -127,7 +127,7 @@ class NodeImpersonationTest {
   }
 
   @Test
-  void withoutCertificatesNobodyCanTell() throws Exception {
+  void withoutCertificatesTheSenderIsNotVerified() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1, GREETING)) {
       cluster.startAll();
       try (NettyRequestChannel channel =

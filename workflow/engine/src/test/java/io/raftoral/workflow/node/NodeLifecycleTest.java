@@ -48,7 +48,7 @@ class NodeLifecycleTest {
   }
 
   @Test
-  void aNodeThatIsAloneListensOnAnyPortAndServes() {
+  void aSingleNodeServesOnAnEphemeralPort() {
     try (RaftoralNode node = alone().start();
         RaftoralClient remote =
             RaftoralClient.connect(List.of(node.address()), TestCluster.PATIENCE)) {
@@ -102,7 +102,7 @@ class NodeLifecycleTest {
   }
 
   @Test
-  void anInjectorFindsWhatConstructorsTake() {
+  void anInjectorSuppliesConstructorArguments() {
     NodeBuilder builder =
         alone()
             .dependencies(
@@ -115,7 +115,7 @@ class NodeLifecycleTest {
   }
 
   @Test
-  void whatWasAcknowledgedIsThereAfterKillAndAfterClose() {
+  void acknowledgedWritesSurviveKillAndClose() {
     for (int i = 0; i < 3; i++) {
       RaftoralNode node = alone().start();
       assertThat(node.client().start(TWICE, "run " + i, i).result()).isEqualTo(2 * i);
@@ -190,7 +190,7 @@ class NodeLifecycleTest {
   }
 
   @Test
-  void aDirectoryThatCannotBeOneIsRefused() throws IOException {
+  void anInvalidDirectoryPathIsRejected() throws IOException {
     Path file = Files.writeString(directory.resolve("file"), "x");
     assertThatThrownBy(() -> alone().dataDir(file).start())
         .isInstanceOf(ConfigurationException.class)

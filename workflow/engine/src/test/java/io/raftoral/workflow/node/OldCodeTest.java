@@ -42,12 +42,14 @@ class OldCodeTest {
 
   private static List<String> ids(RaftoralClient client) {
     List<String> listed = client.list(OLD_WAY).runs().stream().map(RunSummary::workflowId).toList();
-    assertThat(client.search(RunSearch.ALL.withFilter(OLD_WAY)).matches()).extracting(match -> match.run().workflowId()).isEqualTo(listed);
+    assertThat(client.search(RunSearch.ALL.withFilter(OLD_WAY)).matches())
+        .extracting(match -> match.run().workflowId())
+        .isEqualTo(listed);
     return listed;
   }
 
   @Test
-  void itMayNotAsLongAsANodeHasNoOtherCode() {
+  void oldCodeIsStillNeededWhileANodeHasNotBeenUpgraded() {
     try (TestCluster cluster = new TestCluster(directory, 3)) {
       cluster.others = (name, builder) -> builder.register(order(name.equals("n3")));
       cluster.start("n1");
@@ -55,20 +57,30 @@ class OldCodeTest {
       RaftoralClient client = cluster.node("n1").client();
       client.start(order(false), "early", "");
       client.start(order(false), "new", "").signal("begin", "r1", "");
-      await().atMost(TestCluster.PATIENCE).until(() -> client.describe("new").summary().checkpoints() == 3);
+      await()
+          .atMost(TestCluster.PATIENCE)
+          .until(() -> client.describe("new").summary().checkpoints() == 3);
       await().atMost(TestCluster.PATIENCE).untilAsserted(() -> assertThat(ids(client)).isEmpty());
 
       client.handle("new").signal("pay", "r2", "");
-      await().atMost(TestCluster.PATIENCE).until(() -> client.describe("new").summary().status() == RunStatus.COMPLETED);
+      await()
+          .atMost(TestCluster.PATIENCE)
+          .until(() -> client.describe("new").summary().status() == RunStatus.COMPLETED);
       assertThat(ids(client)).isEmpty();
       cluster.start("n3");
-      await().atMost(TestCluster.PATIENCE).untilAsserted(() -> assertThatThrownBy(() -> client.list(OLD_WAY)).hasMessageContaining("on node n3"));
-      assertThatThrownBy(() -> client.search(RunSearch.ALL.withFilter(OLD_WAY))).hasMessageContaining("on node n3");
+      await()
+          .atMost(TestCluster.PATIENCE)
+          .untilAsserted(
+              () ->
+                  assertThatThrownBy(() -> client.list(OLD_WAY))
+                      .hasMessageContaining("on node n3"));
+      assertThatThrownBy(() -> client.search(RunSearch.ALL.withFilter(OLD_WAY)))
+          .hasMessageContaining("on node n3");
     }
   }
 
   @Test
-  void nodesThatLackTheCodeOfARunLeaveThatToOthers() {
+  void nodesWithoutARunsCodeLeaveItsMarkerCheckToOthers() {
     AtomicBoolean released = new AtomicBoolean();
     WorkflowType<String, String> render =
         WorkflowType.of(
@@ -84,23 +96,35 @@ class OldCodeTest {
             .withRunsOn(WorkflowType.SOME_NODES);
     try (TestCluster cluster = new TestCluster(directory, 3, order(false))) {
       cluster.owners = Owners.EVERY_NODE;
-      cluster.others = (name, builder) -> {
-        builder.clientTimeout(Duration.ofSeconds(15));
-        if (name.equals("n2")) {
-          builder.register(render);
-        }
-      };
+      cluster.others =
+          (name, builder) -> {
+            builder.clientTimeout(Duration.ofSeconds(15));
+            if (name.equals("n2")) {
+              builder.register(render);
+            }
+          };
       RaftoralClient client = cluster.startAll().node("n1").client();
       client.start(render, "old", "");
-      await().atMost(TestCluster.PATIENCE).until(() -> client.describe("old").summary().checkpoints() == 1);
+      await()
+          .atMost(TestCluster.PATIENCE)
+          .until(() -> client.describe("old").summary().checkpoints() == 1);
       released.set(true);
       client.start(render, "new", "");
-      await().atMost(TestCluster.PATIENCE).until(() -> client.describe("new").summary().checkpoints() == 2);
+      await()
+          .atMost(TestCluster.PATIENCE)
+          .until(() -> client.describe("new").summary().checkpoints() == 2);
 
-      await().atMost(TestCluster.PATIENCE).ignoreExceptions().untilAsserted(() -> assertThat(ids(client)).containsExactly("old"));
-      assertThat(client.list(RunFilter.ALL.withChanged("sms")).runs()).extracting(RunSummary::workflowId).containsExactly("new");
+      await()
+          .atMost(TestCluster.PATIENCE)
+          .ignoreExceptions()
+          .untilAsserted(() -> assertThat(ids(client)).containsExactly("old"));
+      assertThat(client.list(RunFilter.ALL.withChanged("sms")).runs())
+          .extracting(RunSummary::workflowId)
+          .containsExactly("new");
       client.handle("old").signal("go", "r1", "");
-      await().atMost(TestCluster.PATIENCE).until(() -> client.describe("old").summary().status() == RunStatus.COMPLETED);
+      await()
+          .atMost(TestCluster.PATIENCE)
+          .until(() -> client.describe("old").summary().status() == RunStatus.COMPLETED);
       assertThat(ids(client)).isEmpty();
     }
   }

@@ -35,7 +35,12 @@ class OwnersClusterTest {
   private final Map<String, List<String>> charged = new ConcurrentHashMap<>();
 
   private final WorkflowType<String, String> orders =
-      WorkflowType.of("order", 1, String.class, String.class, (context, order) -> context.sideEffect("charge", String.class, this::charge).call());
+      WorkflowType.of(
+          "order",
+          1,
+          String.class,
+          String.class,
+          (context, order) -> context.sideEffect("charge", String.class, this::charge).call());
 
   private String charge(EffectContext effect) {
     charged.computeIfAbsent(effect.workflowId(), any -> new ArrayList<>()).add(effect.node());
@@ -46,7 +51,11 @@ class OwnersClusterTest {
     await()
         .atMost(TestCluster.PATIENCE)
         .until(
-            () -> cluster.nodes().getFirst().client().clusterStatus().nodes().stream().mapToDouble(NodeStatus::share).filter(share -> share > 0.9 / nodes).count(),
+            () ->
+                cluster.nodes().getFirst().client().clusterStatus().nodes().stream()
+                    .mapToDouble(NodeStatus::share)
+                    .filter(share -> share > 0.9 / nodes)
+                    .count(),
             count -> count == nodes);
   }
 
@@ -56,16 +65,19 @@ class OwnersClusterTest {
       RaftoralNode asked = cluster.nodes().get(i % cluster.nodes().size());
       handles.add(asked.client().start(orders, prefix + i, ""));
     }
-    return handles.stream().collect(Collectors.groupingBy(WorkflowHandle::result, Collectors.counting()));
+    return handles.stream()
+        .collect(Collectors.groupingBy(WorkflowHandle::result, Collectors.counting()));
   }
 
   @Test
-  void eachNodeChargesItsShareOfTheOrdersAndTheOthersTakeOverThatOfADeadOne() {
+  void eachNodeRunsItsShareAndADeadNodesShareFailsOver() {
     try (TestCluster cluster = new TestCluster(directory, 3, orders)) {
       cluster.owners = Owners.EVERY_NODE;
       cluster.startAll();
       awaitShares(cluster, 3);
-      assertThat(order(cluster, "first-")).hasSize(3).allSatisfy((node, count) -> assertThat(count).isGreaterThan(5));
+      assertThat(order(cluster, "first-"))
+          .hasSize(3)
+          .allSatisfy((node, count) -> assertThat(count).isGreaterThan(5));
 
       cluster.kill(cluster.follower());
       assertThat(order(cluster, "second-")).hasSize(2);
@@ -81,7 +93,12 @@ class OwnersClusterTest {
   private final CountDownLatch go = new CountDownLatch(1);
 
   private final WorkflowType<String, String> slow =
-      WorkflowType.of("slow", 1, String.class, String.class, (context, order) -> context.sideEffect("pay", String.class, this::pay).call());
+      WorkflowType.of(
+          "slow",
+          1,
+          String.class,
+          String.class,
+          (context, order) -> context.sideEffect("pay", String.class, this::pay).call());
 
   private String pay(EffectContext effect) throws InterruptedException {
     begun.incrementAndGet();
@@ -95,7 +112,11 @@ class OwnersClusterTest {
   }
 
   private static double share(RaftoralNode asked, String name) {
-    return asked.client().clusterStatus().nodes().stream().filter(node -> node.node().equals(name)).findFirst().orElseThrow().share();
+    return asked.client().clusterStatus().nodes().stream()
+        .filter(node -> node.node().equals(name))
+        .findFirst()
+        .orElseThrow()
+        .share();
   }
 
   @Test
@@ -112,22 +133,31 @@ class OwnersClusterTest {
       }
       await().atMost(TestCluster.PATIENCE).until(begun::get, count -> count == ORDERS);
 
-      CompletableFuture<Void> closing = CompletableFuture.runAsync(() -> leader.close(TestCluster.PATIENCE), task -> Thread.ofPlatform().start(task));
-      // It has begun to close when it has given away all but the few slots in which its effects are under way.
-      await().atMost(TestCluster.PATIENCE).until(() -> share(other, leader.name()), share -> share < 0.1);
+      CompletableFuture<Void> closing =
+          CompletableFuture.runAsync(
+              () -> leader.close(TestCluster.PATIENCE), task -> Thread.ofPlatform().start(task));
+      // It has begun to close when it has given away all but the few slots in which its effects are
+      // under way.
+      await()
+          .atMost(TestCluster.PATIENCE)
+          .until(() -> share(other, leader.name()), share -> share < 0.1);
       assertThat(interrupted).hasValue(0);
       assertThat(closing).isNotDone();
 
       go.countDown();
       closing.join();
-      assertThat(handles.stream().map(WorkflowHandle::result)).as("who has paid").contains(leader.name(), other.name());
-      assertThat(charged.values()).hasSize(ORDERS).allSatisfy(nodes -> assertThat(nodes).hasSize(1));
+      assertThat(handles.stream().map(WorkflowHandle::result))
+          .as("who has paid")
+          .contains(leader.name(), other.name());
+      assertThat(charged.values())
+          .hasSize(ORDERS)
+          .allSatisfy(nodes -> assertThat(nodes).hasSize(1));
       assertThat(interrupted).hasValue(0);
     }
   }
 
   @Test
-  void everythingGoesBackToTheLeaderWhenOneMemberDoesNotShareAnyMore() {
+  void ownershipRevertsToTheLeaderWhenOneMemberOptsOut() {
     try (TestCluster cluster = new TestCluster(directory, 3, orders)) {
       cluster.owners = Owners.EVERY_NODE;
       cluster.startAll();
@@ -139,7 +169,10 @@ class OwnersClusterTest {
       await()
           .atMost(TestCluster.PATIENCE)
           .until(
-              () -> cluster.node(restarted).client().clusterStatus().nodes().stream().filter(node -> node.share() == 1).toList(),
+              () ->
+                  cluster.node(restarted).client().clusterStatus().nodes().stream()
+                      .filter(node -> node.share() == 1)
+                      .toList(),
               all -> all.size() == 1 && all.getFirst().role().equals("leader"));
       assertThat(order(cluster, "one-")).hasSize(1);
 
@@ -152,7 +185,8 @@ class OwnersClusterTest {
   }
 
   private static CompletableFuture<Void> closeInAnHour(RaftoralNode node) {
-    return CompletableFuture.runAsync(() -> node.close(Duration.ofHours(1)), task -> Thread.ofPlatform().daemon().start(task));
+    return CompletableFuture.runAsync(
+        () -> node.close(Duration.ofHours(1)), task -> Thread.ofPlatform().daemon().start(task));
   }
 
   @Test
@@ -162,15 +196,18 @@ class OwnersClusterTest {
       cluster.startAll();
       awaitShares(cluster, 3);
 
-      List<CompletableFuture<Void>> closing = cluster.nodes().stream().map(OwnersClusterTest::closeInAnHour).toList();
+      List<CompletableFuture<Void>> closing =
+          cluster.nodes().stream().map(OwnersClusterTest::closeInAnHour).toList();
 
-      await().atMost(TestCluster.PATIENCE).until(() -> closing.stream().allMatch(CompletableFuture::isDone));
+      await()
+          .atMost(TestCluster.PATIENCE)
+          .until(() -> closing.stream().allMatch(CompletableFuture::isDone));
       assertThat(closing).allSatisfy(closed -> assertThat(closed).isCompleted());
     }
   }
 
   @Test
-  void theOthersTakeOverTheOrdersOfALeaderThatAppliesNothing() {
+  void theRunsOfAStalledLeaderFailOver() {
     AtomicReference<String> hanging = new AtomicReference<>("");
     CompletableFuture<Boolean> mended = new CompletableFuture<>();
     NodeListener hangs =

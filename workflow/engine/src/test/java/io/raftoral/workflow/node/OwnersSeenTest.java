@@ -23,7 +23,12 @@ class OwnersSeenTest {
   @TempDir Path directory;
 
   private final WorkflowType<String, String> order =
-      WorkflowType.of("order", 1, String.class, String.class, (context, input) -> context.receive("go", String.class));
+      WorkflowType.of(
+          "order",
+          1,
+          String.class,
+          String.class,
+          (context, input) -> context.receive("go", String.class));
 
   /** Starts some runs, has every node describe each, and returns their owners. */
   private Set<String> owners(TestCluster cluster) {
@@ -54,7 +59,7 @@ class OwnersSeenTest {
   }
 
   @Test
-  void eachRunIsDescribedWithTheNodeThatActsForIt() {
+  void aRunsDescriptionNamesItsOwner() {
     try (TestCluster cluster = new TestCluster(directory, 3, order)) {
       cluster.owners = Owners.EVERY_NODE;
       cluster.startAll();
@@ -62,7 +67,10 @@ class OwnersSeenTest {
           await()
               .atMost(TestCluster.PATIENCE)
               .until(
-                  () -> cluster.nodes().getFirst().client().clusterStatus().nodes().stream().map(NodeStatus::share).toList(),
+                  () ->
+                      cluster.nodes().getFirst().client().clusterStatus().nodes().stream()
+                          .map(NodeStatus::share)
+                          .toList(),
                   all -> all.stream().allMatch(share -> share > 0.3));
       assertThat(shares.stream().mapToDouble(Double::doubleValue).sum()).isBetween(0.99, 1.01);
       assertThat(owners(cluster)).containsExactlyInAnyOrder("n1", "n2", "n3");
@@ -70,7 +78,7 @@ class OwnersSeenTest {
   }
 
   @Test
-  void whereTheLeaderActsForAllItIsTheOwner() {
+  void withLeaderOnlyOwnershipTheLeaderIsReportedAsOwner() {
     try (TestCluster cluster = new TestCluster(directory, 3, order)) {
       cluster.startAll();
       assertThat(owners(cluster)).containsExactly(cluster.leader().name());

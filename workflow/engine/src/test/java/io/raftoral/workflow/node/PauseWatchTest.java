@@ -37,7 +37,7 @@ class PauseWatchTest {
       };
 
   @Test
-  void aNapThatIsMuchLongerThanItWasMeantToBeIsAPause() {
+  void aLongOversleepCountsAsAPause() {
     try (PauseMonitor watch = new PauseMonitor("n1", Duration.ofSeconds(1), latencies)) {
       for (long ms : new long[] {50, 70, 149, 150, 1_250}) {
         slept(watch, ms, ms);
@@ -51,7 +51,7 @@ class PauseWatchTest {
    * pause.
    */
   @Test
-  void aMachineThatWasSuspendedIsSeenByTheTimeOfDay() {
+  void machineSuspensionIsDetectedFromTheWallClock() {
     try (PauseMonitor watch = new PauseMonitor("n1", Duration.ofSeconds(1), latencies)) {
       slept(watch, 51, 90_050);
       slept(watch, 51, 900);

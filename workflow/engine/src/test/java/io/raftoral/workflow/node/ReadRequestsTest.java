@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 
 class ReadRequestsTest extends NodeOfThree {
   @Test
-  void aFollowerThatDoesNotRunAWorkflowAsksTheLeaderWhatItDoes() throws Exception {
+  void aFollowerWithoutAShadowAsksTheLeaderForTheRunsActivity() throws Exception {
     replica.role = FOLLOWS_N2;
     replica.knows("id");
     RunSummary summary = new RunSummary("id", 1, "t", 1, RunStatus.RUNNING, Instant.EPOCH, null, 7);
@@ -60,7 +60,7 @@ class ReadRequestsTest extends NodeOfThree {
   }
 
   @Test
-  void whichRunsAreStuckIsTheLeadersToSay() throws Exception {
+  void theLeaderDeterminesWhichRunsAreStuck() throws Exception {
     replica.role = FOLLOWS_N2;
     replica.knows("id");
     Answer none = new Answer.Listed(new RunPage(List.of(), ""));
@@ -89,7 +89,7 @@ class ReadRequestsTest extends NodeOfThree {
 
   /** Ids of workflows and of requests may be used again. */
   @Test
-  void theAnswerOfAnUpdateIsNotThatOfAnEarlierRunWhichANodeStillHas() throws Exception {
+  void aLaggingNodeDoesNotReturnAnEarlierRunsUpdateResult() throws Exception {
     replica.onBarrier =
         () -> {
           replica.updated = "new";
@@ -103,7 +103,7 @@ class ReadRequestsTest extends NodeOfThree {
   }
 
   @Test
-  void theEndOfAnEarlierRunWhichANodeStillHasIsNotTold() throws Exception {
+  void aLaggingNodeDoesNotReturnAnEarlierRunsResult() throws Exception {
     replica.knows("id");
     replica.ends.put(
         "id",
@@ -162,14 +162,14 @@ class ReadRequestsTest extends NodeOfThree {
   }
 
   @Test
-  void aRunThatDoesNotEndIsStillRunningAndIsWaitedForNoLonger() throws Exception {
+  void anExpiredWaitReportsStillRunningAndIsRemoved() throws Exception {
     replica.knows("id");
     assertThat(ask(new Request.AwaitEnd("id"), SHORT)).isEqualTo(new Answer.StillRunning());
     await().until(() -> replica.end("id").isCancelled());
   }
 
   @Test
-  void aRunThatNobodyStartedIsNotWaitedFor() throws Exception {
+  void anUnknownRunIsNotAwaited() throws Exception {
     assertRefused(ask(new Request.AwaitEnd("id"), LONG), Refusal.UNKNOWN_WORKFLOW);
   }
 
@@ -240,12 +240,12 @@ class ReadRequestsTest extends NodeOfThree {
   }
 
   @Test
-  void replicasOfARunThatNobodyKnowsAreRefused() throws Exception {
+  void listingReplicasOfAnUnknownRunIsRejected() throws Exception {
     assertRefused(ask(new Request.Replicas("w", Decision.NONE), LONG), Refusal.UNKNOWN_WORKFLOW);
   }
 
   @Test
-  void aNewNodeIsToldTheMembersBehindTheBarrierAndAnOldOneWithoutALeader() throws Exception {
+  void onlyNewNodesNeedAReadBarrierToListMembers() throws Exception {
     assertThat(ask(new Request.AskMembers(true), LONG)).isEqualTo(replica.members());
     replica.onBarrier = FakeReplica::noBarrier;
     assertThat(ask(new Request.AskMembers(false), LONG)).isEqualTo(replica.members());
@@ -253,7 +253,7 @@ class ReadRequestsTest extends NodeOfThree {
   }
 
   @Test
-  void historiesAreReadBehindTheBarrier() throws Exception {
+  void historyReadsWaitForTheReadBarrier() throws Exception {
     replica.knows("w");
     assertThat(ask(new Request.History("w", "from"), LONG))
         .isInstanceOfSatisfying(
@@ -265,7 +265,7 @@ class ReadRequestsTest extends NodeOfThree {
   }
 
   @Test
-  void aStatusThatTheBusyWorkersRejectWasRefused() throws Exception {
+  void aStatusRequestIsRejectedWhenRequestThreadsAreBusy() throws Exception {
     replica.onStatus =
         () -> CompletableFuture.failedFuture(new RejectedExecutionException("queue is full"));
 
@@ -273,7 +273,7 @@ class ReadRequestsTest extends NodeOfThree {
   }
 
   @Test
-  void theStateIsDigestedOnceForAllWhoAskMeanwhile() throws Exception {
+  void concurrentRequestsShareOneStateDigest() throws Exception {
     CountDownLatch held = new CountDownLatch(1);
     AtomicInteger computed = new AtomicInteger();
     StateImage.Digest digest = new StateImage.Digest(7, "seven");

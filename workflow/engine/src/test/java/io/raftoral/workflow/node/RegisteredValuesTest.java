@@ -43,7 +43,7 @@ class RegisteredValuesTest {
   }
 
   @Test
-  void codeThatIsNotDeterministicIsAnErrorForThoseWhoAsk() {
+  void nonDeterministicCodeIsAnErrorOnRequest() {
     NodeBuilder node = Raftoral.node("n1");
     assertThat(node.register(Clock.TYPE)).isSameAs(node);
     assertThatThrownBy(
@@ -56,13 +56,13 @@ class RegisteredValuesTest {
   }
 
   @Test
-  void aServiceThatRanBeforeIsStillRegistered() {
+  void aWorkflowWithLossyValuesStillRegistersByDefault() {
     NodeBuilder node = Raftoral.node("n1");
     assertThat(node.register(LOSING)).isSameAs(node);
   }
 
   @Test
-  void whoWantsErrorsGetsThemAllAtOnce() {
+  void strictRegistrationReportsAllErrorsTogether() {
     NodeBuilder strict = Raftoral.node("n1").lint(LintPolicy.parse("error"));
     assertThat(strict.register(FINE)).isSameAs(strict);
     assertThatThrownBy(() -> strict.register(LOSING))

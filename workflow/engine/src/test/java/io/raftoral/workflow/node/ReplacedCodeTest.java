@@ -51,7 +51,7 @@ class ReplacedCodeTest {
   }
 
   @Test
-  void nodesReadWhatTellsCodesApartWhenTheyStart(@TempDir Path directory) throws Exception {
+  void codeFingerprintsAreComputedAtStartup(@TempDir Path directory) throws Exception {
     Loader loader = new Loader();
     WorkflowCode<String, String> code = loader.code();
     WorkflowType<String, String> type =

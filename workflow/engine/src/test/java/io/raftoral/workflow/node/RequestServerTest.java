@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 
 class RequestServerTest extends NodeOfThree {
   @Test
-  void theLeaderStartsByItself() throws Exception {
+  void theLeaderHandlesAStartLocally() throws Exception {
     replica.role = LEADS;
     assertThat(ask(START, LONG)).isEqualTo(new Answer.Started(1));
     assertThat(forwarded).isEmpty();
@@ -84,7 +84,7 @@ class RequestServerTest extends NodeOfThree {
   }
 
   @Test
-  void aStartThatWasSentElsewhereIsNotRefusedByTheFirstNodesLateWord() throws Exception {
+  void aReroutedStartIgnoresALateRejectionFromTheFirstNode() throws Exception {
     CompletableFuture<byte[]> first = new CompletableFuture<>();
     replica.role = FOLLOWS_N2;
     others.add(
@@ -106,7 +106,7 @@ class RequestServerTest extends NodeOfThree {
   }
 
   @Test
-  void aStartIsSentOnceToANodeThatTakesItsTime() throws Exception {
+  void aStartIsSentOnlyOnceToASlowNode() throws Exception {
     CompletableFuture<byte[]> slow = new CompletableFuture<>();
     replica.role = FOLLOWS_N2;
     others.add(() -> slow);
@@ -128,7 +128,7 @@ class RequestServerTest extends NodeOfThree {
   }
 
   @Test
-  void onlyThreadsThatMayBlockReadTheDiskForWhoCarriesOutACommand() throws Exception {
+  void ownerLookupsReadTheDiskOnlyOnRequestThreads() throws Exception {
     replica.looksUp = true;
     replica.role = NO_LEADER;
     CompletableFuture<Answer> answer = server.serve(START, false, Deadline.after(LONG));
@@ -159,7 +159,7 @@ class RequestServerTest extends NodeOfThree {
   }
 
   @Test
-  void aStartThatIsRefusedForOverloadUntilItsTimeIsOverSaysSoToTheEmbeddedClient() {
+  void persistentOverloadIsReportedToTheEmbeddedClientAtTheDeadline() {
     replica.role = LEADS;
     AtomicInteger asked = new AtomicInteger();
     replica.onStart =
@@ -212,7 +212,7 @@ class RequestServerTest extends NodeOfThree {
   }
 
   @Test
-  void aStartThatMayHaveHappenedIsNotCalledRefusedWhenTheThreadsAreBusy() throws Exception {
+  void aPossiblyAppliedStartIsNotReportedAsRejectedWhenThreadsAreBusy() throws Exception {
     RequestThreads busy = new RequestThreads("busy", 1);
     try {
       CompletableFuture<Answer> answer = new CompletableFuture<>();
@@ -237,7 +237,7 @@ class RequestServerTest extends NodeOfThree {
   }
 
   @Test
-  void whoeverIsInterruptedWhileWaitingGivesItsPlaceBack() {
+  void anInterruptedCallerReleasesItsRequestCapacity() {
     replica.knows("id");
     Thread.currentThread().interrupt();
     assertThatThrownBy(
@@ -256,7 +256,7 @@ class RequestServerTest extends NodeOfThree {
   }
 
   @Test
-  void anErrorOfTheInputsOwnCodeIsAnsweredAtOnce() throws Exception {
+  void anErrorThrownByTheInputClassIsReturnedImmediately() throws Exception {
     replica.role = LEADS;
     replica.onStart =
         () -> {
@@ -266,7 +266,7 @@ class RequestServerTest extends NodeOfThree {
   }
 
   @Test
-  void whoeverWaitsIsToldWhenTheNodeStops() throws Exception {
+  void waitingCallersAreNotifiedWhenTheNodeStops() throws Exception {
     replica.role = NO_LEADER;
     replica.knows("id");
     CompletableFuture<Answer> start = server.serve(START, false, Deadline.after(LONG));
@@ -283,7 +283,7 @@ class RequestServerTest extends NodeOfThree {
   }
 
   @Test
-  void bytesThatAreNoRequestAreRefusedAndRepliesNameTheLeader() throws Exception {
+  void malformedRequestsAreRejectedAndRepliesNameTheLeader() throws Exception {
     replica.role = FOLLOWS_N2;
     CompletableFuture<byte[]> reply = new CompletableFuture<>();
     server.handle(new byte[] {1, 2, 3}, 1000, reply::complete);

@@ -82,7 +82,7 @@ class SecretRequestsTest {
   }
 
   @Test
-  void whatOnlyLooksEncryptedIsRefusedAndHarmsNobody() {
+  void aValueThatOnlyLooksEncryptedIsRejectedSafely() {
     try (RaftoralClient other =
         RaftoralClient.connect(
             ClientOptions.of(cluster.addresses()).withTimeout(Duration.ofSeconds(2)))) {
@@ -111,7 +111,7 @@ class SecretRequestsTest {
   }
 
   @Test
-  void aStartWithAnotherKeyIsTheSameAfterTheRunHasEndedToo() {
+  void aStartEncryptedWithAnotherKeyIsDeduplicatedEvenAfterTheRunEnds() {
     Order order = new Order("Ada", 1);
     client.start(TYPE, "o", order).signal("go", order);
     assertThat(client.handle("o", String.class).result()).isEqualTo("Ada");
@@ -130,7 +130,7 @@ class SecretRequestsTest {
   }
 
   @Test
-  void aScheduleThatIsSaidAgainWithAnotherKeyIsNoOther() {
+  void aScheduleEncryptedWithAnotherKeyCountsAsIdentical() {
     ScheduleTiming daily = ScheduleTiming.every(Duration.ofDays(1));
     client.schedules().create("s", daily, TYPE, new Order("Ada", 1), ScheduleOptions.DEFAULT);
     keys.set(OLD.withEncrypting("k2", new byte[16]));
@@ -145,7 +145,7 @@ class SecretRequestsTest {
   }
 
   @Test
-  void encryptedValuesAreNotFoundAndHeadersAre() {
+  void headersAreSearchableButEncryptedValuesAreNot() {
     client.start(TYPE, "o", new Order("Ada", 1), StartOptions.DEFAULT.withHeader("tenant", "blue"));
     await().until(() -> client.describe("o").variables().containsValue("\"Ada\""));
     RunFilter all = RunFilter.ALL;

@@ -294,7 +294,7 @@ class SecretValuesTest {
   }
 
   @Test
-  void aNewKeyIsBroughtToOneNodeAfterTheOther() {
+  void aNewKeyCanBeRolledOutNodeByNode() {
     Map<String, EncryptionKeys> keys =
         new ConcurrentHashMap<>(Map.of("n1", OLD, "n2", OLD, "n3", OLD));
     try (TestCluster cluster = waiting(keys).startAll()) {
@@ -320,7 +320,7 @@ class SecretValuesTest {
   }
 
   @Test
-  void aNodeWithoutTheKeyWaitsForItAndTheWorkflowGoesOn() {
+  void aNodeWithoutTheKeyWaitsForItAndTheWorkflowContinues() {
     Map<String, EncryptionKeys> keys =
         new ConcurrentHashMap<>(Map.of("n1", OLD, "n2", OLD, "n3", OLD));
     try (TestCluster cluster = waiting(keys).startAll()) {

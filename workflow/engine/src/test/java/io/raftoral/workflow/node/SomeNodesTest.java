@@ -33,43 +33,59 @@ class SomeNodesTest {
               (context, input) -> {
                 context.replicated("page", String.class, "").set(input);
                 String go = context.receive("go", String.class);
-                return go + context.sideEffect("where", String.class, effect -> effect.node()).call();
+                return go
+                    + context.sideEffect("where", String.class, effect -> effect.node()).call();
               })
           .withRunsOn(WorkflowType.SOME_NODES)
-          .withQuery("length", Integer.class, (state, _) -> state.variable("page", String.class, "").length());
+          .withQuery(
+              "length",
+              Integer.class,
+              (state, _) -> state.variable("page", String.class, "").length());
 
   private final WorkflowType<String, String> parent =
-      WorkflowType.of("parent", 1, String.class, String.class, (context, id) -> context.startChild(render, id, "child").result());
+      WorkflowType.of(
+          "parent",
+          1,
+          String.class,
+          String.class,
+          (context, id) -> context.startChild(render, id, "child").result());
 
   private TestCluster cluster() {
     TestCluster cluster = new TestCluster(directory, 3, parent);
     cluster.owners = Owners.EVERY_NODE;
-    cluster.others = (name, builder) -> {
-      builder.clientTimeout(Duration.ofSeconds(15));
-      if (name.equals("n2")) {
-        builder.register(render);
-      }
-    };
+    cluster.others =
+        (name, builder) -> {
+          builder.clientTimeout(Duration.ofSeconds(15));
+          if (name.equals("n2")) {
+            builder.register(render);
+          }
+        };
     return cluster.startAll();
   }
 
   @Test
-  void clientsOfAnyNodeCanDoWithItsRunsWhatTheyCanDoWithOthers() {
+  void runsOfARestrictedTypeCanBeManagedThroughAnyNode() {
     try (TestCluster cluster = cluster()) {
       for (String asked : List.of("n1", "n3")) {
         RaftoralClient client = cluster.node(asked).client();
         String id = "page-" + asked;
         WorkflowHandle<String> run = client.start(render, id, "hello");
-        await().atMost(TestCluster.PATIENCE).untilAsserted(() -> assertThat(run.query("length", Integer.class)).isEqualTo(5));
+        await()
+            .atMost(TestCluster.PATIENCE)
+            .untilAsserted(() -> assertThat(run.query("length", Integer.class)).isEqualTo(5));
         assertThat(client.describe(id).owner()).isEqualTo("n2");
-        assertThat(client.replicas(id)).extracting(RunReplica::state)
+        assertThat(client.replicas(id))
+            .extracting(RunReplica::state)
             .containsExactly(RunReplica.State.COLD, RunReplica.State.ACTIVE, RunReplica.State.COLD);
         run.signal("go", "ran on ");
         assertThat(run.result()).isEqualTo("ran on n2");
 
         WorkflowHandle<String> outer = client.start(parent, "outer-" + asked, "inner-" + asked);
-        await().atMost(TestCluster.PATIENCE).ignoreExceptions()
-            .untilAsserted(() -> assertThat(client.describe("inner-" + asked).owner()).isEqualTo("n2"));
+        await()
+            .atMost(TestCluster.PATIENCE)
+            .ignoreExceptions()
+            .untilAsserted(
+                () -> assertThat(client.describe("inner-" + asked).owner()).isEqualTo("n2"));
         client.handle("inner-" + asked, String.class).signal("go", "child on ");
         assertThat(outer.result()).isEqualTo("child on n2");
       }
@@ -77,16 +93,23 @@ class SomeNodesTest {
   }
 
   @Test
-  void whileItsOnlyNodeIsDownRunsWaitAndPeopleAreToldWhatIsMissing() {
+  void runsWaitAndReportWhyWhileTheOnlyEligibleNodeIsDown() {
     try (TestCluster cluster = cluster()) {
       RaftoralClient client = cluster.node("n1").client();
       WorkflowHandle<String> run = client.start(render, "page", "hello");
       cluster.kill(cluster.node("n2"));
-      String missing = "no node is up that can run workflow type render version 1; start one that has it";
-      await().atMost(TestCluster.PATIENCE).untilAsserted(() -> assertThat(client.describe("page").problem()).isEqualTo(missing));
-      assertThat(client.describe("page").activities()).extracting(RunActivity::kind).containsExactly("blocked");
-      try (RaftoralClient impatient = RaftoralClient.connect(cluster.addresses(), Duration.ofSeconds(2))) {
-        assertThatThrownBy(() -> impatient.start(render, "second", "hello")).hasMessageContaining(missing);
+      String missing =
+          "no node is up that can run workflow type render version 1; start one that has it";
+      await()
+          .atMost(TestCluster.PATIENCE)
+          .untilAsserted(() -> assertThat(client.describe("page").problem()).isEqualTo(missing));
+      assertThat(client.describe("page").activities())
+          .extracting(RunActivity::kind)
+          .containsExactly("blocked");
+      try (RaftoralClient impatient =
+          RaftoralClient.connect(cluster.addresses(), Duration.ofSeconds(2))) {
+        assertThatThrownBy(() -> impatient.start(render, "second", "hello"))
+            .hasMessageContaining(missing);
       }
 
       cluster.start("n2");
@@ -96,13 +119,20 @@ class SomeNodesTest {
   }
 
   @Test
-  void schedulesStartItWhoeverLeads() {
+  void schedulesStartARestrictedTypeUnderAnyLeader() {
     try (TestCluster cluster = cluster()) {
       // The first start waits until all members have said what they can run.
       cluster.node("n1").client().start(render, "first", "page");
       for (String asked : List.of("n1", "n3")) {
         RaftoralClient client = cluster.node(asked).client();
-        client.schedules().create("by-" + asked, ScheduleTiming.every(Duration.ofDays(1)), render, "page", ScheduleOptions.DEFAULT);
+        client
+            .schedules()
+            .create(
+                "by-" + asked,
+                ScheduleTiming.every(Duration.ofDays(1)),
+                render,
+                "page",
+                ScheduleOptions.DEFAULT);
         client.schedules().trigger("by-" + asked);
         await()
             .atMost(TestCluster.PATIENCE)
@@ -111,7 +141,10 @@ class SomeNodesTest {
                     assertThat(client.stream(RunFilter.ALL))
                         .filteredOn(run -> run.workflowId().startsWith("by-" + asked))
                         .singleElement()
-                        .satisfies(run -> assertThat(client.describe(run.workflowId()).owner()).isEqualTo("n2")));
+                        .satisfies(
+                            run ->
+                                assertThat(client.describe(run.workflowId()).owner())
+                                    .isEqualTo("n2")));
       }
     }
   }

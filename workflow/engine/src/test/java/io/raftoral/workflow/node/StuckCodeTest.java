@@ -148,8 +148,7 @@ class StuckCodeTest {
   }
 
   @Test
-  void aEffectRetriesThatCatchesEveryThrowableIsParkedAfterItsRunEnds()
-      throws InterruptedException {
+  void aRetryLoopThatCatchesEveryThrowableIsParkedAfterItsRunEnds() throws InterruptedException {
     AtomicReference<Thread> thread = new AtomicReference<>(Thread.currentThread());
     WorkflowType<String, String> type =
         type(

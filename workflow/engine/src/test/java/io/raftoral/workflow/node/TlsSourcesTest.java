@@ -64,10 +64,15 @@ class TlsSourcesTest {
     TlsFiles files = authority.issue(identity, DAY);
     String key = Files.readString(files.key()).replaceAll("-----[A-Z ]+-----|\\s", "");
     PrivateKey decoded =
-        KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(Base64.getDecoder().decode(key)));
+        KeyFactory.getInstance("EC")
+            .generatePrivate(new PKCS8EncodedKeySpec(Base64.getDecoder().decode(key)));
     KeyStore store = KeyStore.getInstance("PKCS12");
     store.load(null, null);
-    store.setKeyEntry("own", decoded, PASSWORD.toCharArray(), new Certificate[] {certificate(files.certificate())});
+    store.setKeyEntry(
+        "own",
+        decoded,
+        PASSWORD.toCharArray(),
+        new Certificate[] {certificate(files.certificate())});
     store.setCertificateEntry("ca", certificate(files.authority()));
     return store;
   }
@@ -93,7 +98,8 @@ class TlsSourcesTest {
   private static SSLContext context(KeyStore store) throws GeneralSecurityException {
     KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
     keys.init(store, PASSWORD.toCharArray());
-    TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+    TrustManagerFactory trust =
+        TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
     trust.init(store);
     SSLContext context = SSLContext.getInstance("TLS");
     context.init(keys.getKeyManagers(), trust.getTrustManagers(), null);
@@ -101,35 +107,38 @@ class TlsSourcesTest {
   }
 
   @Test
-  void aNodeWithAKeyStoreAndAClientWithAContextTalk() throws Exception {
+  void aClientWithAnSslContextConnectsToANodeWithAKeyStore() throws Exception {
     Path store = file(store(CertificateIdentity.node("shop", "n1")));
     SSLContext client = context(store(CertificateIdentity.client("shop", "tester")));
     try (RaftoralNode node = node(TlsSource.keyStore(store, PASSWORD)).start();
         RaftoralClient remote =
             RaftoralClient.connect(
-                ClientOptions.of(List.of(node.address())).withTls(TlsSource.contexts(() -> client)))) {
+                ClientOptions.of(List.of(node.address()))
+                    .withTls(TlsSource.contexts(() -> client)))) {
       assertThat(remote.start(TWICE, "a", 21).result()).isEqualTo(42);
     }
   }
 
   @Test
-  void aNodeWithAContextIsKnownByItsCertificate() throws Exception {
+  void aNodeWithAnSslContextIsIdentifiedByItsCertificate() throws Exception {
     SSLContext own = context(store(CertificateIdentity.node("shop", "n1")));
     Path client = file(store(CertificateIdentity.client("shop", "tester")));
     try (RaftoralNode node = node(TlsSource.contexts(() -> own)).start();
         RaftoralClient remote =
             RaftoralClient.connect(
-                ClientOptions.of(List.of(node.address())).withTls(TlsSource.keyStores(client, PASSWORD, client, PASSWORD)))) {
+                ClientOptions.of(List.of(node.address()))
+                    .withTls(TlsSource.keyStores(client, PASSWORD, client, PASSWORD)))) {
       assertThat(remote.start(TWICE, "a", 4).result()).isEqualTo(8);
     }
   }
 
   @Test
-  void aKeyStoreThatIsNotTheNodesOrCannotBeReadIsRefusedAtItsStart() throws Exception {
+  void aForeignOrUnreadableKeyStoreIsRejectedAtStartup() throws Exception {
     Path store = file(store(CertificateIdentity.node("shop", "n2")));
     assertThatThrownBy(() -> node(TlsSource.keyStore(store, PASSWORD)).start())
         .isInstanceOf(ConfigurationException.class)
-        .hasMessageContaining("the certificate belongs to node n2 of cluster 'shop', but this is node n1");
+        .hasMessageContaining(
+            "the certificate belongs to node n2 of cluster 'shop', but this is node n1");
     assertThatThrownBy(() -> node(TlsSource.keyStore(store, "wrong")).start())
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("tls: the key stores cannot be used")

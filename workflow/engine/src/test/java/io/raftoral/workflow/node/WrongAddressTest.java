@@ -17,12 +17,13 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 class WrongAddressTest {
   private static final WorkflowType<String, String> GREETING =
-      WorkflowType.of("greeting", 1, String.class, String.class, (context, whom) -> "hello " + whom);
+      WorkflowType.of(
+          "greeting", 1, String.class, String.class, (context, whom) -> "hello " + whom);
 
   @TempDir private Path directory;
 
   @Test
-  void whereOneNodeKnowsAnotherWronglyBothElectALeader() {
+  void twoNodesElectALeaderIfOneHasAWrongPeerAddress() {
     try (TestCluster cluster = new TestCluster(directory, 3, GREETING)) {
       cluster.mistakes("n2", "n3");
       cluster.startAll();
@@ -31,7 +32,7 @@ class WrongAddressTest {
   }
 
   @Test
-  void soDoTwoThatKnowEachOtherWronglyOnceAThirdHasToldThem() {
+  void twoNodesWithWrongAddressesForEachOtherLearnThemFromAThird() {
     try (TestCluster cluster = new TestCluster(directory, 3, GREETING)) {
       cluster.mistakes("n2", "n3");
       cluster.mistakes("n3", "n2");
@@ -41,7 +42,7 @@ class WrongAddressTest {
   }
 
   @Test
-  void twoMayBeSwappedAndAnAddressMayLeadToAnotherHost() {
+  void swappedAddressesAndWrongHostsAreTolerated() {
     try (TestCluster cluster = new TestCluster(directory, 3, GREETING)) {
       cluster.mistakes("n1", "n2", cluster.address("n3"));
       cluster.mistakes("n1", "n3", cluster.address("n2"));
@@ -53,7 +54,7 @@ class WrongAddressTest {
 
   /** As when a list is copied with its mistake: the node itself listens where it should. */
   @Test
-  void allMayHaveOneNodeAtTheSameWrongPort() {
+  void theSameWrongPortOnAllNodesIsTolerated() {
     try (TestCluster cluster = new TestCluster(directory, 3, GREETING)) {
       String wrong = "127.0.0.1:" + FreePorts.find(1).getFirst();
       List.of("n1", "n2", "n3").forEach(node -> cluster.mistakes(node, "n3", wrong));
@@ -67,7 +68,9 @@ class WrongAddressTest {
     try (TestCluster cluster = new TestCluster(directory, 3, GREETING)) {
       cluster.mistakes("n2", "n3");
       cluster.startAll();
-      await().atMost(TestCluster.PATIENCE).untilAsserted(() -> assertThat(warnings(cluster, "n2")).hasSize(1));
+      await()
+          .atMost(TestCluster.PATIENCE)
+          .untilAsserted(() -> assertThat(warnings(cluster, "n2")).hasSize(1));
       assertThat(warnings(cluster, "n2").getFirst()).contains("n3").contains(cluster.address("n3"));
       assertThat(warnings(cluster, "n1")).isEmpty();
       assertThat(warnings(cluster, "n3")).isEmpty();
@@ -94,6 +97,7 @@ class WrongAddressTest {
               return cluster.node(name).health().leads();
             });
     cluster.kill(cluster.node(name));
-    assertThat(cluster.leader().client().start(GREETING, "after", "you").result()).isEqualTo("hello you");
+    assertThat(cluster.leader().client().start(GREETING, "after", "you").result())
+        .isEqualTo("hello you");
   }
 }

@@ -68,7 +68,7 @@ class WrongClockTest {
   }
 
   @Test
-  void aLeaderWhoseClockIsSetWrongMovesNothingAndMakesWay() {
+  void aLeaderWithAWrongClockStepsDownWithoutShiftingGroupTime() {
     start(3);
     String wrong = leader().node();
     client().start(NOW, "month", 30 * DAY);
@@ -89,7 +89,7 @@ class WrongClockTest {
   }
 
   @Test
-  void aNodeThatStartsWithAWrongClockGoesByTheOthers() {
+  void aNodeStartedWithAWrongClockUsesItsPeersTime() {
     aheadMs.put("n1", 31 * DAY);
     aheadMs.put("n2", -MINUTE / 60);
     start(3);
@@ -99,7 +99,7 @@ class WrongClockTest {
   }
 
   @Test
-  void timeThatWasAheadGoesSlowerUntilItFits() {
+  void groupTimeThatIsAheadSlowsUntilCorrect() {
     start(1);
     client().start(NOW, "before", 0L).result();
     aheadMs.put("n1", DAY);

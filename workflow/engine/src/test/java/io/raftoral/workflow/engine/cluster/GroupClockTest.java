@@ -63,7 +63,7 @@ public class GroupClockTest {
   }
 
   @Test
-  void itFollowsTheWallClockForward() {
+  void followsTheWallClockForward() {
     times.pass(1_000);
     assertThat(clock.nowMs()).isEqualTo(NOON + 1_000);
     times.wallMs += DAY;
@@ -71,7 +71,7 @@ public class GroupClockTest {
   }
 
   @Test
-  void aClockThatIsAheadGoesATenthSlowerUntilItFits() {
+  void aClockThatIsAheadSlowsByTenPercentUntilCorrect() {
     clock.applied(NOON + 10_000);
     assertThat(clock.aheadMs()).isEqualTo(10_000);
     long before = clock.nowMs();
@@ -89,7 +89,7 @@ public class GroupClockTest {
   }
 
   @Test
-  void itNeverGoesBackWhenTheWallClockIsSetBack() {
+  void staysMonotonicWhenTheWallClockIsSetBack() {
     times.pass(1_000);
     assertThat(clock.nowMs()).isEqualTo(NOON + 1_000);
     times.wallMs -= DAY;
@@ -98,7 +98,7 @@ public class GroupClockTest {
   }
 
   @Test
-  void aNodeThatDoubtsItsClockGoesOnFromWhatWasApplied() {
+  void aNodeWithASuspectClockAdvancesFromTheLastAppliedTime() {
     times.wallMs = NOON + 31 * DAY;
     GroupClock doubted = new GroupClock(times);
     doubted.applied(NOON);
@@ -113,14 +113,14 @@ public class GroupClockTest {
   }
 
   @Test
-  void inANewGroupItIsSetRightBeforeAnythingIsApplied() {
+  void aNewGroupsClockCanBeCorrectedBeforeTheFirstEntry() {
     clock.enableSkewCheck();
     clock.followWallClock(-31 * DAY);
     assertThat(clock.nowMs()).isEqualTo(NOON - 31 * DAY);
   }
 
   @Test
-  void aLeapWaitsUntilOtherClocksWereAsked() {
+  void aClockJumpWaitsForASkewCheck() {
     clock.applied(NOON);
     clock.enableSkewCheck();
     clock.followWallClock(0);
@@ -137,8 +137,7 @@ public class GroupClockTest {
 
   @Test
   @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-  void aReaderThatLosesItsProcessorHoldsNobodyUpAndDoesNotSetTheClockBack()
-      throws InterruptedException {
+  void aPreemptedReaderNeitherBlocksOthersNorSetsTheClockBack() throws InterruptedException {
     CompletableFuture<Boolean> inside = new CompletableFuture<>();
     CompletableFuture<Boolean> goesOn = new CompletableFuture<>();
     times.pass(5);
@@ -159,7 +158,7 @@ public class GroupClockTest {
   }
 
   @Test
-  void readingItManyTimesAMillisecondChangesNothingOfItsPace() {
+  void frequentReadsDoNotChangeTheClockRate() {
     clock.applied(NOON + 1_000);
     for (int look = 1; look <= 10_000; look++) {
       times.nanos = look * 100_000L;

@@ -56,7 +56,7 @@ class IndexRebuildTest {
   }
 
   @Test
-  void aBuildEndsAlthoughMoreRunsStartMeanwhileThanEventsMayWait() {
+  void aRebuildFinishesEvenIfConcurrentStartsExceedTheEventBuffer() {
     while (started.get() < STORED_RUNS) {
       start();
     }

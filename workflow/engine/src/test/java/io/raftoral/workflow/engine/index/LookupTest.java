@@ -140,7 +140,7 @@ class LookupTest {
 
   @ParameterizedTest
   @EnumSource(Order.class)
-  void pagesFollowOneAnotherInEveryOrder(Order order) {
+  void paginationWorksInEverySortOrder(Order order) {
     RunSearch all = RunSearch.ALL.withOrder(order);
     assertThat(found(table, all, 7)).isEqualTo(expected(order, row -> true));
     assertThat(found(table, all.withIdPrefix("order-é1"), 3))
@@ -185,7 +185,7 @@ class LookupTest {
 
   @ParameterizedTest
   @EnumSource(Order.class)
-  void workflowsAreFoundAndCountedAsTheyStandNow(Order order) {
+  void workflowsAreFoundAndCountedByTheirCurrentRun(Order order) {
     RunSearch search = RunSearch.ALL.withOrder(order).withFilter(RunFilter.ALL.withNewest());
     List<Long> expected = expected(order, this::isNewest);
     assertThat(expected).hasSizeBetween(80, 120);
@@ -210,7 +210,7 @@ class LookupTest {
 
   @ParameterizedTest
   @EnumSource(Order.class)
-  void partsOfIdsAndErrorsAreFoundWhateverTheirCase(Order order) {
+  void substringSearchOfIdsAndErrorsIgnoresCase(Order order) {
     RunSearch all = RunSearch.ALL.withOrder(order);
     assertThat(found(table, all.withText("R-é1"), 7))
         .isEqualTo(expected(order, row -> row.id().contains("r-é1")));
@@ -232,7 +232,7 @@ class LookupTest {
 
   /** The newest first is counted as it changes, other orders by a look at each run. */
   @Test
-  void errorsAreCountedAlikeWhetherOrNotEachRunIsLookedAt() {
+  void errorCountsAreTheSameWithAndWithoutAFullScan() {
     RunSearch all = RunSearch.ALL;
     for (RunTable each : List.of(table, table.sorted())) {
       for (RunFilter filter :

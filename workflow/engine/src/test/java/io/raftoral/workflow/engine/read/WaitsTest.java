@@ -17,7 +17,7 @@ class WaitsTest {
   private final Waits.Waiters<Integer, String> waiters = new Waits.Waiters<>();
 
   @Test
-  void everybodyWhoWaitsForSomethingInTheRangeIsTold() {
+  void allWaitersInTheRangeAreNotified() {
     CompletableFuture<String> one = waiters.add(1);
     CompletableFuture<String> same = waiters.add(1);
     CompletableFuture<String> two = waiters.add(2);
@@ -31,7 +31,7 @@ class WaitsTest {
   }
 
   @Test
-  void whoeverCancelsIsForgottenAndTheOthersAreNot() {
+  void cancellingRemovesOnlyThatWaiter() {
     CompletableFuture<String> leaving = waiters.add(1);
     CompletableFuture<String> staying = waiters.add(1);
     leaving.cancel(false);
@@ -43,7 +43,7 @@ class WaitsTest {
   }
 
   @Test
-  void allAreToldThatTheNodeStops() {
+  void allWaitersAreNotifiedOfShutdown() {
     CompletableFuture<String> waiting = waiters.add(1);
     waiters.fail(new NodeStoppedException("n1 was stopped"));
     assertThat(waiting).isCompletedExceptionally();
@@ -52,7 +52,7 @@ class WaitsTest {
 
   /** A node may have the old end, and have yet to hear that the id was started again. */
   @Test
-  void theEndOfAnEarlierRunIsNotTheOneThatIsWaitedFor() {
+  void theEndOfAnEarlierRunDoesNotCompleteTheWait() {
     StateReader nothing = new StateReader(new KeyLayout(1), new MemoryStateStore(new MemoryDisk()));
     Waits waits = new Waits(nothing, (id, run) -> false);
     CompletableFuture<RunEnd> second = waits.awaitEnd("a", 2);

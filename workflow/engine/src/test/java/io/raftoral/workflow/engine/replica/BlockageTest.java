@@ -49,7 +49,7 @@ class BlockageTest {
   }
 
   @Test
-  void aThreadIsStuckUntilItMoves() {
+  void aThreadCountsAsStuckUntilItMakesProgress() {
     assertThat(blockage.updateStuck(LOOPS)).isTrue();
     assertThat(blockage.updateStuck(LOOPS)).isFalse();
     assertThat(watchdog.stuckCount()).isEqualTo(1);
@@ -59,7 +59,7 @@ class BlockageTest {
   }
 
   @Test
-  void theFirstReplicaThatIsBlockedSaysForHowLong() {
+  void theBlockedDurationIsThatOfTheOldestBlockedReplica() {
     Watchdog.Blockage second =
         watchdog.new Blockage(new RunInfo(2, 0, "v", "type", 1, new byte[0], 0));
     times.pass(5);
@@ -76,7 +76,7 @@ class BlockageTest {
   }
 
   @Test
-  void whatIsFoundAfterTheEndCountsNoMore() {
+  void problemsReportedAfterTheRunEndsAreIgnored() {
     blockage.updateStuck(LOOPS);
     blockage.block(UNKNOWN);
     blockage.end();

@@ -124,7 +124,7 @@ class CarrierNeedTest {
     "5000, 2, 12",
     "5000, 0.5, 14"
   })
-  void effectsThatComputeGetFewCarriersHoweverManyWait(long ms, double share, int most) {
+  void cpuBoundEffectsGetFewCarriersRegardlessOfTheBacklog(long ms, double share, int most) {
     cores = share;
     queue(500, Kind.COMPUTES, ms);
     pass(300_000);
@@ -132,7 +132,7 @@ class CarrierNeedTest {
   }
 
   @Test
-  void onePauseOfTheProcessDoesNotStartARun() {
+  void oneProcessPauseDoesNotCauseRunawayCarrierGrowth() {
     queue(500, Kind.COMPUTES, 10);
     pass(1_000);
     nowMs += 500;
@@ -144,7 +144,7 @@ class CarrierNeedTest {
 
   @ParameterizedTest
   @CsvSource({"true", "false"})
-  void effectsThatWaitForAnAnswerOrForACarrierBringFewMoreBesideThoseThatCompute(boolean answered) {
+  void waitingEffectsAddFewCarriersAlongsideCpuBoundOnes(boolean answered) {
     queue(500, Kind.COMPUTES, 10);
     for (int i = 0; i < 200; i++) {
       aside.add(new CarrierDemand.SampledThread(0));
@@ -156,7 +156,7 @@ class CarrierNeedTest {
 
   @ParameterizedTest
   @CsvSource({"HANGS", "WAITS_PINNED"})
-  void carriersThatStandStillAreMadeUpForQuicklyAlsoOnABusyNode(Kind kind) {
+  void stalledCarriersAreCompensatedQuicklyEvenOnABusyNode(Kind kind) {
     queue(10, Kind.COMPUTES, 1);
     pass(1_000);
     queue(40, kind, FOR_EVER);
@@ -166,14 +166,14 @@ class CarrierNeedTest {
   }
 
   @Test
-  void someThatComputeForEverDoNotHoldUpOthersForLong() {
+  void infiniteLoopsDelayOtherEffectsOnlyBriefly() {
     queue(6, Kind.COMPUTES, FOR_EVER);
     pass(3_000);
     assertThat(more).isEqualTo(6);
   }
 
   @Test
-  void bodiesThatComputeOnThoughTheyWereInterruptedAreMadeUpForAfterASecond() {
+  void cpuBoundBodiesThatIgnoreInterruptsAreCompensatedAfterASecond() {
     queue(20, Kind.COMPUTES, FOR_EVER);
     for (int looks = 0; looks < 120; looks++) {
       carriers.forEach(carrier -> carrier.guest.isInterrupted = true);
@@ -183,7 +183,7 @@ class CarrierNeedTest {
   }
 
   @Test
-  void thereIsABound() {
+  void theCarrierCountIsBounded() {
     queue(500, Kind.HANGS, FOR_EVER);
     pass(60_000);
     assertThat(more).isEqualTo(CarrierDemand.MAX_EXTRA_CARRIERS);

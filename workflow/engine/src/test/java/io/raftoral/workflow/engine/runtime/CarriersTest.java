@@ -75,7 +75,7 @@ class CarriersTest {
   }
 
   @Test
-  void steadyTimersGoOffWhileAnotherOneWaitsForAWorkflow() throws InterruptedException {
+  void steadyTimersFireWhileAnotherTimerWaitsForAWorkflow() throws InterruptedException {
     try (VirtualThreadRuntime runtime = new VirtualThreadRuntime("n")) {
       CompletableFuture<Boolean> wentOff = new CompletableFuture<>();
       CountDownLatch over = new CountDownLatch(1);
@@ -119,7 +119,7 @@ class CarriersTest {
   }
 
   @Test
-  void virtualThreadsGoOnWhileCodeComputes() throws InterruptedException {
+  void virtualThreadsProgressDespiteCpuBoundCode() throws InterruptedException {
     CountDownLatch last = new CountDownLatch(1);
     List<Runnable> guests = new ArrayList<>();
     for (int i = 0; i < GUESTS; i++) {
@@ -134,7 +134,7 @@ class CarriersTest {
   }
 
   @Test
-  void virtualThreadsGoOnWhileCodeWaitsWithoutGivingItsCarrierBack() throws InterruptedException {
+  void virtualThreadsProgressDespitePinnedCarriers() throws InterruptedException {
     CountDownLatch last = new CountDownLatch(1);
     Pinned.release = last;
     othersGoOn(

@@ -66,7 +66,7 @@ class ShortLockTest {
   }
 
   @Test
-  void aThreadThatNeedsItIsWokenOnceWhenItIsFree() {
+  void aWaiterIsWokenOnceWhenTheLockIsReleased() {
     ShortLock lock = ShortLock.outer();
     List<Boolean> wasLocked = new ArrayList<>();
     try (ShortLock _ = lock.hold()) {
@@ -80,7 +80,7 @@ class ShortLockTest {
   }
 
   @Test
-  void ofSeveralThreadsThatNeedItNoneIsForgotten() {
+  void everyWaiterEventuallyAcquiresTheLock() {
     ShortLock lock = ShortLock.outer();
     List<String> woken = new ArrayList<>();
     try (ShortLock _ = lock.hold()) {
@@ -106,7 +106,7 @@ class ShortLockTest {
   }
 
   @Test
-  void oneThreadAtATimeHasIt() throws InterruptedException {
+  void onlyOneThreadHoldsTheLockAtATime() throws InterruptedException {
     for (ShortLock lock : List.of(ShortLock.outer(), ShortLock.inner())) {
       AtomicInteger inside = new AtomicInteger();
       AtomicInteger most = new AtomicInteger();

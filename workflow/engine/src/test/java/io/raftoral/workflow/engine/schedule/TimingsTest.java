@@ -40,7 +40,7 @@ class TimingsTest {
   }
 
   @Test
-  void aTimeOfDayStaysTheSameWhenClocksChange() {
+  void theLocalTimeIsKeptAcrossDaylightSavingChanges() {
     ScheduleTiming morning = ScheduleTiming.cron("0 7 * * *", BERLIN);
     assertThat(next(morning, "2026-03-27T12:00:00Z", 3))
         .containsExactly("2026-03-28T06:00:00Z", "2026-03-29T05:00:00Z", "2026-03-30T05:00:00Z");
@@ -59,7 +59,7 @@ class TimingsTest {
   }
 
   @Test
-  void timesThatClocksLeaveOutGiveOneRunAtTheEndOfTheGap() {
+  void timesInADaylightSavingGapFireOnceAtItsEnd() {
     assertThat(next(ScheduleTiming.cron("30 2 * * *", BERLIN), "2026-03-28T12:00:00Z", 2))
         .containsExactly("2026-03-29T01:00:00Z", "2026-03-30T00:30:00Z");
     assertThat(next(ScheduleTiming.cron("0,10,20 2,3 * * *", BERLIN), "2026-03-28T12:00:00Z", 3))
@@ -92,7 +92,7 @@ class TimingsTest {
   }
 
   @Test
-  void whatRunsAllTheTimeMakesUpForNoTimeThatClocksLeaveOut() {
+  void frequentSchedulesSkipTimesInADaylightSavingGap() {
     assertThat(next(ScheduleTiming.cron("*/20 2 * * *", BERLIN), "2026-03-28T12:00:00Z", 1))
         .containsExactly("2026-03-30T00:00:00Z");
     assertThat(next(ScheduleTiming.cron("30 0-23/2 * * *", BERLIN), "2026-03-29T00:00:00Z", 1))
@@ -125,7 +125,7 @@ class TimingsTest {
   }
 
   @Test
-  void nicknamesAndNamesOfDaysAreUnderstood() {
+  void cronMacrosAndDayNamesAreParsed() {
     assertThat(next(ScheduleTiming.cron("@daily", BERLIN), "2026-01-01T12:00:00Z", 1))
         .containsExactly("2026-01-01T23:00:00Z");
     assertThat(
@@ -137,13 +137,13 @@ class TimingsTest {
   }
 
   @Test
-  void whatNeverComesIsSaidSo() {
+  void aScheduleThatNeverFiresIsReported() {
     assertThat(Timings.next(ScheduleTiming.cron("0 0 31 2 *", BERLIN), 0))
         .isEqualTo(Schedule.NEVER);
   }
 
   @Test
-  void whatMakesNoSenseIsRefusedWithTheReason() {
+  void invalidTimingsAreRejectedWithTheReason() {
     assertThatThrownBy(() -> Timings.next(ScheduleTiming.cron("61 * * * *", BERLIN), 0))
         .isInstanceOf(RefusedException.class)
         .hasMessageContaining("61");

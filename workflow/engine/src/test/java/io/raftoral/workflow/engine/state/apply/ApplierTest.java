@@ -93,7 +93,7 @@ class ApplierTest {
   }
 
   @Test
-  void fenceRejectsACommandThatWasComputedInAnotherTermThanItsEntrys() {
+  void fencingRejectsACommandFromADifferentTermThanItsEntry() {
     RunInfo run = started("w");
 
     // The same node was elected again, and an old command has found its way into a new entry.
@@ -145,7 +145,7 @@ class ApplierTest {
   }
 
   @Test
-  void chainRejectsAnOutcomeThatWasComputedFromOthersThanThoseInTheJournal() {
+  void chainRejectsAnOutcomeWhosePredecessorsDifferFromTheJournal() {
     RunInfo run = started("w");
     apply(1, checkpoint(run, FIRST, 0, 1, assign("a", "1")));
 
@@ -196,7 +196,7 @@ class ApplierTest {
   }
 
   @Test
-  void anEndedRunTakesNothingMore() {
+  void aFinishedRunRejectsFurtherSteps() {
     RunInfo run = started("w");
     List<Applied> events =
         apply(1, checkpoint(run, FIRST, 0, 1, Outcome.Ended.of(new Result.Value(json("7")))));
@@ -286,7 +286,7 @@ class ApplierTest {
   }
 
   @Test
-  void anImageCarriesTheWholeState() {
+  void aSnapshotContainsTheWholeState() {
     RunInfo run = started("w");
     apply(1, checkpoint(run, FIRST, 0, 1, assign("a", "1"), new Outcome.TimerSet(5, 300)));
     applier.apply(
@@ -315,7 +315,7 @@ class ApplierTest {
   }
 
   @Test
-  void anIdThatASnapshotBringsIsFoundThoughItsSlotWasKnownWithoutIt() {
+  void anIdFromASnapshotIsFoundEvenIfItsSlotWasCached() {
     String neighbour =
         Stream.iterate(0, i -> i + 1)
             .map(i -> "n" + i)
@@ -355,7 +355,7 @@ class ApplierTest {
   }
 
   @Test
-  void partsThatAreDamagedMissingOrOfAnotherStateChangeNothing() {
+  void corruptMissingOrForeignSnapshotPartsChangeNothing() {
     RunInfo run = started("w");
     apply(1, checkpoint(run, FIRST, 0, 1, assign("a", "1")));
     StateImage.Digest before = StateImage.digest(keys, store);
@@ -402,7 +402,7 @@ class ApplierTest {
   }
 
   @Test
-  void entriesMustFollowOneAnother() {
+  void entriesMustBeContiguous() {
     assertThatThrownBy(() -> applier.apply(List.of(new Committed.Commands(2, 1, List.of()))))
         .hasMessageContaining("entry 2")
         .hasMessageContaining("the last applied index is 0");
@@ -432,7 +432,7 @@ class ApplierTest {
   }
 
   @Test
-  void aJournalIsReadFromAnyPositionHoweverItsOutcomesCame() {
+  void aJournalIsReadableFromAnyPositionRegardlessOfBatching() {
     RunInfo run = started("w");
     apply(1, checkpoint(run, FIRST, 0, 1, assign("a", "1"), assign("b", "2"), assign("a", "3")));
     apply(1, checkpoint(run, FIRST, 0, 4, assign("a", "4")));
@@ -460,7 +460,7 @@ class ApplierTest {
   }
 
   @Test
-  void pagesOfAJournalThatGrowsLackNothing() {
+  void paginatingAGrowingJournalSkipsNothing() {
     RunInfo run = started("w");
     BranchPath child = new BranchPath(List.of(new BranchPath.Fork(1, 1)));
     ByteString outcome = ByteString.copyFrom(OutcomeCodec.encode(assign("a", "1")));
@@ -489,7 +489,7 @@ class ApplierTest {
   }
 
   @Test
-  void howEntriesAreCutIntoBatchesMakesNoDifferenceToWhatIsForgotten() {
+  void batchBoundariesDoNotAffectRunRemoval() {
     Command.Start start = new Command.Start(100, "w", "type", 1, json("1"));
     RunInfo run = new RunInfo(1, KeyLayout.slot("w"), "w", "type", 1, json("1"), 100);
     Outcome end = Outcome.Ended.of(new Result.Value(json("1")));
@@ -559,7 +559,7 @@ class ApplierTest {
   }
 
   @Test
-  void runsThatWillBeForgottenNextAreNamedToTheNodeAndStay() {
+  void runsAboutToExpireAreAnnouncedButNotYetRemoved() {
     RunInfo run = new RunInfo(1, KeyLayout.slot("w"), "w", "type", 1, json("1"), 100);
     Command.RunRef ref = new Command.RunRef(1, run.slot());
     Outcome end = Outcome.Ended.of(new Result.Value(json("1")));
@@ -576,7 +576,7 @@ class ApplierTest {
   }
 
   @Test
-  void nothingIsLeftOfARunThatWasEndedWhileItWaitedForATime() {
+  void aRunEndedWhileWaitingOnATimerLeavesNoData() {
     RunInfo before = started("before");
     apply(1, checkpoint(before, FIRST, 0, 1, new Outcome.TimerSet(1_000, 5_000)));
     apply(1, new Command.RaiseFormat(300, Format.NEWEST, "c1"));

@@ -69,7 +69,7 @@ class BatchCutsTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
-  void allReplicasHaveTheSameStateHoweverTheyCutTheLog(long seed) {
+  void replicasHaveTheSameStateRegardlessOfBatchBoundaries(long seed) {
     Random random = new Random(seed);
     Applier single = new Applier(keys, store);
     Applier batched = new Applier(keys, otherStore);
@@ -100,7 +100,7 @@ class BatchCutsTest {
 
   @ParameterizedTest
   @ValueSource(longs = {4, 5})
-  void whatAnApplierRemembersChangesNothing(long seed) {
+  void applierCachesDoNotAffectTheState(long seed) {
     Random random = new Random(seed);
     Applier remembering = new Applier(keys, store);
     for (long index = 1; index <= COMMANDS; ) {
@@ -133,7 +133,7 @@ class BatchCutsTest {
   }
 
   @Test
-  void aQueueThatIsDeletedAndMadeAnewLeavesNothingBehindHoweverTheLogIsCut() {
+  void aRecreatedQueueLeavesNoStaleDataRegardlessOfBatchBoundaries() {
     Command put =
         new Command.PutQueue(nowMs, new Request.PutQueue("q", QueueLimits.NONE, false, "p"));
     List<Command> commands =
@@ -160,7 +160,7 @@ class BatchCutsTest {
   }
 
   @Test
-  void aRunIsNotTakenForASideEffectThatHasItsTicketInAQueueThatWasMadeAnew() {
+  void aRunIsNotMistakenForAnEffectWithTheSameTicketInARecreatedQueue() {
     Command put =
         new Command.PutQueue(nowMs, new Request.PutQueue("q", QueueLimits.NONE, false, "p"));
     // Run 1 has had ticket 1, and node 1 asks for a place.

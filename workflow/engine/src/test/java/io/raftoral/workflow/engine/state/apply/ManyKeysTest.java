@@ -165,7 +165,7 @@ class ManyKeysTest {
   @ParameterizedTest
   @ValueSource(
       ints = {3, LiveQueue.MAX_CACHED_POSITIONS + 20, ConcurrencyKeyTable.MAX_NUMBERED + 50})
-  void keysTakeTurnsAndLeaveNothingBehind(int count) {
+  void keysAreServedRoundRobinAndLeaveNoData(int count) {
     put(QueueLimits.atMost(2).withRunningPerKey(1));
     for (int i = 0; i < 2 * count; i++) {
       ask("key-" + i % count);
@@ -176,8 +176,7 @@ class ManyKeysTest {
   }
 
   @Test
-  void
-      moreEffectsThanStayInMemoryGiveTheirPlacesBackToAQueueThatWasMadeAnewWithoutFreeingAnyOfIts() {
+  void releasingUncachedPermitsOfADeletedQueueFreesNoneInItsReplacement() {
     put(QueueLimits.NONE);
     List<Long> former =
         LongStream.range(0, EffectPermitTable.MAX_CACHED_PERMITS + 50)
@@ -196,7 +195,7 @@ class ManyKeysTest {
   }
 
   @Test
-  void whatADeadProcessHasAskedForGoesInParts() {
+  void permitRequestsOfADeadProcessAreRevokedInBatches() {
     put(QueueLimits.atMost(1));
     for (int i = 0; i < 2 * QueueState.MAX_WAITERS_PER_COMMAND + 10; i++) {
       ask("");
@@ -210,7 +209,7 @@ class ManyKeysTest {
   }
 
   @Test
-  void aProcessThatIsAbsentKeepsWhatItMayUseForAsLongAsItWasToldThoughTheQueueSaysLessByNow() {
+  void anUnresponsiveProcessKeepsItsOriginalPermitTimeoutAfterItIsLowered() {
     put(QueueLimits.atMost(1));
     long running = ask("");
     ask("");
@@ -234,7 +233,7 @@ class ManyKeysTest {
   }
 
   @Test
-  void aLongLineKeepsItsOrderThoughSomeLeaveIt() {
+  void aLongQueueKeepsItsOrderDespiteRemovals() {
     put(QueueLimits.NONE.withRunningPerKey(1));
     List<Long> line = new ArrayList<>();
     for (int i = 0; i < 5 * ConcurrencyKeyState.MAX_INLINE_TICKETS; i++) {
@@ -250,7 +249,7 @@ class ManyKeysTest {
   }
 
   @Test
-  void theRunIsWokenThatSleepsUnderAQuestionWhoeverHasAskedIt() {
+  void aGrantWakesTheRunSuspendedOnTheRequestEvenIfAnotherRunMadeIt() {
     put(QueueLimits.atMost(1));
     long first = ask("");
     long question = ask("");
@@ -276,7 +275,7 @@ class ManyKeysTest {
   }
 
   @Test
-  void anEffectThatFindsRoomLeavesOnlyItsPlace() {
+  void anImmediateGrantStoresOnlyThePermit() {
     put(QueueLimits.NONE.withRunningPerKey(1));
     long first = ask("account");
 
@@ -303,7 +302,7 @@ class ManyKeysTest {
   }
 
   @Test
-  void aLimitForKeysCountsEffectsThatHaveBegunWithoutOne() {
+  void aNewPerKeyLimitCountsEffectsAlreadyRunning() {
     put(QueueLimits.NONE);
     long first = ask("account");
     long second = ask("account");

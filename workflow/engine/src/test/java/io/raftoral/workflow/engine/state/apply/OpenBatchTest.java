@@ -58,7 +58,7 @@ class OpenBatchTest {
   }
 
   @Test
-  void whatNobodyReadsIsNotWritten() {
+  void writesAreDeferredWhileThereAreNoReaders() {
     for (int i = 0; i < 100; i++) {
       startNext();
     }
@@ -69,7 +69,7 @@ class OpenBatchTest {
   }
 
   @Test
-  void everyWayToTheStoreLeadsToAllThatWasApplied() {
+  void everyReadPathSeesAllAppliedEntries() {
     KeyLayout.Range all = keys.group();
     List<Consumer<StateStore>> ways =
         List.of(
@@ -176,7 +176,7 @@ class OpenBatchTest {
   }
 
   @Test
-  void anotherThreadFindsWhateverItHasHeardOf() throws Exception {
+  void anotherThreadCanReadEveryEntryItWasNotifiedOf() throws Exception {
     int runs = 3_000;
     AtomicInteger told = new AtomicInteger();
     FutureTask<Integer> reading =

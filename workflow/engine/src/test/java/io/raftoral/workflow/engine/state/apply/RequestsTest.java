@@ -89,7 +89,7 @@ class RequestsTest {
   }
 
   @Test
-  void aRequestToEndThatEndedTheRunIsKnownWhenItIsRepeated() {
+  void aCancellationThatEndedTheRunIsDeduplicated() {
     apply(start("1"));
 
     assertThat(reception(apply(cancel("a", true)))).isEqualTo(RequestStatus.ACCEPTED);
@@ -98,7 +98,7 @@ class RequestsTest {
   }
 
   @Test
-  void anIdThatWasUsedForSomethingElseIsRefused() {
+  void reusingARequestIdForADifferentRequestIsRejected() {
     apply(start("1"));
     apply(signal("old"));
     apply(new Command.RaiseFormat(nowMs, Format.THIRD, "id"));
@@ -164,7 +164,7 @@ class RequestsTest {
   }
 
   @Test
-  void aRequestIsKnownThoughOnlyOneOfTheNodesThatGotItEncrypts() {
+  void aRequestIsDeduplicatedEvenIfOnlyOneCopyIsEncrypted() {
     apply(new Command.RaiseFormat(nowMs, Format.THIRD, "id"), start("1"));
     byte[] sealed = json("encrypted(k:AAAA)");
     apply(new Command.Signal(nowMs, ID, "a", "s", sealed, false), signal("b"));
@@ -177,7 +177,7 @@ class RequestsTest {
   }
 
   @Test
-  void aRequestIsKnownHoweverOftenItsRunHasContinued() {
+  void aRequestIsDeduplicatedAcrossManyContinuations() {
     apply(start("1"));
     apply(signal("a"));
     apply(outcome(run(), new Outcome.Received(new InboxEntry(1, "a", "s", json("1"), false))));
@@ -189,7 +189,7 @@ class RequestsTest {
   }
 
   @Test
-  void aRequestIsKnownIfItsRunContinuesInTheSameBatch() {
+  void aRequestIsDeduplicatedIfItsRunContinuesInTheSameBatch() {
     apply(start("1"));
     RunInfo first = run();
 
@@ -202,7 +202,7 @@ class RequestsTest {
   }
 
   @Test
-  void requestsAreHandedOnForALimitedTimeAndInALimitedNumber() {
+  void inheritedRequestIdsAreLimitedByAgeAndCount() {
     apply(start("1"));
     apply(cancel("old", false));
     nowMs += Signals.REQUEST_CARRY_OVER_MS + 1;
@@ -223,7 +223,7 @@ class RequestsTest {
   }
 
   @Test
-  void aRunThatIsRemovedAnswersForItsRequestsNoMoreNotEvenInTheSameBatch() {
+  void aRemovedRunStopsDeduplicatingEvenWithinTheSameBatch() {
     apply(start("1"));
     apply(cancel("old", false));
     RunInfo first = run();
@@ -251,7 +251,7 @@ class RequestsTest {
   }
 
   @Test
-  void aStartThatIsRepeatedAfterItsRunHasContinuedMeansThatRun() {
+  void aStartRepeatedAfterContinueAsNewIsDeduplicated() {
     apply(start("1"));
     apply(continuing(run(), "2"));
     apply(continuing(run(), "3"));
@@ -262,7 +262,7 @@ class RequestsTest {
   }
 
   @Test
-  void aWishToEndThatTheCodeDidNotHearOfIsTheNextRuns() {
+  void anUndeliveredCancellationCarriesOverToTheNextRun() {
     apply(start("1"));
     apply(cancel("a", false), continuing(run(), "1"));
     assertThat(reader.head(run()).requests().cancelReason()).isEqualTo("why");

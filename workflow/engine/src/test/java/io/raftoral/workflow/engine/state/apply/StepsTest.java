@@ -80,7 +80,7 @@ class StepsTest {
   }
 
   @Test
-  void stepsLeaveTheStoredHeadAndItsReadersSeeThem() {
+  void readersSeeStepsWithoutTheStoredHeadBeingRewritten() {
     apply(START);
     byte[] stored = store.get(keys.head(RUN.slot(), RUN.run()));
 
@@ -110,7 +110,7 @@ class StepsTest {
   }
 
   @Test
-  void whatChangesOtherwiseIsAddedToTheStepsBeforeIt() {
+  void otherHeadChangesIncludeEarlierSteps() {
     apply(START, checkpoint(1, effect()));
     apply(new Command.Signal(250, "w", "request", "name", RUN.input(), false));
     apply(checkpoint(2, effect()));
@@ -130,7 +130,7 @@ class StepsTest {
   }
 
   @Test
-  void aRunThatIsReadAgainGoesOnWhereItsStepsHaveEnded() {
+  void aReloadedRunContinuesAfterItsLastStep() {
     apply(
         START,
         checkpoint(1, effect()),
@@ -146,7 +146,7 @@ class StepsTest {
   }
 
   @Test
-  void howEntriesAreCutIntoBatchesMakesNoDifferenceToTheState() {
+  void batchBoundariesDoNotAffectTheState() {
     List<Command> commands =
         List.of(
             START,

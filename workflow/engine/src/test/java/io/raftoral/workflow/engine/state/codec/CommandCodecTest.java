@@ -35,7 +35,7 @@ class CommandCodecTest {
   }
 
   @Test
-  void schedulesAreReadAsTheyWereWritten() {
+  void schedulesRoundTrip() {
     ScheduleTiming cron = ScheduleTiming.cron("0 3 * * *", ZoneId.of("Europe/Berlin"));
     ScheduleTiming every = ScheduleTiming.every(Duration.ofMinutes(5));
     Schedule.Progress far =
@@ -58,7 +58,7 @@ class CommandCodecTest {
   }
 
   @Test
-  void changesOfSchedulesAreReadAsTheyWereWritten() {
+  void scheduleChangesRoundTrip() {
     for (Command.ScheduleAction action : Command.ScheduleAction.values()) {
       survives(
           new Command.ChangeSchedule(1, "nightly", "r", action, Schedule.NEVER, List.of(), 0, ""));
@@ -73,7 +73,7 @@ class CommandCodecTest {
   }
 
   @Test
-  void restartsAreReadAsTheyWereWritten() {
+  void restartsRoundTrip() {
     ByteString outcome = ByteString.copyFromUtf8("outcome");
     List<Command.Restart.BranchPrefix> parts =
         List.of(
@@ -87,7 +87,7 @@ class CommandCodecTest {
   }
 
   @Test
-  void progressIsReadAsItWasWritten() {
+  void progressRoundTrips() {
     Command.Progress progress =
         new Command.Progress(1, 2, 3, BranchPath.MAIN.child(3, 1), Epoch.of(4), 5, 6, INPUT);
     assertThat(decodeAmongOthers(CommandCodec.encode(progress)))
@@ -96,7 +96,7 @@ class CommandCodecTest {
   }
 
   @Test
-  void announcementsAndForgettingAreReadAsTheyWereWritten() {
+  void announcementsAndRemovalsRoundTrip() {
     survives(
         new Command.Announce(
             1,
@@ -110,7 +110,7 @@ class CommandCodecTest {
   }
 
   @Test
-  void whatSideEffectsAskOfQueuesIsReadAsItWasWritten() {
+  void permitCommandsRoundTrip() {
     Holder holder = new Holder(3, 1L << 40);
     survives(
         new Command.RequestPermit(

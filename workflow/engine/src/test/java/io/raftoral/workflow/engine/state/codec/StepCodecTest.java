@@ -114,7 +114,7 @@ class StepCodecTest {
   }
 
   @Test
-  void commandsAreWrittenAndReadAsProtocsClassesDo() throws InvalidProtocolBufferException {
+  void commandEncodingMatchesGeneratedProtobufCode() throws InvalidProtocolBufferException {
     for (int i = 0; i < TRIES; i++) {
       Command command = command();
       byte[] bytes = CommandCodec.encode(command);
@@ -126,7 +126,7 @@ class StepCodecTest {
   }
 
   @Test
-  void outcomesAreWrittenAndReadAsProtocsClassesDo() throws InvalidProtocolBufferException {
+  void outcomeEncodingMatchesGeneratedProtobufCode() throws InvalidProtocolBufferException {
     for (int i = 0; i < TRIES / 10; i++) {
       Outcome outcome = outcome();
       byte[] bytes = OutcomeCodec.encode(outcome);
@@ -142,7 +142,7 @@ class StepCodecTest {
   }
 
   @Test
-  void recordsOfTheJournalAreWrittenAsProtocsClassesDo() {
+  void journalRecordEncodingMatchesGeneratedProtobufCode() {
     for (int i = 0; i < TRIES; i++) {
       Author author = new Author(Epoch.of(number()), number());
       long timeMs = number();
@@ -189,7 +189,7 @@ class StepCodecTest {
   }
 
   @Test
-  void whateverIsReadByHandOfDamagedBytesIsReadAlikeByProtocsClasses() {
+  void corruptBytesThatTheCodecAcceptsDecodeAsInGeneratedCode() {
     int read = 0;
     for (int i = 0; i < 10 * TRIES; i++) {
       ByteString commandBytes = damaged(CommandCodec.encode(command()));

@@ -20,7 +20,7 @@ class OwnerTableTest {
       OwnerTable.NONE.withAssignments(List.of(new Assignment(new BitSet(), ONE)), 0, 3);
 
   @Test
-  void aTypeHasSlotsOfItsOwnWhichNobodyHasAtFirst() {
+  void aTypeGetsItsOwnInitiallyUnownedSlots() {
     OwnerTable table = first.withTypes(List.of(RENDER), 3);
     assertThat(table.version()).isEqualTo(4);
     int slot = table.slot("w", "render", 2);
@@ -47,7 +47,7 @@ class OwnerTableTest {
   }
 
   @Test
-  void thereAreNoMoreThanFit() {
+  void theNumberOfTypesIsBounded() {
     List<TypeVersion> many =
         IntStream.rangeClosed(1, 2 * OwnerTable.MAX_TYPES)
             .mapToObj(version -> new TypeVersion("t", version))
@@ -59,14 +59,14 @@ class OwnerTableTest {
   }
 
   @Test
-  void aSlotOfALaterTableIsNobodysYet() {
+  void aSlotFromANewerTableIsUnowned() {
     int slot = first.withTypes(List.of(RENDER), 3).slot("w", "render", 2);
     assertThat(first.owner(slot)).isEqualTo(Holder.NOBODY);
     assertThat(first.type(slot)).isNull();
   }
 
   @Test
-  void everySlotIsItsHoldersWhateverIsDoneToTheAnswers() {
+  void mutatingAReturnedSlotSetDoesNotChangeOwnership() {
     Holder other = new Holder(2, 7);
     BitSet some = new BitSet();
     some.set(3, 9);

@@ -58,21 +58,21 @@ class IdFilterTest {
   }
 
   @Test
-  void deniesNearlyAllIdsThatAreNotThere() {
+  void hasFewFalsePositives() {
     added(1, 0);
     added(250, 0);
     assertThat(doubted(newIds(10_000))).isLessThan(100);
   }
 
   @Test
-  void knowsAllIdsOfAStateThatBeginsEmptyWithoutReadingIt() {
+  void tracksAnInitiallyEmptyStateWithoutStoreReads() {
     filter.markStoreEmpty();
     assertThat(doubted(newIds(100))).isZero();
     assertThat(doubted(added(5, 1_000_000))).isEqualTo(5);
   }
 
   @Test
-  void neverDeniesAnIdThatIsThere() {
+  void hasNoFalseNegatives() {
     Random random = new Random(1);
     List<byte[]> there = new ArrayList<>();
     for (int round = 0; round < 300; round++) {
@@ -89,7 +89,7 @@ class IdFilterTest {
   }
 
   @Test
-  void readsASlotOfALargeStateOnlyWhenManyStartsHaveComeToIt() {
+  void loadsASlotOfALargeStateOnlyAfterManyStarts() {
     long runs = 1_000_000;
     added(5, runs);
     assertThat(doubted(newIds(100))).isEqualTo(100);
@@ -105,7 +105,7 @@ class IdFilterTest {
   }
 
   @Test
-  void leavesASlotWithTooManyIdsToTheStoreUntilMostAreGone() {
+  void fallsBackToTheStoreUntilAnOverfullSlotShrinks() {
     added(1, 0);
     List<byte[]> ids = added(IdFilter.MAX_IDS_PER_SLOT + 200, 0);
     assertThat(doubted(newIds(100))).isEqualTo(100);
@@ -118,7 +118,7 @@ class IdFilterTest {
   }
 
   @Test
-  void knowsNothingOfAStateThatHasTakenThePlaceOfItsOwn() {
+  void isInvalidatedWhenTheStateIsReplaced() {
     added(10, 0);
     filter.unloadAll();
     assertThat(doubted(newIds(100))).isEqualTo(100);

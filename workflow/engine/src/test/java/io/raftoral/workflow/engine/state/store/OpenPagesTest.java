@@ -47,7 +47,7 @@ class OpenPagesTest {
   }
 
   @Test
-  void recordsAreFoundAndWalkedAsInASortedMapWhereverBatchesEnd() {
+  void lookupsAndScansMatchASortedMapRegardlessOfBatchBoundaries() {
     Random random = new Random(1);
     TreeMap<Long, byte[]> model = new TreeMap<>();
     for (int step = 0; step < 5_000; step++) {
@@ -76,7 +76,7 @@ class OpenPagesTest {
   }
 
   @Test
-  void pagesThatHaveLeftMemoryAreReadAgainAndEmptyOnesLeaveNothingBehind() {
+  void evictedPagesAreReloadedAndEmptyPagesAreDeleted() {
     int count = 2 * RecordPageCache.MAX_CACHED_PAGES * RecordPage.CAPACITY;
     for (int i = 0; i < count; i++) {
       pages.set(queue.ticket(i), new byte[] {(byte) i});
@@ -92,7 +92,7 @@ class OpenPagesTest {
   }
 
   @Test
-  void onlyWhatIsNumberedAsItComesIsOnPages() {
+  void onlySequentiallyNumberedRecordsArePaged() {
     QueueKeys ofLongName = keys.queueKeys("q".repeat(200));
     assertThat(
             List.of(
