@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 
 /**
  * The current view. Its whole state is in the URL fragment, so links can be shared and the server
@@ -59,7 +59,8 @@ export function present(): Route {
 
 export function useRoute(): Route {
   const [route, set] = useState(() => parse(location.hash));
-  useEffect(() => {
+  // An ordinary effect runs after the next paint, and would miss a navigation until then.
+  useLayoutEffect(() => {
     const listener = (): void => set(parse(location.hash));
     addEventListener('hashchange', listener);
     return () => removeEventListener('hashchange', listener);

@@ -427,6 +427,22 @@ task('A blocked run says Blocked, and shows its error once with the next action'
   await page.unrouteAll({ behavior: 'wait' });
 });
 
+task('A navigation directly after the first render is followed', async page => {
+  await page.addInitScript(`
+    if (location.hash === '#/?early') {
+      new MutationObserver((_, observer) => {
+        if (document.querySelector('nav') !== null) {
+          observer.disconnect();
+          history.replaceState(null, '', '#/run/order-42');
+          dispatchEvent(new HashChangeEvent('hashchange'));
+        }
+      }).observe(document, { childList: true, subtree: true });
+    }`);
+  await page.goto('about:blank');
+  await page.goto(double.url + '#/?early');
+  await page.locator('.facts .status').waitFor();
+});
+
 task('The run list shows a blocked run as Blocked, with the node', async page => {
   await page.route(/\/runs\?/, async route => {
     const listed = (await (await route.fetch()).json()) as { runs: { status: string }[] };
