@@ -7,6 +7,7 @@ import io.raftoral.simulation.workflow.SimRuntime;
 import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.Effect;
+import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.EncryptionKeys;
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.QueueLimits;
@@ -16,6 +17,7 @@ import io.raftoral.workflow.Tasks;
 import io.raftoral.workflow.Worker;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.WorkflowInterceptor;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.worker.WorkerBuilder;
@@ -26,6 +28,7 @@ import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -143,6 +146,71 @@ class TaskAdoptionTest {
 
     assertThat(run.result()).isEqualTo("[a, b]");
     assertThat(events).containsExactlyInAnyOrder("begin a", "begin b", "end a", "end b");
+  }
+
+  /** Runs an action before the body of the first adopted attempt. */
+  private void interceptAdoption(Callable<?> action) {
+    builder.interceptor(
+        new WorkflowInterceptor() {
+          private int calls;
+
+          @Override
+          public <T extends @Nullable Object> T effect(EffectContext effect, Callable<T> attempt)
+              throws Exception {
+            if (++calls == 2) {
+              events.add("adopted");
+              var _ = action.call();
+            }
+            return attempt.call();
+          }
+        });
+  }
+
+  private void delayAdoption(long ms) {
+    interceptAdoption(
+        () -> {
+          sleep(ms);
+          return ms;
+        });
+  }
+
+  private SimulatedRun<String> startAndFailOver(Duration timeout) {
+    open((context, input) -> once(context, input).withTimeout(timeout).call());
+    startWorker(5_000);
+    var run = start("w");
+    pass(2_000);
+    failOver("w");
+    return run;
+  }
+
+  @Test
+  void anInterceptorCannotFailATaskThatIsAlreadyRunning() {
+    interceptAdoption(
+        () -> {
+          throw new IllegalStateException("rate limited");
+        });
+
+    assertThat(startAndFailOver(Duration.ofMinutes(5)).result()).isEqualTo("w");
+    assertThat(events).containsExactly("begin w", "adopted", "end w");
+  }
+
+  @Test
+  void aSlowAdoptionDoesNotTimeOutATaskThatHasReturned() {
+    delayAdoption(10_000);
+
+    assertThat(startAndFailOver(Duration.ofSeconds(8)).result()).isEqualTo("w");
+    assertThat(events).containsExactly("begin w", "adopted", "end w");
+  }
+
+  @Test
+  void aSlowAdoptionDoesNotMakeTheWorkerDropItsResult() {
+    delayAdoption(60_000);
+    var run = startAndFailOver(Duration.ofMinutes(5));
+    pass(25_000);
+    failOver("w");
+
+    assertThat(run.result()).isEqualTo("w");
+    assertThat(events).containsExactly("begin w", "adopted", "end w");
   }
 
   @Test

@@ -629,7 +629,10 @@ final class WorkerLoop implements Worker {
     task.leaseEndMs = sentMs + leaseMs * LEASE_PERCENT / 100;
   }
 
-  /** Sends heartbeats for the unconfirmed tasks of each node to the other nodes. */
+  /**
+   * Sends heartbeats for the unconfirmed tasks of each node to the other nodes. An owner that is
+   * slow to commit a result gets them too, so that the worker keeps that result.
+   */
   private void searchOwners(long nowMs) {
     if (!hasUnconfirmedTasks()) {
       return;
@@ -641,7 +644,8 @@ final class WorkerLoop implements Worker {
       List<TaskReport> heartbeats = new ArrayList<>();
       for (NodeLink other : links.values()) {
         for (LeasedTask task : other.tasks.values()) {
-          if (task.unconfirmed && other != link) {
+          if (task.unconfirmed
+              && (other != link || task.outcome != null && nowMs >= task.leaseEndMs)) {
             heartbeats.add(TaskReport.heartbeat(task.id, null));
           }
         }
@@ -696,6 +700,9 @@ final class WorkerLoop implements Worker {
         task.reportDueMs = sentMs;
         onReported(owner, task, heartbeat, sentMs, batch);
         return;
+      }
+      if (task != null && task.outcome != null && !batch.rejections().containsKey(task.id)) {
+        renew(task, sentMs);
       }
     }
   }

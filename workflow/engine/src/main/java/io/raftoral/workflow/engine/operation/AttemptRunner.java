@@ -551,7 +551,7 @@ final class AttemptRunner<T extends @Nullable Object> {
   private EngineRuntime.@Nullable Cancellable startTimeout(
       EffectBody<?> body, long limitMs, Runnable onTimeout) {
     if (body instanceof RemoteBody<?> task) {
-      return task.timeout().start(onTimeout);
+      return task.startTimeout(onTimeout);
     }
     return limitMs == EffectCall.NO_LIMIT
         ? null
@@ -570,8 +570,9 @@ final class AttemptRunner<T extends @Nullable Object> {
 
   private <R extends @Nullable Object> R invoke(
       EffectContext effect, EffectBody<R> what, boolean isBody) throws Exception {
+    boolean started = what instanceof RemoteBody<?> task && task.isAdopted();
     return isBody
-        ? Interception.runEffect(context.services(), effect, () -> what.run(effect))
+        ? Interception.runEffect(context.services(), effect, () -> what.run(effect), !started)
         : what.run(effect);
   }
 

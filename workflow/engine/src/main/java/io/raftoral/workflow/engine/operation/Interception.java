@@ -55,8 +55,9 @@ final class Interception {
 
   /** Runs the body of a side effect inside the interceptors. */
   static <T extends @Nullable Object> T runEffect(
-      RunServices services, EffectContext effect, Callable<T> body) throws Exception {
-    return runIntercepted(services, body, (each, next) -> each.effect(effect, next), true);
+      RunServices services, EffectContext effect, Callable<T> body, boolean mayPrevent)
+      throws Exception {
+    return runIntercepted(services, body, (each, next) -> each.effect(effect, next), mayPrevent);
   }
 
   /**

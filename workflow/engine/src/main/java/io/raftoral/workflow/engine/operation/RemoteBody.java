@@ -140,8 +140,18 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
     adopted = true;
   }
 
-  TaskTimeout timeout() {
-    return timeout;
+  boolean isAdopted() {
+    return adopted;
+  }
+
+  /** An adopted task may have returned long before its run has replayed, and is then not late. */
+  EngineRuntime.Cancellable startTimeout(Runnable onTimeout) {
+    return timeout.start(
+        () -> {
+          if (!adopted || !offer.hasReturned()) {
+            onTimeout.run();
+          }
+        });
   }
 
   /** Withdraws the offer, and returns whether it is certain that no worker has started the task. */

@@ -114,6 +114,8 @@ public final class BranchEffects {
      */
     @GuardedByRun private @Nullable Long commitGraceMs;
 
+    @GuardedByRun private EngineRuntime.@Nullable Cancellable graceTimer;
+
     @GuardedByRun private boolean interruptDeferred;
     private boolean committed;
 
@@ -589,7 +591,10 @@ public final class BranchEffects {
       }
     } else if (!effect.interruptDeferred) {
       effect.interruptDeferred = true;
-      services.runtime().schedule(effect.commitGraceMs, () -> endCommit(effect.progress, false));
+      effect.graceTimer =
+          services
+              .runtime()
+              .schedule(effect.commitGraceMs, () -> endCommit(effect.progress, false));
     }
   }
 
@@ -619,6 +624,9 @@ public final class BranchEffects {
       }
       effect.committed |= committed;
       effect.commitGraceMs = null;
+      if (effect.graceTimer != null) {
+        effect.graceTimer.cancel();
+      }
       if (effect.interruptDeferred && !effect.returned) {
         effect.interruptDeferred = false;
         stop(effect);

@@ -16,6 +16,7 @@ import io.raftoral.workflow.wire.TaskProtocol;
 import io.raftoral.workflow.wire.TaskReport;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -591,6 +592,14 @@ public final class TaskBoard {
     public boolean mayHaveStarted() {
       try (ShortLock _ = lock.hold()) {
         return lease != null;
+      }
+    }
+
+    /** Whether the worker has reported a result, or that it is uploading one. */
+    public boolean hasReturned() {
+      try (ShortLock _ = lock.hold()) {
+        return lease != null
+            && (lease.hasResult() || Arrays.equals(lease.progress, TaskProtocol.uploadingResult()));
       }
     }
 

@@ -14,6 +14,7 @@ import io.raftoral.workflow.wire.TaskProtocol;
 import io.raftoral.workflow.wire.TaskReport;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -299,6 +300,9 @@ final class TaskLeases {
     if (progress != null && lease.listener != null) {
       lease.progress = progress.length > 0 || lease.progress == null ? progress : lease.progress;
       lease.listener.onNews();
+    } else if (Arrays.equals(progress, TaskProtocol.uploadingResult())) {
+      // The worker reports this only once.
+      lease.progress = progress;
     }
     if (report.released()) {
       lease.report = lease.listener == null ? null : report;
