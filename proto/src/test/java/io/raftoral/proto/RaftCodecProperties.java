@@ -42,8 +42,8 @@ class RaftCodecProperties {
   }
 
   /**
-   * Flips, cuts and inserts at random: either the result is a valid message or a {@link
-   * DecodeException} says no.
+   * After random flips, truncations and insertions, decoding returns a valid message or throws
+   * {@link DecodeException}.
    */
   @Property(tries = 5_000, edgeCases = EdgeCasesMode.NONE, shrinking = ShrinkingMode.OFF)
   void corruptedBytesAreDecodedOrRejectedCleanly(@ForAll MessageKind kind, @ForAll long seed) {
@@ -77,7 +77,7 @@ class RaftCodecProperties {
     }
   }
 
-  /** Equality, but for the arrays that a list of proposals holds. */
+  /** Asserts equality, comparing the byte arrays of forwarded proposals by content. */
   private static void assertSame(Message actual, Message expected) {
     if (expected instanceof Message.ForwardedProposal wanted) {
       assertThat(actual).isInstanceOf(Message.ForwardedProposal.class);

@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** Valid records at random, from one generator: the same seed gives the same records. */
+/** Generates valid random records. The same seed gives the same records. */
 public final class RecordArbitraries {
   private final RandomGenerator random;
 

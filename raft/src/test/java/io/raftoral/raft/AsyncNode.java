@@ -16,8 +16,8 @@ import java.util.TreeMap;
 import java.util.function.BiConsumer;
 
 /**
- * A core whose disk and state machine answer when the test says so. A crash loses every write that
- * was not made durable, and lets the state machine fall back to what it last checkpointed.
+ * A Raft core whose writes and applies complete when the test chooses. A crash loses unsynced
+ * writes, and resets the state machine to its last checkpoint.
  */
 final class AsyncNode {
   final long id;

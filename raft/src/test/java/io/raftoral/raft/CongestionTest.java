@@ -30,7 +30,7 @@ class CongestionTest {
     return candidate;
   }
 
-  /** What a node sends to node 3, by kind. */
+  /** Returns the types of the messages addressed to node 3. */
   private static List<String> toThree(List<Message> sent) {
     return sent.stream().filter(m -> m.to() == 3).map(m -> m.getClass().getSimpleName()).toList();
   }

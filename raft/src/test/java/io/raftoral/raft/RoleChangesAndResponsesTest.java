@@ -250,8 +250,8 @@ class RoleChangesAndResponsesTest {
     node.raw().propose(List.of(new byte[1]));
     node.handleReadys();
     accepted(node, 2, 2);
-    // Node 3 was sent the commit of entry 2 by an append that gets lost; the heartbeat tells it of
-    // entry 1 alone.
+    // The append that tells node 3 of commit index 2 is lost. The heartbeat carries only commit
+    // index 1.
     node.tick(1);
     assertThat(accepted(node, 3, 2))
         .containsExactly(new Message.AppendRequest(1, 3, 1, 2, 1, 2, List.of()));

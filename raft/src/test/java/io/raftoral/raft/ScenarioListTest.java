@@ -35,7 +35,7 @@ class ScenarioListTest {
     assertThat(lines).hasSize(54).isSorted().doesNotHaveDuplicates().startsWith(1).endsWith(54);
   }
 
-  /** The scenarios that a golden file says it shows, or those in the names of a class's tests. */
+  /** Returns the scenario numbers that a golden file or a class's test names mention. */
   private static List<Integer> numbersIn(String test) throws IOException, ClassNotFoundException {
     String text =
         test.endsWith(".txt")

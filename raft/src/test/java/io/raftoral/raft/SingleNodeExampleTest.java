@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Runs the example of the package's description, and sees to it that the two stay the same. */
+/** Runs the example in the package Javadoc, and checks that both copies match. */
 class SingleNodeExampleTest {
 
   @Test

@@ -87,7 +87,7 @@ final class TestCluster {
     throw new AssertionError("the network does not come to rest");
   }
 
-  /** Handles all Readys; what is sent waits on the wire. */
+  /** Handles all Readys, and queues their messages without delivering them. */
   void collect() {
     for (TestNode node : nodes.values()) {
       wire.addAll(node.handleReadys());

@@ -16,7 +16,10 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** A tracer sees every transition, in order, with the state that a specification knows. */
+/**
+ * A tracer receives every state transition in order, with the state that the TLA+ specification
+ * models.
+ */
 class TracerTest {
   private final List<TraceEvent> events = new ArrayList<>();
   private final MemoryLogStorage storage =

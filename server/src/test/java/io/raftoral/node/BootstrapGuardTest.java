@@ -23,7 +23,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The initial wait of an empty node, in virtual time. */
+/**
+ * Tests how long a node without data waits for an existing cluster before it bootstraps, in virtual
+ * time.
+ */
 class BootstrapGuardTest {
   private record ScheduledTask(long atMs, Runnable task) {}
 

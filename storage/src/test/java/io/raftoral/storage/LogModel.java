@@ -33,11 +33,11 @@ public final class LogModel {
     /** A write to make. */
     record Write(LogWrite write) implements Operation {}
 
-    /** A compaction, of what was acknowledged. */
+    /** A compaction of acknowledged entries. */
     record Compact(long index) implements Operation {}
   }
 
-  /** Before the first operation. */
+  /** Creates the model of an empty log. */
   public LogModel(long group, long seed) {
     this.group = group;
     this.seed = seed;

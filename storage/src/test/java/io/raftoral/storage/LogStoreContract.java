@@ -31,7 +31,7 @@ public abstract class LogStoreContract {
   private LogStore store;
   private GroupLog log;
 
-  /** A store that can be closed, killed and opened again over what it left behind. */
+  /** Opens, closes and kills successive stores on the same data. */
   public interface Harness {
     /** Opens the store; the one before was closed or abandoned. */
     LogStore open();
@@ -39,7 +39,7 @@ public abstract class LogStoreContract {
     /** Closes it cleanly. */
     void close();
 
-    /** Kills it. */
+    /** Stops the store as a crash would. */
     void abandon();
   }
 

@@ -21,12 +21,12 @@ public abstract class StateStoreContract {
   private Harness harness;
   private StateStore store;
 
-  /** A store that can be closed, killed and opened again over what it left behind. */
+  /** Opens, closes and kills successive stores on the same data. */
   public interface Harness {
     /** Opens the store; the one before was closed or abandoned. */
     StateStore open();
 
-    /** Kills it. */
+    /** Stops the store as a crash would. */
     void abandon();
   }
 

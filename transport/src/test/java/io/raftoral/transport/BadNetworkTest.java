@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Two nodes whose link from 1 to 2 leads through a proxy. */
+/** Tests two nodes with a fault-injecting proxy on the link from node 1 to node 2. */
 @ExtendWith(LeakWatch.class)
 @Order(1)
 class BadNetworkTest {

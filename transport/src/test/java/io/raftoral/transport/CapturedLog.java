@@ -8,7 +8,9 @@ import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
-/** What was logged during a test: SLF4J's simple provider writes to the standard error stream of the moment. */
+/**
+ * Captures a test's log output. SLF4J's simple provider writes to the current {@code System.err}.
+ */
 final class CapturedLog implements BeforeEachCallback, AfterEachCallback {
   private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
   private PrintStream original = System.err;

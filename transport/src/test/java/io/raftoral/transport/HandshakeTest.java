@@ -29,7 +29,7 @@ class HandshakeTest {
   @BeforeEach
   void startNode() {
     node = TestNode.start(1, UnaryOperator.identity());
-    // Nobody listens there; the member is known all the same.
+    // Register n2 as a member, although nothing listens at its address.
     node.transport.updatePeers(new TreeMap<>(Map.of(2L, new PeerAddress("n2", "127.0.0.1", 1))));
   }
 
@@ -232,7 +232,7 @@ class HandshakeTest {
   void aPeerThatFindsAnotherNodeAtTheAddressRefusesIt() {
     try (TestNode three = TestNode.start(3, UnaryOperator.identity());
         TestNode two = TestNode.start(2, UnaryOperator.identity())) {
-      // Node 2 takes node 1's address for node 3's.
+      // Node 2 is misconfigured with node 1's address for node 3.
       two.transport.updatePeers(
           new TreeMap<>(
               Map.of(3L, new PeerAddress("n3", "127.0.0.1", node.port()), 1L, three.address())));

@@ -25,8 +25,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Bytes that no honest node or client sends: they end their own connection, and neither the node
- * nor the other connections notice. {@code -Draftoral.fuzz.rounds=N} makes the random part longer.
+ * Malformed input closes its own connection, and affects neither the node nor other connections.
+ * {@code -Draftoral.fuzz.rounds=N} sets the number of random inputs.
  */
 @ExtendWith(LeakWatch.class)
 class HostileBytesTest {
@@ -39,7 +39,7 @@ class HostileBytesTest {
     nodes = TestNode.cluster(2, UnaryOperator.identity());
   }
 
-  /** Whatever a test did: the two nodes still talk, and a client is still served. */
+  /** Checks that the nodes still exchange messages and serve clients. */
   @AfterEach
   void theClusterIsUnharmed() {
     try {
@@ -170,7 +170,7 @@ class HostileBytesTest {
       second.hello(client());
       second.read();
       second.send(header(3_500_000, 0), new byte[10]);
-      // Whichever was looked at second is refused.
+      // The connection that is read second is rejected.
       await()
           .until(
               () ->
@@ -206,9 +206,7 @@ class HostileBytesTest {
     }
   }
 
-  /**
-   * Valid conversations, damaged at random, and plain noise, from before and after the handshake.
-   */
+  /** Sends corrupted and random bytes, both before and after the handshake. */
   @Test
   void randomDamageNeverDisturbsTheNode() throws IOException {
     Random random = new Random(20_261_124);

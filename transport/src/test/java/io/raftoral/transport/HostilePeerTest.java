@@ -53,7 +53,7 @@ class HostilePeerTest {
     friend.awaitLinks(1);
   }
 
-  /** The two honest nodes still talk. */
+  /** Checks that the two real nodes still exchange messages. */
   @AfterEach
   void theOthersAreUnharmed() {
     try {
@@ -82,7 +82,7 @@ class HostilePeerTest {
         .array();
   }
 
-  /** Bodies of frames as honest peers and clients send them. */
+  /** Returns valid frame bodies of peers and clients. */
   private static List<Map.Entry<FrameType, byte[]>> corpus() {
     ConfState members = ConfState.ofVoters(List.of(1L, 2L, 3L));
     List<Message> messages =
@@ -120,10 +120,7 @@ class HostilePeerTest {
     return corpus;
   }
 
-  /**
-   * Changes some bytes, or replaces a piece by one that nests or counts absurdly, or cuts the end
-   * off.
-   */
+  /** Returns a copy with changed bytes, excessive nesting or counts, or a truncated end. */
   private static byte[] mutated(byte[] body, Random random) {
     byte[] bytes = body.clone();
     for (int i = random.nextInt(5); i > 0 && bytes.length > 0; i--) {
@@ -170,7 +167,7 @@ class HostilePeerTest {
                     && node.transport.stats().clients() == 0);
     assertThat(node.transport.stats().connectionsRefused().getOrDefault("malformed", 0L))
         .isPositive();
-    // What passed was at least sent by the node that it names.
+    // No delivered message has a forged sender or another recipient.
     assertThat(node.received)
         .isNotEmpty()
         .allMatch(one -> one.message().from() != 2 && one.message().to() == 1);
@@ -195,8 +192,8 @@ class HostilePeerTest {
         }
         worst = Math.max(worst, usedBytes() - before);
       }
-      // Of 60 MB that were sent at most half a MB may be held; but the allocator takes and keeps
-      // pieces of a MB or so.
+      // The node may buffer 0.5 MB of the 60 MB sent, but the allocator retains chunks of about 1
+      // MB.
       assertThat(worst).as("bytes held for %d strangers", most).isLessThan(8 << 20);
       // On a slow node, the last connections may still be in the accept backlog.
       await()

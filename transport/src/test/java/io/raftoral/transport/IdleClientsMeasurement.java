@@ -96,7 +96,7 @@ public final class IdleClientsMeasurement {
         + PooledByteBufAllocator.DEFAULT.metric().usedDirectMemory();
   }
 
-  /** Connects clients, says so, and stays. */
+  /** Connects the clients, reports that, and keeps the connections open. */
   private static void connect(int count, int port, Security security)
       throws IOException, InterruptedException {
     List<NettyRequestChannel> waiting = new ArrayList<>();

@@ -137,7 +137,7 @@ class MessageProperties {
     return frames;
   }
 
-  /** All that a link writes for these messages. */
+  /** Returns the bytes that a link sends for these messages. */
   private static byte[] encode(List<Letter> letters, int maxFrameBytes) {
     SendQueues lanes =
         new SendQueues(

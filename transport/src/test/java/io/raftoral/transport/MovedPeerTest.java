@@ -22,9 +22,8 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Node 2 runs at 127.0.0.1, while node 1 looks for it at 127.0.0.2, as a JVM does that remembers
- * where a name led. No transport timeout expires during a test, so only noticing the move can
- * reconnect the nodes.
+ * Node 2 runs at 127.0.0.1, while node 1 dials 127.0.0.2, as with a stale DNS cache. No transport
+ * timeout expires during a test, so the nodes reconnect only if they detect the move.
  */
 @ExtendWith(LeakWatch.class)
 @EnabledOnOs(OS.LINUX)

@@ -74,9 +74,7 @@ class PeerAddressResolverTest {
     assertThat(other.correction()).isEqualTo("127.0.0.1:1");
   }
 
-  /**
-   * The name of a node that was started again at another address leads to the old one for a while.
-   */
+  /** After a node moves, its host name resolves to the old address for a while. */
   @Test
   void reportsAWrongHostNameOnlyAfterASecondLookup() {
     InetSocketAddress found = new InetSocketAddress(HERE, 1);

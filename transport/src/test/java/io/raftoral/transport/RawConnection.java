@@ -55,7 +55,7 @@ final class RawConnection implements AutoCloseable {
     send(magic(), frame(FrameType.FRAME_TYPE_HELLO, hello));
   }
 
-  /** What arrives next. */
+  /** A received frame. */
   record Frame(FrameType type, byte[] body) {}
 
   Frame read() throws IOException {
@@ -66,7 +66,7 @@ final class RawConnection implements AutoCloseable {
     return new Frame(type, body);
   }
 
-  /** Reads until the other side says why it closes. */
+  /** Skips frames until a Close frame arrives, and returns it. */
   Close readClose() throws IOException {
     Frame frame = read();
     while (frame.type() != FrameType.FRAME_TYPE_CLOSE) {
@@ -75,7 +75,7 @@ final class RawConnection implements AutoCloseable {
     return Close.parseFrom(frame.body());
   }
 
-  /** True once the other side has closed; what it sent before is skipped. */
+  /** Discards input, and returns whether the peer closes the connection before the read timeout. */
   boolean endsWithoutMore() {
     try {
       while (in.read() >= 0) {

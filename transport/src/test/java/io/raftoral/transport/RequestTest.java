@@ -38,7 +38,7 @@ class RequestTest {
 
   private final List<AutoCloseable> open = new ArrayList<>();
 
-  /** Requests that the silent handler has not answered. */
+  /** Requests that the handler has left unanswered. */
   private final Queue<RequestHandler.Reply> unanswered = new ConcurrentLinkedQueue<>();
 
   private final RequestHandler silent = (body, timeoutMs, reply) -> unanswered.add(reply);

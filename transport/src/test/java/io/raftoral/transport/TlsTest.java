@@ -84,7 +84,7 @@ class TlsTest {
     return start(id, nodeCertificate("n" + id));
   }
 
-  /** Asks a node, and returns what it answers. */
+  /** Sends a request to a node, and returns the response. */
   private static byte[] ask(TestNode node, Security security) {
     try (NettyRequestChannel channel =
         NettyRequestChannel.connect("127.0.0.1", node.port(), "", security, TestNode.limits())) {

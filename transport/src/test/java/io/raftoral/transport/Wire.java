@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /** A receiving connection without a socket. Decodes frames from the chunks that a test supplies. */
 final class Wire extends Connection implements AutoCloseable {
 
-  /** Takes the body of a frame, as a connection does. */
+  /** Receives decoded frames. */
   interface Reader {
     void read(FrameType type, ByteBuf body) throws ProtocolException;
   }
@@ -78,7 +78,7 @@ final class Wire extends Connection implements AutoCloseable {
   @Override
   void closed(End how) {}
 
-  /** Some bytes arrive together; what the decoder throws is thrown here. */
+  /** Delivers one chunk, and rethrows any exception from the decoder. */
   void arrive(byte[] bytes, int from, int to) {
     // Use a direct buffer with spare capacity, as a socket read would.
     ByteBuf part = wire.alloc().directBuffer(to - from + 16).writeBytes(bytes, from, to - from);
@@ -102,12 +102,12 @@ final class Wire extends Connection implements AutoCloseable {
     return places;
   }
 
-  /** How many frames have come. */
+  /** Returns the number of decoded frames. */
   int frames() {
     return frames;
   }
 
-  /** Why nothing more is read, null if all is well. */
+  /** Returns the code of the protocol violation that stopped decoding, or null. */
   @Nullable CloseCode violationCode() {
     return violation == null ? null : violation.code();
   }

@@ -35,7 +35,7 @@ class AnswerStreamTest {
 
   private final String address = "127.0.0.1:" + FreePorts.next();
 
-  /** How often the model may go on. */
+  /** Each permit lets the model send its next chunk. */
   private final Semaphore heard = new Semaphore(0);
 
   private final WorkflowType<String, String> agent =
@@ -54,7 +54,7 @@ class AnswerStreamTest {
                     .text();
           });
 
-  /** Goes on as another run after each answer. */
+  /** Continues as new after each model response. */
   private final WorkflowType<Integer, Integer> counter =
       WorkflowType.of(
           "counter",

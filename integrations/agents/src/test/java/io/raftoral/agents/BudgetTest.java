@@ -58,7 +58,7 @@ class BudgetTest {
             return "done";
           });
 
-  /** Asks a question, and goes on as a new run. */
+  /** Calls the model once, then continues as new. */
   private final WorkflowType<Integer, String> talk =
       WorkflowType.of(
           "talk",
@@ -76,7 +76,7 @@ class BudgetTest {
             return context.continueAsNew(question + 1);
           });
 
-  /** Asks its questions in one side effect, as often as it may. */
+  /** Calls the model repeatedly within one side effect. */
   private final WorkflowType<String, String> batch =
       WorkflowType.of(
           "batch",

@@ -29,7 +29,7 @@ class LibraryRetriesTest {
           UnaryOperator.identity(),
           "switch them off");
 
-  /** A model whose map has so many values, each read from a supplier. */
+  /** Returns a model with a map of {@code size} values, each read from the supplier. */
   private static Model caching(int size, Supplier<Object> value) {
     return new Caching(
         new AbstractMap<>() {

@@ -35,10 +35,9 @@ class LibraryValuesProperties {
       new LibraryValues(LibraryValuesProperties.class.getClassLoader());
   private static final Payloads JOURNAL = Payloads.ofRequests();
 
-  /** As Anthropic's library keeps them: a private record whose components may be null. */
+  /** Imitates the Anthropic library's reasoning: a private record with nullable components. */
   private record Thought(@Nullable String text, @Nullable String signature, List<Object> parts) {}
 
-  /** What a journal keeps of the values. */
   private record Recorded(Map<String, @Nullable Object> values) {}
 
   private static Map<String, Object> throughTheJournal(Map<String, Object> values) {
@@ -55,7 +54,7 @@ class LibraryValuesProperties {
     assertThat(shown(throughTheJournal(values))).isEqualTo(shown(values));
   }
 
-  /** With the classes of all parts, and the bytes of arrays. */
+  /** Formats a value with the classes of its elements and the contents of byte arrays. */
   private static String shown(@Nullable Object value) {
     return switch (value) {
       case null -> "null";

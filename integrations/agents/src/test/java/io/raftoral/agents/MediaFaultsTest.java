@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MediaFaultsTest {
   private static final int TOO_LARGE = 1_200_000;
 
-  /** As the client of a bucket has it. */
+  /** Imitates an object store client's exception, which has an HTTP status. */
   public static final class ExpiredTokenException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -71,7 +71,7 @@ class MediaFaultsTest {
             }
           });
 
-  /** Has an image of so many characters painted, and an hour later asks how long it is. */
+  /** Requests an image of the input's length, and uses it in another model call an hour later. */
   private final WorkflowType<Integer, String> painter =
       WorkflowType.of(
           "painter",
@@ -87,7 +87,7 @@ class MediaFaultsTest {
                     () -> answer(String.valueOf(calls.media().restored(image).length()))));
           });
 
-  /** Remembers a text of so many characters, and says how many it has then. */
+  /** Stores a string of the input's length in chat memory, and returns the stored length. */
   private final WorkflowType<Integer, Integer> keeper =
       WorkflowType.of(
           "keeper",

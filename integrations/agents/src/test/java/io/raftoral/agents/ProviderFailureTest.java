@@ -13,7 +13,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class ProviderFailureTest {
-  /** As the libraries of OpenAI and Anthropic have it. */
+  /** Imitates the HTTP exceptions of the OpenAI and Anthropic libraries. */
   static final class Refusal extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -35,9 +35,8 @@ class ProviderFailureTest {
     }
   }
 
-  /** Headers by their names. */
+  /** Response headers, by name. */
   public record Headers(Map<String, List<String>> all) {
-    /** The values of one. */
     public List<String> values(String name) {
       return all.getOrDefault(name, List.of());
     }

@@ -44,7 +44,7 @@ class ScriptedProviderTest {
     }
   }
 
-  /** As Anthropic does: a model goes on thinking where it was. */
+  /** Anthropic has the same requirement, so that the model can resume its reasoning. */
   @Test
   void aToolResultMustIncludeTheReasoningThatPrecededItsCall() throws Exception {
     try (ScriptedProvider provider =

@@ -1,4 +1,4 @@
-/** Tests of calls of models and tools, without a library for them. */
+/** Tests of model and tool calls, independent of any AI library. */
 @NullMarked
 package io.raftoral.agents;
 

@@ -29,25 +29,25 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * The agentic module: refused, unless its agents have the models and tools of {@link
- * DurableServices}.
+ * Tests LangChain4j's agentic module, which is rejected unless its agents use the models and tools
+ * of {@link DurableServices}.
  */
 class AgenticTest {
-  /** Finds out about something. */
+  /** An agent that collects facts about a topic. */
   public interface Researcher {
     @UserMessage("research {{topic}}")
     @Agent(outputKey = "facts")
     String research(@V("topic") String topic);
   }
 
-  /** Writes about it. */
+  /** An agent that writes a story from those facts. */
   public interface Writer {
     @UserMessage("write about {{facts}}")
     @Agent(outputKey = "story")
     String write(@V("facts") String facts);
   }
 
-  /** Knows nothing of workflows. */
+  /** A tool class that does not depend on Raftoral. */
   static class Library {
     final AtomicInteger searches = new AtomicInteger();
 
@@ -58,7 +58,7 @@ class AgenticTest {
     }
   }
 
-  /** How agents work together. */
+  /** The ways in which the test composes agents. */
   enum Order {
     SEQUENCE,
     LOOP,
@@ -67,7 +67,7 @@ class AgenticTest {
     CARELESS
   }
 
-  /** Two agents. */
+  /** A workflow that combines the researcher and the writer. */
   @DistributedWorkflow
   public static class Newsroom {
     private final UntypedAgent agents;
@@ -118,7 +118,7 @@ class AgenticTest {
     }
   }
 
-  /** Allows nothing. */
+  /** Uses agentic services without a lint exemption. */
   @DistributedWorkflow
   public static class Silent {
     private final UntypedAgent agents;

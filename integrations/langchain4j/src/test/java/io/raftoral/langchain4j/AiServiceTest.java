@@ -57,12 +57,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 class AiServiceTest {
-  /** What the agent is, for LangChain4j. */
+  /** The interface that LangChain4j implements. */
   interface Assistant {
     String answer(String question);
   }
 
-  /** Answers customers, and pays money back if a person agrees. */
+  /** Answers customers, and pays refunds after human approval. */
   @DistributedWorkflow
   public static class SupportAgent {
     private final Assistant assistant;
@@ -106,7 +106,7 @@ class AiServiceTest {
     }
   }
 
-  /** A service with a tool, which knows nothing of workflows. */
+  /** A tool class that does not depend on Raftoral. */
   static class Shop {
     final Map<String, Integer> refunds = new ConcurrentHashMap<>();
 
@@ -328,7 +328,7 @@ class AiServiceTest {
     assertThat(heard).singleElement().asString().contains("You have two orders.");
   }
 
-  /** As the modules for Anthropic and Bedrock have them. */
+  /** Reports cached tokens separately, like the Anthropic and Bedrock modules. */
   public static class UsageApart extends TokenUsage {
     UsageApart() {
       super(10, 5);
@@ -376,7 +376,7 @@ class AiServiceTest {
             .build();
     ChatResponse response = ChatResponse.builder().aiMessage(said).modelName("m").id("a").build();
     assertThat(RecordedModel.read(RecordedModel.write(response, null)).aiMessage()).isEqualTo(said);
-    // For the input of a run that goes on with the conversation.
+    // Messages are also serialized as the input of a run that continues the conversation.
     AiMessage signed = said.toBuilder().attributes(Map.of("thinking_signature", "c2ln")).build();
     assertThat(
             ChatMessageDeserializer.messagesFromJson(

@@ -38,7 +38,7 @@ class CountedToolsTest {
   private static final int MAX_CALLS = 3;
   private static final String QUESTION = "translate";
 
-  /** Has a tool translate. */
+  /** A workflow whose agent calls a translation tool. */
   @DistributedWorkflow
   public static class Writer {
     private final Assistant assistant;
@@ -76,7 +76,7 @@ class CountedToolsTest {
     }
   }
 
-  /** Knows nothing of workflows. */
+  /** A tool class that does not depend on Raftoral. */
   static class Translator {
     private final ChatModel model;
     private final StreamingChatModel streaming;
@@ -134,7 +134,7 @@ class CountedToolsTest {
               .withListener(told::add),
           ToolCalls.AT_MOST_ONCE);
 
-  /** One for the whole application. */
+  /** A model that the whole application shares. */
   private final ChatModel model =
       durable.counted(
           OpenAiChatModel.builder()

@@ -63,7 +63,7 @@ class LargeMediaTest {
         .build();
   }
 
-  /** One question a run. */
+  /** Answers one question per run. */
   @DistributedWorkflow
   public static class Talk {
     private final DurableServices durable;
@@ -118,7 +118,7 @@ class LargeMediaTest {
     }
   }
 
-  /** Another bean. */
+  /** Tools that are declared outside the workflow class. */
   static class Camera {
     final AtomicInteger calls = new AtomicInteger();
     volatile String note = "";
@@ -198,7 +198,7 @@ class LargeMediaTest {
         ModelCalls.DEFAULT.withMedia(MediaStore.directory(directory)), ToolCalls.AT_MOST_ONCE);
   }
 
-  /** All nodes die after each answer. */
+  /** Runs a conversation, and crashes all nodes after each response. */
   private MessageLog talk(DurableServices durable, ChatModel model, String... questions) {
     try (VirtualCluster cluster =
         SimulatedCluster.of(3)

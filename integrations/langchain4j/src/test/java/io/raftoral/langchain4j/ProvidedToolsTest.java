@@ -41,7 +41,7 @@ class ProvidedToolsTest {
     Result<String> answer(String question);
   }
 
-  /** Asks, and is there for another day. */
+  /** Calls the model, then stays open for a day. */
   @DistributedWorkflow
   public static class Agent {
     private final Helper helper;
@@ -62,7 +62,7 @@ class ProvidedToolsTest {
     }
   }
 
-  /** Has a server that never answers. */
+  /** Uses a tool server that never responds. */
   @DistributedWorkflow
   public static class Waiter {
     private final Helper helper;
@@ -76,7 +76,7 @@ class ProvidedToolsTest {
     }
   }
 
-  /** Its result is the answer. */
+  /** A tool whose result is returned without another model call. */
   static class Clock {
     @Tool(value = "The time", returnBehavior = ReturnBehavior.IMMEDIATE)
     String time() {
@@ -84,7 +84,7 @@ class ProvidedToolsTest {
     }
   }
 
-  /** Another process. */
+  /** Stands in for a remote tool server. */
   static class Server implements ToolProvider {
     final AtomicInteger failures = new AtomicInteger();
     final AtomicInteger letters = new AtomicInteger();

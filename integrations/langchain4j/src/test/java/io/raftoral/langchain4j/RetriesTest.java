@@ -42,7 +42,7 @@ class RetriesTest {
               Duration.ofMinutes(1)),
           ToolCalls.AT_MOST_ONCE);
 
-  /** Asks once. */
+  /** A workflow that asks the model one question. */
   @DistributedWorkflow
   public static class Asker {
     private final ChatModel model;
@@ -63,7 +63,7 @@ class RetriesTest {
     }
   }
 
-  /** As applications have them, for logs or for a second provider. */
+  /** An application's model wrapper, as used for logging or for a fallback provider. */
   record Fallback(List<ChatModel> models) implements ChatModel {
     @Override
     public ChatResponse doChat(ChatRequest request) {

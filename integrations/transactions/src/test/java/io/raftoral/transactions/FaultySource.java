@@ -11,14 +11,14 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.logging.Logger;
 import javax.sql.DataSource;
 
-/** Connections that are lost at a commit, or before they are used. */
+/** A data source whose connections can fail at commit or on first use. */
 final class FaultySource implements DataSource {
   /** What goes wrong with the next commit. */
   enum Fault {
     NONE,
-    /** The database never hears of it. */
+    /** The commit never reaches the database. */
     REQUEST_LOST,
-    /** The database commits, and nobody hears of it. */
+    /** The database commits, but its response is lost. */
     ANSWER_LOST
   }
 
@@ -31,7 +31,7 @@ final class FaultySource implements DataSource {
     this(real, () -> {});
   }
 
-  /** Likewise, and does something each time that it is asked for a connection. */
+  /** Creates a source that runs {@code beforeConnection} whenever a connection is requested. */
   FaultySource(DataSource real, Runnable beforeConnection) {
     this.real = real;
     this.beforeConnection = beforeConnection;
@@ -41,7 +41,10 @@ final class FaultySource implements DataSource {
     next.set(fault);
   }
 
-  /** Has the next connections fail at their first statement, as those that a pool has kept while the database was started anew. */
+  /**
+   * Makes the next connections fail at their first statement, like pooled connections after a
+   * database restart.
+   */
   void nextAreDead(int count) {
     dead.set(count);
   }

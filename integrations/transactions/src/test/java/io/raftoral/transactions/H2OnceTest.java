@@ -5,7 +5,7 @@ import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.Test;
 
 class H2OnceTest extends OnceContract {
-  /** A database in memory, for as long as the process lives. */
+  /** Returns an in-memory database that lasts until the JVM exits. */
   static DataSource database(String name) {
     JdbcDataSource source = new JdbcDataSource();
     source.setURL("jdbc:h2:mem:" + name + ";DB_CLOSE_DELAY=-1;LOCK_TIMEOUT=300");

@@ -10,9 +10,7 @@ import io.raftoral.workflow.annotation.SideEffect;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/**
- * Transactions in workflow code, which every replica would make, are found before anything runs.
- */
+/** Registration rejects transactions in workflow code, which every replica would execute. */
 class MisplacedTransactionsTest {
   private final Transactions transactions = Transactions.of(H2OnceTest.database("misplaced"));
 

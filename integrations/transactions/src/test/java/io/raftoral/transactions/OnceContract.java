@@ -54,7 +54,7 @@ abstract class OnceContract {
   private FaultySource source;
   private Transactions transactions;
 
-  /** A database that is there for the tests of this class. */
+  /** Returns the database that this class's tests share. */
   abstract DataSource source();
 
   @BeforeEach
@@ -82,7 +82,7 @@ abstract class OnceContract {
     return "shop-9f3c/o-1/17/" + KEYS.incrementAndGet();
   }
 
-  /** An execution of an effect; each call makes another one, though they may have the same key. */
+  /** Returns the context of a new execution of the side effect with this key. */
   private EffectContext effect(String operationKey) {
     return effect(operationKey, mayHaveBegun(operationKey));
   }
@@ -103,7 +103,9 @@ abstract class OnceContract {
         EffectCounts.NONE);
   }
 
-  /** What the engine says of the next execution with a key. */
+  /**
+   * Returns whether the engine would report that an execution with this key may already have begun.
+   */
   boolean mayHaveBegun(String operationKey) {
     return true;
   }
@@ -251,8 +253,8 @@ abstract class OnceContract {
   }
 
   /**
-   * Asks for a step that another node is making, on connections that give up early, and with little
-   * patience.
+   * Checks that a step waits for another node's execution of it, despite short database timeouts
+   * and a short retry period.
    */
   final void waitsForAnotherNodeBeyondTimeouts(DataSource limited) throws Exception {
     String key = newKey();
@@ -561,7 +563,7 @@ abstract class OnceContract {
   }
 
   /**
-   * As after a deadlock that the body ignores: in MariaDB its next statement begins another
+   * Simulates a deadlock that the body ignores: in MariaDB, its next statement begins a new
    * transaction.
    */
   @Test

@@ -42,7 +42,10 @@ class PostgresFirstExecutionTest extends PostgresOnceTest {
         });
   }
 
-  /** It asks with keys of steps that came after the backup, and believes that nobody has. */
+  /**
+   * A restored cluster repeats the steps that followed the backup, and considers them first
+   * executions.
+   */
   @Test
   void aClusterThatWasRestoredFromAnOlderBackupIsGivenTheRecordedOutcome() {
     String key = "shop/restored/1/" + System.nanoTime();
@@ -72,8 +75,8 @@ class PostgresFirstExecutionTest extends PostgresOnceTest {
     assertThat(new Database(source()).number("SELECT count(*) FROM accounts")).isEqualTo(3);
   }
 
-  // What follows needs the key to be taken first, or a request to commit that can be lost by
-  // itself.
+  // These inherited tests do not apply: they need the key to be inserted first, or a separate
+  // commit request that can be lost.
 
   @Override
   void theWaitingNodeRunsTheBodyIfTheFirstOneFails() {}

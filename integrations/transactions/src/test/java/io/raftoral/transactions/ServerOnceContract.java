@@ -27,16 +27,13 @@ abstract class ServerOnceContract extends OnceContract {
     pool = Pools.of(server, 12);
   }
 
-  /** A statement that cuts a connection off, by the number that {@link #ownNumber} has found. */
+  /** Returns SQL that terminates the connection with an ID from {@link #ownNumber}. */
   abstract String cut(long number);
 
-  /** A query for the number of the connection that asks. */
+  /** Returns a query for the current connection's ID. */
   abstract String ownNumber();
 
-  /**
-   * A statement that gives those of connections that are opened later so many milliseconds each; 0
-   * for any time.
-   */
+  /** Returns SQL that sets the statement timeout of new connections. Zero disables it. */
   abstract String timeLimit(int ms);
 
   @Override
@@ -112,7 +109,7 @@ abstract class ServerOnceContract extends OnceContract {
       waitsForAnotherNodeBeyondTimeouts(limited);
     } finally {
       administrator.execute(timeLimit(0));
-      // Those that the pool has opened meanwhile would keep the limit.
+      // Connections that the pool opened meanwhile would keep the timeout.
       pool.getHikariPoolMXBean().softEvictConnections();
     }
   }

@@ -16,14 +16,14 @@ import org.jspecify.annotations.Nullable;
 
 /** A process of the shop that {@link ShopStorm} kills: a node whose workflows write payments and parcels. */
 final class ShopNode {
-  /** How many rows all payments add to: those that share one wait for each other. */
+  /** The number of running-total rows. Payments that update the same row contend for its lock. */
   static final int TILLS = 8;
 
   record Order(int number, int cents) {}
 
   private ShopNode() {}
 
-  /** Takes its name, its address, all peers, a directory, and the URL and user of the database. */
+  /** Runs a node. Arguments: name, address, peers, directory, database URL and database user. */
   public static void main(String[] arguments) throws InterruptedException {
     HikariDataSource pool = Pools.of(arguments[4], arguments[5], 20);
     Transactions transactions = Transactions.of(pool);

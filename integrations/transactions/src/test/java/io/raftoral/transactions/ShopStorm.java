@@ -41,10 +41,10 @@ final class ShopStorm implements AutoCloseable {
   private static final int CUSTOMERS = 8;
 
   /**
-   * What is in the database and in the cluster when all orders are through.
+   * Totals from the database and the cluster after all orders have finished.
    *
-   * @param tills the sum of payments and parcels, as added up row by row
-   * @param receipts the sum of what the workflows have returned
+   * @param tills the sum of the running-total rows, which payments and parcels update
+   * @param receipts the sum of the workflows' results
    */
   record Books(
       long orders,
@@ -57,7 +57,7 @@ final class ShopStorm implements AutoCloseable {
       long workflows,
       long failedStarts) {}
 
-  /** How much harm was done. */
+  /** The number of injected faults of each kind. */
   record Harm(int nodesKilled, int connectionsCut, int databaseKilled) {}
 
   private final int orders;
@@ -84,7 +84,7 @@ final class ShopStorm implements AutoCloseable {
     System.exit(0);
   }
 
-  /** Tells what happens, a line at a time. */
+  /** Receives progress messages. */
   interface Narrator {
     void tell(String line);
   }
@@ -154,10 +154,7 @@ final class ShopStorm implements AutoCloseable {
     return directory.resolve("n" + index + ".log").toFile();
   }
 
-  /**
-   * Stores an order and starts its workflow, as the handler of a request does that its caller
-   * repeats until it has an answer.
-   */
+  /** Stores an order and starts its workflow in one transaction, retrying until it succeeds. */
   private void order(int number) {
     while (true) {
       try {
@@ -184,7 +181,7 @@ final class ShopStorm implements AutoCloseable {
     return null;
   }
 
-  /** Kills and cuts until all orders are through. */
+  /** Injects faults until all orders have finished. */
   private Harm harm(Narrator narrator) throws IOException, InterruptedException {
     int killed = 0;
     int cut = 0;
@@ -193,8 +190,8 @@ final class ShopStorm implements AutoCloseable {
     long doneAtLastKill = 0;
     for (int second = 1; !isThrough(); second++) {
       Thread.sleep(1_000);
-      // On a machine with much to do, a node may take longer to come back, and without a majority
-      // nothing would be tested.
+      // Require progress between kills. On a busy machine, nodes could otherwise restart too slowly
+      // to form a quorum.
       if (second - lastKill >= KILL_EVERY
           && count("payments") + count("parcels") > doneAtLastKill) {
         int victim = killed++ % NODES;

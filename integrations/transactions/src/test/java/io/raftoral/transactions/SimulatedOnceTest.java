@@ -14,7 +14,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Workflows whose nodes die at every step, and a database that does not. */
+/**
+ * Tests transactional steps on a simulated cluster with a node failure at each step. The database
+ * stays up.
+ */
 class SimulatedOnceTest {
   record Order(String id, int cents) {}
 

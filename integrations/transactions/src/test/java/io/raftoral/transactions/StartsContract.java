@@ -57,7 +57,7 @@ import org.junit.jupiter.api.io.TempDir;
 abstract class StartsContract {
   record Order(String id, int cents) {}
 
-  /** Starts by reference. */
+  /** A workflow class, for starts by method reference. */
   @DistributedWorkflow
   public static class Checkout {
     public String run(Order order) {
@@ -76,7 +76,7 @@ abstract class StartsContract {
           String.class,
           (context, text) -> text + context.receive("word", String.class));
 
-  /** What steps of workflows commit to. */
+  /** The instance that the workflows' steps use. */
   private @Nullable Transactions steps;
 
   private final WorkflowType<String, Integer> stepping =

@@ -65,7 +65,7 @@ class StepCodecOutageTest {
   @BeforeEach
   void createTables() throws SQLException {
     database = new Database(H2OnceTest.database("outage-" + directory.getFileName()));
-    // Without patience, to show that it does not limit the wait for the codec.
+    // Disable database retries, to show that their time limit does not apply to the codec.
     transactions = Transactions.of(database.source()).withValueCodec(new FlakyCodec()).withPatience(Duration.ZERO);
     transactions.createTables();
     try (Connection connection = database.source().getConnection(); Statement statement = connection.createStatement()) {

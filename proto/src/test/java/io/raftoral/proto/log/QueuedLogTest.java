@@ -20,7 +20,7 @@ class QueuedLogTest {
   private final Written written = new Written();
   private final Logger log = new QueuedLog(written);
 
-  /** A log that takes nothing until somebody reads it. */
+  /** A logger that blocks until the test releases it. */
   private class Written extends LegacyAbstractLogger {
     private static final long serialVersionUID = 1L;
 
@@ -107,7 +107,7 @@ class QueuedLogTest {
   @Test
   void linesBeyondTheBoundAreDroppedAndCounted() {
     long before = QueuedLog.dropped();
-    // One more than fit may be on its way to be written.
+    // The writer thread may already have taken one line from the queue.
     for (int i = 0; i < QueuedLog.MAX_WAITING + 10; i++) {
       log.info("line {}", i);
     }

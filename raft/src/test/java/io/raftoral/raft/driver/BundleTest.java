@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Commands that are proposed together for one term. */
+/** Tests bundles: commands that are proposed together and are valid only in one term. */
 class BundleTest {
   /** Records the result of each command, in order. */
   private static class Told implements ProposalListener {

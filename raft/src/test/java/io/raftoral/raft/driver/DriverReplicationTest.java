@@ -162,7 +162,7 @@ class DriverReplicationTest {
     assertThat(refused.refusal).isEqualTo(Reason.OVERLOADED);
   }
 
-  /** A round that is over as soon as the leader's disk has written, which takes a millisecond. */
+  /** Runs a replication round in which the leader's disk write takes a millisecond. */
   private static void slowRound(TestCluster cluster, Node leader, int number) {
     leader.disk.stalled = true;
     leader.submit("slow " + number);

@@ -36,8 +36,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * The production host, with real threads and real time; disk and network are calls from one thread
- * to another.
+ * Tests the production driver host with real threads and clocks. The disk and the network are in
+ * memory.
  */
 @Timeout(60)
 class DriverThreadTest {
@@ -298,7 +298,7 @@ class DriverThreadTest {
     public void compact(long group, long index) {}
   }
 
-  /** Keeps what it applied in a list that other threads may look at. */
+  /** Records applied commands in a thread-safe list. */
   private static final class CountingMachine implements StateMachine {
     final List<String> commands = Collections.synchronizedList(new ArrayList<>());
     volatile boolean leads;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Two groups on a node whose disk takes most of a round. */
+/** Tests how two groups on one node share replication rounds when disk latency dominates. */
 class RoundCoordinatorTest {
   private static final long WRITE_NANOS = 200_000;
   private static final long ROUND_NANOS = 300_000;

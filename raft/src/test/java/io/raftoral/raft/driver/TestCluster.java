@@ -226,13 +226,13 @@ final class TestCluster {
     /** While true, all messages to and from this node are dropped. */
     boolean isolated;
 
-    /** While true its state machines do nothing. */
+    /** While true, the node's state machines apply nothing. */
     boolean applyStalled;
 
-    /** The state machine of this group does nothing. */
+    /** The ID of a group whose state machine is stalled. */
     long stalledGroup;
 
-    /** While true its loop does nothing. */
+    /** While true, the node's driver loop does not run. */
     boolean paused;
 
     long nanos;

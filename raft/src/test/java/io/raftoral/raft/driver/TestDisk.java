@@ -30,7 +30,7 @@ final class TestDisk implements LogStore {
   private final List<LogWrite> unsynced = new ArrayList<>();
   private Queue<Pending> pending = new ArrayDeque<>();
 
-  /** While true nothing in flight finishes. */
+  /** While true, no pending write completes. */
   boolean stalled;
 
   /** If not null, the next write fails with it. */
@@ -80,7 +80,7 @@ final class TestDisk implements LogStore {
     return pending.size();
   }
 
-  /** The oldest write in flight finishes. */
+  /** Completes the oldest pending write. */
   void finishOne() {
     Pending oldest = pending.remove();
     if (failure != null) {
@@ -110,7 +110,7 @@ final class TestDisk implements LogStore {
     open.clear();
   }
 
-  /** What a restart would find. */
+  /** Returns the group's durable log, as a restart would find it. */
   LogImage image(long group) {
     return synced.computeIfAbsent(group, _ -> new LogImage());
   }

@@ -21,7 +21,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Carries out the commands of a golden file, one line at a time, and tells what happened.
+ * Executes the commands of a golden file one line at a time, and returns their output.
  *
  * <pre>
  *   nodes 3 prevote checkquorum        voters 1 to 3; options: prevote checkquorum lease leasereads noforward
@@ -32,13 +32,13 @@ import java.util.TreeMap;
  *   campaign 1 | tick 1 [times] | propose 1 text | change 1 +4 -2 ~3 [implicit|explicit] | leave 1
  *   transfer 1 2 | read 1 | forget 1 | unreachable 1 2 | report 1 2 delivered|failed
  *   ready 1                            takes one Ready, writes, sends and applies it
- *   take 1                             takes one Ready; what it wants written and applied waits
- *   persist 1 [n] | apply 1 [n]        the oldest n of these are done (1 if not said)
- *   deliver 2 | deliver 1-&gt;2 [n]        delivers what is on the wire, in order
- *   drop 2 | drop 1-&gt;2                  loses it
- *   settle                             everything, until nothing moves
- *   quietly command                    carries a command out and tells nothing
- *   state | progress 1 | terms 1       looks at all nodes, at a leader's peers, at a log
+ *   take 1                             takes one Ready, and defers its writes and applies
+ *   persist 1 [n] | apply 1 [n]        completes the oldest n of these (default 1)
+ *   deliver 2 | deliver 1-&gt;2 [n]        delivers queued messages, in order
+ *   drop 2 | drop 1-&gt;2                  drops queued messages
+ *   settle                             runs until no work is pending
+ *   quietly command                    executes a command without output
+ *   state | progress 1 | terms 1       prints all nodes, a leader's peers, or a log
  *   compact 1 | crash 1 | restart 1
  * </pre>
  */

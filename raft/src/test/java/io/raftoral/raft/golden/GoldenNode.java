@@ -19,7 +19,7 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node on the {@link GoldenCluster}: it writes and applies when it is told to. Its state machine
+ * A node of a {@link GoldenCluster}, which writes and applies only on command. Its state machine
  * survives a crash.
  */
 final class GoldenNode {

@@ -13,12 +13,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Plays the interactions in {@code src/test/resources/golden}: each command of a file (see {@link
- * GoldenCluster}), and compares what happens with the indented lines that follow it. The files are
+ * Executes each command of the files in {@code src/test/resources/golden} (see {@link
+ * GoldenCluster}), and compares its output with the indented lines that follow it. The files are
  * meant to be read.
  *
- * <p>After a change that is right, {@code mvn -pl raft test -Dtest=GoldenTest
- * -Dsurefire.extra=-Draftoral.golden=write} writes the files anew; read the difference before you
+ * <p>After an intended change, {@code mvn -pl raft test -Dtest=GoldenTest
+ * -Dsurefire.extra=-Draftoral.golden=write} regenerates the files; review the diff before you
  * commit it. With {@code -Draftoral.traces=DIRECTORY} the runs are written as TLA+ modules, which
  * {@code docs/spec/raft/check.sh} compares with the specification of Raft.
  */

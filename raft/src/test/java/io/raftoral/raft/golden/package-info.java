@@ -1,4 +1,4 @@
-/** Interactions of bare cores, written as text: see {@code GoldenTest}. */
+/** Golden-file tests of the Raft core. See {@code GoldenTest}. */
 @NullMarked
 package io.raftoral.raft.golden;
 

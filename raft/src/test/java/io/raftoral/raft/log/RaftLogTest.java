@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The log across its durable and its unstable part. */
+/** Tests the log's combined view of durable and not yet persisted entries. */
 class RaftLogTest {
   private static final ConfState CONF = ConfState.ofVoters(List.of(1L));
   private static final RaftLog.Violations VIOLATIONS =

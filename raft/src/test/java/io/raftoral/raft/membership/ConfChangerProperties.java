@@ -18,8 +18,8 @@ import net.jqwik.api.Provide;
 import org.junit.jupiter.api.Test;
 
 /**
- * Membership changes: a chain of simple changes against one joint change, and what each step must
- * keep.
+ * Checks that a sequence of simple membership changes equals one joint change, and that every step
+ * is valid.
  */
 class ConfChangerProperties {
   private static final ConfState THREE = ConfState.ofVoters(List.of(1L, 2L, 3L));

@@ -14,7 +14,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import org.junit.jupiter.api.Test;
 
-/** Quorums against their definitions, spelled out naively. */
+/** Compares quorum calculations with naive reference implementations. */
 class QuorumProperties {
   private static final long MAX_ID = 7;
 

@@ -11,9 +11,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What happened to a group of cores in one thread, as the TLA+ module that
- * docs/spec/raft/RaftTrace.tla checks. Modules are written if {@code -Draftoral.traces=DIRECTORY}
- * is set.
+ * Records a single-threaded group's events as a TLA+ module, which docs/spec/raft/RaftTrace.tla
+ * checks. Modules are written if {@code -Draftoral.traces=DIRECTORY} is set.
  */
 public final class Recording {
   private static final @Nullable String DIRECTORY = System.getProperty("raftoral.traces");
@@ -24,7 +23,7 @@ public final class Recording {
   private final List<String> events = new ArrayList<>();
   private final SortedMap<Long, List<Long>> firstLogs = new TreeMap<>();
 
-  /** To be given to every core of the group. */
+  /** Returns the tracer that all cores of the group must use. */
   public Tracer tracer() {
     return DIRECTORY == null ? Tracer.NONE : new TlaTrace(events::add);
   }

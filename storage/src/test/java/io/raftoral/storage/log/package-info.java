@@ -1,4 +1,4 @@
-/** Tests. */
+/** Tests of the log's record format. */
 @NullMarked
 package io.raftoral.storage.log;
 

@@ -34,7 +34,7 @@ class MemoryCrashTest {
       }
     }
     assertThat(crashes).isEqualTo(180);
-    // Otherwise the disk loses nothing, and the test shows nothing.
+    // Check that the crashes did lose writes, or the test would prove nothing.
     assertThat(lost).isGreaterThan(100);
   }
 

@@ -85,10 +85,7 @@ final class MemoryLogStore implements LogStore, AutoCloseable {
     backend.close();
   }
 
-  /**
-   * As if the process had been killed: nothing more is written or answered. The disk keeps what was
-   * written.
-   */
+  /** Simulates a process kill: no further write completes, and the disk keeps what was written. */
   public void abandon() {
     log.silence();
     backend.close();

@@ -6,7 +6,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
-/** The contract of log stores, in memory, on a disk that works at once and loses whatever was not synced. */
+/** Runs the log store contract on an in-memory disk that loses unsynced writes in a crash. */
 class MemoryLogStoreContractTest extends LogStoreContract {
   @Override
   protected Harness newHarness(long tailCacheBytes) {

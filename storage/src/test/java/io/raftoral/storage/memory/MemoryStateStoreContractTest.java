@@ -3,7 +3,7 @@ package io.raftoral.storage.memory;
 import io.raftoral.storage.StateStore;
 import io.raftoral.storage.StateStoreContract;
 
-/** The contract of state stores, in memory, on a disk that loses whatever was not synced. */
+/** Runs the state store contract on an in-memory disk that loses unsynced writes in a crash. */
 class MemoryStateStoreContractTest extends StateStoreContract {
   @Override
   protected Harness newHarness() {

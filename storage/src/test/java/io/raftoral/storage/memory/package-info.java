@@ -1,4 +1,4 @@
-/** Tests. */
+/** Tests of the in-memory stores. */
 @NullMarked
 package io.raftoral.storage.memory;
 

@@ -37,7 +37,7 @@ final class CrashProcesses {
         .start();
   }
 
-  /** What starts such a process. */
+  /** Returns the command line of a subprocess. */
   List<String> command(Class<?> main, Object... arguments) {
     List<String> command =
         new ArrayList<>(

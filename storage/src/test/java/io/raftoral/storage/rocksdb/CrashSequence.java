@@ -47,7 +47,7 @@ final class CrashSequence {
     /** With SIGKILL. */
     Ending KILL = CrashSequence::kill;
 
-    /** Ends it. What is left in the directory is what the next one finds. */
+    /** Crashes the process. The next process recovers from the same directory. */
     void end(Process process) throws IOException, InterruptedException;
   }
 

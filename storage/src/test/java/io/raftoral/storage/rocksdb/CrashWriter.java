@@ -113,8 +113,8 @@ final class CrashWriter {
     @Override
     public void written() {
       acknowledged.add(write);
-      // A commit index that was not synced may be lost with the process: nothing that is stored
-      // rests on it.
+      // Report only synced writes. An unsynced commit index may be lost, and no stored data depends
+      // on it.
       if (write.sync()) {
         out.println("A " + number);
       }

@@ -55,7 +55,7 @@ class DamagedFilesTest {
 
   @TempDir private Path temporary;
 
-  /** What was acknowledged. */
+  /** The acknowledged content of a log. */
   private record Image(HardState hardState, List<Entry> entries) {}
 
   private Path writeLog(LogLayout type) {
@@ -424,7 +424,7 @@ class DamagedFilesTest {
     return String.format("key %06d", i).getBytes(UTF_8);
   }
 
-  /** The state must be what it was after some number of batches, which its applied index tells. */
+  /** Checks that the state contains exactly the batches up to its applied index. */
   private static int checkPrefix(Path directory, List<byte[]> values) {
     RocksStateStore store = RocksStateStore.open(directory, STATE_BUFFER_BYTES);
     try {

@@ -44,13 +44,13 @@ class FailingFilesOnLinuxTest {
   private static final int FILES = 60;
   private static final int ENTRIES = 400;
 
-  /** How the operating system refuses. */
+  /** The kinds of I/O failure. */
   enum Refusal {
     /** Every write fails with "no space left on device". */
     FULL("/dev/full", Kind.FULL),
     /** Every write fails with an I/O error, because a process's lowest addresses are unmapped. */
     ERROR_ON_WRITE("/proc/self/mem", Kind.IO),
-    /** Writes go well, and every sync fails. */
+    /** Writes succeed, and every sync fails. */
     ERROR_ON_SYNC("/dev/null", Kind.IO);
 
     private final Path device;
@@ -61,7 +61,7 @@ class FailingFilesOnLinuxTest {
       this.kind = kind;
     }
 
-    /** The next files that the database creates in {@code directory} are on this device. */
+    /** Links the next files that the database will create in {@code directory} to this device. */
     List<Path> plant(Path directory) throws IOException {
       long newest;
       try (Stream<Path> files = Files.list(directory)) {
@@ -83,7 +83,7 @@ class FailingFilesOnLinuxTest {
       return planted;
     }
 
-    /** The next file of the write-ahead log of the log in {@code directory} is on this device. */
+    /** Links the next write-ahead log segment to this device. */
     Path plantWal(Path directory) throws IOException {
       Path wal = directory.resolveSibling(directory.getFileName() + ".wal");
       int next = 0;
@@ -142,7 +142,7 @@ class FailingFilesOnLinuxTest {
         refusal, LogLayout.SEGMENTS, directory -> List.of(refusal.plantWal(directory)));
   }
 
-  /** Puts files that cannot be written where the next ones of a store will be. */
+  /** Links a store's next files to a failing device. */
   private interface Planting {
     List<Path> plant(Path directory) throws IOException;
   }

@@ -39,7 +39,7 @@ class LogBackendsTest {
     directory = temporary.resolve("log");
   }
 
-  /** Writes entries {@code from} to {@code to} of a term, voted for and committed, then dies. */
+  /** Writes and commits entries {@code from} to {@code to}, then kills the store. */
   private void write(@Nullable LogLayout type, long term, long from, long to) {
     DiskLogStore store = DiskLogStore.open(directory, type, OPTIONS);
     store.open(GROUP);
@@ -95,7 +95,7 @@ class LogBackendsTest {
     }
   }
 
-  /** Release 0.1.0 opens the format of segments alone, and would read all others wrongly. */
+  /** Release 0.1.0 supports only the segment layout, and would misread the others. */
   @Test
   void recordsTheLayoutBeforeTheFirstWrite() throws IOException {
     DiskLogStore.open(directory, LogLayout.ROCKSDB, OPTIONS).abandon();
@@ -124,8 +124,8 @@ class LogBackendsTest {
   }
 
   /**
-   * After a failed sync, Linux may show the next process what is not on the disk, and sync it
-   * without an error.
+   * After a failed sync, the next process may read cached data that is not on disk, and Linux
+   * reports no further error.
    */
   @Test
   void rocksDbFlushesRecoveredWalRecordsOnOpen() {

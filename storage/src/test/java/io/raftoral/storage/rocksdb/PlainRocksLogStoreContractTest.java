@@ -2,7 +2,7 @@ package io.raftoral.storage.rocksdb;
 
 import io.raftoral.storage.LogLayout;
 
-/** The contract of log stores, on RocksDB alone. */
+/** Runs the log store contract on the RocksDB-only layout. */
 class PlainRocksLogStoreContractTest extends DiskLogStoreContractTest {
   @Override
   LogLayout type() {

@@ -25,11 +25,9 @@ import org.junit.jupiter.api.io.TempDir;
  * Kills real processes with SIGKILL while they write, and compares what is left with what they had
  * acknowledged.
  *
- * <p>{@code -Draftoral.storage.kills=N} sets how often, and builds with {@code -Dall} do it 60
- * times; {@code -Draftoral.storage.seed=N} sets what they write and when they die. A kill loses
- * nothing that the process gave to the operating system; what a power cut does is for {@link
- * PowerCutWhereLoopMountsAreAllowedTest}, and for {@link DamagedFilesTest}, which cuts the files
- * where they were not synced.
+ * <p>{@code -Draftoral.storage.kills=N} sets the number of kills (60 with {@code -Dall}); {@code -Draftoral.storage.seed=N} sets what they write and when they die. A kill loses
+ * nothing that the process gave to the operating system; power loss is covered by {@link
+ * PowerCutWhereLoopMountsAreAllowedTest}, and by {@link DamagedFilesTest}, which truncates unsynced data.
  */
 @Order(1)
 class ProcessCrashTest {
@@ -48,7 +46,7 @@ class ProcessCrashTest {
    */
   private static final int KILLS_PER_DIRECTORY = Math.clamp(KILLS / TYPES.size(), 1, 20);
 
-  /** Each has a directory of its own; while one starts a process, the other checks. */
+  /** The number of concurrent crash sequences, each with its own directory. */
   private static final int WRITERS = 2;
 
   @TempDir private Path temporary;

@@ -53,7 +53,7 @@ class ReplacementCrashTest {
     return new byte[] {1, (byte) (i >>> 8), (byte) i};
   }
 
-  /** New content for every second key, and for some that were not there. */
+  /** Stages a replacement with every second key and a few new keys. */
   private static FileReplacement gather(RocksStateStore store) {
     FileReplacement replacement = (FileReplacement) store.replace(FROM, TO);
     for (int i = 0; i < KEYS + 10; i += 2) {

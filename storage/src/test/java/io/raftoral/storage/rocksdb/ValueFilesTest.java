@@ -28,7 +28,7 @@ class ValueFilesTest {
       write(store, round, false);
       assertThat(store.isCollectingGarbage()).isFalse();
     }
-    // From here on, each round deletes most of what the one twenty rounds before has written.
+    // From here on, each round deletes most of the values written twenty rounds earlier.
     while (!store.isCollectingGarbage() && round < 1_000) {
       write(store, round++, true);
     }

@@ -1,4 +1,4 @@
-/** Tests. */
+/** Tests of the RocksDB stores, including crashes and corruption. */
 @NullMarked
 package io.raftoral.storage.rocksdb;
 

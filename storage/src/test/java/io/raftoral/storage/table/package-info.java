@@ -1,4 +1,4 @@
-/** Tests. */
+/** Tests of the write batch encoding. */
 @NullMarked
 package io.raftoral.storage.table;
 

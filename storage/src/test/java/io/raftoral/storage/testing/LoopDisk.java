@@ -96,7 +96,7 @@ public final class LoopDisk implements AutoCloseable {
     assertThat(run("python3", "-c", SHUTDOWN, mount.toString())).isTrue();
   }
 
-  /** The power is back. No file may be open. */
+  /** Remounts the disk, as after a reboot. No file may be open. */
   public void mountAgain() throws IOException, InterruptedException {
     assertThat(run("umount", mount.toString())).isTrue();
     assertThat(run("mount", "-o", "loop", file.toString(), mount.toString())).isTrue();

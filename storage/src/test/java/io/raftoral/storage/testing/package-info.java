@@ -1,4 +1,4 @@
-/** Disks to lose data on, for tests of this module and of whole clusters. */
+/** Faulty disks and file systems for storage and cluster tests. */
 @NullMarked
 package io.raftoral.storage.testing;
 

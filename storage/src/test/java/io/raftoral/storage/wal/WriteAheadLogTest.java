@@ -176,7 +176,7 @@ class WriteAheadLogTest {
     }
   }
 
-  /** One log after the other on the same disk, and what they must hold. */
+  /** Reopens a log repeatedly on one disk, and tracks the records that must survive. */
   private static final class LifeOfALog {
     private final MemoryFiles disk;
     private final Random random;
@@ -220,7 +220,7 @@ class WriteAheadLogTest {
                   found.add(new String(payload, UTF_8));
                 });
       } finally {
-        // A record that was reported may have been acted on.
+        // A recovered record may have been acted on, so it must survive from now on.
         assertThat(found).as(name).isEqualTo(appended.subList(0, found.size()));
         promised = Math.max(promised, found.size());
       }
@@ -258,7 +258,7 @@ class WriteAheadLogTest {
       promised = appended.size();
     }
 
-    /** A log that has failed must not acknowledge anything again, though the disk may take it. */
+    /** Checks that a failed log acknowledges nothing more, even if the disk recovers. */
     void requireFinal(IOException failure) {
       WriteAheadLog open = log;
       if (open != null) {

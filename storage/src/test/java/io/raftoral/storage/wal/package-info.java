@@ -1,4 +1,4 @@
-/** Tests. */
+/** Tests of the write-ahead log. */
 @NullMarked
 package io.raftoral.storage.wal;
 

@@ -57,7 +57,7 @@ class HttpServerTest {
     server.close();
   }
 
-  /** A client that sends what it is told, byte for byte. */
+  /** A client that sends raw bytes. */
   private final class Client implements AutoCloseable {
     final Socket socket;
 

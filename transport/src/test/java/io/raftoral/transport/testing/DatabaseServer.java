@@ -22,8 +22,9 @@ import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A real server with an empty database, in a directory of its own on a free port of this machine, as an unprivileged user. It can be
- * killed and started anew. Tests that need one are skipped where its programs are missing; {@code .ci/run} installs them.
+ * A real database server on a free loopback port, run as an unprivileged user in its own directory.
+ * It starts empty, and can be killed and restarted. Tests that need one are skipped if it is not
+ * installed; {@code .ci/run} installs it.
  */
 public final class DatabaseServer implements AutoCloseable {
   private static final int NOBODY = 65_534;
@@ -174,7 +175,7 @@ public final class DatabaseServer implements AutoCloseable {
         .start();
   }
 
-  /** Starts the server, which will answer in a while. */
+  /** Starts the server without waiting for it. */
   public void launch() {
     try {
       process = launch(directory, command);

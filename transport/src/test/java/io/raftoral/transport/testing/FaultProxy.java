@@ -96,7 +96,7 @@ public final class FaultProxy implements AutoCloseable {
     backward = faults;
   }
 
-  /** Resets the connections there are, both ways. */
+  /** Resets both sides of every open connection. */
   public void reset() {
     pairs.forEach(Pair::reset);
   }
@@ -134,7 +134,7 @@ public final class FaultProxy implements AutoCloseable {
           Thread.ofVirtual().start(() -> connect(client));
         }
       } catch (IOException e) {
-        // Closed, which ends the loop; or a client that was gone before it was accepted.
+        // Either the proxy was closed, which ends the loop, or a client disconnected early.
       }
     }
   }
@@ -170,7 +170,7 @@ public final class FaultProxy implements AutoCloseable {
         }
       }
     } catch (IOException e) {
-      // Either end broke: so does the other, below.
+      // One side failed. Both are closed below.
     } finally {
       pairs.remove(pair);
       closeQuietly(from);
@@ -196,7 +196,7 @@ public final class FaultProxy implements AutoCloseable {
     try {
       socket.close();
     } catch (IOException e) {
-      // It is closed as far as this process can close it.
+      // Nothing more can be done to close it.
     }
   }
 

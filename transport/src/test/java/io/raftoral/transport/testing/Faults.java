@@ -1,19 +1,18 @@
 package io.raftoral.transport.testing;
 
 /**
- * What a {@link FaultProxy} does to the bytes of one direction.
+ * The faults that a {@link FaultProxy} injects in one direction.
  *
- * @param delayMs each chunk arrives so much later; the order is kept
- * @param jitterMs a further delay, at random up to this
- * @param bytesPerSecond the most that passes, 0 for no limit
- * @param swallow bytes are read and thrown away: the sender sees a healthy connection, the receiver
- *     silence
+ * @param delayMs the delay of each chunk; the order is preserved
+ * @param jitterMs the maximum additional random delay
+ * @param bytesPerSecond the bandwidth limit, or 0 for none
+ * @param swallow whether bytes are discarded while the connection stays open
  */
 public record Faults(int delayMs, int jitterMs, long bytesPerSecond, boolean swallow) {
-  /** Everything passes at once. */
+  /** No faults. */
   public static final Faults NONE = new Faults(0, 0, 0, false);
 
-  /** Nothing passes, without an error: with both directions so, the connection is half open. */
+  /** Discards all bytes. In both directions, this simulates a half-open connection. */
   public static final Faults SWALLOW = new Faults(0, 0, 0, true);
 
   /** Adds latency. */

@@ -37,7 +37,7 @@ public final class TestAuthority {
     return issue(identity, now.minusSeconds(60), now.plus(lifetime));
   }
 
-  /** Issues a certificate to a node or a client, in the place of an older one. */
+  /** Issues a node or client certificate, replacing any earlier one. */
   public TlsFiles issue(CertificateIdentity identity, Instant from, Instant to) throws Exception {
     CertificateBuilder certificate =
         new CertificateBuilder()

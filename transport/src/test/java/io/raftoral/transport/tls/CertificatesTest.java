@@ -90,7 +90,7 @@ class CertificatesTest {
     assertUnusable(files, "or is damaged");
   }
 
-  /** A store as {@code keytool} or OpenSSL make them of PEM files. */
+  /** Builds a PKCS #12 key store from PEM files. */
   private KeyStore store(TlsFiles files, boolean withAuthority) throws Exception {
     KeyStore store = KeyStore.getInstance("PKCS12");
     store.load(null, null);

@@ -15,8 +15,7 @@ class PagesTest {
   private static final Map<String, Page> PAGES =
       Map.of(
           "", new Page(List.of(1, 2), "b"),
-          // A page may be empty although others follow: what it has looked at did not pass the
-          // filter.
+          // A page may be empty although others follow, if none of its items passed the filter.
           "b", new Page(List.of(), "c"),
           "c", new Page(List.of(3), ""));
 

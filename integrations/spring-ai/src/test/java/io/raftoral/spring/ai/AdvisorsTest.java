@@ -34,11 +34,11 @@ import org.springframework.ai.rag.advisor.RetrievalAugmentationAdvisor;
  * setting, or are refused.
  */
 class AdvisorsTest {
-  /** Makes an advisor with the memory that the workflow has. */
+  /** Creates an advisor from the workflow's chat memory. */
   @FunctionalInterface
   interface Kind extends Function<ChatMemory, Advisor> {}
 
-  /** Asks one question. */
+  /** A workflow that asks the model one question. */
   @DistributedWorkflow
   public static class Agent {
     private final ChatClient chat;

@@ -49,7 +49,7 @@ class AgentCrashTest {
             text("thinking about step " + turn)
                 .andTool("orders", "{\"customer\": \"c" + turn + "\"}"));
     replies[5] = tool("refund", "{\"order\": \"ada-1\", \"cents\": 1999}");
-    // The model asks for the same again, as models do.
+    // The model repeats a tool call, as real models do.
     replies[9] = tool("refund", "{\"order\": \"ada-1\", \"cents\": 1999}");
     replies[CALLS - 1] = text("done");
     return replies;

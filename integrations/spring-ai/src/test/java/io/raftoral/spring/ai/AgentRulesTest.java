@@ -58,7 +58,7 @@ class AgentRulesTest {
   private static final String NEXT = "next";
   private static final int WINDOW = 50;
 
-  /** Does as it is told. */
+  /** A workflow whose input selects how it uses Spring AI. */
   @DistributedWorkflow
   public static class Agent {
     private final ChatClient chat;
@@ -166,7 +166,7 @@ class AgentRulesTest {
     }
   }
 
-  /** A tool class as applications have them. */
+  /** A tool class that does not depend on Raftoral. */
   static class Clerk {
     final AtomicInteger calls = new AtomicInteger();
 
@@ -202,7 +202,7 @@ class AgentRulesTest {
     }
   }
 
-  /** Where documents are looked for. */
+  /** A vector store that counts its searches. */
   static class Library implements VectorStore {
     final AtomicInteger searches = new AtomicInteger();
 

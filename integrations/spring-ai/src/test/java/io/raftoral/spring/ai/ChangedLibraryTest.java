@@ -26,7 +26,7 @@ import org.springframework.ai.chat.client.advisor.api.CallAdvisorChain;
 import org.springframework.ai.chat.model.ChatModel;
 import org.springframework.ai.tool.annotation.Tool;
 
-/** Workflow code that calls models is checked like any other, though most of it is a library's. */
+/** Divergence detection and the lint also cover workflows that call models through Spring AI. */
 class ChangedLibraryTest {
   private final ScriptedProvider provider =
       ScriptedProvider.start(
@@ -40,7 +40,7 @@ class ChangedLibraryTest {
     provider.close();
   }
 
-  /** What a release of the library might do that asks everything twice. */
+  /** Simulates a library upgrade that sends every request twice. */
   private record AsksTwice() implements CallAdvisor {
     @Override
     public ChatClientResponse adviseCall(ChatClientRequest request, CallAdvisorChain chain) {
@@ -88,7 +88,7 @@ class ChangedLibraryTest {
     assertThat(provider.requests()).as("asked by the code before").hasSize(2);
   }
 
-  /** Reads a clock where every node runs it. */
+  /** A workflow with a tool that reads the clock outside a side effect. */
   @DistributedWorkflow
   public static class Impure {
     private final ChatClient chat;

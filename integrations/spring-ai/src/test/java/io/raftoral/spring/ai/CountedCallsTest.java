@@ -32,7 +32,7 @@ import org.springframework.ai.chat.prompt.Prompt;
 class CountedCallsTest {
   private static final int MAX_CALLS = 3;
 
-  /** Asks until it may no more, in one way or another. */
+  /** Calls the model until the budget is exhausted. The input selects the API. */
   @DistributedWorkflow
   public static class Asker {
     private final ChatClient chat;

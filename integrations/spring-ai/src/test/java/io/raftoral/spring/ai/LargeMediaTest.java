@@ -68,14 +68,14 @@ class LargeMediaTest {
     return (data instanceof byte[] bytes ? png.data(bytes) : png.data((String) data)).build();
   }
 
-  /** One question a run; a question may have a photo. */
+  /** Answers one question per run. A question may include a photo. */
   @DistributedWorkflow
   public static class Talk {
     private final ChatClient chat;
     private final ChatMemory memory;
     private final Archive archive;
 
-    /** With the bytes of a photo, a reference to them, or neither. */
+    /** A question with an inline photo, a reference to a photo, or neither. */
     public record Question(String text, byte[] photo, String reference) {
       static Question of(String text) {
         return new Question(text, new byte[0], "");
@@ -132,7 +132,7 @@ class LargeMediaTest {
     }
   }
 
-  /** Gives the model a text as it is, and not as JSON. */
+  /** Passes a tool's result to the model without JSON encoding. */
   public static class Unquoted implements ToolCallResultConverter {
     @Override
     public String convert(@Nullable Object result, @Nullable Type type) {
@@ -140,7 +140,7 @@ class LargeMediaTest {
     }
   }
 
-  /** Another bean. */
+  /** Tools that are declared outside the workflow class. */
   static class Archive {
     final AtomicInteger calls = new AtomicInteger();
     volatile LargeMedia media = LargeMedia.NONE;
@@ -219,7 +219,7 @@ class LargeMediaTest {
     return LargeMedia.in(MediaStore.directory(directory));
   }
 
-  /** All nodes die after each answer. */
+  /** Runs a conversation, and crashes all nodes after each response. */
   private Transcript talk(DurableChat durable, ChatModel model, Talk.Question... questions) {
     try (VirtualCluster cluster =
         SimulatedCluster.of(3)

@@ -33,11 +33,11 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Tools of a server that speaks the Model Context Protocol, on this machine. */
+/** Tests tools from a Model Context Protocol (MCP) server on loopback. */
 class McpToolsTest {
   private static final JsonMapper JSON = JsonMapper.shared();
 
-  /** Asks with the tools of a server. */
+  /** Calls the model with the MCP server's tools. */
   @DistributedWorkflow
   public static class Agent {
     private final ChatClient chat;

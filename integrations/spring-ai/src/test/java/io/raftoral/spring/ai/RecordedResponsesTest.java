@@ -150,14 +150,14 @@ class RecordedResponsesTest {
     assertThat(read.getMedia())
         .extracting(Media::getMimeType, Media::getId, Media::getName)
         .containsExactly(tuple(MimeTypeUtils.IMAGE_PNG, "i", "cat"));
-    // As Gemini's library wants them.
+    // Gemini's library requires byte arrays.
     assertThat((List<?>) read.getMetadata().get("thoughtSignatures"))
         .satisfiesExactly(signature -> assertThat((byte[]) signature).containsExactly(3, 4));
   }
 
   /**
-   * Its own library makes the next request: that has the thoughts only if they are the library's
-   * own objects.
+   * Anthropic's library includes reasoning in the next request only if it is restored to the
+   * library's own types.
    */
   @Test
   void anthropicReasoningIsSentBack() throws Exception {

@@ -48,7 +48,7 @@ class RetriesTest {
               Duration.ofMinutes(1)),
           ToolCalls.AT_MOST_ONCE);
 
-  /** Asks once, in one way or another. */
+  /** Calls the model once. The input selects the API. */
   @DistributedWorkflow
   public static class Asker {
     private final ChatClient chat;
@@ -75,7 +75,7 @@ class RetriesTest {
     }
   }
 
-  /** As applications have them, for logs or for a second provider. */
+  /** An application's model wrapper, as used for logging or for a fallback provider. */
   record Logged(ChatModel model) implements ChatModel {
     @Override
     public ChatResponse call(Prompt prompt) {
@@ -91,7 +91,7 @@ class RetriesTest {
     provider.close();
   }
 
-  /** One that tries once more by itself. */
+  /** Returns a model with one built-in retry. */
   private ChatModel model(String kind) {
     String url = provider.baseUrl();
     return switch (kind) {

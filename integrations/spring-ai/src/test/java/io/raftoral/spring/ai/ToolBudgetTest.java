@@ -22,7 +22,7 @@ import org.springframework.ai.tool.annotation.Tool;
 
 /** Tests that an exhausted budget fails the run instead of becoming a tool result. */
 class ToolBudgetTest {
-  /** Has tools that ask a model. */
+  /** A workflow whose tools call a model. */
   @DistributedWorkflow
   public static class Writer {
     private final ChatClient chat;
@@ -44,7 +44,7 @@ class ToolBudgetTest {
     }
   }
 
-  /** Another bean. */
+  /** Tools that are declared outside the workflow class. */
   static class Translator {
     private final ChatModel model;
 

@@ -36,7 +36,7 @@ import org.springframework.util.MimeTypeUtils;
 class TranscriptTest {
   private static final String ID = "case";
 
-  /** Answers for as long as somebody asks, with one question a run. */
+  /** Answers one question per run, and passes the transcript to the next run. */
   @DistributedWorkflow
   public static class Talk {
     private final ChatClient chat;
@@ -94,7 +94,7 @@ class TranscriptTest {
   void theNextRunReceivesTheEarlierConversation() {
     SimulatedRun<Integer> talk = cluster.start(Talk::run, "t", Transcript.EMPTY);
     for (int i = 1; i <= 3; i++) {
-      // Whoever asks need not know whether the conversation has begun.
+      // Starts are idempotent, so the caller need not know whether the conversation exists.
       cluster.start(Talk::run, "t", Transcript.EMPTY);
       cluster.client().handle("t", Integer.class).signal("ask", "question " + i);
       cluster.advance(Duration.ofDays(1));
@@ -114,7 +114,7 @@ class TranscriptTest {
             .id("i")
             .name("cat")
             .build();
-    // How large ones travel.
+    // Large media are passed by reference.
     Media reference =
         Media.builder()
             .mimeType(MimeTypeUtils.IMAGE_PNG)

@@ -60,7 +60,7 @@ class HealthTest {
     return Objects.requireNonNull(context.getBean(indicator, HealthIndicator.class).health());
   }
 
-  /** As Boot does when all is up. */
+  /** Publishes the availability events that Spring Boot sends after startup. */
   private static void applicationIsUp(ApplicationContext context) {
     AvailabilityChangeEvent.publish(context, LivenessState.CORRECT);
     AvailabilityChangeEvent.publish(context, ReadinessState.ACCEPTING_TRAFFIC);

@@ -53,7 +53,7 @@ class RaftoralAutoConfigurationTest {
 
   @TempDir private Path directory;
 
-  /** One node of a cluster of its own. */
+  /** Returns an application with a single-node cluster. */
   private ApplicationContextRunner application() {
     return nodeOne().withPropertyValues("raftoral.peers.n1=127.0.0.1:0");
   }
@@ -185,7 +185,10 @@ class RaftoralAutoConfigurationTest {
                     .contains("Set raftoral.cluster=shop on every node"));
   }
 
-  /** The jar names one node for development, and the environment others. */
+  /**
+   * Returns an application whose packaged properties list one peer, and whose environment adds
+   * {@code names}.
+   */
   private ApplicationContextRunner deployed(String... names) {
     Map<String, Object> variables = new TreeMap<>();
     List<Integer> ports = FreePorts.find(names.length + 1);
@@ -226,7 +229,7 @@ class RaftoralAutoConfigurationTest {
         .run(context -> assertThat(advice(context.getStartupFailure())).doesNotContain("places"));
   }
 
-  /** As the command takes it, from a shell that has both. */
+  /** The CLI reads this variable, so a shell may pass it to the application too. */
   @Test
   void aPeersStringThatSpringIgnoresPreventsBootstrap() {
     inShell(Map.of("RAFTORAL_PEERS", "n1=127.0.0.1:7101,n2=127.0.0.1:7102"))
@@ -332,11 +335,11 @@ class RaftoralAutoConfigurationTest {
                     .contains("raftoral.retention-rules needs a period"));
   }
 
-  /** Whoever has founded such a cluster has to be able to start its nodes. */
+  /** A cluster that was already bootstrapped with merged peers must still start. */
   @Test
   void theBootstrapPeerCheckIsSkippedForAnExistingDataDirectory() {
     deployed().run(context -> assertThat(context).hasNotFailed());
-    // The directory has a word on it, though.
+    // The peers must still match those stored in the directory.
     deployed("N2")
         .run(
             context ->
@@ -395,7 +398,7 @@ class RaftoralAutoConfigurationTest {
             });
   }
 
-  /** Writes down whether it could use the node. */
+  /** Records whether the node is usable during bean initialization and destruction. */
   static final class Witness implements SmartInitializingSingleton, DisposableBean {
     private static final List<String> SEEN = new ArrayList<>();
     private final RaftoralClient client;

@@ -18,7 +18,7 @@ import org.springframework.test.annotation.DirtiesContext;
 import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
 
-/** {@code application.properties} and {@link Service} are word for word what the manual shows. */
+/** Tests the manual's example, which quotes {@code application.properties} and {@link Service}. */
 @SpringBootTest(classes = Service.class)
 @DirtiesContext // closes the node before its directory is deleted
 class ServiceTest {
@@ -28,7 +28,7 @@ class ServiceTest {
   @Autowired private Schedules schedules;
   @Autowired private Queues queues;
 
-  /** The machine may run other things on the port that the manual names. */
+  /** Overrides the directory and the port, since the manual's port may be in use. */
   @DynamicPropertySource
   static void elsewhere(DynamicPropertyRegistry properties) {
     properties.add("raftoral.data-dir", () -> directory.resolve("data"));

@@ -1,4 +1,4 @@
-/** Applications as people write them, started by Spring Boot. */
+/** Tests of the auto-configuration with sample Spring Boot applications. */
 @NullMarked
 package io.raftoral.spring.boot;
 

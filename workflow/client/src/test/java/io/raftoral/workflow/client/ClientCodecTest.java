@@ -297,7 +297,7 @@ class ClientCodecTest {
             });
   }
 
-  /** One with a cause, lines, fields and a compensation that has failed. */
+  /** A failure with a cause, stack frames, fields and a failed compensation. */
   private static final Result.Failure FAILURE =
       new Result.Failure(
           "shop.Declined",

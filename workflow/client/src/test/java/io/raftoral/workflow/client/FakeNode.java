@@ -31,7 +31,7 @@ final class FakeNode implements RequestChannel {
     CompletableFuture<byte[]> answer(Request request, Duration timeout);
   }
 
-  /** From the next request on, after what was said before. */
+  /** Appends a behaviour to the script. */
   synchronized FakeNode then(Behaviour behaviour) {
     script.add(behaviour);
     return this;
@@ -61,7 +61,7 @@ final class FakeNode implements RequestChannel {
                 new RequestFailedException(Reason.CONNECTION_LOST, "connection lost", true)));
   }
 
-  /** Takes the request and is never heard of again. */
+  /** Accepts the request and never responds. */
   FakeNode thenHang() {
     return then(
         (request, timeout) -> {

@@ -68,9 +68,9 @@ class ProtocolClientTest {
     assertThat(page.nextPageToken()).isEqualTo("10");
   }
 
-  /** A program that has no id yet is told so, and not that a node has failed. */
+  /** A null ID must not be reported as a node failure. */
   @Test
-  @SuppressWarnings("NullAway") // what programs without it do
+  @SuppressWarnings("NullAway") // deliberately passes null
   void nullArgumentsAreRejectedByNameBeforeSending() {
     Requester nobody =
         new Requester() {

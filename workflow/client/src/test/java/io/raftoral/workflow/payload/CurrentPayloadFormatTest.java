@@ -290,7 +290,7 @@ class CurrentPayloadFormatTest {
         .hasMessageContaining("would not be found again");
   }
 
-  /** A key that says how it is written. */
+  /** A map key with a custom JSON form. */
   record Named(@JsonKey String name) implements Comparable<Named> {
     @Override
     public int compareTo(Named other) {

@@ -18,10 +18,10 @@ import org.junit.jupiter.params.provider.EnumSource;
  * each case runs in its own JVM.
  */
 class OneDigitTest {
-  /** Enough for the optimizing compiler to take the parser on. */
+  /** Enough iterations for the JIT compiler to optimize the parser. */
   private static final int UNTIL_COMPILED = 30_000;
 
-  /** The compiled code is given up at the fourth surprise at the latest. */
+  /** The JVM deoptimizes the code after at most four unexpected inputs. */
   private static final int SURPRISES = 10;
 
   enum Reading {

@@ -228,7 +228,7 @@ class PayloadsTest {
 
   record Steps(int steps, List<String> names) {}
 
-  /** In words of JSON, not in those of the library that reads it. */
+  /** The message uses JSON's terms instead of Jackson's. */
   @Test
   void aTypeMismatchNamesTheExpectedAndActualTypes() {
     Map<String, String> messages =

@@ -54,7 +54,7 @@ class ValueFingerprintTest {
     }
   }
 
-  /** Counts what it does. */
+  /** A service that counts calls of its getter. */
   public static class Service {
     private final AtomicInteger calls = new AtomicInteger();
 
@@ -155,7 +155,7 @@ class ValueFingerprintTest {
         new Traced("a", System.nanoTime()),
         Path.of("/tmp/n1"),
         new Node("a", itself),
-        // Which of them are looked at would depend on their order.
+        // Only some elements would be hashed, depending on the iteration order.
         Set.of(Set.copyOf(IntStream.range(0, 2_000).boxed().toList()), Set.of(1)),
         Stream.of(1),
         new AtomicInteger(1),

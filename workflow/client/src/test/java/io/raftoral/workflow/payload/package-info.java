@@ -1,4 +1,4 @@
-/** Values and their JSON. */
+/** Tests of JSON payload encoding. */
 @NullMarked
 package io.raftoral.workflow.payload;
 

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import org.junit.jupiter.api.Test;
 
-/** A failure with its causes in one sentence. */
+/** Tests the one-line description of a failure and its causes. */
 class FailureTextTest {
   @Test
   void aCauseThatRepeatsTheMessageIsPrintedOnce() {

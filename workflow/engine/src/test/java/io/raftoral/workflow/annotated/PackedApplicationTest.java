@@ -40,7 +40,7 @@ class PackedApplicationTest {
 
   @TempDir private Path directory;
 
-  /** Finds what is in the jar there first, as a class path of one jar would. */
+  /** A child-first class loader for one jar. */
   private static final class OneJar extends URLClassLoader {
     OneJar(Path jar) throws IOException {
       super(new URL[] {jar.toUri().toURL()}, Workflow.class.getClassLoader());

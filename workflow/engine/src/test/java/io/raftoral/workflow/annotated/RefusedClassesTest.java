@@ -102,7 +102,7 @@ class RefusedClassesTest {
   }
 
   @DistributedWorkflow(version = 0, name = "with space")
-  @SuppressWarnings("ClassCanBeStatic") // that it is not is what is refused
+  @SuppressWarnings("ClassCanBeStatic") // deliberately not static
   class Inner {
     public void run() {}
   }
@@ -256,7 +256,7 @@ class RefusedClassesTest {
     public void run() {}
   }
 
-  /** Its secret is private, for Jackson too. */
+  /** Has a private field that Jackson does not serialize. */
   static class Forgetful {
     public int id;
     private String secret = "";
@@ -279,7 +279,7 @@ class RefusedClassesTest {
 
   record Cage(List<Animal> animals, Closed lock) {}
 
-  /** Its constructor wants a value that cannot be guessed. */
+  /** Its constructor rejects any sample value that the check could generate. */
   record Picky(String word) {
     Picky {
       if (!"open sesame".equals(word)) {

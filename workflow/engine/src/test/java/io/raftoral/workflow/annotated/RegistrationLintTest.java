@@ -41,7 +41,7 @@ class RegistrationLintTest {
     public void run(Stream<String> orders) {}
   }
 
-  /** As libraries for language models have it. */
+  /** Imitates the tool annotation of AI libraries. */
   @Retention(RetentionPolicy.RUNTIME)
   @interface Tool {}
 

@@ -43,8 +43,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Starting workflow classes on a real node: typed as far as Java allows, and checked at once where
- * it does not.
+ * Tests the typed client API on a real node, including run-time checks of what the compiler cannot
+ * check.
  */
 @Timeout(60)
 class TypedClientTest {
@@ -98,7 +98,7 @@ class TypedClientTest {
     public void go() {}
   }
 
-  /** What a client of a shop puts into it. */
+  /** A shopping basket with signals, updates and queries. */
   @DistributedWorkflow
   static class Basket {
     private final ReplicatedList<Order> orders = new ReplicatedList<>("orders");
@@ -209,7 +209,7 @@ class TypedClientTest {
     }
   }
 
-  /** Events come more than once. */
+  /** Counts its messages, to reveal duplicates. */
   @DistributedWorkflow
   static class Parcel {
     @Replicated private int seen;
@@ -294,7 +294,7 @@ class TypedClientTest {
     }
   }
 
-  /** Whose turn it is; each method takes several arguments. */
+  /** A turn-based game whose handlers take several arguments. */
   @DistributedWorkflow
   static class Turns {
     @Replicated private String whose = "ann";
@@ -410,7 +410,7 @@ class TypedClientTest {
     }
   }
 
-  /** Starts others, with as many arguments as they take. */
+  /** Starts children with different numbers of arguments. */
   @DistributedWorkflow
   static class Parent {
     public String run() {

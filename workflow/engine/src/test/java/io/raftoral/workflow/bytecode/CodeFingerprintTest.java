@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class CodeFingerprintTest {
-  /** What a workflow's code may be. */
+  /** Stands in for a workflow's code. */
   public static class Code {}
 
-  /** Has loaded a class from a jar that was replaced since. */
+  /** A class loader whose jar was replaced after it loaded a class. */
   private static final class Replaced extends ClassLoader {
     final Object code;
     private final InputStream unreadable = InputStream.nullInputStream();

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class CodeReleaseTest {
-  /** What a workflow's code may be. */
+  /** Stands in for a workflow's code. */
   public static class Code {}
 
   @TempDir Path directory;

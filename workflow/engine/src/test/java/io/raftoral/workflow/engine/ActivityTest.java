@@ -117,7 +117,7 @@ class ActivityTest {
                   "java.io.IOException: the bank is closed",
                   null));
     }
-    // It has begun anew since, and is stuck all the same.
+    // The effect has been retried since, but the run still counts as stuck.
     three.advance(10_000);
     assertThat(stuck(three, 2, Duration.ofMillis(11_500))).containsExactly("w");
   }
@@ -269,7 +269,7 @@ class ActivityTest {
   @Test
   void aRunThatSleepsBetweenAttemptsIsStuck() {
     TestCluster three = started((context, input) -> call(context, "charge"));
-    // The fifth wait is of 16 seconds, and long by these settings.
+    // The fifth backoff is 16 seconds, which is long enough to suspend the run.
     three.advance(20_000);
 
     assertThat(three.engine(2).status().asleepRuns()).isEqualTo(1);

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A divergence in an annotated workflow is reported with its original source line. */
 class AnnotatedDivergenceTest {
-  /** Another number on each replica. */
+  /** Gives each replica a different number. */
   private static final AtomicInteger RUNS = new AtomicInteger();
 
   @DistributedWorkflow

@@ -365,7 +365,7 @@ class AnnotatedEffectsTest {
     assertThat(SEEN).contains("found 7");
   }
 
-  /** What a thread of its own comes to. */
+  /** Runs the supplier on a new thread, and returns its result or error message. */
   private static String elsewhere(Supplier<String> what) {
     String[] came = {""};
     Thread thread =

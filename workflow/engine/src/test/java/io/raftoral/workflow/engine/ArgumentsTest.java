@@ -28,14 +28,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Replicas compare the arguments of side effects. */
 class ArgumentsTest {
-  /** Another number on each replica. */
+  /** Gives each replica a different number. */
   private static final AtomicInteger RUNS = new AtomicInteger();
 
   record Order(String id, List<Integer> cents) {}
 
   record Envelope(String id, Object inside) {}
 
-  /** Has getters, and is no data. */
+  /** Has getters, but is not a value type. */
   public static final class Connection {
     private final int port = RUNS.incrementAndGet();
 
@@ -96,7 +96,7 @@ class ArgumentsTest {
     }
   }
 
-  /** The next release of the shop, which says more. */
+  /** A later build of the workflow, which passes different arguments. */
   @DistributedWorkflow(name = "Shop")
   static class LaterShop extends Shop {
     @Override

@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class BothStylesTest {
 
-  /** The world that both call. */
+  /** The external service that both versions call. */
   static final class Bank {
     private int calls;
 
@@ -146,7 +146,7 @@ class BothStylesTest {
     }
   }
 
-  /** Something that a client sends after so many minutes. */
+  /** A signal or update that a client sends at the given minute. */
   record Sent(int minute, String name, String json, boolean update) {}
 
   static Stream<Arguments> programs() {
@@ -268,7 +268,7 @@ class BothStylesTest {
     return cluster;
   }
 
-  /** What was done, and how it ended; the same on all nodes. */
+  /** Returns the journal and the outcome, after checking that all nodes agree. */
   private static List<String> journals(TestCluster cluster, int nodes) {
     List<String> first = List.of();
     for (int node = 1; node <= nodes; node++) {

@@ -209,7 +209,7 @@ class BranchesTest extends SchedulerScenarios {
       three.advance(Duration.ofDays(2).toMillis());
       make(trouble, three);
       three.advance(Duration.ofDays(8).toMillis());
-      // One and then three and five; two and then four.
+      // One slot sleeps for 1 + 3 + 5 days, and the other for 2 + 4.
       assertThat(three.describe(2, "w").result()).as("%s", trouble).isEqualTo("\"9\"");
       assertThat(three.digests()).containsOnly(three.digests().getFirst());
     }

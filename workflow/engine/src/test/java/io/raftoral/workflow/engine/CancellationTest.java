@@ -46,8 +46,8 @@ class CancellationTest {
   }
 
   /**
-   * Cancels the run during an effect whose outcome is unknown then, so that it is told at what it
-   * does next.
+   * Cancels the run during an at-most-once effect. Its outcome becomes unknown, and {@code next}
+   * receives the cancellation.
    */
   private void cancelledBefore(WorkflowCode<String, String> next) {
     TestCluster three =
@@ -156,7 +156,7 @@ class CancellationTest {
     var _ = three.engine(1).requests().execute(new Request.Cancel("w", "c", "not wanted", false));
     three.commit();
     three.deliver(1);
-    // The run has not been told yet: only the state says so, which node 3 gets as a whole.
+    // The cancellation is not in the journal yet, so node 3 must learn of it from the snapshot.
     three.sendSnapshot(1, 3);
     three.crash(1);
     three.elect(3);

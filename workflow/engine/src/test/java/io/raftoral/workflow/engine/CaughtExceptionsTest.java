@@ -28,13 +28,13 @@ class CaughtExceptionsTest {
     STOLEN
   }
 
-  /** Has nothing that could be called with a message alone. */
+  /** Has no constructor that takes only a message. */
   static final class Declined extends Exception {
     private static final long serialVersionUID = 1L;
     final int code;
     final Reason reason;
 
-    @SuppressWarnings("serial") // the list is one that can be
+    @SuppressWarnings("serial") // the list is serializable
     private final List<Duration> waits;
 
     Declined(int code, Reason reason, List<Duration> waits) {
@@ -49,7 +49,7 @@ class CaughtExceptionsTest {
     }
   }
 
-  /** As a library's: what it holds on to is no value. */
+  /** Imitates a library exception with a field that cannot be serialized. */
   static final class Broken extends IOException {
     private static final long serialVersionUID = 1L;
 

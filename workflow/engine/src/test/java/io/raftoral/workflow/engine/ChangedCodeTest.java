@@ -32,7 +32,7 @@ class ChangedCodeTest {
     return context.sideEffect(name, String.class, call -> name + " ").call();
   }
 
-  /** The code, with the place that changes between two steps that stay. */
+  /** Returns a workflow that runs {@code place} between two fixed steps. */
   private static WorkflowType<String, String> order(
       BiFunction<WorkflowContext, String, String> place) {
     return WorkflowType.of(

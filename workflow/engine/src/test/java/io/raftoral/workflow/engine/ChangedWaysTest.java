@@ -40,7 +40,7 @@ class ChangedWaysTest {
     return context.changed("sms") ? effect(context, "sms") : effect(context, "mail");
   }
 
-  /** Waits before the place that changes, and behind it. */
+  /** Returns a workflow that waits for a signal before and after {@code place}. */
   private static WorkflowType<String, String> order(Function<WorkflowContext, String> place) {
     return WorkflowType.of(
         "order",
@@ -57,7 +57,7 @@ class ChangedWaysTest {
 
   private int requests;
 
-  /** Three nodes whose runs soon sleep. */
+  /** Returns three nodes that suspend idle runs quickly. */
   private static TestCluster of(WorkflowType<?, ?>... types) {
     TestCluster three =
         TestCluster.of(3, config -> config.withSleep(new EngineConfig.Sleep(100, 500)), types);
@@ -95,7 +95,7 @@ class ChangedWaysTest {
     }
   }
 
-  /** Asks until the code has gone through the journals. */
+  /** Retries a request until the node has replayed the journals. */
   private static <T> T ask(TestCluster three, Supplier<T> question) {
     for (int attempt = 0; ; attempt++) {
       try {
@@ -207,7 +207,7 @@ class ChangedWaysTest {
     signal(three, "passed", "begin");
     three.advance(5_000);
 
-    // Has lost the effect at the changed place, and so does something else than was recorded.
+    // This build omits the old path's effect, so it diverges from the recorded journals.
     release(three, order(context -> context.changed("sms") ? effect(context, "sms") : ""));
     begin(three, "order", "fresh");
     signal(three, "fresh", "begin");

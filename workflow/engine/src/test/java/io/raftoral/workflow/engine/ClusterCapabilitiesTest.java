@@ -13,7 +13,9 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** A run begins only in a version that every member has. */
+/**
+ * Nodes announce their workflow types, and a run starts only in a version that every member has.
+ */
 class ClusterCapabilitiesTest {
   private static final byte[] INPUT = "\"in\"".getBytes(StandardCharsets.UTF_8);
 

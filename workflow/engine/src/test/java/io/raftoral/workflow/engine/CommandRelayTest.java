@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 class CommandRelayTest {
   private final SteppedRuntime runtime = new SteppedRuntime();
 
-  /** A node that does not lead, and what it has sent and heard. */
+  /** A follower that records its relayed commands and their rejections. */
   private final class Owner {
     final List<byte[]> brought = new ArrayList<>();
     final List<Reason> refusals = new ArrayList<>();
@@ -49,7 +49,7 @@ class CommandRelayTest {
           new ProposalListener() {
             @Override
             public void appended(long term, long index) {
-              // Nobody says so here.
+              // Not called in these tests.
             }
 
             @Override
@@ -83,7 +83,7 @@ class CommandRelayTest {
     assertThat(second.brought.getFirst()).isEqualTo(command);
     assertThat(second.brought.getLast()).isNotEqualTo(command);
 
-    // The leader has had the second one's command at once, and the third one's bundle late.
+    // The leader received node 2's command promptly, and node 3's bundle late.
     second.applied(1, third.brought.getLast());
     assertThat(second.refusals).isEmpty();
     second.applied(2, command);
@@ -101,7 +101,7 @@ class CommandRelayTest {
     second.propose(command);
     pass(1_000);
     assertThat(second.brought.getLast()).isNotEqualTo(command);
-    // Members of older releases apply it as well, and stop at what they do not know.
+    // Members of older releases apply it too, and stop on an unknown command version.
     assertThat(WorkflowProto.Command.parseFrom(second.brought.getLast()).getVersion()).isEqualTo(1);
   }
 }

@@ -174,7 +174,7 @@ class DivergenceTest {
     assertThat(three.describe(2, "good").problem()).isNull();
     assertThat(three.describe(1, "bad").problem()).isNull();
 
-    // Led by the node on which it is blocked, the run waits; the others go on.
+    // The run waits while the node on which it is blocked leads. Other runs continue.
     three.elect(2);
     three.advance(2_000);
     assertThat(three.describe(2, "good").summary().status()).isEqualTo(RunStatus.COMPLETED);

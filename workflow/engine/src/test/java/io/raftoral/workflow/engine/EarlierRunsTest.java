@@ -24,7 +24,10 @@ import org.junit.jupiter.api.Test;
 
 /** Earlier runs of a workflow ID can still be inspected. */
 class EarlierRunsTest {
-  /** Continues as new until its input is used up, and assigns as often as that says. */
+  /**
+   * Counts its input down by continuing as new. The input also sets each run's number of
+   * assignments.
+   */
   private static final WorkflowType<Integer, String> COUNTDOWN =
       WorkflowType.of(
           "countdown",

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Test;
 class EffectLimitsTest extends Scenarios {
   private static final String BANK = "bank";
 
-  /** Calls that the bank has taken, and those that it has not answered. */
+  /** Every call that the bank has received. */
   private final List<EffectContext> calls = new ArrayList<>();
 
   private final Set<EffectContext> open = new HashSet<>();
@@ -70,9 +70,7 @@ class EffectLimitsTest extends Scenarios {
     return three;
   }
 
-  /**
-   * Takes until it is answered, and notices no interrupt before that unless it {@link #listens}.
-   */
+  /** Blocks until the test answers the call. Ignores interrupts unless {@link #listens} is set. */
   private String charge(EffectContext effect) throws InterruptedException {
     calls.add(effect);
     open.add(effect);
@@ -173,7 +171,7 @@ class EffectLimitsTest extends Scenarios {
       TestCluster three = cluster(trouble == Trouble.LEADER_CRASHES, 1, effect -> effect);
       start(three, 3);
       make(trouble, three);
-      // The place of a process that is gone is free after a minute.
+      // A dead process's permit is released after a minute.
       for (int half = 0; half < 3; half++) {
         answerAll(three, 3);
         three.advance(25_000);
@@ -280,7 +278,7 @@ class EffectLimitsTest extends Scenarios {
             .execute(new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PAUSE, "pause"));
     start(three, 9);
     three.advance(1_000);
-    // Its questions for permits get through, and its commands do not.
+    // Node 1's lease renewals succeed, but its commands are rejected.
     three.node(1).group.refuse(ProposalResult.Reason.OVERLOADED);
     three.append(
         1,
@@ -316,7 +314,7 @@ class EffectLimitsTest extends Scenarios {
     Command lose = new Command.RevokePermits(nowMs + 2_000, List.of(new Holder(1, 1)));
     int before = three.node(1).group.proposals();
 
-    // It has stood still meanwhile.
+    // The process was paused meanwhile.
     for (Command command :
         List.of(
             new Command.ChangeQueue(
@@ -363,8 +361,8 @@ class EffectLimitsTest extends Scenarios {
     three.submit("w", "w1", "\"bank\"");
     three.submit("w", "w2", "\"quick\"");
     three.advance(10);
-    // The other queue has left it 7.5 s of silence, which are over between the place and its
-    // answer.
+    // The other queue allows 7.5 s without a heartbeat, which expire between the grant and its
+    // confirmation.
     three.node(1).group.refuse(ProposalResult.Reason.OVERLOADED);
     three.advance(7_000);
     three.append(
@@ -511,7 +509,7 @@ class EffectLimitsTest extends Scenarios {
   void aProcessReleasesPermitsThatItNeverRequested() {
     TestCluster three = cluster(false, 1, effect -> effect);
     start(three, 2);
-    // Processes have the same numbers here again, as in a cluster that is restored from a backup.
+    // Process generations are reused here, as in a cluster that is restored from a backup.
     for (int node = 1; node <= 3; node++) {
       assertThat(three.engine(node).makeDurable()).isPositive();
     }
@@ -596,7 +594,7 @@ class EffectLimitsTest extends Scenarios {
     idle(three);
   }
 
-  /** Two effects with a key in a row, and in between whatever the code does. */
+  /** Runs two keyed effects, with {@code inBetween} between them. */
   private TestCluster twoInARow(Runnable inBetween) {
     WorkflowType<String, String> type =
         type(
@@ -785,7 +783,7 @@ class EffectLimitsTest extends Scenarios {
     return bank(three).waits().stream().map(QueueWait::workflowId).toList();
   }
 
-  /** So many runs, whose effects wait in a queue that is paused, and which sleep. */
+  /** Returns a cluster with suspended runs whose effects wait in a paused queue. */
   private TestCluster sleeping(boolean shared, int runs) {
     TestCluster three = cluster(shared, 1, effect -> effect);
     change(three, Request.ChangeQueue.Kind.PAUSE);
@@ -872,8 +870,8 @@ class EffectLimitsTest extends Scenarios {
   }
 
   /**
-   * Resumes the queue while the leader's own commands get nowhere: the first run is woken, and
-   * cannot claim its place.
+   * Resumes the queue while the leader's own proposals are rejected, so the first run wakes but
+   * cannot claim its permit.
    */
   private void resumeUnheard(TestCluster three) {
     three.node(1).group.refuse(ProposalResult.Reason.OVERLOADED);

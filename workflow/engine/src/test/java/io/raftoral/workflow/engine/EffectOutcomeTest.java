@@ -25,10 +25,7 @@ class EffectOutcomeTest {
   /** Who ran what, in order. */
   private final List<String> seen = new ArrayList<>();
 
-  /**
-   * Runs one effect that never comes back on the first node, and returns the node's name on any
-   * other.
-   */
+  /** Runs an effect that hangs on the first node, and returns the node's name on any other. */
   private TestCluster running(int nodes, UnaryOperator<Effect<String>> options) {
     WorkflowType<String, String> type =
         WorkflowType.of(

@@ -28,7 +28,7 @@ class EffectReturnedTest {
 
   private final AtomicReference<TestCluster> cluster = new AtomicReference<>();
 
-  /** Can be made, and not be written. */
+  /** Throws an exception when it is serialized. */
   record Receipt(String number) {
     @Override
     public String number() {
@@ -36,7 +36,7 @@ class EffectReturnedTest {
     }
   }
 
-  /** Fails in a way that no JSON library expects. */
+  /** Throws an {@link Error} when it is serialized. */
   record Broken(String number) {
     @Override
     public String number() {
@@ -86,7 +86,7 @@ class EffectReturnedTest {
     }
     three.submit("t", "w", "\"\"");
     three.advance(1_500);
-    // The node that takes over knows it as well.
+    // The next leader must not retry the effect either.
     three.crash(1);
     three.elect(2);
     three.advance(600_000);

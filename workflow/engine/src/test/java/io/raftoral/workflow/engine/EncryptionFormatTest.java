@@ -14,7 +14,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
-/** Members of older releases would fail runs whose values are encrypted. */
+/**
+ * Encryption requires support from every member, because older releases would fail runs with
+ * encrypted values.
+ */
 class EncryptionFormatTest {
   private static final Envelopes ENVELOPES =
       Envelopes.of(AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32])));

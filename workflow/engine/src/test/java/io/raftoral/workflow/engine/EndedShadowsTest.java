@@ -18,7 +18,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * A run that is ended from outside leaves no thread behind on any node, whether shadows lag or not.
+ * A run that is terminated or times out leaves no thread on any node, even if its shadow replicas
+ * lag.
  */
 class EndedShadowsTest extends Scenarios {
   private static final int STEPS = 5;

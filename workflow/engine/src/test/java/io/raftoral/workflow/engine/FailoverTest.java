@@ -16,7 +16,7 @@ class FailoverTest {
 
   private final ProgramWorkflow program = new ProgramWorkflow();
 
-  /** How much of what the leader has appended outlives it. */
+  /** Whether the leader's uncommitted entries survive its crash. */
   private enum Uncommitted {
     LOST,
     KEPT
@@ -68,8 +68,8 @@ class FailoverTest {
   }
 
   /**
-   * Lets the leader go on one entry at a time, and time pass where it waits; returns how many
-   * entries there were.
+   * Commits one entry at a time, advancing the clock when none is pending. Returns the number of
+   * entries.
    */
   private static int commitOneByOne(TestCluster cluster, int limit, boolean applyTheLast) {
     int committed = 0;
@@ -115,7 +115,7 @@ class FailoverTest {
     three.elect(1);
     three.settle();
     three.submit("program", "w", "\"cacaca\"");
-    // It has produced everything up to the end, and nothing of it is committed.
+    // Node 1 runs the workflow to its end, but none of its steps is committed.
     three.runtime.runUntilIdle();
     three.elect(2);
     // Node 2 begins where the journal ends; node 1 still believes that it leads.

@@ -36,7 +36,7 @@ class FailureCausesTest extends Scenarios {
     return three;
   }
 
-  /** What a client would get. */
+  /** Returns the exception that a client would receive. */
   private static WorkflowFailedException thrown(TestCluster three, int node) {
     Result.Failure failure =
         (Result.Failure) three.engine(node).waits().awaitEnd("w").join().outcome();

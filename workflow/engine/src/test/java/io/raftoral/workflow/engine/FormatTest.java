@@ -27,7 +27,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** A group writes nothing that a member's release would misread. */
+/** A group never writes a format that one of its members cannot read. */
 class FormatTest {
   private static final WorkflowType<String, String> TYPE =
       WorkflowType.of(
@@ -59,7 +59,7 @@ class FormatTest {
                 context.sideEffect("second", String.class, EffectContext::operationKey).call());
           });
 
-  /** Nodes of which some know the first format alone. */
+  /** Returns three nodes, of which those in {@code old} support only the first format. */
   private static TestCluster cluster(int... old) {
     TestCluster cluster = TestCluster.unopened(3, config -> config, TYPE, KEYS);
     for (int node : old) {

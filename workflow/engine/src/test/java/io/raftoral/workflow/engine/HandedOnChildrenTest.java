@@ -20,10 +20,7 @@ class HandedOnChildrenTest extends Scenarios {
   private static final ContinueOptions WITH_CHILDREN = ContinueOptions.DEFAULT.withChildren();
   private static final long RETENTION_MS = 60_000;
 
-  /**
-   * Starts children, goes on as a new run as often as its input says, and then returns what they
-   * have come to.
-   */
+  /** Starts children, continues as new twice, and then returns their results. */
   private static final WorkflowCode<String, String> LOOP =
       (context, input) -> {
         if (input.equals("in")) {

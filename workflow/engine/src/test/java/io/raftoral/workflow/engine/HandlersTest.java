@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 /** Handlers of signals and updates run wherever the workflow waits, whatever it waits for. */
 class HandlersTest extends SchedulerScenarios {
 
-  /** A variable to which an update adds; the answer is what it holds then. */
+  /** Declares a variable, and an update that appends to it and returns the new value. */
   private static ReplicatedVar<String> notes(WorkflowContext context) {
     ReplicatedVar<String> notes = context.replicated("notes", String.class, "");
     context.<String, String>onUpdate(

@@ -43,7 +43,7 @@ class HostileCodeTest {
     return three.describe(3, "w");
   }
 
-  /** Cannot be written: reading its component is an error, not an exception. */
+  /** Throws an {@link Error} when it is serialized. */
   public record Trap(String id) {
     @Override
     public String id() {
@@ -51,7 +51,7 @@ class HostileCodeTest {
     }
   }
 
-  /** Not even its message can be had. */
+  /** An exception whose {@code getMessage} throws. */
   private static final class Mute extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -240,7 +240,7 @@ class HostileCodeTest {
     assertThat(everywhere(three).result()).isEqualTo("\"done\"");
   }
 
-  /** Small as it comes, large as it is written in full. */
+  /** An input that grows when it is normalized, because omitted fields are added. */
   public record Wide(String first, String second, String third, String fourth) {}
 
   @Test
@@ -296,7 +296,7 @@ class HostileCodeTest {
             refused -> assertThat(refused.code()).isEqualTo(RefusedException.Code.NO_LEADER));
   }
 
-  /** An input of an earlier release, which lacks a component, and of this one. */
+  /** An earlier version of the input type, with fewer components. */
   public record Narrow(String first) {}
 
   @Test

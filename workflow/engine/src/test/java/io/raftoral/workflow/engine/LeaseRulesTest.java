@@ -64,8 +64,7 @@ class LeaseRulesTest {
     three.settle();
     long marginMs = EngineConfig.of("c", "n", 1).leaseMarginMs();
     three.node(1).group.lease(three.runtime.nanoTime() + (500 + marginMs) * 1_000_000);
-    // The guard looked last when the lease had no end; it looks again when it believed that it
-    // would end.
+    // The guard last saw an unlimited lease, and checks again only at the expiry that it expects.
     three.node(1).group.lease(Long.MIN_VALUE);
     three.elect(2);
     three.tellRole(1);
@@ -252,7 +251,7 @@ class LeaseRulesTest {
     assertThat(three.engine(1).status().effectsInFlight()).isZero();
     assertThat(three.node(1).group.transferredTo()).isEqualTo(2);
     three.world.unblock();
-    // The transfer comes to nothing, and node 1 goes on leading: workflows go on, effects do not.
+    // The transfer fails and node 1 stays leader. Workflows continue, but effects do not start.
     three.advance(500);
     assertThat(three.world.calls()).hasSize(1);
 
@@ -293,7 +292,7 @@ class LeaseRulesTest {
     assertThat(three.world.calls()).hasSize(calls);
     assertThat(three.node(1).group.transferredTo()).isEqualTo(1);
 
-    // What the group does then.
+    // The real driver would now start a new term.
     three.elect(1);
     three.advance(2_000);
     assertThat(three.describe(1, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);

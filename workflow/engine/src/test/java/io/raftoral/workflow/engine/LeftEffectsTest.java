@@ -26,7 +26,7 @@ class LeftEffectsTest {
   private final List<String> reported = new ArrayList<>();
   private TestCluster three = TestCluster.of(1);
 
-  /** Whether bodies come back. */
+  /** Whether blocked effect bodies may return. */
   private boolean released;
 
   private void start(WorkflowCode<String, String> code) {
@@ -37,7 +37,7 @@ class LeftEffectsTest {
     three.settle();
   }
 
-  /** The first attempt does not listen to interrupts. */
+  /** Returns an effect whose first attempt ignores interrupts. */
   private Effect<String> deaf(WorkflowContext context, String name) {
     return context.sideEffect(
         name,
@@ -52,7 +52,7 @@ class LeftEffectsTest {
               try {
                 three.runtime.block();
               } catch (InterruptedException unheard) {
-                // It goes on.
+                // Ignore the interrupt.
               }
             }
             effect.progress().report("too late");
@@ -170,7 +170,7 @@ class LeftEffectsTest {
             try {
               deaf(context, "e" + i).withTimeout(SECOND).call();
             } catch (RuntimeException late) {
-              // The next one.
+              // Continue with the next effect.
             }
           }
         });

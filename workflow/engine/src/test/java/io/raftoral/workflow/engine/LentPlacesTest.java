@@ -31,18 +31,16 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LentPlacesTest extends Scenarios {
   private static final String BANK = "bank";
 
-  /**
-   * In which time a process is found to be busy or idle, and has told the group who has its places.
-   */
+  /** Long enough for a process to detect whether it is busy, and to report its permit holders. */
   private static final long A_WHILE_MS = 300;
 
-  /** For how long a place is passed on while others wait, and a call more. */
+  /** How long a permit may be reused while others wait, plus the duration of one call. */
   private static final long BRIEF_MS = 40;
 
   /** How long the bank takes for a call. */
   private static final long CALL_MS = 10;
 
-  /** So many workflows keep a queue full. */
+  /** Enough workflows to saturate the queue. */
   private static final int MANY = 36;
 
   private final List<EffectContext> calls = new ArrayList<>();
@@ -50,17 +48,17 @@ class LentPlacesTest extends Scenarios {
   private int most;
   private int requests;
 
-  /** Whether workflows go on to their next call. */
+  /** Whether workflows keep making calls. */
   private boolean busy;
 
   private LongSupplier callMs = () -> CALL_MS;
 
-  /** Whether the bank answers nothing. */
+  /** Whether calls to the bank hang. */
   private boolean hangs;
 
   /**
-   * Workflows call the bank again and again, as their input says: {@code free}, {@code urgent},
-   * with a {@code key}, or plainly.
+   * Returns a cluster whose workflows call the bank in a loop. The input selects the kind of call:
+   * {@code free}, {@code urgent}, {@code key} or plain.
    */
   private TestCluster cluster(boolean shared, QueueLimits limits) {
     calls.clear();
@@ -134,7 +132,7 @@ class LentPlacesTest extends Scenarios {
         .getFirst();
   }
 
-  /** The calls that begin in the next so many milliseconds. */
+  /** Advances the clock, and returns the calls that started meanwhile. */
   private List<EffectContext> callsIn(TestCluster three, long ms) {
     int before = calls.size();
     three.advance(ms);
@@ -184,7 +182,10 @@ class LentPlacesTest extends Scenarios {
     assertThat(byWorkflow.values()).hasSize(MANY).allMatch(made -> made >= calls.size() / MANY / 2);
   }
 
-  /** Three places for each process that acts, and many that wait, most of whom have not asked. */
+  /**
+   * Returns a saturated queue with three permits per owner. Most waiting effects have deferred
+   * their permit requests.
+   */
   private TestCluster full(boolean shared) {
     TestCluster three = cluster(shared, QueueLimits.atMost(shared ? 9 : 3));
     start(three, "plain", MANY);

@@ -26,7 +26,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Types that not every node can run. */
+/** Tests workflow types that only some nodes can execute. */
 class LimitedTypesTest {
   private final ProgramWorkflow program = new ProgramWorkflow();
 
@@ -385,8 +385,7 @@ class LimitedTypesTest {
     three.crash(first);
     three.node(first).labels = Set.of();
     three.restart(first);
-    // What it has said in its last life still stands in the log, and the other one dies before it
-    // says anything else.
+    // The node's announcement from before its restart is still current when the other node crashes.
     three.crash(other);
     three.advance(4_000);
     assertThat(nodesThatCalled(three, "order")).containsExactly("n" + first);
@@ -455,7 +454,7 @@ class LimitedTypesTest {
     three.commit();
     three.deliver(1);
 
-    // It would go to any node later, also to one that has come back without the label.
+    // Such a run could later move to any node, even one that restarted without the label.
     assertThat(three.engine(1).requests().execute(request("early", "a")))
         .isCompletedExceptionally();
     three.advance(4_000);

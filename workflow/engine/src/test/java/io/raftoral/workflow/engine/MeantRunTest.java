@@ -24,7 +24,7 @@ class MeantRunTest {
 
   private final AtomicInteger charges = new AtomicInteger();
 
-  /** Charges, waits for a word, and fails, ends or continues as that says. */
+  /** Charges, then waits for a signal that tells it to fail, complete or continue as new. */
   private final WorkflowType<String, String> order =
       WorkflowType.of(
           "order",

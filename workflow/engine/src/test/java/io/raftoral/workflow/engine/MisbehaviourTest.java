@@ -217,7 +217,7 @@ class MisbehaviourTest {
     assertThat(run.result()).isEqualTo("\"too large, unwritable\"");
   }
 
-  /** Cannot be written: it holds itself. */
+  /** Cannot be serialized, because it refers to itself. */
   public static final class Knot {
     public Knot self() {
       return this;

@@ -19,7 +19,7 @@ final class MovingZone extends ZoneRulesProvider {
 
   private volatile ZoneRules rules = ZoneRules.of(ZoneOffset.UTC);
 
-  /** From now on, and for all the past, it is so many hours ahead of UTC. */
+  /** Sets the UTC offset for all instants, including past ones. */
   void offset(int hours) {
     rules = ZoneRules.of(ZoneOffset.ofHours(hours));
   }

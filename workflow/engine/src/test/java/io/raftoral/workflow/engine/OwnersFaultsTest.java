@@ -20,7 +20,7 @@ class OwnersFaultsTest {
   /** Builds with {@code -Dall} try 60. */
   private static final int SEEDS = Integer.getInteger("owners.seeds", 10);
 
-  /** Where only some nodes can run them: one of the three, or two, each of these once. */
+  /** At least six seeds, to cover every choice of one or two eligible nodes. */
   private static final int SEEDS_WITH_SOME_NODES = Math.max(6, SEEDS / 5);
 
   private static final int FIRST = Integer.getInteger("owners.first", 1);
@@ -29,7 +29,7 @@ class OwnersFaultsTest {
 
   private final ProgramWorkflow program = new ProgramWorkflow();
 
-  /** How many side effects suitable nodes have run. */
+  /** The number of side effects that eligible nodes have executed. */
   private int called;
 
   @Test
@@ -44,7 +44,7 @@ class OwnersFaultsTest {
     for (int seed = FIRST; seed < FIRST + SEEDS_WITH_SOME_NODES; seed++) {
       TestCluster cluster =
           program.on(TestCluster.unopened(3, config -> config, program.type.withRunsOn("gpu")));
-      // One of them or two.
+      // A bit mask that selects one or two nodes.
       int suitable = 1 + seed % 6;
       for (int node = 1; node <= 3; node++) {
         cluster.node(node).labels = (suitable >> node - 1 & 1) == 1 ? Set.of("gpu") : Set.of();

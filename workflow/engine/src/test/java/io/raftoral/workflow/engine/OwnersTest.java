@@ -68,7 +68,7 @@ class OwnersTest {
     return (int) holder.node();
   }
 
-  /** An id whose workflow that node acts for. */
+  /** Returns a workflow ID that the node owns. */
   private static String idOf(TestCluster cluster, int node, String prefix) {
     for (int i = 0; ; i++) {
       if (owner(cluster, node, prefix + i) == node) {
@@ -130,7 +130,7 @@ class OwnersTest {
     three.advance(3_000);
     three.quietNanos = 3_000_000_000L;
     for (int phase = 0; phase < 10; phase++) {
-      // Nodes ask at times of their own.
+      // Nodes renew their leases at different times.
       three.elect(3);
       three.advance(130);
     }
@@ -166,13 +166,13 @@ class OwnersTest {
     three.vote(1L, 3L);
     three.deliver(1);
     three.deliver(3);
-    three.node(2).delivered = Integer.MAX_VALUE; // Nobody sends it anything.
+    three.node(2).delivered = Integer.MAX_VALUE; // It receives no more entries.
     three.advance(5_000);
     assertThat(shares(three, 1)).containsOnlyKeys(1L, 3L);
     assertThat(three.describe(1, id).summary().status()).isEqualTo(RunStatus.COMPLETED);
   }
 
-  /** Starts and ends so many workflows on a node, one after the other. */
+  /** Runs workflows to completion on a node, one at a time. */
   private static void work(TestCluster cluster, int node, String prefix, int runs) {
     for (int i = 0; i < runs; i++) {
       var _ = start(cluster, node, idOf(cluster, node, prefix + i + "-"), "l");
@@ -190,7 +190,7 @@ class OwnersTest {
     three.node(3).hangs = true;
     three.restart(3);
     three.node(3).hangs = false;
-    // It knows of owners, and not what it has missed.
+    // Node 3 has applied the owner table, but is still 40 entries behind.
     three.deliver(3, (int) (three.committedIndex() - 40 - three.node(3).delivered));
     three.node(3).hangs = true;
     three.advance(3_000);
@@ -254,7 +254,7 @@ class OwnersTest {
     assertThat(owners(three, 1).version()).isEqualTo(version);
   }
 
-  /** The node's thread for applying stands still, or goes on. */
+  /** Stalls or resumes the node's apply thread. */
   private static void hang(TestCluster cluster, int node, boolean hangs) {
     cluster.node(node).hangs = hangs;
     cluster.node(node).missesRoles = hangs;
@@ -385,7 +385,7 @@ class OwnersTest {
     TestCluster three = three();
     work(three, 2, "before-", 1);
     three.crash(2);
-    // It has lost its disk, and the clock of the one before was ahead.
+    // Simulate a lost disk after a process whose clock was ahead.
     three.lives = 0;
     three.restart(2);
     three.advance(6_000);

@@ -98,14 +98,14 @@ final class ProgramWorkflow {
     trace.append(value).append(' ');
   }
 
-  /** A cluster that runs it. */
+  /** Returns a cluster with this workflow registered. */
   TestCluster on(int nodes) {
     TestCluster running = TestCluster.of(nodes, type);
     cluster.set(running);
     return running;
   }
 
-  /** One in which each node acts for a share of the workflows. */
+  /** Returns a cluster in which every node owns workflows. */
   TestCluster shared(int nodes) {
     return on(TestCluster.shared(nodes, type));
   }
@@ -115,10 +115,7 @@ final class ProgramWorkflow {
     return running;
   }
 
-  /**
-   * Checks everything that must be true of a run that has ended, on the node {@code id} and in the
-   * world.
-   */
+  /** Checks a finished run's invariants on node {@code id} and in the external service. */
   static void check(TestCluster cluster, int id, String workflow) {
     RunDescription run = cluster.describe(id, workflow);
     assertThat(run.summary().status())

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 class QueuedFamiliesTest extends Scenarios {
   private static final String Q = "q";
 
-  /** The ids of runs in the order in which their code has begun, once each. */
+  /** The IDs of the runs whose code has started, in order. */
   private final Set<String> begun = Collections.synchronizedSet(new LinkedHashSet<>());
 
   private int request;
@@ -176,7 +176,7 @@ class QueuedFamiliesTest extends Scenarios {
       three.advance(2_500);
       done(three, new Request.ChangeQueue(Q, Kind.PURGE, "purge"));
 
-      // One node goes on from what is stored, and the others from what they remember.
+      // Restart one node, so that it uses stored state while the others use their caches.
       assertThat(three.engine(3).makeDurable()).isPositive();
       three.crash(3);
       three.restart(3);

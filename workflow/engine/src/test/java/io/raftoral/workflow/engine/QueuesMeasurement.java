@@ -35,7 +35,7 @@ public final class QueuesMeasurement {
   private static final int MEASURED_SECONDS = 10;
   private static final RunLimits LIMITS = new RunLimits(1 << 20, 50_000, 10_000, 10_000);
 
-  /** A step and its end. */
+  /** A minimal workflow that sets a variable and completes. */
   private static final WorkflowType<String, String> ORDER =
       WorkflowType.of(
           "order",
@@ -59,7 +59,7 @@ public final class QueuesMeasurement {
                   .withLimit(QueueEntry.in("q").withKey(customer))
                   .call());
 
-  /** A million runs come sooner than the usual ten seconds let them fall asleep. */
+  /** Suspends runs early. With the default of ten seconds, too many would be awake at once. */
   private static final EngineConfig.Sleep SOON = new EngineConfig.Sleep(1_000, 60_000);
 
   private static final int MAX_AWAKE = 20_000;
@@ -67,8 +67,8 @@ public final class QueuesMeasurement {
   private QueuesMeasurement() {}
 
   /**
-   * Measures with as many runs as the first argument says, of a hundredth as many customers; 100
-   * 000 if there is none.
+   * Runs the measurement. The first argument is the number of runs (default 100,000), with one
+   * customer per hundred runs.
    */
   public static void main(String[] args) throws Exception {
     int runs = args.length == 0 ? 100_000 : Integer.parseInt(args[0]);
@@ -122,7 +122,7 @@ public final class QueuesMeasurement {
     System.out.printf("%,d MiB on disk%n", size(directory) >> 20);
   }
 
-  /** Tells what the work costs also on a machine that has other things to do. */
+  /** Returns the process's CPU time, which is meaningful even on a busy machine. */
   private static long cpuNanos() {
     return ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean())
         .getProcessCpuTime();

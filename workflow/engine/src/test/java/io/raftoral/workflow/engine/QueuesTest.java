@@ -31,12 +31,12 @@ import org.junit.jupiter.api.Test;
 class QueuesTest extends Scenarios {
   private static final String Q = "q";
 
-  /** The ids of runs in the order in which their code has begun, once each. */
+  /** The IDs of the runs whose code has started, in order. */
   private final Set<String> begun = Collections.synchronizedSet(new LinkedHashSet<>());
 
   private int request;
 
-  /** Its runs take a second, or as long as it takes until they are sent a signal. */
+  /** Returns a cluster whose runs either take a second or wait for a signal. */
   private TestCluster cluster() {
     begun.clear();
     TestCluster three =
@@ -281,8 +281,8 @@ class QueuesTest extends Scenarios {
   }
 
   /**
-   * A queue at one rate is used up, and then gets another one. Returns how many begin within so
-   * long after that.
+   * Exhausts a queue's rate limit, changes it, and returns the number of runs that start in the
+   * next {@code ms}.
    */
   private int begunAfterAChange(QueueLimits before, QueueLimits after, long ms) {
     TestCluster three = cluster(before);
@@ -368,7 +368,7 @@ class QueuesTest extends Scenarios {
   void onlyOneOfTwoConflictingQueueUpdatesSucceeds() {
     TestCluster three = cluster(QueueLimits.atMost(1));
     String seen = queue(three).revision();
-    // Both are on their way before either has been decided.
+    // Both updates are proposed before either is applied.
     CompletableFuture<Answer> one =
         three
             .engine(three.leader())

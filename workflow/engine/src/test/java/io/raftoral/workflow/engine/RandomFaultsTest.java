@@ -31,7 +31,7 @@ class RandomFaultsTest {
   @Test
   void theRulesHoldUnderRandomFaults() {
     for (int seed = 1; seed <= SEEDS; seed++) {
-      // In every other, whatever waits for a timer gives its threads up at once.
+      // With even seeds, a run is suspended as soon as it waits for a timer.
       run(seed, seed % 2 == 0 ? new EngineConfig.Sleep(0, 1) : EngineConfig.Sleep.DEFAULT);
     }
   }
@@ -176,8 +176,8 @@ class RandomFaultsTest {
   }
 
   /**
-   * Faults end: everybody is up, a new leader is elected, which also resolves what was lost, and
-   * time passes.
+   * Ends all faults, restarts crashed nodes, elects a leader to resolve lost proposals, and
+   * advances the clock.
    */
   private static void heal(TestCluster cluster, List<TestGroup.Held> held) {
     takeHeld(cluster, held);

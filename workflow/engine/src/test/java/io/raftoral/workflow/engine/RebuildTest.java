@@ -157,7 +157,7 @@ class RebuildTest {
     three.settle();
     assertThat(three.engine(1).status().effectsInFlight()).isEqualTo(1);
 
-    // It cannot be while all rules hold; the thread does not rely on that.
+    // The protocol rules this out, but the thread must detect it anyway.
     long run = three.describe(1, "w").summary().run();
     Outcome outcome = new Outcome.EffectDone("alo", 1, new Result.Value(new byte[] {'7'}));
     List<ByteString> outcomes = List.of(ByteString.copyFrom(OutcomeCodec.encode(outcome)));

@@ -18,7 +18,7 @@ class RestartedParentsTest {
   private static final ContinueOptions WITH_CHILDREN = ContinueOptions.DEFAULT.withChildren();
   private static final long RETENTION_MS = 60_000;
 
-  /** Tells its runs apart, and takes its time if it is asked to. */
+  /** A child whose result identifies its run. The input "nap" makes it sleep. */
   private static final WorkflowType<String, String> CHILD =
       WorkflowType.of(
           "child",

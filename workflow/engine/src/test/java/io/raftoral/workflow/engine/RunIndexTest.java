@@ -35,7 +35,7 @@ class RunIndexTest {
     return page.matches().stream().map(match -> match.run().workflowId()).toList();
   }
 
-  /** What is there without an index. */
+  /** Lists the stored runs without using the index. */
   private List<String> stored(int node) {
     return three.engine(node).views().list(RunFilter.ALL).runs().stream()
         .map(RunSummary::workflowId)
@@ -101,7 +101,7 @@ class RunIndexTest {
     three.submit("program", "open", "\"" + "t".repeat(60) + "\"");
     three.settle();
     String release = '"' + CodeRelease.of(program.type.code()) + '"';
-    // Read from the state, and heard of later.
+    // Check both runs that were loaded from the state and one that is indexed later.
     assertThat(releases(2)).containsExactlyInAnyOrder(release + " 1", " 1");
     three.submit("program", "b", "\"a\"");
     three.settle();

@@ -160,7 +160,7 @@ class SagaLimitsTest {
     boolean[] released = new boolean[1];
     start(
         (context, input) -> {
-          // As if it computed: it does not wait for anything that the engine knows of.
+          // Simulate a long computation that does not call the engine.
           while (!released[0]) {
             three.runtime.park();
           }

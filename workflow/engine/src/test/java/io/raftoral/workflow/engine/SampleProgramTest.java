@@ -13,10 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
-/**
- * The program with which Raftoral was first described: a retry loop around a call, whose state is
- * replicated.
- */
+/** Tests a basic workflow: a retry loop with replicated state around an external call. */
 class SampleProgramTest {
   private final AtomicReference<TestCluster> cluster = new AtomicReference<>();
 

@@ -14,9 +14,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
 /**
- * Scenarios of the programming model. Most run undisturbed, with a leader that crashes after each
- * of their steps, with a cold restart of all nodes there, and with a snapshot instead of the log:
- * the result has to be the same.
+ * Base class for programming model tests. Most scenarios must give the same result without faults,
+ * and with a leader crash, a full restart or a snapshot installation after any step.
  */
 abstract class Scenarios {
   static final WorkflowType<String, String> CHILD =
@@ -48,8 +47,8 @@ abstract class Scenarios {
   }
 
   /**
-   * Three nodes that have said what they can do, so that there may be queues and, if it is {@code
-   * shared}, owners.
+   * Returns three nodes that have announced their capabilities, which enables queues. If {@code
+   * shared}, every node owns workflows.
    */
   final TestCluster announced(boolean shared, WorkflowType<?, ?> type) {
     TestCluster three = shared ? TestCluster.shared(3, type) : TestCluster.of(3, type);
@@ -68,7 +67,7 @@ abstract class Scenarios {
     return three;
   }
 
-  /** Things that happen in between the steps of a scenario. */
+  /** The faults that can be injected between a scenario's steps. */
   enum Trouble {
     NONE,
     LEADER_CRASHES,
@@ -106,8 +105,7 @@ abstract class Scenarios {
   }
 
   /**
-   * Runs the steps with each kind of trouble in each gap between them; the result is always the
-   * same.
+   * Runs the steps once for each fault at each position, and asserts the same result every time.
    */
   @SafeVarargs
   final void everywhere(

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 class ScheduleTest {
   private static final long MINUTE = 60_000;
 
-  /** Takes as many seconds as its input says. */
+  /** Runs for the number of seconds in its input. */
   private static final WorkflowType<Integer, Integer> SLEEPER =
       WorkflowType.of(
           "sleeper",
@@ -45,7 +45,7 @@ class ScheduleTest {
 
   private int request;
 
-  /** The revision that a schedule has to have for a change. */
+  /** The expected revision that is sent with each change. */
   private String seen = "";
 
   private static TestCluster cluster(int nodes) {
@@ -233,8 +233,7 @@ class ScheduleTest {
 
   @Test
   void aLeaderCrashNeverDuplicatesOrLosesAFireTime() {
-    // How many entries the dying leader still gets to its successor, out of those that the due time
-    // makes.
+    // Vary how many of the fire time's log entries survive the leader's crash.
     for (int kept = 0; kept <= 3; kept++) {
       for (boolean late : new boolean[] {false, true}) {
         TestCluster three = cluster(3);
@@ -303,7 +302,8 @@ class ScheduleTest {
 
   @Test
   void aScheduleFollowsTheRulesOfItsZoneWhenTheyChangeWhileItWaits() {
-    // It waits until 07:00 there. The rules change while it does, or while no node is up.
+    // The schedule waits for 07:00 local time. The zone's rules change while the node is either up
+    // or down.
     for (boolean down : new boolean[] {false, true}) {
       for (int hours : new int[] {1, 3}) {
         MovingZone.INSTANCE.offset(2);
@@ -456,7 +456,7 @@ class ScheduleTest {
     alike(three);
   }
 
-  /** Somebody looks at the schedule, and acts on what it was then from now on. */
+  /** Reads the schedule's revision, which later changes send as their expected revision. */
   private void look(TestCluster cluster) {
     Answer answer = cluster.engine(cluster.leader()).views().answer(new Request.AskSchedules("s"));
     seen = ((Answer.Schedules) answer).schedules().getFirst().revision();
@@ -543,7 +543,7 @@ class ScheduleTest {
     one.advance(2 * MINUTE);
     assertThat(progress(one).waiting()).hasSize(1);
     long dueMs = progress(one).nextMs();
-    // It is due, and the scheduler has yet to look.
+    // A fire time is due, but the scheduler has not processed it yet.
     one.runtime.pass(MINUTE);
     put(one, timed(ScheduleTiming.every(Duration.ofDays(1))));
     one.advance(10 * MINUTE);

@@ -60,7 +60,7 @@ class SharedCommandsTest {
                 (context, input) -> {
                   String paid = context.sideEffect("e", String.class, effect -> "paid").call();
                   while (!paid.isEmpty()) {
-                    // Code that computes, and asks for nothing.
+                    // Simulate a long computation that does not call the engine.
                     cluster.get().runtime.block();
                   }
                   return paid;

@@ -28,7 +28,7 @@ final class SingleNodeLog implements Group, AutoCloseable {
   private final long term;
   private volatile boolean closed;
 
-  /** Makes {@code engine} the leader of a log that goes on where the engine's state ends. */
+  /** Makes {@code engine} the leader of a log that continues from its applied index. */
   SingleNodeLog(WorkflowEngine engine, long term) {
     this.engine = engine;
     this.term = term;

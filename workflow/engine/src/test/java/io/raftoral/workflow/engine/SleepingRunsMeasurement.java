@@ -45,8 +45,8 @@ public final class SleepingRunsMeasurement {
           });
 
   /**
-   * Measures with as many runs as the first argument says, 200 000 if there is none. They are added
-   * to what the directory has that the second one names: so a million can be had in several pieces.
+   * Runs the measurement. The arguments are the number of runs (default 200,000) and an optional
+   * data directory, in which runs accumulate across invocations.
    */
   public static void main(String[] args) throws Exception {
     int runs = args.length == 0 ? 200_000 : Integer.parseInt(args[0]);
@@ -102,7 +102,7 @@ public final class SleepingRunsMeasurement {
     Semaphore room = new Semaphore(STARTS_UNDER_WAY);
     for (long i = from; i < from + runs; i++) {
       room.acquire();
-      // Threads of runs that do not sleep yet are what takes memory here.
+      // Limit the runs that are not suspended yet, because their threads use most of the memory.
       if (engine.status().awakeRuns() > 50_000) {
         awaitThat(() -> engine.status().awakeRuns() <= 50_000);
       }

@@ -16,7 +16,7 @@ class SleepingRunsTest {
   private static final long IDLE_MS = 100;
   private static final long MIN_SLEEP_MS = 500;
 
-  /** Sleeps are of a second, so that they are long by these settings. */
+  /** With these settings, a one-second sleep suspends the run. */
   private static final EngineConfig.Sleep QUICK = new EngineConfig.Sleep(IDLE_MS, MIN_SLEEP_MS);
 
   private final ProgramWorkflow program = new ProgramWorkflow();
@@ -57,7 +57,7 @@ class SleepingRunsTest {
 
     three.advance(deadline - three.runtime.nowMs() - 1);
     assertThat(three.describe(1, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
-    // Every replica is ready before it is time.
+    // Every replica wakes before the timer is due.
     for (int node = 1; node <= 3; node++) {
       assertThat(three.engine(node).status().awakeRuns()).isEqualTo(1);
     }
@@ -204,7 +204,7 @@ class SleepingRunsTest {
     TestCluster three = started("tl");
     three.world.block();
     three.settle();
-    // The message that lets it sleep is held up until its time is over.
+    // Delay the suspension command until the timer has fired.
     three.node(1).group.mode(TestGroup.Mode.HOLD);
     three.advance(2 * IDLE_MS);
     assertThat(three.node(1).group.held()).isNotEmpty();

@@ -44,7 +44,7 @@ class SlowReadsTest extends Scenarios {
     }
   }
 
-  /** The thread that makes this read of the third node's store is held up with what it has read. */
+  /** Restarts node 3 with a store that stalls the calling thread after the given read. */
   private void holdUp(TestCluster three, int read) {
     Thread applying = Thread.currentThread();
     three.crash(3);

@@ -38,7 +38,7 @@ final class SteppedRuntime implements EngineRuntime {
     return nowMs + jumpedMs;
   }
 
-  /** The wall clock is set forward or back; timers and the monotonic clock do not notice. */
+  /** Shifts the wall clock without affecting timers or the monotonic clock. */
   void jump(long ms) {
     jumpedMs += ms;
   }
@@ -83,9 +83,7 @@ final class SteppedRuntime implements EngineRuntime {
     }
   }
 
-  /**
-   * What an effect of a test does to take its time: returns when woken, throws when interrupted.
-   */
+  /** Blocks the calling thread until it is woken or interrupted, to simulate a slow effect. */
   void block() throws InterruptedException {
     SteppedThread me = current();
     if (Thread.currentThread().isInterrupted()) {
@@ -150,7 +148,7 @@ final class SteppedRuntime implements EngineRuntime {
     }
   }
 
-  /** How often a thread has had its turn. */
+  /** Returns the number of times that any thread was scheduled. */
   long turns() {
     return turns;
   }
@@ -166,7 +164,7 @@ final class SteppedRuntime implements EngineRuntime {
     nowMs += ms;
   }
 
-  /** A thread that runs only while it has the baton. */
+  /** A thread that runs only when the runtime yields to it. */
   final class SteppedThread implements EngineThread {
     private final Semaphore baton = new Semaphore(0);
     private @Nullable Thread thread;

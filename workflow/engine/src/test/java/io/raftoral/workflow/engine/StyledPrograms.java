@@ -143,12 +143,12 @@ final class StyledPrograms {
       WorkflowType.of(
           "trip", 1, Cities.class, String.class, (context, cities) -> trip(context, cities));
 
-  /** The plain API knows classes only. */
+  /** A named list type, because the plain API takes classes instead of generic types. */
   static final class Cities extends ArrayList<String> {
     private static final long serialVersionUID = 1;
   }
 
-  @SuppressWarnings("unchecked") // a list of texts
+  @SuppressWarnings("unchecked") // a list of strings
   private static String trip(WorkflowContext context, List<String> cities) {
     ReplicatedVar<List<String>> booked = context.replicated("booked", List.class, List.of());
     try {

@@ -65,16 +65,16 @@ final class TestCluster {
   private int leader;
   private int announced;
 
-  /** Whether each node acts for a share of the workflows. */
+  /** Whether every node owns workflows. */
   private boolean shared;
 
-  /** For how long nobody had led when the present leader was elected. */
+  /** How long the group had no leader before the current one was elected. */
   long quietNanos;
 
-  /** How many processes there were: each gets a number of its own. */
+  /** The counter from which each started process takes its generation. */
   long lives;
 
-  /** Between these nodes nothing arrives, whichever way: {@code from * 10 + to}. */
+  /** Links that are partitioned in both directions, as {@code from * 10 + to}. */
   final Set<Integer> cut = new TreeSet<>();
 
   /** The first node's connections to the second one are refused: {@code from * 10 + to}. */
@@ -86,7 +86,7 @@ final class TestCluster {
    */
   ToIntFunction<WorkflowType<?, ?>> fingerprints = type -> CodeFingerprint.of(type.code());
 
-  /** One node of it. */
+  /** A node's engine, storage and injected faults. */
   final class TestNode {
     final int id;
     final TestGroup group;
@@ -110,15 +110,15 @@ final class TestCluster {
     boolean safeMode;
     ReplayCheck replayCheck = ReplayCheck.OFF;
 
-    /** While true it applies nothing, and does all else. */
+    /** While true, the node applies no entries but otherwise works. */
     boolean hangs;
 
-    /** While true it is not told who leads either, as the thread that applies would. */
+    /** While true, the node misses role changes, which a stalled apply thread would not deliver. */
     boolean missesRoles;
 
     /**
-     * Whether threads run in the midst of a batch, as real ones may: the store has all of it, and
-     * they were told of a part.
+     * Whether workflow threads may run after a batch is stored but before all its notifications are
+     * delivered, as real threads can.
      */
     boolean threadsInterfere;
 
@@ -211,7 +211,7 @@ final class TestCluster {
     return unopened(size, change, types).open();
   }
 
-  /** A cluster whose nodes can still be given other workflows. */
+  /** Returns a cluster that is not started yet, so that nodes can be configured individually. */
   static TestCluster unopened(
       int size,
       java.util.function.UnaryOperator<EngineConfig> change,
@@ -228,23 +228,20 @@ final class TestCluster {
   }
 
   /**
-   * A cluster in which each node acts for a share of the workflows, once all have said what they
-   * can do.
+   * Returns a cluster in which every node owns workflows once all have announced their
+   * capabilities.
    */
   static TestCluster shared(int size, WorkflowType<?, ?>... types) {
     return unopened(size, config -> config, types).share().open();
   }
 
-  /** Each node is to act for a share of the workflows. Before {@link #open}. */
+  /** Enables ownership on every node. Call it before {@link #open}. */
   TestCluster share() {
     shared = true;
     return this;
   }
 
-  /**
-   * What one process asks of another, at some later time; no answer comes through where the way is
-   * cut.
-   */
+  /** Sends an asynchronous request between nodes. It times out if they are partitioned. */
   private CompletableFuture<Answer> ask(int from, int to, Request.OfOwner request) {
     CompletableFuture<Answer> answer = new CompletableFuture<>();
     runtime.schedule(
@@ -294,16 +291,13 @@ final class TestCluster {
     return leader == node;
   }
 
-  /**
-   * Elects a node. What the old leader had not committed is lost; the old leader does not know yet.
-   */
+  /** Elects a node and drops the uncommitted entries. The old leader is not notified yet. */
   void elect(int node) {
     elect(node, 0);
   }
 
   /**
-   * Likewise, but the first {@code kept} uncommitted entries have reached the new leader, which
-   * commits them.
+   * Elects a node that has received the first {@code kept} uncommitted entries, and commits them.
    */
   void elect(int node, int kept) {
     for (int i = 0; i < kept; i++) {
@@ -316,7 +310,7 @@ final class TestCluster {
     tellRole(node);
   }
 
-  /** Tells a node what it is by now. Committed entries that it has not seen come later. */
+  /** Notifies a node of its current role, without delivering committed entries. */
   void tellRole(int id) {
     TestNode node = node(id);
     if (node.engine != null
@@ -341,8 +335,8 @@ final class TestCluster {
   }
 
   /**
-   * What a node's driver knows, whatever its engine was told. Members that are up hold the whole
-   * log.
+   * Returns the driver's status, which may be ahead of the engine's view. Running members have the
+   * whole log.
    */
   Status status(int id) {
     ConfState members =
@@ -420,7 +414,7 @@ final class TestCluster {
     }
   }
 
-  /** What the driver's thread does at some later time. */
+  /** Queues a task that the driver thread would run asynchronously. */
   void later(Runnable task) {
     later.add(task);
   }
@@ -461,7 +455,7 @@ final class TestCluster {
     log.add(new Committed.Configuration(log.size() + 1L, term, members));
   }
 
-  /** Hands a node what is committed and new to it; returns whether there was any. */
+  /** Delivers new committed entries to a node, and returns whether there were any. */
   boolean deliver(int id) {
     return deliver(id, Integer.MAX_VALUE);
   }
@@ -483,7 +477,8 @@ final class TestCluster {
   }
 
   /**
-   * Runs threads, commits, delivers and tells roles until nothing moves, without letting time pass.
+   * Runs threads, commits, and delivers entries and role changes until the cluster is idle. The
+   * clock does not advance.
    */
   void settle() {
     for (int round = 0; round < MAX_ROUNDS; round++) {
@@ -506,7 +501,7 @@ final class TestCluster {
     throw new AssertionError("the cluster does not settle");
   }
 
-  /** Lets time pass from alarm to alarm, settling in between. */
+  /** Advances the clock, and settles the cluster after each timer. */
   void advance(long ms) {
     long left = ms;
     settle();
@@ -523,7 +518,7 @@ final class TestCluster {
     settle();
   }
 
-  /** What a node tells the leader, as often as it takes. */
+  /** Sends a command to the leader, retrying until it is accepted. */
   private void tellLeader(Request.Command request) {
     var answer = leader == 0 ? null : engine(leader).requests().execute(request);
     if (answer == null || answer.isCompletedExceptionally()) {
@@ -536,10 +531,7 @@ final class TestCluster {
     crash(id, 0);
   }
 
-  /**
-   * Likewise, but of the batches that were not flushed, the first {@code survivors} are found
-   * afterwards.
-   */
+  /** Kills a node, but keeps its first {@code survivors} unflushed batches. */
   void crash(int id, int survivors) {
     TestNode node = node(id);
     node.engine().kill();
@@ -564,7 +556,7 @@ final class TestCluster {
     nodes.keySet().forEach(this::crash);
   }
 
-  /** Hands a node that is behind a snapshot of another one's state instead of the log. */
+  /** Installs one node's snapshot on a lagging node. */
   void sendSnapshot(int from, int to) {
     TestNode target = node(to);
     try (SnapshotView view = engine(from).view()) {
@@ -581,7 +573,7 @@ final class TestCluster {
         .execute(new Request.Start(type, 0, id, json.getBytes(StandardCharsets.UTF_8)));
   }
 
-  /** Lets a node say what it can run. */
+  /** Announces a node's workflow types and format. */
   void announce(int id) {
     CompletableFuture<?> said =
         engine(leader)
@@ -598,12 +590,12 @@ final class TestCluster {
     }
   }
 
-  /** Lets every node that is up say so. */
+  /** Announces the capabilities of every running node. */
   void announceAll() {
     nodes.values().stream().filter(node -> node.engine != null).forEach(node -> announce(node.id));
   }
 
-  /** Starts a run whose answer the test does not ask for. */
+  /** Starts a run without waiting for the response. */
   void submit(String type, String id, String json) {
     CompletableFuture<Answer> started = start(type, id, json);
     if (started.isCompletedExceptionally()) {

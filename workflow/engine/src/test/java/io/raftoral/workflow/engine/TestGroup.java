@@ -11,9 +11,12 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A node's handle on the group, whose proposals a test lets through, holds back, refuses or loses. */
+/**
+ * A fake Raft group handle that appends, delays, rejects or drops a node's proposals, as the test
+ * chooses.
+ */
 final class TestGroup implements Group {
-  /** What becomes of the next proposals. */
+  /** How proposals are handled. */
   enum Mode {
     APPEND,
     HOLD,
@@ -52,22 +55,25 @@ final class TestGroup implements Group {
     reason = why;
   }
 
-  /** Fixes the lease; null gives the leader one that never ends, and others none. */
+  /**
+   * Overrides the lease expiry. With null, the leader has an unlimited lease and other nodes have
+   * none.
+   */
   void lease(@Nullable Long untilNanos) {
     leaseUntilNanos = untilNanos;
   }
 
-  /** Whether the others answer a leader whose lease is fixed and asks whether it still leads. */
+  /** Sets whether a quorum confirms leadership while the lease is overridden. */
   void quorum(boolean answers) {
     quorum = answers;
   }
 
-  /** How often it was asked whether the node still leads. */
+  /** Returns the number of leadership confirmation requests. */
   int questions() {
     return questions;
   }
 
-  /** The node leads this term, whatever its engine has heard; 0: the one that the engine believes in. */
+  /** Overrides the term in which the node holds its lease. Zero uses the engine's term. */
   void leaseTerm(long term) {
     leaseTerm = term;
   }
@@ -80,7 +86,7 @@ final class TestGroup implements Group {
     return proposals;
   }
 
-  /** How many commands were meant for a term that is over. */
+  /** Returns the number of commands that were rejected for a stale term. */
   int refusedForTerm() {
     return refusedForTerm;
   }

@@ -23,7 +23,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Retention from format 5 on. */
+/** Tests retention with the time-ordered expiry index of format 5. */
 class TimeOrderedExpiryTest {
   private static final long RETENTION_MS = 10_000;
   private static final RetentionPolicy POLICY = new RetentionPolicy(RETENTION_MS, List.of());

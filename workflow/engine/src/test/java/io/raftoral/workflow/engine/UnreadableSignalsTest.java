@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
  * silently.
  */
 class UnreadableSignalsTest extends Scenarios {
-  /** Waits so long that it sleeps. */
+  /** Waits long enough to be suspended. */
   @DistributedWorkflow
   public static class Counter {
     @Replicated private int sum;
@@ -111,7 +111,7 @@ class UnreadableSignalsTest extends Scenarios {
         three.engine(1).requests().execute(new Request.Signal("w", "r1", "s", json("1"), false));
     three.commit();
     three.deliver(1);
-    // The run's thread has not looked yet.
+    // The run's thread has not consumed the first signal yet.
     CompletableFuture<?> second =
         three
             .engine(1)
@@ -198,7 +198,7 @@ class UnreadableSignalsTest extends Scenarios {
     TestCluster three = running(UnreadableSignalsTest::purchase);
     three.advance(3_600_000);
     for (int node = 1; node <= 3; node++) {
-      // With all that it has written: otherwise it would run the code again, up to where it slept.
+      // Flush first, or the restarted node would replay the code up to the suspension.
       three.engine(node).makeDurable();
       three.crash(node);
     }

@@ -25,7 +25,7 @@ class UnreadableStateTest extends Scenarios {
             .execute(new Request.Signal("w", "r", "go", json("\"!\""), false));
   }
 
-  /** Every record that the leader has, while the workflow naps. */
+  /** Corrupts every record on the leader's disk while the workflow sleeps. */
   private static void damage(TestCluster three) {
     three.settle();
     var _ = three.digests();

@@ -50,8 +50,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Two engines on real virtual threads, and one thread that appends, commits and applies for both of
- * them as fast as it can. Role flips come at any moment of the workflows' lives.
+ * Tests two engines on real virtual threads, with leader changes at arbitrary times. One thread
+ * appends, commits and applies entries for both.
  */
 class VirtualThreadsTest {
   private static final int RUNS = 200;
@@ -70,7 +70,7 @@ class VirtualThreadsTest {
           (context, start) -> {
             ReplicatedVar<Long> sum = context.replicated("sum", Long.class, (long) start);
             if (start % 2 == 1) {
-              // Its effects run on threads of their own, beside the handler.
+              // With a handler, effects run on separate threads, concurrently with it.
               ReplicatedVar<Integer> heard = context.replicated("heard", Integer.class, 0);
               context.<Integer>onSignal(
                   "tell", Integer.class, more -> heard.update(before -> before + more));
@@ -244,8 +244,8 @@ class VirtualThreadsTest {
   }
 
   /**
-   * Runs what is scheduled from a workflow's thread before that thread goes on, as a busy machine
-   * may.
+   * Fires a workflow thread's timers before {@code schedule} returns, as can happen on a busy
+   * machine.
    */
   private record EarlyAlarms(EngineRuntime runtime) implements EngineRuntime {
     @Override
@@ -288,7 +288,7 @@ class VirtualThreadsTest {
     }
   }
 
-  /** Asks whichever engine leads until one takes it, as a client would. */
+  /** Retries a start on the current leader until it is accepted, as a client would. */
   private void start(int run) throws Exception {
     while (true) {
       CompletableFuture<Answer> started =
@@ -311,7 +311,7 @@ class VirtualThreadsTest {
     }
   }
 
-  /** What a driver does, without disk and network: one thread, one log. */
+  /** A single-threaded stand-in for the Raft driver, without disk or network. */
   private static final class Pipe implements AutoCloseable {
     private final LinkedBlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
     private final List<WorkflowEngine> engines = new ArrayList<>();

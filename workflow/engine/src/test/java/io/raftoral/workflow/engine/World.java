@@ -15,7 +15,7 @@ final class World {
   private final List<Call> calls = new ArrayList<>();
   private final List<SteppedRuntime.SteppedThread> blocked = new ArrayList<>();
 
-  /** The effect that runs of each workflow, of those that have one branch. */
+  /** The running effect of each single-branch workflow. */
   private final Map<String, Call> running = new HashMap<>();
 
   private final List<String> overlaps = new ArrayList<>();
@@ -25,10 +25,10 @@ final class World {
   private int interruptions;
 
   /**
-   * One start of an effect.
+   * One execution of an effect.
    *
-   * @param shown what its workflow had seen by then
-   * @param applied how many positions of its journal its node had applied by then
+   * @param shown the state that its workflow had observed
+   * @param applied the number of journal positions that its node had applied
    */
   record Call(EffectContext context, String shown, long applied) {
     /** The position that the idempotency key ends with. */
@@ -42,15 +42,12 @@ final class World {
     this.cluster = cluster;
   }
 
-  /** A value that was never seen before, as time, chance or an answer of the world would be. */
+  /** Returns a unique value, which stands for any non-deterministic result. */
   long fresh() {
     return ++fresh;
   }
 
-  /**
-   * Takes a call. While {@link #block} holds, it does not return before {@link #unblock} or an
-   * interrupt.
-   */
+  /** Records a call. After {@link #block}, it waits for {@link #unblock} or an interrupt. */
   void call(EffectContext context) throws InterruptedException {
     call(context, "");
   }
@@ -77,12 +74,12 @@ final class World {
     }
   }
 
-  /** The process of a node is gone, and with it the effects that ran there. */
+  /** Forgets the effects that were running on a crashed node. */
   void died(int node) {
     running.values().removeIf(call -> call.context().node().equals("n" + node));
   }
 
-  /** Effects of one workflow that ran on two nodes at a time. */
+  /** Returns the cases in which a workflow's effects ran on two nodes concurrently. */
   List<String> overlaps() {
     return overlaps;
   }
@@ -91,7 +88,7 @@ final class World {
     blocking = true;
   }
 
-  /** Likewise, unless everything was let go before. */
+  /** Blocks calls, unless {@link #unblock} has already been called. */
   void blockAtFirst() {
     blocking = !unblocked;
   }

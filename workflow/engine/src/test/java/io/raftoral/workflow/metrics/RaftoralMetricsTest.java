@@ -51,7 +51,7 @@ class RaftoralMetricsTest {
 
   @TempDir private Path directory;
 
-  /** As Spring Boot has it where there are several. */
+  /** Spring Boot uses a composite registry when there are several backends. */
   private final CompositeMeterRegistry registry =
       new CompositeMeterRegistry().add(new SimpleMeterRegistry());
 
@@ -102,10 +102,7 @@ class RaftoralMetricsTest {
     }
   }
 
-  /**
-   * Some meters are made when there is first something to count, which may be after the client has
-   * its answer.
-   */
+  /** Some meters are registered on first use, possibly after the client has its response. */
   private static ConditionFactory awaitMeter() {
     return await().atMost(PATIENCE).ignoreException(MeterNotFoundException.class);
   }

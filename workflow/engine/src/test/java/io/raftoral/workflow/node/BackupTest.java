@@ -113,8 +113,7 @@ class BackupTest {
                         .isGreaterThan(backup.term() + NewCluster.FENCING_TOKEN_GAP));
       }
     }
-    // The second effect ran in both clusters, and the service that was called can tell that it was
-    // one and the same.
+    // The second effect ran in both clusters with the same idempotency key.
     List<String> keys =
         new ArrayList<>(KEYS.getOrDefault("under way", new ConcurrentLinkedQueue<>()));
     assertThat(keys).hasSize(3);
@@ -145,7 +144,7 @@ class BackupTest {
     }
   }
 
-  /** Pays in a place of the queue "bank". */
+  /** Returns a workflow whose payment needs a permit from the queue "bank". */
   private static WorkflowType<Integer, String> paying(EffectBody<String> bank) {
     return WorkflowType.of(
         "paying",
@@ -204,7 +203,7 @@ class BackupTest {
           .hasMessageContaining("deduplication key");
       client.queues().resume("orders");
 
-      // The call of the old cluster may still be at the bank.
+      // The old cluster's call may still be running, so its permit is kept until it times out.
       Instant free = bank.places().getFirst().since().plus(keptFor);
       for (String id : List.of("ada-1", "bob-1", "ada-3", "bob-2")) {
         assertThat(Instant.parse(client.handle(id, String.class).result(Duration.ofMinutes(1))))

@@ -80,8 +80,8 @@ class CopiedDirectoryTest {
   }
 
   /**
-   * By whoever tidies up /tmp, say. Its open files outlive that, so that nothing else would show
-   * before it is started anew.
+   * A cleanup of /tmp can cause this. Open files keep working, so the loss would otherwise show
+   * only after a restart.
    */
   @Test
   void aNodeWhoseDirectoryIsRemovedSaysSo() throws IOException {
@@ -102,8 +102,8 @@ class CopiedDirectoryTest {
   }
 
   /**
-   * A machine that was lost says no good-bye: its node may come back elsewhere while its last
-   * connection seems to stand.
+   * A failed machine does not close its connections, so its node may return while the old one still
+   * appears open.
    */
   @Test
   void aRestartedNodeIsAcceptedImmediately() {

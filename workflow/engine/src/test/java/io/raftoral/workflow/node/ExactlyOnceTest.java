@@ -34,7 +34,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Requests of clients take effect once: over real sockets, through every node, whatever is lost on the way. */
+/**
+ * Client requests through any real node take effect exactly once, despite lost responses and leader
+ * failures.
+ */
 @Timeout(120)
 class ExactlyOnceTest {
   private static final int REQUESTS = 25;
@@ -60,7 +63,7 @@ class ExactlyOnceTest {
             }
           });
 
-  /** Polls: every run receives one signal and goes on as a new one. */
+  /** Continues as new after each signal. */
   private static final WorkflowType<int[], int[]> POLLER =
       WorkflowType.of(
           "poller",
@@ -96,7 +99,7 @@ class ExactlyOnceTest {
     }
   }
 
-  /** A connection to a node that loses every other answer, when the node has carried out what it was asked for. */
+  /** A channel that drops every second response after the node has executed the request. */
   private static final class Forgetful implements RequestChannel {
     private final RequestChannel node;
     private final AtomicInteger asked;
@@ -181,7 +184,7 @@ class ExactlyOnceTest {
     return true;
   }
 
-  /** As a careful user would: what is unknown or may succeed later is sent again, with the same ids. */
+  /** Retries a request with the same IDs after an unknown outcome or a retryable rejection. */
   private static <T> T again(Supplier<T> request) {
     long endNanos = System.nanoTime() + Duration.ofMinutes(1).toNanos();
     while (true) {

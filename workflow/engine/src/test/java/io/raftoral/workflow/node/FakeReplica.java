@@ -45,13 +45,13 @@ final class FakeReplica implements Replica {
       () -> new ImageView(SnapshotMetadata.EMPTY, new byte[0]);
   volatile Supplier<StateImage.Digest> onDigest = () -> new StateImage.Digest(1, "d");
 
-  /** The answer to updates, as far as this replica knows. */
+  /** The update result that this replica returns. */
   volatile String updated = "old";
 
-  /** Whether it reads the disk to know who carries out a command. */
+  /** Whether finding a command's owner requires a disk read. */
   volatile boolean looksUp;
 
-  /** Names of the threads that have asked who does. */
+  /** The names of the threads that have looked up an owner. */
   final Queue<String> lookups = new ConcurrentLinkedQueue<>();
 
   final Queue<Decision> decisions = new ConcurrentLinkedQueue<>();
@@ -59,13 +59,13 @@ final class FakeReplica implements Replica {
   final Map<String, CompletableFuture<RunEnd>> ends = new ConcurrentHashMap<>();
   private final Map<String, RunDescription> runs = new ConcurrentHashMap<>();
 
-  /** The replica knows a run of this id. */
+  /** Adds an open run with this ID. */
   void knows(String id) {
     RunSummary summary = new RunSummary(id, 1, "t", 1, RunStatus.RUNNING, Instant.EPOCH, null, 0);
     runs.put(id, new RunDescription(summary, "1", null, null, null, Map.of(), List.of(), null));
   }
 
-  /** The end of a run that was waited for. */
+  /** Returns the future that waiters for this run receive. */
   CompletableFuture<RunEnd> end(String id) {
     return ends.computeIfAbsent(id, key -> new CompletableFuture<>());
   }

@@ -134,8 +134,7 @@ class FullDiskTest {
   void noRunStartsWhileAllDisksAreFull() {
     freeMib.replaceAll((name, free) -> 20L);
 
-    // A leader that has just been elected looks at its disk within a second: until then it takes
-    // what is new.
+    // A new leader accepts starts until its first disk check, which takes up to a second.
     AtomicInteger tries = new AtomicInteger();
     await()
         .atMost(TestCluster.PATIENCE)

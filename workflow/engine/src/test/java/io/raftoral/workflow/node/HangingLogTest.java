@@ -32,7 +32,7 @@ class HangingLogTest {
 
   @TempDir private Path directory;
 
-  /** Waits until somebody reads. */
+  /** Blocks every write until the test releases it. */
   private final class FullPipe extends OutputStream {
     @Override
     public void write(int b) {
@@ -54,7 +54,7 @@ class HangingLogTest {
       for (int i = 0; i < 3; i++) {
         RaftoralNode leader = cluster.leader();
         cluster.kill(leader);
-        // Others lose the connection, elect a leader and connect anew, and say so each time.
+        // The other nodes log the disconnect, the election and the reconnect.
         assertThat(cluster.leader().client().start(GREETING, "after-" + i, "you").result())
             .isEqualTo("hello you");
         cluster.start(leader.name());

@@ -59,7 +59,7 @@ class LeavingTest {
                         })
                     .withDelivery(Delivery.AT_MOST_ONCE)
                     .call());
-    // A lease that outlasts whatever holds up the machine.
+    // Use a lease that outlasts any pause of the test machine.
     RaftoralNode node =
         Raftoral.node("n1")
             .listen("127.0.0.1:0")
@@ -104,7 +104,7 @@ class LeavingTest {
     }
   }
 
-  /** One that has just left was heard of a moment ago, and has as much of the log. */
+  /** A node that has just stopped still appears recently active and fully caught up. */
   @Test
   void leadershipIsTransferredToALiveNode() {
     try (TestCluster cluster = new TestCluster(directory, 3, GREETING)) {

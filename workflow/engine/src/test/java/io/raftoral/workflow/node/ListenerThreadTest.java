@@ -55,7 +55,7 @@ class ListenerThreadTest {
     }
   }
 
-  /** As a service does that is told that its node has failed. */
+  /** An application may do this when it is notified that its node has failed. */
   @Test
   void aListenerMayCloseTheNode() {
     CompletableFuture<ListenerThread> thread = new CompletableFuture<>();

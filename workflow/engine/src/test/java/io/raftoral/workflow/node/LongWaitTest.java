@@ -73,7 +73,7 @@ class LongWaitTest {
                 .start();
         RaftoralClient remote = one.remote()) {
       for (RaftoralClient client : new RaftoralClient[] {without.client(), remote}) {
-        // On a machine with much to do, an answer may come after the client has given up.
+        // Retry, because on a busy machine the response may arrive after the client's timeout.
         await().atMost(TestCluster.PATIENCE).untilAsserted(() -> assertSaysWhy(client));
       }
     }

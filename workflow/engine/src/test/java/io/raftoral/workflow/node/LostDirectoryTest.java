@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Nodes whose data directory is gone are started again with the same settings, while the cluster
- * works.
+ * Nodes lose their data directory and restart with the same settings, while the cluster is under
+ * load.
  */
 @Timeout(180)
 class LostDirectoryTest {
@@ -109,7 +109,7 @@ class LostDirectoryTest {
         awaitRole(cluster, leader, "follower");
         load.awaitMore();
 
-        // What they got again is worth as much as what they had: they carry the cluster.
+        // Kill the third node, so that the cluster depends on the two recovered ones.
         String third =
             cluster.nodes().stream()
                 .map(RaftoralNode::name)
@@ -132,7 +132,7 @@ class LostDirectoryTest {
     }
   }
 
-  /** Operators restart nodes one after the other by this. */
+  /** Rolling restarts rely on this flag. */
   @Test
   void aWipedNodeIsNotCaughtUpUntilAMajorityAdmitsIt() {
     try (TestCluster cluster = new TestCluster(directory, 3, TWICE).startAll()) {
@@ -148,7 +148,7 @@ class LostDirectoryTest {
       cluster.kill(other);
       RaftoralNode again = cluster.start(lost.name());
 
-      // It hears of the leader, unless that has given up first.
+      // Wait until the node knows the leader, or the leader has stepped down.
       await()
           .atMost(TestCluster.PATIENCE)
           .until(() -> again.health().leader() != null || leader.health().leader() == null);
@@ -213,7 +213,7 @@ class LostDirectoryTest {
     }
   }
 
-  /** The way back is the one that the runbook names. */
+  /** Also tests the runbook's recovery procedure. */
   @Test
   void aNodeWithDataDoesNotFollowAClusterBootstrappedWithoutIt() {
     Path file = directory.resolve("backup");

@@ -22,7 +22,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
 /**
- * Which way a request takes to another member. This node is n1, n2 leads, and n3 owns the workflow.
+ * Tests how requests are routed to another member. This node is n1, n2 leads, and n3 owns the
+ * workflow.
  */
 class MemberRoutingTest extends NodeOfThree {
   private static final Request RENEWAL =

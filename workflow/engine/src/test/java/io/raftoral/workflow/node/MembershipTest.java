@@ -101,7 +101,7 @@ class MembershipTest {
       joined.kill();
       cluster.killAll();
 
-      // Two founders are no majority of four.
+      // Two initial members are not a majority of four.
       cluster.start("n1");
       cluster.start("n2");
       try (RaftoralNode again = joining(cluster, "n4", fourth).start()) {

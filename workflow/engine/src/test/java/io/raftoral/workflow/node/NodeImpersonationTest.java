@@ -86,7 +86,7 @@ class NodeImpersonationTest {
           nodes.add(cluster.builder(name).cluster("shop").tls(tls).start());
         }
         RaftoralNode node = nodes.getFirst();
-        // They have taken each other's word: all have announced themselves, and act for a share.
+        // Genuine reports are accepted: every node has announced itself and owns workflows.
         await()
             .atMost(TestCluster.PATIENCE)
             .until(

@@ -80,12 +80,12 @@ class NodeLifecycleTest {
     }
   }
 
-  /** Takes something that only an injector knows. */
+  /** A workflow whose constructor argument comes from an injector. */
   @DistributedWorkflow
   public static class Greeting {
     private final AtomicReference<String> word;
 
-    /** Every run is given the same. */
+    /** All runs share the injected instance. */
     public Greeting(AtomicReference<String> word) {
       this.word = word;
     }

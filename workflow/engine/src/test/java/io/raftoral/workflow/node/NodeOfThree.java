@@ -58,7 +58,7 @@ abstract class NodeOfThree {
         "c", "", 1, Map.of(), new Roster(0, nodes), id -> new Channel(), id -> new Channel());
   }
 
-  /** To any other node. */
+  /** A fake channel to a peer, which records forwarded requests. */
   private final class Channel implements RequestChannel {
     @Override
     public CompletableFuture<byte[]> request(byte[] body, Duration timeout) {

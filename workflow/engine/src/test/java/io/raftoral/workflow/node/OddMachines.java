@@ -24,7 +24,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
 
-/** A cluster in this process whose machines have the clocks and disks that a test gives them. */
+/** An in-process cluster whose clocks and free disk space the test controls. */
 final class OddMachines implements AutoCloseable {
   private final SortedMap<String, RaftoralNode> nodes = new TreeMap<>();
 

@@ -31,7 +31,7 @@ class OwnersClusterTest {
 
   @TempDir Path directory;
 
-  /** Which nodes have charged an order, in turn. */
+  /** The nodes that have charged each order, in sequence. */
   private final Map<String, List<String>> charged = new ConcurrentHashMap<>();
 
   private final WorkflowType<String, String> orders =
@@ -136,8 +136,7 @@ class OwnersClusterTest {
       CompletableFuture<Void> closing =
           CompletableFuture.runAsync(
               () -> leader.close(TestCluster.PATIENCE), task -> Thread.ofPlatform().start(task));
-      // It has begun to close when it has given away all but the few slots in which its effects are
-      // under way.
+      // Wait until the closing node has handed off all slots except those with in-flight effects.
       await()
           .atMost(TestCluster.PATIENCE)
           .until(() -> share(other, leader.name()), share -> share < 0.1);

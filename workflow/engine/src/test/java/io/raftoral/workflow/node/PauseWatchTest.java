@@ -47,8 +47,8 @@ class PauseWatchTest {
   }
 
   /**
-   * The clock for durations stands still meanwhile; that a clock is set a little, or back, is no
-   * pause.
+   * The monotonic clock stops during a suspension. Small or backward wall clock changes are not
+   * pauses.
    */
   @Test
   void machineSuspensionIsDetectedFromTheWallClock() {

@@ -31,7 +31,7 @@ class RegisteredValuesTest {
 
   private static final WorkflowType<String, String> FINE = FineWorkflow.TYPE;
 
-  /** In a class of its own: what stands in one class is looked at together. */
+  /** A separate class, because the lint checks all workflows of a class together. */
   private static final class FineWorkflow {
     static final WorkflowType<String, String> TYPE =
         WorkflowType.of("fine", 1, String.class, String.class, (context, text) -> text);

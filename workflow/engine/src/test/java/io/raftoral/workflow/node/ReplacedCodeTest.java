@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A running node's class files are replaced before its first workflow starts. */
 class ReplacedCodeTest {
-  /** A workflow's code. */
+  /** Stands in for a workflow's code. */
   public static class Code implements WorkflowCode<String, String> {
     @Override
     public String run(WorkflowContext context, String input) {

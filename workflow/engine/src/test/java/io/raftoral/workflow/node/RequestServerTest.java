@@ -247,7 +247,7 @@ class RequestServerTest extends NodeOfThree {
                     .ask(new Request.AwaitEnd("id"), Deadline.after(Duration.ofDays(1))))
         .isInstanceOf(RequestOutcomeUnknownException.class);
     assertThat(Thread.interrupted()).isTrue();
-    // Another run: what the interrupted one waited for may be cancelled by now, or may not.
+    // Use another run, since the interrupted caller's future may have been cancelled.
     replica.knows("other");
     for (int i = 0; i < 3; i++) {
       assertThat(server.serve(new Request.AwaitEnd("other"), false, Deadline.after(LONG)))

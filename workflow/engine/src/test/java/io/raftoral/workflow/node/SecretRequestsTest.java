@@ -87,7 +87,7 @@ class SecretRequestsTest {
         RaftoralClient.connect(
             ClientOptions.of(cluster.addresses()).withTimeout(Duration.ofSeconds(2)))) {
       client.start(TYPE, "o", new Order("encrypted(k9:AAAA)", 1));
-      // What a signal has to be is known as soon as the run waits for it.
+      // The node knows the signal's type once the run waits for it.
       await()
           .atMost(TestCluster.PATIENCE)
           .until(() -> client.describe("o").summary().activity() != null);
@@ -162,7 +162,7 @@ class SecretRequestsTest {
   @Test
   void aSignalThatCannotBeReadIsIgnoredAndItsValueStaysSecret() {
     client.signal(client.start(TYPE, "o", new Order("Ada", 1)).id(), "early", "r", "\"x\"");
-    // Before the run waits for it, nobody knows as what it will be read.
+    // The signal's type is unknown until the run waits for it.
     client
         .start(TYPE, "p", new Order("Ada", 1), StartOptions.DEFAULT.withSignal("go", "Zaphod"))
         .signal("go", new Order("Bob", 1));

@@ -44,7 +44,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Isolated("reads what is written to System.err")
 @Timeout(180)
 class SecretValuesTest {
-  /** Stands in every value, and nowhere else. */
+  /** A marker that occurs in every payload and nowhere else. */
   private static final String SECRET = "Zaphod7Beeblebrox";
 
   private static final ValueCodec CODEC =
@@ -52,7 +52,7 @@ class SecretValuesTest {
 
   record Person(String name, int round) {}
 
-  /** What applications throw: with a message, and with data. */
+  /** An application exception with a message and a field. */
   static final class Declined extends Exception {
     private static final long serialVersionUID = 1L;
     final String holder;
@@ -63,7 +63,7 @@ class SecretValuesTest {
     }
   }
 
-  /** Does whatever stores a value. */
+  /** Uses every operation that stores a value. */
   private static final WorkflowType<Person, String> EVERYTHING =
       WorkflowType.<Person, String>of(
               "everything",
@@ -146,7 +146,7 @@ class SecretValuesTest {
     }
   }
 
-  /** Throws exceptions of its own, which are logged, around those of effects. */
+  /** Wraps the exceptions of effects in its own, which are logged. */
   private static final class Wrapping implements WorkflowInterceptor {
     @Override
     public <T extends @Nullable Object> T effect(EffectContext effect, Callable<T> attempt) {
@@ -173,7 +173,7 @@ class SecretValuesTest {
             .withValueCodec(codec));
   }
 
-  /** Has a cluster do everything, and returns where the secret can be read afterwards. */
+  /** Exercises a cluster, and returns the locations that contain the secret in plaintext. */
   private List<String> leaks(String name, @Nullable ValueCodec codec) throws IOException {
     ByteArrayOutputStream log = new ByteArrayOutputStream();
     PrintStream original = System.err;
@@ -238,7 +238,7 @@ class SecretValuesTest {
     run.signal("go", "go " + SECRET);
     run.signal("go", "once more " + SECRET);
     assertThat(run.result()).isEqualTo("done with " + SECRET);
-    // The same start again, from here on by its id and input.
+    // A repeated start is now deduplicated by its ID and input.
     assertThat(client.start(EVERYTHING, id, new Person(SECRET, 0)).result())
         .isEqualTo("done with " + SECRET);
     assertThatThrownBy(() -> client.start(EVERYTHING, id, new Person("Trillian", 0)))
@@ -373,7 +373,8 @@ class SecretValuesTest {
       client.handle("w").signal("go", "3");
       assertThat(client.handle("w", String.class).result()).isEqualTo("1a2a3a");
       try (RaftoralClient without = client(cluster, null)) {
-        // Its request is taken, and stored encrypted. What comes back it cannot read.
+        // The request of a client without the codec is stored encrypted, but that client cannot
+        // read the result.
         WorkflowHandle<String> run = without.start(WAITING, "x", "b");
         List.of("1", "2", "3").forEach(value -> run.signal("go", value));
         assertThat(client.handle("x", String.class).result()).isEqualTo("1b2b3b");

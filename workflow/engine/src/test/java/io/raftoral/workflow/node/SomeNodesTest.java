@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SomeNodesTest {
   @TempDir Path directory;
 
-  /** Says where its side effect ran, once it is told to go on. */
+  /** Waits for a signal, and returns the node on which its side effect ran. */
   private final WorkflowType<String, String> render =
       WorkflowType.of(
               "render",
@@ -121,7 +121,7 @@ class SomeNodesTest {
   @Test
   void schedulesStartARestrictedTypeUnderAnyLeader() {
     try (TestCluster cluster = cluster()) {
-      // The first start waits until all members have said what they can run.
+      // The first start waits until all members have announced their workflow types.
       cluster.node("n1").client().start(render, "first", "page");
       for (String asked : List.of("n1", "n3")) {
         RaftoralClient client = cluster.node(asked).client();

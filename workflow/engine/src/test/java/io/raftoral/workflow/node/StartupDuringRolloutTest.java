@@ -16,7 +16,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a service does right after its node has started with a new workflow type, on real nodes. */
+/**
+ * Tests starts and schedules of a new workflow type during its rolling deployment to real nodes.
+ */
 class StartupDuringRolloutTest {
   private static final WorkflowType<String, String> ECHO =
       WorkflowType.of("echo", 1, String.class, String.class, (context, text) -> text);

@@ -31,26 +31,26 @@ final class TestCluster implements AutoCloseable {
   static final Duration PATIENCE = Duration.ofSeconds(60);
 
   static {
-    // What is true already need not be waited for.
+    // Check conditions immediately, without an initial delay.
     Awaitility.setDefaultPollDelay(Duration.ZERO);
   }
 
   private final Path directory;
 
-  /** For nodes that are started from now on. */
+  /** The ownership mode of nodes that are started later. */
   Owners owners = Owners.LEADER;
 
-  /** What else nodes of some names are given. */
+  /** Applies additional settings to a node, given its name. */
   BiConsumer<String, NodeBuilder> others = (name, builder) -> {};
 
   private final List<WorkflowType<?, ?>> types;
   private final SortedMap<String, String> peers = new TreeMap<>();
   private final SortedMap<String, RaftoralNode> running = new ConcurrentSkipListMap<>();
 
-  /** Wrong addresses in the lists of single nodes, by node. */
+  /** The peer lists of the nodes that are misconfigured. */
   private final Map<String, SortedMap<String, String>> mistaken = new ConcurrentHashMap<>();
 
-  /** Terms in which nodes are active now. */
+  /** The current term of each active node. */
   private final Map<String, Long> active = new ConcurrentHashMap<>();
 
   /** Nodes {@code n1} to {@code n<size>}, none of which runs yet. */
@@ -64,8 +64,8 @@ final class TestCluster implements AutoCloseable {
   }
 
   /**
-   * Starts all nodes, and waits until each takes part in decisions. One that is late to the
-   * founding does not at first, and then the others need each other.
+   * Starts all nodes, and waits until each is a voter. A node that misses the bootstrap is a
+   * learner at first, and until its admission the cluster tolerates fewer failures.
    */
   TestCluster startAll() {
     peers.keySet().forEach(this::start);
@@ -78,12 +78,12 @@ final class TestCluster implements AutoCloseable {
     return this;
   }
 
-  /** The list of {@code node} gives {@code other} another port, on which nobody listens. */
+  /** Configures {@code node} with an unused port for {@code other}. */
   void mistakes(String node, String other) {
     mistakes(node, other, "127.0.0.1:" + FreePorts.find(1).getFirst());
   }
 
-  /** The list of {@code node} has {@code other} at {@code wrong}. */
+  /** Configures {@code node} with the address {@code wrong} for {@code other}. */
   void mistakes(String node, String other, String wrong) {
     mistaken.computeIfAbsent(node, _ -> new TreeMap<>(peers)).put(other, wrong);
   }
@@ -108,7 +108,7 @@ final class TestCluster implements AutoCloseable {
     return builder;
   }
 
-  /** Follows who is active. */
+  /** Tracks which nodes are active. */
   private final class Watch implements NodeListener {
     @Override
     public void activated(String node, long term) {

@@ -139,8 +139,6 @@ class WorkerStormIT {
     await("no open task", () -> waitingTasks() == 0 && runningTasks() == 0);
   }
 
-  // Disruptions
-
   private void inject(Disruption disruption) throws Exception {
     switch (disruption) {
       case KILL_WORKER -> kill(pick(workers()));
@@ -300,8 +298,6 @@ class WorkerStormIT {
     Files.delete(StormApplication.holdFile(directory));
   }
 
-  // Load
-
   private void startRun() {
     if (openRuns.tryAcquire()) {
       String id = "order-" + runs.size();
@@ -331,8 +327,6 @@ class WorkerStormIT {
   private void awaitRunsStartedSoFar() {
     List.copyOf(runs.values()).forEach(CompletableFuture::join);
   }
-
-  // Processes
 
   private void launchNode(String name) throws IOException {
     String peers =
@@ -371,8 +365,6 @@ class WorkerStormIT {
   private String pick(List<String> names) {
     return names.get(random.nextInt(names.size()));
   }
-
-  // Cluster status
 
   private List<NodeStatus> nodes() {
     return client.clusterStatus(false).nodes();

@@ -52,7 +52,7 @@ class WrongAddressTest {
     }
   }
 
-  /** As when a list is copied with its mistake: the node itself listens where it should. */
+  /** Simulates a typo in a shared peer list. The node itself listens on the correct port. */
   @Test
   void theSameWrongPortOnAllNodesIsTolerated() {
     try (TestCluster cluster = new TestCluster(directory, 3, GREETING)) {

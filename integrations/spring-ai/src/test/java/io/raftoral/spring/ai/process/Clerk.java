@@ -13,10 +13,9 @@ import org.springframework.ai.chat.client.advisor.MessageChatMemoryAdvisor;
 import org.springframework.ai.chat.memory.ChatMemory;
 import org.springframework.ai.tool.annotation.Tool;
 
-/** Goes through a customer's case question by question, and remembers what was said. */
+/** An agent that asks a series of questions about a customer's case, with chat memory. */
 @DistributedWorkflow
 public class Clerk {
-  /** How many questions there are. */
   static final int QUESTIONS = 9;
 
   private final ChatClient chat;
@@ -64,7 +63,7 @@ public class Clerk {
     return office.call("refund of " + order);
   }
 
-  /** A tool that knows nothing of workflows. */
+  /** A tool class that does not depend on Raftoral. */
   static class Letters {
     private final Office office;
 

@@ -13,14 +13,17 @@ import org.springframework.ai.anthropic.AnthropicChatModel;
 import org.springframework.ai.anthropic.AnthropicChatOptions;
 import org.springframework.ai.chat.client.ChatClient;
 
-/** A node's process. */
+/** A node process of {@link KillIT}. */
 final class ClerkNode {
-  /** Three processes at a time begin on a machine that does other things, too, and none is to be given up for that. */
+  /** Long enough that no node is considered dead while three JVMs start on a busy machine. */
   private static final Duration PATIENCE = Duration.ofSeconds(4);
 
   private ClerkNode() {}
 
-  /** Runs until it is killed: name, address, peers, directory, and where the provider and the office are. */
+  /**
+   * Runs a node until it is killed. Arguments: name, address, peers, directory, provider URL and
+   * office URL.
+   */
   public static void main(String[] args) throws InterruptedException {
     AnthropicChatOptions options =
         AnthropicChatOptions.builder().baseUrl(args[4]).apiKey("none").model("claude").maxTokens(1_000).maxRetries(0).build();

@@ -54,13 +54,13 @@ class KillIT {
   private final RaftoralClient client =
       RaftoralClient.connect(List.copyOf(addresses.values()), PATIENCE);
 
-  /** What the present run has asked of the outside world, in this order. */
+  /** The current run's external calls, in order. */
   private final List<String> log = Collections.synchronizedList(new ArrayList<>());
 
   private int runs;
   private volatile String run = "";
 
-  /** At which of them its owner is killed, repetitions left out. */
+  /** The index of the call during which the owner is killed, not counting repetitions. */
   private volatile int killedAt = -1;
 
   KillIT() throws IOException {}
@@ -90,7 +90,7 @@ class KillIT {
       case "2", "8" ->
           tool("orders", "{\"customer\": \"" + customer + "\"}")
               .withThinking("I need the orders of " + customer);
-      // The model asks for the same again, as models do.
+      // The model repeats a tool call, as real models do.
       case "4", "5" ->
           tool("refund", "{\"order\": \"o-" + customer + "\"}")
               .withThinking("They want their money back");
@@ -100,7 +100,9 @@ class KillIT {
     };
   }
 
-  /** Something was asked of the outside world, which has done it, and has not answered yet. */
+  /**
+   * Records an external call before its response is sent, and kills the owner at the chosen call.
+   */
   private void happens(String what) {
     boolean kills;
     synchronized (log) {
@@ -172,10 +174,7 @@ class KillIT {
     return handle.result(PATIENCE);
   }
 
-  /**
-   * Without repetitions of a call before anything else was asked: an answer that was recorded is
-   * followed by the next question.
-   */
+  /** Collapses consecutive duplicates, which are repetitions of an in-flight call. */
   private static List<String> inARowOnce(List<String> all) {
     return IntStream.range(0, all.size())
         .filter(i -> i == 0 || !all.get(i).equals(all.get(i - 1)))
@@ -203,8 +202,7 @@ class KillIT {
       assertThat(all).as("killed at %s", killed).hasSizeGreaterThan(undisturbed.size());
       exact += all.size() == undisturbed.size() + 1 ? 1 : 0;
     }
-    // A machine that stands still for long takes the run from its owner, too: then what is in
-    // flight is repeated once more.
+    // A long machine pause also causes a failover, which repeats the in-flight call once more.
     assertThat(exact)
         .as("kills after which one call alone was repeated")
         .isGreaterThan(undisturbed.size() / 2);

@@ -31,12 +31,12 @@ record Office(String url) {
     }
   }
 
-  /** The office itself, which does the same thing once, however often it is asked. */
+  /** An idempotent fake of those services. */
   static final class Server implements AutoCloseable {
     private final HttpServer server;
     private final Set<String> done = ConcurrentHashMap.newKeySet();
 
-    /** Begins to work. */
+    /** Starts the server, which reports each request to {@code log}. */
     Server(Consumer<String> log) throws IOException {
       server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
       server.setExecutor(Executors.newVirtualThreadPerTaskExecutor());

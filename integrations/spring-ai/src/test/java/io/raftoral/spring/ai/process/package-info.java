@@ -1,4 +1,4 @@
-/** An agent on nodes in processes of their own, which are killed. */
+/** Tests an agent on node processes that are killed. */
 @NullMarked
 package io.raftoral.spring.ai.process;
 

@@ -26,7 +26,7 @@ final class OllamaServer implements AutoCloseable {
   private final HttpServer server;
   private final List<JsonNode> requests = new CopyOnWriteArrayList<>();
 
-  /** Refused as by Ollama: the reason of each. */
+  /** The reason for each rejected request. */
   private final List<String> refusals = new CopyOnWriteArrayList<>();
 
   OllamaServer() throws IOException {
@@ -155,7 +155,7 @@ final class OllamaServer implements AutoCloseable {
     call.putObject("function").put("name", tool).put("arguments", arguments);
   }
 
-  /** Why Ollama would not take a request, or not understand it; empty if it does. */
+  /** Returns why Ollama would reject or misread a request, or an empty string if it is valid. */
   private static String refusal(JsonNode request) {
     if (!request.path("model").isString() || request.path("messages").isEmpty()) {
       return "a model and messages are needed";

@@ -4,14 +4,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** A shop's own service, which knows nothing of workflows and models. */
+/** An application service that depends on neither Raftoral nor Spring AI. */
 public class Shop {
   /** An order of a customer. */
   public record Order(String id, int cents) {}
 
   private final Map<String, Integer> refunds = new ConcurrentHashMap<>();
 
-  /** What was paid back, by the key of the refund. */
+  /** Returns the refunded amounts by idempotency key. */
   public Map<String, Integer> refunds() {
     return refunds;
   }
@@ -21,7 +21,7 @@ public class Shop {
     return List.of(new Order(customer + "-1", 1_999), new Order(customer + "-2", 500));
   }
 
-  /** Pays money back once for a key. */
+  /** Pays a refund once per idempotency key. */
   public String refund(String order, int cents, String key) {
     refunds.merge(key, cents, (before, again) -> before);
     return "refunded " + cents + " for " + order;

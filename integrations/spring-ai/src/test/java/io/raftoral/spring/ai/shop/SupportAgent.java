@@ -10,7 +10,7 @@ import java.util.List;
 import org.springframework.ai.chat.client.ChatClient;
 import org.springframework.ai.tool.annotation.Tool;
 
-/** Answers customers, and pays money back if a person agrees. */
+/** Answers customers, and pays refunds after human approval. */
 @DistributedWorkflow
 public class SupportAgent {
   private final ChatClient chat;
@@ -37,7 +37,7 @@ public class SupportAgent {
     return shop.orders(customer);
   }
 
-  /** Waits for a person, for days, without a thread. */
+  /** Waits up to three days for approval, without holding a thread. */
   @Tool(description = "Pays money back")
   String refund(String order, int cents) {
     return Workflow.await(() -> approved.contains(order), Duration.ofDays(3)) ? pay(order, cents) : "refused";

@@ -1,4 +1,4 @@
-/** A service as its authors have it: a shop with an agent. */
+/** A sample application: a shop with a support agent. */
 @NullMarked
 package io.raftoral.spring.ai.shop;
 

@@ -16,7 +16,7 @@ import org.springframework.ai.openai.OpenAiChatModel;
 import org.springframework.ai.tool.annotation.Tool;
 import org.springframework.stereotype.Component;
 
-/** A tool that knows nothing of workflows, and asks a model. */
+/** A tool that calls a model and does not depend on Raftoral. */
 @Component
 public class Translator {
   static final String QUESTION = "translate";
@@ -47,7 +47,8 @@ public class Translator {
                   .stream()
                   .content()
                   .blockLast();
-          // As with a stream whose thread is held up between its last part and the end of its observation.
+          // Simulates a stream whose thread is delayed between the last chunk and the end of the
+          // observation.
           case "observed late" -> {
             ChatModelObservationContext call = ChatModelObservationContext.builder().prompt(new Prompt(QUESTION)).provider("openai").build();
             Observation.start("gen_ai.client.operation", () -> call, observations);

@@ -17,7 +17,7 @@ public class Payment {
     this.cents = cents;
   }
 
-  /** What was paid. */
+  /** Returns the amount paid. */
   public int cents() {
     return cents;
   }

@@ -5,7 +5,7 @@ import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.stereotype.Service;
 import org.springframework.transaction.annotation.Transactional;
 
-/** Takes orders, and keeps books. */
+/** A transactional service that stores orders and payments. */
 @Service
 public class Shop {
   private final JdbcClient jdbc;
@@ -28,7 +28,7 @@ public class Shop {
     }
   }
 
-  /** Writes rows by way of JPA and of JDBC. */
+  /** Writes rows through both JPA and JDBC. */
   @Transactional
   public int pay(String id, int cents) {
     payments.save(new Payment(id, cents));

@@ -9,7 +9,7 @@ import org.springframework.beans.factory.annotation.Autowired;
 public class Injected {
   @Autowired private Runnable bank;
 
-  /** Would fail. */
+  /** Never runs, because registration fails. */
   public void run() {
     charge();
   }

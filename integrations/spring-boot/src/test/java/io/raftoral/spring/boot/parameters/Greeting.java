@@ -14,7 +14,7 @@ public class Greeting {
   private final String whom;
   private final ObjectProvider<Runnable> nobody;
 
-  /** The one that is meant. */
+  /** The constructor that Spring must choose. */
   @Autowired
   public Greeting(
       @Qualifier("quiet") String word,
@@ -25,7 +25,7 @@ public class Greeting {
     this.nobody = nobody;
   }
 
-  /** The one for unit tests. */
+  /** A constructor for unit tests, which Spring must ignore. */
   Greeting(String word, ObjectProvider<Runnable> nobody) {
     this(word, "nobody", nobody);
   }

@@ -1,4 +1,4 @@
-/** A workflow whose constructor takes all that Spring can give. */
+/** A workflow that uses several kinds of constructor injection. */
 @NullMarked
 package io.raftoral.spring.boot.parameters;
 

@@ -49,24 +49,21 @@ class DefaultLocaleTest {
           "java/util/TimeZone.getDefaultRef()Ljava/util/TimeZone;",
           "java/time/ZoneId.systemDefault()Ljava/time/ZoneId;");
 
-  /**
-   * Calls on the way to a default; those that are further away ask for it in errors and special
-   * cases.
-   */
+  /** The maximum call depth to a default. Deeper paths use it only for errors and special cases. */
   private static final int MAX_CALLS = 2;
 
   private static final Pattern HARMLESS =
       Pattern.compile(
-          // Judged by what they format.
+          // The lint checks these by what they format.
           "java/lang/String\\.format.*|java/io/Print(Stream|Writer)\\.(format|printf).*|java/util/Formatter\\.<init>.*"
               // Numbers with separators are read by methods of their own.
               + "|java/util/Scanner\\.(<init>|reset).*"
               // For debugging.
               + "|java/text/.*Format\\.toString.*"
-              // They ask, and the answer does not show in the result.
+              // These read the default, but their result does not depend on it.
               + "|java/util/Date\\.(toGMTString|UTC).*|java/util/GregorianCalendar\\.from.*"
               + "|java/util/Locale\\.getDisplayName\\(Ljava/util/Locale;\\).*|java/io/StreamTokenizer.*"
-              // For those who write such classes.
+              // Used only by subclasses.
               + "|java/util/Calendar\\.<init>.*|java/util/ResourceBundle\\$Control.*");
 
   private final Map<String, ClassModel> models = new HashMap<>();

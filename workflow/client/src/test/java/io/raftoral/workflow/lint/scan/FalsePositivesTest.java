@@ -27,10 +27,7 @@ import org.junit.jupiter.api.Test;
  * deterministic, so every finding is false.
  */
 class FalsePositivesTest {
-  /**
-   * A false alarm in so many lines that are executed would be one too many for a workflow of a
-   * thousand.
-   */
+  /** The lint may report at most one false positive per this many executable lines. */
   private static final int LINES_PER_FALSE_ALARM = 1_000;
 
   @Test

@@ -20,7 +20,7 @@ final class Modules {
     this.root = root;
   }
 
-  /** How a run of javac ended; 0 is well, 1 are errors in the sources, 4 is a crash. */
+  /** The result of javac. Exit code 0 is success, 1 is a compile error, and 4 is a crash. */
   record Outcome(int code, String output) {}
 
   /** Writes a source file: its name is that of its public class, with slashes. */
@@ -45,7 +45,7 @@ final class Modules {
       List<String> arguments = new ArrayList<>();
       StringBuilder path = new StringBuilder(System.getProperty("java.class.path"));
       others.forEach(each -> path.append(File.pathSeparator).append(classes(each)));
-      // What an incremental build leaves out is found among the classes.
+      // An incremental build finds the omitted sources' classes on the class path.
       path.append(File.pathSeparator).append(classes(module));
       arguments.addAll(List.of("-d", classes(module).toString(), "-g", "-cp", path.toString(), "-implicit:none"));
       arguments.addAll(List.of("-processor", "io.raftoral.workflow.lint.javac.WorkflowProcessor"));

@@ -59,10 +59,7 @@ class PayloadTypesTest {
     assertThat(said(body)).isEmpty();
   }
 
-  /**
-   * What an effect returns before it has done anything would end the workflow, or let it go on as
-   * if it had.
-   */
+  /** An effect that returns a future would count as finished before its work is done. */
   @ParameterizedTest
   @ValueSource(
       strings = {

@@ -35,15 +35,15 @@ final class Programs {
       @DistributedWorkflow public class NAME {
       """;
 
-  /** Lines before a program's own first one. */
+  /** The number of generated lines before a program's body. */
   static final int HEAD_LINES = (int) HEAD.lines().count();
 
   private Programs() {}
 
-  /** One of them. */
+  /** A test program, and the lint rules that it is expected to violate. */
   record Program(String name, String rules, String body) {
     String source() {
-      // What makes types itself is no workflow class.
+      // A program that uses the plain API must not be annotated as a workflow class.
       String head =
           body.contains("WorkflowType.of(") ? HEAD.replace("@DistributedWorkflow ", "") : HEAD;
       return head.replace("NAME", name) + body.replaceAll("\\bW\\(", name + "(") + "\n}\n";
@@ -72,9 +72,7 @@ final class Programs {
     return programs;
   }
 
-  /**
-   * Compiles sources, named by their public classes; returns what javac and its processors said.
-   */
+  /** Compiles the programs, and returns the diagnostics of javac and its processors. */
   static List<Diagnostic<? extends JavaFileObject>> compile(
       Path directory, List<Program> programs, List<String> options) {
     JavaCompiler javac = ToolProvider.getSystemJavaCompiler();

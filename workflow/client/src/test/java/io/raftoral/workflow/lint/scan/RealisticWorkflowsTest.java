@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * How the lint judges workflows as teams write them: orders, payments, onboarding, with helpers,
- * records and services.
+ * Tests the lint on realistic order, payment and onboarding workflows with helpers, records and
+ * services.
  */
 class RealisticWorkflowsTest {
   @TempDir private Path directory;
@@ -64,7 +64,7 @@ class RealisticWorkflowsTest {
     assertThat(accused("kinds-innocent.txt")).isEmpty();
   }
 
-  /** So that a service which runs comes up after an upgrade. */
+  /** An existing service must still start after an upgrade. */
   @Test
   void codeThatRelease010AcceptedCausesAtMostAWarningAtRegistration() throws IOException {
     Map<String, Set<String>> accepted = new TreeMap<>();

@@ -76,7 +76,7 @@ public class GroupClockTest {
     assertThat(clock.aheadMs()).isEqualTo(10_000);
     long before = clock.nowMs();
     for (int second = 1; second <= 100; second++) {
-      // However often it is looked at.
+      // The rate must not depend on how often the clock is read.
       for (int part = 0; part < 1_000; part += 1 + second % 7) {
         times.pass(1 + second % 7);
         assertThat(clock.nowMs()).isBetween(before, before + 1 + second % 7);

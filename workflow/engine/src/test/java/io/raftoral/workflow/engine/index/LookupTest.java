@@ -230,7 +230,9 @@ class LookupTest {
         .isEqualTo(rows.stream().filter(row -> !row.failure().isEmpty()).count());
   }
 
-  /** The newest first is counted as it changes, other orders by a look at each run. */
+  /**
+   * Counts for the newest-first order are maintained incrementally. Other orders scan every run.
+   */
   @Test
   void errorCountsAreTheSameWithAndWithoutAFullScan() {
     RunSearch all = RunSearch.ALL;

@@ -50,7 +50,7 @@ class WaitsTest {
     assertThat(waiters.keys()).isEmpty();
   }
 
-  /** A node may have the old end, and have yet to hear that the id was started again. */
+  /** A lagging node may have the earlier run's result, and not yet know that the ID was reused. */
   @Test
   void theEndOfAnEarlierRunDoesNotCompleteTheWait() {
     StateReader nothing = new StateReader(new KeyLayout(1), new MemoryStateStore(new MemoryDisk()));
@@ -61,7 +61,7 @@ class WaitsTest {
         new RunEnd("a", 1, RunStatus.COMPLETED, new Result.Value(new byte[] {'1'}), Format.NEWEST));
     assertThat(second).isNotDone();
 
-    // It may have continued as a third one.
+    // The awaited run may have continued as new.
     RunEnd third =
         new RunEnd("a", 3, RunStatus.COMPLETED, new Result.Value(new byte[] {'3'}), Format.NEWEST);
     waits.onRunEnded(third);

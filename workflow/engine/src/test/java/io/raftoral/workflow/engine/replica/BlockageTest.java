@@ -22,7 +22,7 @@ class BlockageTest {
   private final Watchdog.Blockage blockage =
       watchdog.new Blockage(new RunInfo(1, 0, "w", "type", 1, new byte[0], 0));
 
-  /** Counting needs nothing else. */
+  /** Returns only the services that the metrics need. */
   @SuppressWarnings("NullAway")
   private RunServices counting() {
     return new RunServices(

@@ -28,7 +28,7 @@ class CarrierNeedTest {
   private final List<Carrier> carriers = new ArrayList<>();
   private final Deque<Carrier> turns = new ArrayDeque<>();
 
-  /** Guests without carriers. */
+  /** Application threads that are not mounted on a carrier. */
   private final List<CarrierDemand.SampledThread> aside = new ArrayList<>();
 
   private double cores = USUAL;
@@ -57,7 +57,7 @@ class CarrierNeedTest {
     }
   }
 
-  /** Bodies that end are queued again. */
+  /** Advances the model's clock. Finished bodies are queued again. */
   private void pass(long ms) {
     for (long endMs = nowMs + ms; nowMs < endMs; ) {
       while (carriers.size() < USUAL + more) {

@@ -16,10 +16,7 @@ class CarriersTest {
   /** More than there are carriers. */
   private static final int GUESTS = Runtime.getRuntime().availableProcessors() + 3;
 
-  /**
-   * Waits in the initializer of a class, which is native code to a virtual thread: it cannot give
-   * its carrier back.
-   */
+  /** Waits in a class initializer, which pins a virtual thread to its carrier. */
   private static final class Pinned {
     private static CountDownLatch release = new CountDownLatch(0);
 
@@ -49,8 +46,8 @@ class CarriersTest {
   }
 
   /**
-   * Others get a carrier although all of them are held by guests, who let go when {@code last}
-   * runs.
+   * Checks that another virtual thread progresses while {@code guests} occupy every carrier. They
+   * finish when {@code last} is released.
    */
   private static void othersGoOn(List<Runnable> guests, CountDownLatch last)
       throws InterruptedException {
@@ -62,7 +59,7 @@ class CarriersTest {
     Thread.ofVirtual()
         .start(
             () -> {
-              // Each turn needs a carrier anew.
+              // Each iteration must acquire a carrier again.
               for (int turn = 0; turn < 1_000; turn++) {
                 LockSupport.parkNanos(1);
               }

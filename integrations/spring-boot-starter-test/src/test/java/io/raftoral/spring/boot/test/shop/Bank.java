@@ -3,7 +3,7 @@ package io.raftoral.spring.boot.test.shop;
 import io.raftoral.spring.boot.TaskHandler;
 import org.springframework.stereotype.Component;
 
-/** Charges people. */
+/** A payment service that the workflows depend on. */
 @Component
 class Bank {
   String charge(String order) {

@@ -5,7 +5,7 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.time.Duration;
 
-/** Charges after a while. */
+/** Charges an order after a delay. */
 @DistributedWorkflow
 class Reminder {
   private final Bank bank;
@@ -14,7 +14,7 @@ class Reminder {
     this.bank = bank;
   }
 
-  /** Waits for so many days. */
+  /** Sleeps for the given number of days, then charges the order. */
   public String run(String order, int days) {
     Workflow.sleep(Duration.ofDays(days));
     return charge(order);

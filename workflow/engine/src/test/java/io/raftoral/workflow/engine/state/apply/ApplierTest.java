@@ -608,7 +608,7 @@ class ApplierTest {
     assertThat(new Applier(keys, store).meta().clusterId()).isEqualTo("c1");
   }
 
-  /** RocksDB looks at each of them whenever the store is read. */
+  /** Range tombstones slow down every RocksDB read. */
   @Test
   void raisingTheFormatLeavesNoDeletedRangesWhereNoTimerWas() {
     List<byte[]> ranges = new ArrayList<>();

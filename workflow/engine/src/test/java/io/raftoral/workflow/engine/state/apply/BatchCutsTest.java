@@ -163,7 +163,7 @@ class BatchCutsTest {
   void aRunIsNotMistakenForAnEffectWithTheSameTicketInARecreatedQueue() {
     Command put =
         new Command.PutQueue(nowMs, new Request.PutQueue("q", QueueLimits.NONE, false, "p"));
-    // Run 1 has had ticket 1, and node 1 asks for a place.
+    // Run 1 had ticket 1 in the deleted queue, and node 1 now requests a permit.
     List<Command> commands =
         List.of(
             new Command.RaiseFormat(nowMs, Format.NEWEST, "id"),

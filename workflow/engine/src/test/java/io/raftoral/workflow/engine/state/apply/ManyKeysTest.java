@@ -60,10 +60,10 @@ class ManyKeysTest {
   private final Random random = new Random(1);
   private long index;
 
-  /** The key of each effect that has asked and not given back, by number. */
+  /** The key of each unreleased permit request, by request number. */
   private final Map<Long, String> asked = new HashMap<>();
 
-  /** Those of them that have places, in the order in which they got them. */
+  /** The granted requests, in grant order. */
   private final Deque<Long> given = new ArrayDeque<>();
 
   private long numbers;
@@ -94,7 +94,7 @@ class ManyKeysTest {
     }
   }
 
-  /** Everything so far has to be read from the store again. */
+  /** Replaces the batching applier, which empties its caches. */
   private void reopen() {
     batched.apply(batch);
     batch.clear();
@@ -143,7 +143,7 @@ class ManyKeysTest {
             QueueEntry.in("q").withKey(key)));
   }
 
-  /** Gives places back until nobody has one. Returns who has had them. */
+  /** Releases permits until none is held, and returns the requests in grant order. */
   private List<Long> drain() {
     List<Long> order = new ArrayList<>();
     while (!given.isEmpty()) {
@@ -154,7 +154,7 @@ class ManyKeysTest {
     return order;
   }
 
-  /** How many keys of the store belong to the queue, beside its own record. */
+  /** Counts the queue's keys in the store, excluding its main record. */
   private int recordsOfTheQueue() {
     int[] records = {0};
     QueueKeys of = keys.queueKeys("q");

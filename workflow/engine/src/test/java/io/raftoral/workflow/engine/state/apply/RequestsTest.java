@@ -29,7 +29,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** A request takes effect once, whatever became of its run before it was repeated. */
+/** A retried request takes effect once, even if its run has since finished or continued as new. */
 class RequestsTest {
   private static final String ID = "w";
 

@@ -128,7 +128,7 @@ class CommandCodecTest {
     survives(new Command.QueueDue(1, List.of("bank", "mail")));
   }
 
-  /** As it lies in an entry. */
+  /** Decodes a command that is surrounded by other bytes, as in a log entry. */
   private static Command decodeAmongOthers(byte[] encoded) {
     byte[] entry = new byte[encoded.length + 5];
     Arrays.fill(entry, (byte) 0xff);

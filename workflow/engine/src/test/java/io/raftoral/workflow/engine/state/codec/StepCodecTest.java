@@ -37,7 +37,7 @@ class StepCodecTest {
    */
   private static final ByteString UNKNOWN_FIELD = ByteString.fromHex("980601");
 
-  /** Or each byte would be compared as an object, which takes a hundred times as long. */
+  /** Compares byte arrays directly, which is a hundred times faster than AssertJ's default. */
   private static final RecursiveComparisonConfiguration BYTES_AT_ONCE =
       RecursiveComparisonConfiguration.builder()
           .withEqualsForType(Arrays::equals, byte[].class)
@@ -45,7 +45,7 @@ class StepCodecTest {
 
   private final Random random = new Random(1);
 
-  /** Of any length as a varint, and often 0. */
+  /** Returns a number with a random varint length, often zero. */
   private long number() {
     return random.nextInt(4) == 0 ? 0 : random.nextLong() >>> 1 + random.nextInt(63);
   }
@@ -163,7 +163,7 @@ class StepCodecTest {
     }
   }
 
-  /** Cut off, with other bytes near its beginning or end, or followed by more. */
+  /** Returns a copy that is truncated, extended, or modified near either end. */
   private ByteString damaged(byte[] bytes) {
     int near = random.nextInt(Math.min(bytes.length, 60));
     int at = random.nextBoolean() ? near : bytes.length - 1 - near;

@@ -19,7 +19,7 @@ class IdFilterTest {
   private final IdFilter filter = new IdFilter();
   private int next;
 
-  /** Keys of ids in one slot, without a search for texts that have it. */
+  /** Returns ID keys that are patched to belong to the same slot. */
   private List<byte[]> newIds(int count) {
     List<byte[]> ids = new ArrayList<>();
     for (int i = 0; i < count; i++) {
