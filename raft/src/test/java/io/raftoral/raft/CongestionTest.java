@@ -31,7 +31,7 @@ class CongestionTest {
   }
 
   /** Returns the types of the messages addressed to node 3. */
-  private static List<String> toThree(List<Message> sent) {
+  private static List<String> typesSentToNode3(List<Message> sent) {
     return sent.stream().filter(m -> m.to() == 3).map(m -> m.getClass().getSimpleName()).toList();
   }
 
@@ -41,10 +41,10 @@ class CongestionTest {
     leader.step(new Message.AppendAccepted(3, 1, 1, 1));
     leader.raw().reportCongestion(3, true);
     leader.raw().propose(List.of(DATA));
-    assertThat(toThree(leader.handleReadys())).isEmpty();
+    assertThat(typesSentToNode3(leader.handleReadys())).isEmpty();
     leader.raw().tick();
-    assertThat(toThree(leader.handleReadys())).containsExactly("Heartbeat");
-    assertThat(toThree(leader.step(new Message.AppendAccepted(2, 1, 1, 2))))
+    assertThat(typesSentToNode3(leader.handleReadys())).containsExactly("Heartbeat");
+    assertThat(typesSentToNode3(leader.step(new Message.AppendAccepted(2, 1, 1, 2))))
         .as("news of a commit")
         .isEmpty();
     assertThat(leader.status().commit()).isEqualTo(2);
@@ -71,9 +71,9 @@ class CongestionTest {
   void newLeaderRespectsCongestionReportedBeforeItsElection() {
     TestNode candidate = candidate();
     candidate.raw().reportCongestion(3, true);
-    assertThat(toThree(candidate.step(new Message.VoteResponse(2, 1, 1, true, 0, 0)))).isEmpty();
+    assertThat(typesSentToNode3(candidate.step(new Message.VoteResponse(2, 1, 1, true, 0, 0)))).isEmpty();
     assertThat(candidate.status().role()).isEqualTo(RoleName.LEADER);
     candidate.raw().reportCongestion(3, false);
-    assertThat(toThree(candidate.handleReadys())).containsExactly("AppendRequest");
+    assertThat(typesSentToNode3(candidate.handleReadys())).containsExactly("AppendRequest");
   }
 }

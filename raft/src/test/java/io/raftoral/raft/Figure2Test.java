@@ -77,7 +77,7 @@ class Figure2Test {
     }
 
     @Test
-    void rule3LeavesWhatFollowsAMatchingEntry() {
+    void rule3KeepsEntriesAfterAMatchingEntry() {
       TestNode node = node(2, 0, 1, 2, 2, 2);
       assertThat(node.step(append(2, 1, 1, 0, 2)))
           .containsExactly(new Message.AppendAccepted(1, 2, 2, 2));
@@ -209,7 +209,7 @@ class Figure2Test {
 
     @Test
     void waitRandomlyForOneToTwoElectionTimeoutsWithoutALeader() {
-      List<Integer> patience = new ArrayList<>();
+      List<Integer> timeouts = new ArrayList<>();
       TestNode node = node(1, 0, 1);
       for (int i = 0; i < 200; i++) {
         long term = node.status().term();
@@ -219,10 +219,10 @@ class Figure2Test {
           node.tick(1);
           ticks++;
         }
-        patience.add(ticks);
+        timeouts.add(ticks);
       }
-      assertThat(patience).allSatisfy(ticks -> assertThat(ticks).isBetween(10, 19));
-      assertThat(patience.stream().distinct().count()).isEqualTo(10);
+      assertThat(timeouts).allSatisfy(ticks -> assertThat(ticks).isBetween(10, 19));
+      assertThat(timeouts.stream().distinct().count()).isEqualTo(10);
     }
   }
 
@@ -317,7 +317,7 @@ class Figure2Test {
     }
 
     @Test
-    void commitWhatAMajorityHoldsIfItIsOfTheirTerm() {
+    void commitCurrentTermEntriesStoredByAMajority() {
       TestNode node = leader(3, 1, 2);
       node.step(new Message.AppendAccepted(2, 1, 3, 2));
       assertThat(node.status().commit())

@@ -164,7 +164,7 @@ class LeaderAndFollowerTest {
   }
 
   @Test
-  void withoutValidationALeaderTakesEveryChange() {
+  void withoutValidationALeaderAcceptsEveryMembershipChange() {
     TestNode node = leader(config -> config.withValidateConfChanges(false));
     node.raw().proposeConfChange(change(Kind.ADD_VOTER, 4));
     assertThat(node.raw().proposeConfChange(change(Kind.ADD_VOTER, 5)))
@@ -184,7 +184,7 @@ class LeaderAndFollowerTest {
   }
 
   @Test
-  void aNewMemberIsSentWhatItLacksAtOnce() {
+  void aNewMemberIsSentMissingEntriesImmediately() {
     TestNode node = leader();
     node.raw().proposeConfChange(change(Kind.ADD_LEARNER, 4));
     node.handleReadys();
@@ -199,7 +199,7 @@ class LeaderAndFollowerTest {
   }
 
   @Test
-  void aSmallerQuorumCommitsWhatItHolds() {
+  void shrinkingTheQuorumCommitsPendingEntries() {
     TestNode node = leader();
     node.raw().proposeConfChange(change(Kind.REMOVE, 3));
     node.raw().propose(List.of(DATA));

@@ -36,7 +36,7 @@ class LeaderGoneTest {
     throw new AssertionError("nobody took over");
   }
 
-  private static void tellGone(TestCluster cluster, long... nodes) {
+  private static void reportLeaderGone(TestCluster cluster, long... nodes) {
     for (long node : nodes) {
       cluster.raw(node).reportGone(3);
     }
@@ -46,7 +46,7 @@ class LeaderGoneTest {
   void aDeadLeaderIsReplacedWithinAFewTicks() {
     TestCluster cluster = cluster(true);
     cluster.isolate(3);
-    tellGone(cluster, 1, 2);
+    reportLeaderGone(cluster, 1, 2);
     assertThat(ticksToReplace(cluster)).isLessThanOrEqualTo(2);
     assertThat(cluster.propose(cluster.leader(), "a")).isInstanceOf(ProposalResult.Appended.class);
   }
@@ -55,10 +55,10 @@ class LeaderGoneTest {
   void failoverIsFastWhenFollowersDetectTheExitAtDifferentTimes() {
     TestCluster cluster = cluster(true);
     cluster.isolate(3);
-    tellGone(cluster, 1);
+    reportLeaderGone(cluster, 1);
     cluster.tick(5);
     assertThat(cluster.leader()).as("node 2 still waits for it").isEqualTo(3);
-    tellGone(cluster, 2);
+    reportLeaderGone(cluster, 2);
     assertThat(ticksToReplace(cluster)).isLessThanOrEqualTo(4);
   }
 
@@ -67,7 +67,7 @@ class LeaderGoneTest {
     TestCluster cluster = cluster(true);
     long term = cluster.raw(3).status().term();
     cluster.cut(1, 3);
-    tellGone(cluster, 1);
+    reportLeaderGone(cluster, 1);
     cluster.tick(3 * ELECTION_TICKS);
     assertThat(cluster.leader()).isEqualTo(3);
     assertThat(cluster.raw(3).status().term()).isEqualTo(term);
@@ -77,7 +77,7 @@ class LeaderGoneTest {
   void heartbeatCancelsAFalseExitReport() {
     TestCluster cluster = cluster(true);
     long term = cluster.raw(3).status().term();
-    tellGone(cluster, 1, 2);
+    reportLeaderGone(cluster, 1, 2);
     cluster.raw(3).readIndex(1);
     cluster.settle();
     cluster.tick(3 * ELECTION_TICKS);
@@ -90,7 +90,7 @@ class LeaderGoneTest {
     TestCluster cluster = cluster(false);
     assertThat(cluster.raw(3).leaseTicks()).isPositive();
     cluster.isolate(3);
-    tellGone(cluster, 1, 2);
+    reportLeaderGone(cluster, 1, 2);
     assertThat(ticksToReplace(cluster)).isGreaterThan(ELECTION_TICKS - 5);
   }
 
@@ -118,7 +118,7 @@ class LeaderGoneTest {
     cluster.raw(3).waiveLease();
     cluster.tick(10);
     cluster.isolate(3);
-    tellGone(cluster, 1, 2);
+    reportLeaderGone(cluster, 1, 2);
     assertThat(ticksToReplace(cluster)).isBetween(ELECTION_TICKS - 11, ELECTION_TICKS + 3);
   }
 
@@ -147,7 +147,7 @@ class LeaderGoneTest {
   @Test
   void aLeaderThatIsGoneGetsNoGracePeriod() {
     TestCluster cluster = isolatedAfterRequestingGrace(2 * ELECTION_TICKS);
-    tellGone(cluster, 2);
+    reportLeaderGone(cluster, 2);
     assertThat(ticksToReplace(cluster)).isLessThan(ELECTION_TICKS + 10);
   }
 
@@ -159,7 +159,7 @@ class LeaderGoneTest {
     cluster.raw(3).waiveLease();
     cluster.tick(30);
     cluster.isolate(3);
-    tellGone(cluster, 1, 2);
+    reportLeaderGone(cluster, 1, 2);
     assertThat(ticksToReplace(cluster)).isBetween(ELECTION_TICKS - 31, ELECTION_TICKS - 25);
   }
 
@@ -170,7 +170,7 @@ class LeaderGoneTest {
     cluster.raw(3).readIndex(1);
     cluster.settle();
     cluster.raw(3).waiveLease();
-    tellGone(cluster, 1, 2);
+    reportLeaderGone(cluster, 1, 2);
     cluster.tick(3 * ELECTION_TICKS);
     assertThat(cluster.raw(3).status().term()).isEqualTo(term);
   }
@@ -179,7 +179,7 @@ class LeaderGoneTest {
   void votersReportTheirRecentContactWithTheDeadLeader() {
     TestCluster cluster = cluster(true);
     cluster.isolate(3);
-    tellGone(cluster, 1, 2);
+    reportLeaderGone(cluster, 1, 2);
     ticksToReplace(cluster);
     assertThat(cluster.raw(cluster.leader()).quietTicks()).isLessThan(5);
   }

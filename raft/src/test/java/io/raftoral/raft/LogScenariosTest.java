@@ -177,7 +177,7 @@ class LogScenariosTest {
   }
 
   @Test
-  void scenario50aLogThatCannotBeReadStopsTheNodeInsteadOfSendingNonsense() {
+  void scenario50unreadableLogStopsTheNode() {
     LogStorage broken =
         new LogStorage() {
           private final MemoryLogStorage sound = TestNode.follower(1, 1, 1).storage;

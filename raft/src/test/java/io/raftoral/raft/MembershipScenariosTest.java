@@ -52,7 +52,7 @@ class MembershipScenariosTest {
   }
 
   @Test
-  void scenario10aNodeThatMustRefuseAVoteLearnsFromItThatAChangeIsCommitted() {
+  void scenario10rejectedVoteRequestRevealsACommittedMembershipChange() {
     // A completed joint change removed nodes 2 and 3. Node 1 has all entries, but does not know
     // that the change is committed. Node 4 knows but has a shorter log, so node 1 must reject it,
     // and only node 1 can win.
@@ -159,7 +159,7 @@ class MembershipScenariosTest {
   }
 
   @Test
-  void scenario48aJointConfigurationIsLeftEvenIfATransferWasUnderWayWhenItWasApplied() {
+  void scenario48jointConfigurationIsLeftEvenIfAppliedDuringATransfer() {
     TestCluster cluster =
         TestCluster.of(3, config -> config.withPreVote(false).withCheckQuorum(false));
     cluster.elect(1);

@@ -124,10 +124,10 @@ class PurityTest {
    * Checks that {@code from} uses only the packages {@code to} and the public root classes {@code
    * words}.
    */
-  private static void allowed(String from, List<String> to, String... words) {
+  private static void allowed(String from, List<String> to, String... rootClasses) {
     DescribedPredicate<JavaClass> inside = resideInAPackage(ROOT + "." + from);
     DescribedPredicate<JavaClass> known =
-        inside.or(not(resideInAPackage(ROOT + ".."))).or(named(words));
+        inside.or(not(resideInAPackage(ROOT + ".."))).or(named(rootClasses));
     for (String other : to) {
       known = known.or(resideInAPackage(ROOT + "." + other));
     }

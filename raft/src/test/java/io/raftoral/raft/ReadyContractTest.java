@@ -140,7 +140,7 @@ class ReadyContractTest {
   }
 
   @Test
-  void acknowledgingANumberAcknowledgesTheSmallerOnesAndOldNumbersAreIgnored() {
+  void acknowledgingAReadyCoversEarlierOnesAndStaleAcknowledgementsAreIgnored() {
     MemoryLogStorage storage = storage(1);
     RawNode node = node(storage, config(1));
     node.campaign();
@@ -207,7 +207,7 @@ class ReadyContractTest {
   }
 
   @Test
-  void scenario43theUncommittedBudgetIsReleasedExactlyByWhatItCounted() {
+  void scenario43onlyCountedEntriesReleaseTheUncommittedBudget() {
     MemoryLogStorage storage = storage(1);
     storage.append(List.of(new Entry.Normal(1, 1, new byte[500])));
     storage.hardState(new HardState(1, 0, 0));

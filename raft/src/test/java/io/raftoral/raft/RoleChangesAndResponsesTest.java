@@ -258,7 +258,7 @@ class RoleChangesAndResponsesTest {
   }
 
   @Test
-  void aHintWithoutATermIsTakenAsItIs() {
+  void aRejectionHintWithoutATermIsUsedUnchanged() {
     TestNode node = leader(3, RoleChangesAndResponsesTest::plain, 1, 1, 1, 1);
     List<Message> sent = node.step(new Message.AppendRejected(3, 1, 2, 4, 2, 0));
     assertThat(sent)

@@ -21,7 +21,7 @@ class ScenarioListTest {
   private static final Pattern NUMBERS = Pattern.compile("[Ss]cenarios? ?((\\d+(, | and |and)?)+)");
 
   @Test
-  void everyLineHasATestThatNamesIt() throws IOException, ClassNotFoundException {
+  void everyListedScenarioHasATestWithItsNumber() throws IOException, ClassNotFoundException {
     List<Integer> lines = new ArrayList<>();
     for (MatchResult line : matches(LINE, Files.readString(Path.of("../raft/scenarios.md")))) {
       int number = Integer.parseInt(line.group(1));

@@ -67,7 +67,7 @@ class SingleNodeExampleTest {
   }
 
   @Test
-  void theJavadocShowsWhatIsRunHere() throws IOException {
+  void theJavadocExampleMatchesThisTest() throws IOException {
     String test =
         Files.readString(Path.of("src/test/java/io/raftoral/raft/SingleNodeExampleTest.java"));
     String code =

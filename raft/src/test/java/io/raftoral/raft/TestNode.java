@@ -25,7 +25,7 @@ final class TestNode {
   private long appliedIndex;
   private HardState synced;
   private boolean down;
-  private int lives;
+  private int generation;
 
   TestNode(long id, MemoryLogStorage storage, UnaryOperator<RaftConfig> configure) {
     this.id = id;
@@ -51,9 +51,9 @@ final class TestNode {
   }
 
   private RawNode start() {
-    lives++;
+    generation++;
     RaftConfig config = configure.apply(RaftConfig.defaults(id).withAppliedIndex(appliedIndex));
-    return new RawNode(config, storage, new Random(1000L * lives + id));
+    return new RawNode(config, storage, new Random(1000L * generation + id));
   }
 
   long id() {

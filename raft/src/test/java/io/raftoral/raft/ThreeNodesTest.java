@@ -82,7 +82,7 @@ class ThreeNodesTest {
   }
 
   @Test
-  void theNextInRankTakesOverWhereTheFirstOnesAreGone() {
+  void theNextRankedFollowerIsElectedIfEarlierOnesAreDown() {
     int two = ticksToReplace(5, 5, cluster -> cluster.isolate(1));
     assertThat(two).isBetween(51, 57);
     assertThat(ticksToReplace(5, 1, cluster -> cluster.isolate(2))).isEqualTo(two);

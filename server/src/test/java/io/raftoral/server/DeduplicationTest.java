@@ -13,7 +13,7 @@ class DeduplicationTest {
   }
 
   @Test
-  void skipsDuplicatesAndCommandsBehindAGapUntilTheSenderGivesTheGapUp() {
+  void skipsDuplicatesAndOutOfOrderCommandsUntilTheGapIsAbandoned() {
     assertThat(advance(7, 1, 1)).isTrue();
     assertThat(advance(7, 1, 1)).as("duplicate").isFalse();
     assertThat(advance(7, 3, 2)).as("2 is still pending").isFalse();

@@ -173,11 +173,11 @@ class RaftServerTest {
       Stream.concat(Stream.of(waiting, second), reads.stream())
           .forEach(each -> assertNotApplied(each, Reason.STOPPED, "closed"));
 
-      RaftServer impatient =
+      RaftServer withShortTimeout =
           servers.start("n1", builder -> builder.requestTimeout(Duration.ofMillis(50)));
-      assertNotApplied(impatient.submit(bytes("a")), Reason.UNAVAILABLE, "no leader");
-      assertNotApplied(impatient.read(new byte[0]), Reason.UNAVAILABLE, "no leader");
-      assertNotApplied(impatient.removeMember("n2"), Reason.UNAVAILABLE, "no leader");
+      assertNotApplied(withShortTimeout.submit(bytes("a")), Reason.UNAVAILABLE, "no leader");
+      assertNotApplied(withShortTimeout.read(new byte[0]), Reason.UNAVAILABLE, "no leader");
+      assertNotApplied(withShortTimeout.removeMember("n2"), Reason.UNAVAILABLE, "no leader");
     }
   }
 
@@ -221,7 +221,7 @@ class RaftServerTest {
   }
 
   @Test
-  void retryIsNotAppliedAgainBehindLargeResultsOrManyCommands() {
+  void retryIsDeduplicatedAfterLargeResultsOrManyCommands() {
     AtomicInteger applied = new AtomicInteger();
     RaftStateMachine machine =
         new Journal() {

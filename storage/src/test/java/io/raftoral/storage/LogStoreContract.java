@@ -74,7 +74,7 @@ public abstract class LogStoreContract {
   }
 
   private void write(LogWrite write) {
-    Answer answer = new Answer();
+    WriteCompletion answer = new WriteCompletion();
     store.write(List.of(write), answer);
     answer.await();
     log.persisted(write);
@@ -102,7 +102,7 @@ public abstract class LogStoreContract {
     }
 
     @Test
-    void saysThatItHoldsNoSnapshotOfTheState() {
+    void reportsThatNoSnapshotIsAvailable() {
       assertThatThrownBy(log::snapshot).isInstanceOf(LogStorage.SnapshotUnavailableException.class);
     }
   }
@@ -122,7 +122,7 @@ public abstract class LogStoreContract {
 
     @Test
     void writesAreInvisibleUntilMarkedPersisted() {
-      Answer answer = new Answer();
+      WriteCompletion answer = new WriteCompletion();
       LogWrite write = append(GROUP, 1, 1, 2);
       store.write(List.of(write), answer);
       answer.await();
@@ -174,10 +174,10 @@ public abstract class LogStoreContract {
     @Test
     void writesCompleteInSubmissionOrder() {
       List<Integer> order = Collections.synchronizedList(new ArrayList<>());
-      List<Answer> answers = new ArrayList<>();
+      List<WriteCompletion> answers = new ArrayList<>();
       for (int i = 1; i <= 200; i++) {
         int number = i;
-        Answer answer = new Answer();
+        WriteCompletion answer = new WriteCompletion();
         answers.add(answer);
         store.write(
             List.of(
@@ -195,18 +195,18 @@ public abstract class LogStoreContract {
               }
             });
       }
-      answers.forEach(Answer::await);
+      answers.forEach(WriteCompletion::await);
       assertThat(order).hasSize(200).isSorted();
     }
 
     @Test
     void rejectsNonContiguousEntries() {
       write(append(GROUP, 1, 1, 3));
-      assertThatThrownBy(() -> store.write(List.of(append(GROUP, 1, 5, 6)), new Answer()))
+      assertThatThrownBy(() -> store.write(List.of(append(GROUP, 1, 5, 6)), new WriteCompletion()))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining("entry 5");
       LogWrite holed = new LogWrite(GROUP, null, null, List.of(entry(1, 4), entry(1, 6)), true);
-      assertThatThrownBy(() -> store.write(List.of(holed), new Answer()))
+      assertThatThrownBy(() -> store.write(List.of(holed), new WriteCompletion()))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining("entry 6");
     }
@@ -244,7 +244,7 @@ public abstract class LogStoreContract {
       LogWrite first = append(GROUP, 1, 1, 6);
       LogWrite second = append(GROUP, 2, 3, 4);
       LogWrite third = append(GROUP, 3, 4, 5);
-      Answer answer = new Answer();
+      WriteCompletion answer = new WriteCompletion();
       store.write(List.of(first, second, third), answer);
       answer.await();
       List.of(first, second, third).forEach(log::persisted);
@@ -259,7 +259,7 @@ public abstract class LogStoreContract {
   @Nested
   class TheHardState {
     @Test
-    void isTheNewestOneAfterARestart() {
+    void theLatestHardStateSurvivesARestart() {
       write(hardState(GROUP, 3, 2, 0));
       write(hardState(GROUP, 4, 1, 0));
       assertThat(log.hardState()).isEqualTo(new HardState(4, 1, 0));
@@ -288,7 +288,7 @@ public abstract class LogStoreContract {
   @Nested
   class Reading {
     @Test
-    void givesAsManyEntriesAsFitButAtLeastOne() {
+    void returnsEntriesUpToTheSizeLimitButAtLeastOne() {
       write(append(GROUP, 1, 1, 9));
       int size = entry(1, 1).sizeBytes();
       assertThat(log.entries(1, 10, 0)).isEqualTo(entries(1, 1, 1));
@@ -361,7 +361,7 @@ public abstract class LogStoreContract {
     }
 
     @Test
-    void neverGoesBeyondWhatIsDurable() {
+    void compactionNeverPassesTheDurableIndex() {
       write(append(GROUP, 1, 1, 5));
       assertThatThrownBy(() -> store.compact(GROUP, 6))
           .isInstanceOf(IllegalArgumentException.class);
@@ -397,7 +397,7 @@ public abstract class LogStoreContract {
     }
 
     @Test
-    void mayLieFarBeyondTheLog() {
+    void aSnapshotIndexMayBeFarBeyondTheLog() {
       write(append(GROUP, 1, 1, 10));
       write(snapshot(GROUP, 1_000, 4, List.of()));
       assertThat(log.lastIndex()).isEqualTo(1_000);
@@ -412,12 +412,12 @@ public abstract class LogStoreContract {
   @Nested
   class SeveralGroups {
     @Test
-    void doNotSeeEachOther() {
+    void groupsAreIsolated() {
       GroupLog one = log;
       GroupLog two = store.open(2);
       LogWrite toOne = append(1, 1, 1, 5);
       LogWrite toTwo = append(2, 7, 1, 3);
-      Answer answer = new Answer();
+      WriteCompletion answer = new WriteCompletion();
       store.write(List.of(toOne, toTwo), answer);
       answer.await();
       one.persisted(toOne);
@@ -436,7 +436,7 @@ public abstract class LogStoreContract {
     @Test
     void writesAfterClosingAreRefused() {
       harness.close();
-      Answer answer = new Answer();
+      WriteCompletion answer = new WriteCompletion();
       store.write(List.of(append(GROUP, 1, 1, 1)), answer);
       assertThat(answer.awaitFailure())
           .isInstanceOf(StorageException.class)
@@ -445,14 +445,14 @@ public abstract class LogStoreContract {
 
     @Test
     void closeCompletesQueuedWrites() {
-      List<Answer> answers = new ArrayList<>();
+      List<WriteCompletion> answers = new ArrayList<>();
       for (int i = 1; i <= 50; i++) {
-        answers.add(new Answer());
+        answers.add(new WriteCompletion());
         store.write(List.of(append(GROUP, 1, i, i)), answers.getLast());
       }
       harness.close();
-      assertThat(answers).allMatch(Answer::isDone);
-      answers.forEach(Answer::await);
+      assertThat(answers).allMatch(WriteCompletion::isDone);
+      answers.forEach(WriteCompletion::await);
       assertThat(harness.open().open(GROUP).lastIndex()).isEqualTo(50);
     }
 
@@ -460,7 +460,7 @@ public abstract class LogStoreContract {
     void noWriteCompletesAfterAKill() {
       write(append(GROUP, 1, 1, 1));
       harness.abandon();
-      Answer answer = new Answer();
+      WriteCompletion answer = new WriteCompletion();
       store.write(List.of(append(GROUP, 1, 2, 2)), answer);
       assertThat(answer.isDone()).isFalse();
       assertThat(harness.open().open(GROUP).lastIndex()).isEqualTo(1);
@@ -469,14 +469,14 @@ public abstract class LogStoreContract {
 
     @Test
     void acknowledgedWritesSurviveAKill() {
-      List<Answer> answers = new ArrayList<>();
+      List<WriteCompletion> answers = new ArrayList<>();
       for (int i = 1; i <= 300; i++) {
-        answers.add(new Answer());
+        answers.add(new WriteCompletion());
         store.write(List.of(append(GROUP, 1, i, i)), answers.getLast());
       }
       harness.abandon();
-      long answered = answers.stream().filter(Answer::isDone).count();
-      assertThat(answers.subList(0, (int) answered)).allMatch(Answer::isDone);
+      long answered = answers.stream().filter(WriteCompletion::isDone).count();
+      assertThat(answers.subList(0, (int) answered)).allMatch(WriteCompletion::isDone);
       assertThat(harness.open().open(GROUP).lastIndex()).isGreaterThanOrEqualTo(answered);
     }
   }

@@ -91,10 +91,10 @@ class OddFileSystemsTest {
   }
 
   @Test
-  void aNodeKeepsItsDataWhereNoDirectoryCanBeSynced() {
+  void aNodeKeepsItsDataWithoutDirectorySync() {
     Path data = withoutOpenDirectories().at(directory.resolve("data"));
     Identity identity = new Identity("c", "n1", 1, new TreeMap<>(Map.of("n1", 1L)));
-    for (int life = 0; life < 2; life++) {
+    for (int generation = 0; generation < 2; generation++) {
       try (DataDirectory opened = DataDirectory.open(data, identity);
           DiskLogStore log = DiskLogStore.open(opened.logPath(), LogLayout.SEGMENTS)) {
         assertThat(opened.identity()).isEqualTo(identity);

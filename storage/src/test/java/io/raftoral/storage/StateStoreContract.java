@@ -83,7 +83,7 @@ public abstract class StateStoreContract {
     }
 
     @Test
-    void nothingOfABatchIsSeenBeforeItIsWritten() {
+    void aBatchIsInvisibleUntilItIsWritten() {
       Batch batch = store.newBatch();
       batch.put(bytes("a"), bytes("1"));
       assertThat(get("a")).isNull();
@@ -119,7 +119,7 @@ public abstract class StateStoreContract {
     }
 
     @Test
-    void deletingWhatIsNotThereDoesNothing() {
+    void deletingAMissingKeyHasNoEffect() {
       Batch batch = store.newBatch();
       batch.delete(bytes("a"));
       batch.deleteRange(bytes("a"), bytes("z"));
@@ -357,7 +357,7 @@ public abstract class StateStoreContract {
   }
 
   @Nested
-  class HeldStill {
+  class Views {
     private List<String> scan(StateStore.View view) {
       List<String> seen = new ArrayList<>();
       view.scan(
@@ -470,7 +470,7 @@ public abstract class StateStoreContract {
     }
 
     @Test
-    void aNewReplacementVoidsTheOneBefore() {
+    void aNewReplacementDiscardsThePendingOne() {
       StateStore.Replacement first = begin();
       first.put(bytes("m5"), bytes("void"));
       try (StateStore.Replacement second = store.replace(bytes("m"), bytes("n"))) {

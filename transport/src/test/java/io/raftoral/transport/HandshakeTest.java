@@ -58,7 +58,7 @@ class HandshakeTest {
       Close close = connection.readClose();
       assertThat(close.getCode()).isEqualTo(code);
       assertThat(close.getReason()).contains(reason);
-      assertThat(connection.endsWithoutMore()).isTrue();
+      assertThat(connection.isClosedByPeer()).isTrue();
     }
     assertThat(node.transport.stats().connectionsRefused()).containsKey(TransportStats.name(code));
     assertThat(node.transport.stats().inboundPeers()).isZero();
@@ -153,9 +153,9 @@ class HandshakeTest {
         earlier.hello(peer().setIncarnation(7).build());
         assertThat(earlier.readClose().getCode()).isEqualTo(CloseCode.CLOSE_CODE_DUPLICATE_NODE);
       }
-      try (RawConnection anew = new RawConnection(node.port())) {
-        anew.hello(peer().setIncarnation(8).build());
-        assertThat(anew.read().type()).isEqualTo(FrameType.FRAME_TYPE_WELCOME);
+      try (RawConnection reconnected = new RawConnection(node.port())) {
+        reconnected.hello(peer().setIncarnation(8).build());
+        assertThat(reconnected.read().type()).isEqualTo(FrameType.FRAME_TYPE_WELCOME);
         assertThat(later.readClose().getCode()).isEqualTo(CloseCode.CLOSE_CODE_REPLACED);
         assertThat(node.transport.stats().inboundPeers()).isEqualTo(1);
       }

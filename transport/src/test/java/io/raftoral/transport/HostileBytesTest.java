@@ -71,7 +71,7 @@ class HostileBytesTest {
       Close close = connection.readClose();
       assertThat(close.getCode()).isEqualTo(CloseCode.CLOSE_CODE_MALFORMED);
       assertThat(close.getReason()).contains(reason);
-      assertThat(connection.endsWithoutMore()).isTrue();
+      assertThat(connection.isClosedByPeer()).isTrue();
     }
   }
 
@@ -88,7 +88,7 @@ class HostileBytesTest {
   }
 
   @Test
-  void lengthsOutOfRangeAreRefusedBeforeTheBytesCome() throws IOException {
+  void invalidFrameLengthsAreRejectedBeforeTheBodyArrives() throws IOException {
     assertMalformed(
         "a frame of 2147483647 bytes", RawConnection.magic(), header(Integer.MAX_VALUE, 0));
     assertMalformed("a frame of 4294967295 bytes", RawConnection.magic(), header(-1, 0));

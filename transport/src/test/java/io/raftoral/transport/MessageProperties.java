@@ -39,7 +39,7 @@ class MessageProperties {
   private static final int MAX_MESSAGE_BYTES = 1 << 20;
 
   /** A message of any group; its content follows from the seed. */
-  record Letter(long group, MessageKind kind, long seed) {
+  record TestMessage(long group, MessageKind kind, long seed) {
     Message message() {
       return new RecordArbitraries(new Random(seed)).message(kind);
     }
@@ -65,7 +65,7 @@ class MessageProperties {
 
   @Property(tries = 300, edgeCases = EdgeCasesMode.NONE)
   void messagesRoundTripInLaneOrder(
-      @ForAll("letters") List<Letter> letters,
+      @ForAll("letters") List<TestMessage> letters,
       @ForAll @IntRange(min = MIN_FRAME_BYTES, max = 4_000) int maxFrameBytes,
       @ForAll("cuts") List<Double> cuts) {
     Mail sent = new Mail();
@@ -83,7 +83,7 @@ class MessageProperties {
   /** The checksums are valid, so that the corruption reaches the parsers. */
   @Property(tries = 500, edgeCases = EdgeCasesMode.NONE)
   void corruptBodiesCauseOnlyProtocolErrors(
-      @ForAll("letters") List<Letter> letters, @ForAll("damages") List<Damage> damages) {
+      @ForAll("letters") List<TestMessage> letters, @ForAll("damages") List<Damage> damages) {
     List<ByteBuf> stream = new ArrayList<>(List.of(Frames.magic()));
     for (Frame frame : frames(letters)) {
       byte[] body = Damage.toAll(damages, frame.body());
@@ -117,7 +117,7 @@ class MessageProperties {
   private record Frame(FrameType type, byte[] body) {}
 
   /** Returns the frames for these messages, plus a request and a response. */
-  private static List<Frame> frames(List<Letter> letters) {
+  private static List<Frame> frames(List<TestMessage> letters) {
     List<Frame> frames = new ArrayList<>();
     try (Wire wire =
         new Wire(
@@ -138,7 +138,7 @@ class MessageProperties {
   }
 
   /** Returns the bytes that a link sends for these messages. */
-  private static byte[] encode(List<Letter> letters, int maxFrameBytes) {
+  private static byte[] encode(List<TestMessage> letters, int maxFrameBytes) {
     SendQueues lanes =
         new SendQueues(
             TransportLimits.defaults().link(), new TransportStats(() -> 0), congested -> {});
@@ -158,12 +158,12 @@ class MessageProperties {
   }
 
   @Provide
-  Arbitrary<List<Letter>> letters() {
+  Arbitrary<List<TestMessage>> letters() {
     return Combinators.combine(
             Arbitraries.longs().between(1, Long.MAX_VALUE),
             Arbitraries.of(MessageKind.class),
             Arbitraries.longs())
-        .as(Letter::new)
+        .as(TestMessage::new)
         .list()
         .ofMaxSize(20);
   }

@@ -76,7 +76,7 @@ final class RawConnection implements AutoCloseable {
   }
 
   /** Discards input, and returns whether the peer closes the connection before the read timeout. */
-  boolean endsWithoutMore() {
+  boolean isClosedByPeer() {
     try {
       while (in.read() >= 0) {
         // Skipped.

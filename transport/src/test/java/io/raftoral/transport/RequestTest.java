@@ -292,7 +292,7 @@ class RequestTest {
   }
 
   @Test
-  void bodiesBeyondTheMemoryOfAllRequestsAreRefusedRetryably() {
+  void requestsBeyondTheMemoryBudgetAreRejectedAsRetryable() {
     TestNode node =
         node(requests(new TransportLimits.Requests(1 << 20, 100, 100, 100_000, 1 << 20)), silent);
     NettyRequestChannel channel = channel(node);
@@ -328,7 +328,7 @@ class RequestTest {
   }
 
   @Test
-  void aHandlerThatThrowsFailsTheRequestAlone() {
+  void aHandlerExceptionFailsOnlyItsRequest() {
     TestNode node =
         node(
             UnaryOperator.identity(),

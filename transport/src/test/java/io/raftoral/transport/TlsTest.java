@@ -42,7 +42,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Isolated("reads what this process logs")
 class TlsTest {
   private static final Duration DAY = Duration.ofDays(1);
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration MAX_WAIT = Duration.ofSeconds(60);
 
   @RegisterExtension final CapturedLog log = new CapturedLog();
 
@@ -88,7 +88,7 @@ class TlsTest {
   private static byte[] ask(TestNode node, Security security) {
     try (NettyRequestChannel channel =
         NettyRequestChannel.connect("127.0.0.1", node.port(), "", security, TestNode.limits())) {
-      return channel.request(new byte[3], PATIENCE).join();
+      return channel.request(new byte[3], MAX_WAIT).join();
     }
   }
 
@@ -133,7 +133,7 @@ class TlsTest {
     await().until(() -> three.get(1).received.size() == 2);
 
     assertThat(ask(three.get(2), clientCertificate("ops"))).hasSize(3);
-    assertThat(three.get(0).transport.requestChannel(3).request(new byte[200_000], PATIENCE).join())
+    assertThat(three.get(0).transport.requestChannel(3).request(new byte[200_000], MAX_WAIT).join())
         .hasSize(200_000);
     assertThat(three.get(0).transport.stats().connectionsRefused()).isEmpty();
   }
@@ -352,7 +352,7 @@ class TlsTest {
             "GET / HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII))) {
       try (RawConnection connection = new RawConnection(node.port())) {
         connection.send(noise);
-        assertThat(connection.endsWithoutMore()).isTrue();
+        assertThat(connection.isClosedByPeer()).isTrue();
       }
     }
     assertThat(ask(node, clientCertificate("ops"))).hasSize(3);
@@ -368,7 +368,7 @@ class TlsTest {
     Security oldClient = clientCertificate("ops");
     try (NettyRequestChannel standing =
         NettyRequestChannel.connect("127.0.0.1", node.port(), "", oldClient)) {
-      assertThat(standing.request(new byte[1], PATIENCE).join()).hasSize(1);
+      assertThat(standing.request(new byte[1], MAX_WAIT).join()).hasSize(1);
 
       // Another authority takes over; the node's files are replaced one by one, as an operator
       // would.
@@ -386,7 +386,7 @@ class TlsTest {
           .untilAsserted(() -> assertThat(log.text()).contains("the reloaded certificates apply"));
 
       assertThat(ask(node, newClient)).hasSize(3);
-      assertThat(standing.request(new byte[2], PATIENCE).join()).hasSize(2);
+      assertThat(standing.request(new byte[2], MAX_WAIT).join()).hasSize(2);
       assertThat(failure(node, oldClient).reason())
           .isEqualTo(RequestFailedException.Reason.REFUSED);
     }

@@ -36,7 +36,7 @@ class AnswerStreamTest {
   private final String address = "127.0.0.1:" + FreePorts.next();
 
   /** Each permit lets the model send its next chunk. */
-  private final Semaphore heard = new Semaphore(0);
+  private final Semaphore nextChunk = new Semaphore(0);
 
   private final WorkflowType<String, String> agent =
       WorkflowType.of(
@@ -80,9 +80,9 @@ class AnswerStreamTest {
 
   private ModelAnswer say(Consumer<String> said) throws InterruptedException {
     said.accept("You have ");
-    heard.acquire();
+    nextChunk.acquire();
     said.accept("two ");
-    heard.acquire();
+    nextChunk.acquire();
     return answer("You have two orders.");
   }
 
@@ -108,9 +108,9 @@ class AnswerStreamTest {
       try (RaftoralNode again = node(directory)) {
         assertThat(parts.next()).isEqualTo(AnswerPart.ANEW);
         assertThat(parts.next()).isEqualTo(AnswerPart.text("You have "));
-        heard.release();
+        nextChunk.release();
         assertThat(parts.next()).isEqualTo(AnswerPart.text("two "));
-        heard.release();
+        nextChunk.release();
         assertThat(parts)
             .toIterable()
             .containsExactly(

@@ -238,7 +238,7 @@ class MediaFaultsTest {
             return Optional.empty();
           }
         };
-    ModelCalls impatient =
+    ModelCalls withShortTimeout =
         new ModelCalls(RetryPolicy.NONE, Duration.ofMillis(50)).withMedia(silent);
     WorkflowType<Integer, Integer> type =
         WorkflowType.of(
@@ -247,7 +247,7 @@ class MediaFaultsTest {
             Integer.class,
             Integer.class,
             (context, chars) ->
-                impatient.keep(".".repeat(chars), (text, change) -> change.apply(text)).length());
+                withShortTimeout.keep(".".repeat(chars), (text, change) -> change.apply(text)).length());
     try (VirtualCluster own = SimulatedCluster.of(1).register(type).open()) {
       assertThat(own.start(type, "k", 70_000).result()).isEqualTo(70_000);
     }

@@ -250,7 +250,7 @@ class AiServiceTest {
   }
 
   @Test
-  void aToolMayLetTheRunContinueAsNew() {
+  void aToolCanCallContinueAsNew() {
     script = new ScriptedReply[] {tool("again", "{\"question\": \"next\"}"), text("never")};
     assertThat(cluster.start(SupportAgent::run, "s", "first").result()).isEqualTo("begun anew");
     assertThat(provider.requests())
@@ -293,7 +293,7 @@ class AiServiceTest {
 
   @Test
   void aStreamingModelPublishesChunksAndTheWorkflowGetsTheFullResponse() {
-    List<String> heard = new CopyOnWriteArrayList<>();
+    List<String> chunks = new CopyOnWriteArrayList<>();
     StreamingChatModel plain =
         OpenAiStreamingChatModel.builder()
             .baseUrl(provider.baseUrl())
@@ -313,7 +313,7 @@ class AiServiceTest {
                     effect
                         .progress()
                         .last(Object.class)
-                        .ifPresent(said -> heard.add(said.toString()));
+                        .ifPresent(aiMessage -> chunks.add(aiMessage.toString()));
                     return outcome;
                   }
                 })
@@ -325,12 +325,12 @@ class AiServiceTest {
     assertThat(provider.requests())
         .hasSize(3)
         .allMatch(asked -> asked.body().path("stream").asBoolean(false));
-    assertThat(heard).singleElement().asString().contains("You have two orders.");
+    assertThat(chunks).singleElement().asString().contains("You have two orders.");
   }
 
   /** Reports cached tokens separately, like the Anthropic and Bedrock modules. */
-  public static class UsageApart extends TokenUsage {
-    UsageApart() {
+  public static class UsageWithCacheTokens extends TokenUsage {
+    UsageWithCacheTokens() {
       super(10, 5);
     }
 
@@ -345,7 +345,7 @@ class AiServiceTest {
 
   @Test
   void cachedTokensAreCounted() {
-    AiMessage said = AiMessage.from("two");
+    AiMessage aiMessage = AiMessage.from("two");
     TokenUsage within =
         OpenAiTokenUsage.builder()
             .inputTokenCount(150)
@@ -356,28 +356,28 @@ class AiServiceTest {
             .build();
     ModelAnswer openAi =
         RecordedModel.write(
-            ChatResponse.builder().aiMessage(said).tokenUsage(within).build(), null);
+            ChatResponse.builder().aiMessage(aiMessage).tokenUsage(within).build(), null);
     assertThat(openAi.tokens()).isEqualTo(new ModelAnswer.Tokens(150, 5, 155, 100, 0));
     assertThat(RecordedModel.read(openAi).tokenUsage()).isEqualTo(new TokenUsage(150, 5, 155));
     ModelAnswer anthropic =
         RecordedModel.write(
-            ChatResponse.builder().aiMessage(said).tokenUsage(new UsageApart()).build(), null);
+            ChatResponse.builder().aiMessage(aiMessage).tokenUsage(new UsageWithCacheTokens()).build(), null);
     assertThat(anthropic.tokens()).isEqualTo(new ModelAnswer.Tokens(150, 5, 15, 100, 40));
     assertThat(RecordedModel.read(anthropic).tokenUsage()).isEqualTo(new TokenUsage(10, 5, 15));
   }
 
   @Test
   void reasoningAndSignaturesArePreserved() {
-    AiMessage said =
+    AiMessage aiMessage =
         AiMessage.builder()
             .text("two")
             .thinking("she has two")
             .attributes(Map.of("thinking_signature", "c2ln", "n", 5L))
             .build();
-    ChatResponse response = ChatResponse.builder().aiMessage(said).modelName("m").id("a").build();
-    assertThat(RecordedModel.read(RecordedModel.write(response, null)).aiMessage()).isEqualTo(said);
+    ChatResponse response = ChatResponse.builder().aiMessage(aiMessage).modelName("m").id("a").build();
+    assertThat(RecordedModel.read(RecordedModel.write(response, null)).aiMessage()).isEqualTo(aiMessage);
     // Messages are also serialized as the input of a run that continues the conversation.
-    AiMessage signed = said.toBuilder().attributes(Map.of("thinking_signature", "c2ln")).build();
+    AiMessage signed = aiMessage.toBuilder().attributes(Map.of("thinking_signature", "c2ln")).build();
     assertThat(
             ChatMessageDeserializer.messagesFromJson(
                 ChatMessageSerializer.messagesToJson(List.of(signed))))

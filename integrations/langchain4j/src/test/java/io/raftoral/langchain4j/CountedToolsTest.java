@@ -126,12 +126,12 @@ class CountedToolsTest {
                   : request.turn() == 0
                       ? tool("translate", "{\"way\": \"" + request.lastMessage() + "\"}")
                       : text("done"));
-  private final List<ModelAnswer> told = new CopyOnWriteArrayList<>();
+  private final List<ModelAnswer> countedAnswers = new CopyOnWriteArrayList<>();
   private final DurableServices durable =
       new DurableServices(
           ModelCalls.DEFAULT
               .withBudgets(new Budgets(Prices.NONE, new Budget(MAX_CALLS, 0, null), null))
-              .withListener(told::add),
+              .withListener(countedAnswers::add),
           ToolCalls.AT_MOST_ONCE);
 
   /** A model that the whole application shares. */
@@ -170,7 +170,7 @@ class CountedToolsTest {
   void eachRequestCountsOnce(String way) {
     assertThat(cluster.start(Writer::run, "w", way).result()).isEqualTo("done");
     assertThat(provider.requests()).hasSize(3);
-    assertThat(told)
+    assertThat(countedAnswers)
         .hasSize(3)
         .allSatisfy(answer -> assertThat(answer.tokens().total()).isPositive());
   }
@@ -185,7 +185,7 @@ class CountedToolsTest {
   @Test
   void callsOutsideWorkflowsAreNotCounted() {
     assertThat(translator.translate("on and on")).isEqualTo("never");
-    assertThat(told).isEmpty();
+    assertThat(countedAnswers).isEmpty();
   }
 
   @Test

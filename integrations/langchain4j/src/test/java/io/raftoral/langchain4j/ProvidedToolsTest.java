@@ -156,7 +156,7 @@ class ProvidedToolsTest {
 
   @Test
   void aHangingToolListingTimesOut() {
-    DurableServices impatient =
+    DurableServices withShortTimeout =
         new DurableServices(
             new ModelCalls(RetryPolicy.NONE, Duration.ofSeconds(1)), ToolCalls.AT_MOST_ONCE);
     ToolProvider silent =
@@ -169,7 +169,7 @@ class ProvidedToolsTest {
         };
     try (VirtualCluster own =
         SimulatedCluster.of(1)
-            .register(Waiter.class, impatient, new ChatModel() {}, silent)
+            .register(Waiter.class, withShortTimeout, new ChatModel() {}, silent)
             .open()) {
       assertThatThrownBy(own.start(Waiter::run, "w", "write")::result)
           .hasMessageContaining("effect tools failed: " + TimeoutException.class.getName());

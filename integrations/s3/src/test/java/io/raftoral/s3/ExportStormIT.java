@@ -41,7 +41,7 @@ import tools.jackson.databind.json.JsonMapper;
 class ExportStormIT {
   private static final int ROUNDS = Integer.getInteger("raftoral.export.rounds", 4);
   private static final int DOCUMENT_CHARS = 20_000_000;
-  private static final Duration PATIENCE = Duration.ofMinutes(3);
+  private static final Duration MAX_WAIT = Duration.ofMinutes(3);
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   private Path directory;
@@ -105,7 +105,7 @@ class ExportStormIT {
     awaitOrders(30);
     int leader =
         await()
-            .atMost(PATIENCE)
+            .atMost(MAX_WAIT)
             .ignoreExceptions()
             .until(
                 () ->
@@ -184,12 +184,12 @@ class ExportStormIT {
 
   private void awaitOrders(int more) {
     int wanted = orders.get() + more;
-    await().atMost(PATIENCE).until(() -> orders.get() >= wanted);
+    await().atMost(MAX_WAIT).until(() -> orders.get() >= wanted);
   }
 
   private static void eventually(Runnable action) {
     await()
-        .atMost(PATIENCE)
+        .atMost(MAX_WAIT)
         .pollInSameThread()
         .pollDelay(Duration.ofMillis(50))
         .pollInterval(Duration.ofSeconds(1))

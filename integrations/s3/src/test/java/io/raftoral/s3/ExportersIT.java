@@ -38,7 +38,7 @@ import tools.jackson.databind.json.JsonMapper;
 /** What the JDBC and JSON Lines exporters store. */
 @Timeout(300)
 class ExportersIT {
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final Duration MAX_WAIT = Duration.ofMinutes(1);
   private static final WorkflowType<String, String> ORDER =
       WorkflowType.of(
           "Checkout",
@@ -67,7 +67,7 @@ class ExportersIT {
         .listen("127.0.0.1:0")
         .peers("n1=127.0.0.1:0")
         .dataDir(directory.resolve("n1"))
-        .clientTimeout(PATIENCE)
+        .clientTimeout(MAX_WAIT)
         .payloadStore(PayloadStore.of(ObjectStore.directory(objects)))
         .register(ORDER)
         .register(NUMBER)
@@ -77,7 +77,7 @@ class ExportersIT {
 
   private Map<String, JsonNode> awaitLines(int count) {
     return await()
-        .atMost(PATIENCE)
+        .atMost(MAX_WAIT)
         .until(
             () -> {
               Map<String, JsonNode> lines = new HashMap<>();
@@ -188,14 +188,14 @@ class ExportersIT {
   @Test
   void aRowThatViolatesAConstraintIsReportedUntilItIsSkipped() throws Exception {
     try (RaftoralNode node = node().start();
-        RaftoralClient client = RaftoralClient.connect(List.of(node.address()), PATIENCE)) {
+        RaftoralClient client = RaftoralClient.connect(List.of(node.address()), MAX_WAIT)) {
       client.start(ORDER, "first", "").result();
       assertThat(client.delete("first")).isTrue();
       database.query("ALTER TABLE raftoral_runs ADD CHECK (workflow_id <> 'bad')");
       client.start(ORDER, "bad", "").result();
       client.start(ORDER, "last", "").result();
       await()
-          .atMost(PATIENCE)
+          .atMost(MAX_WAIT)
           .untilAsserted(
               () ->
                   assertThat(node.health().problems().toString())

@@ -43,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 class LargeValuesIT {
   private static final int VALUE_BYTES = 20_000_000;
-  private static final Duration PATIENCE = Duration.ofMinutes(8);
+  private static final Duration MAX_WAIT = Duration.ofMinutes(8);
   private static final List<String> NODES = List.of("n1", "n2", "n3");
   private static final List<String> IDS = IntStream.range(0, 8).mapToObj(n -> "run" + n).toList();
   private static final TaskType<Document, Document> RENDER =
@@ -98,7 +98,7 @@ class LargeValuesIT {
                             StandardOpenOption.APPEND);
                         Awaitility.await()
                             .pollInSameThread()
-                            .atMost(PATIENCE)
+                            .atMost(MAX_WAIT)
                             .until(() -> Files.exists(directory.resolve("proceed")));
                         return Document.from(input);
                       })
@@ -149,7 +149,7 @@ class LargeValuesIT {
         S3ObjectStore objects = server.store("payloads");
         RaftoralClient client =
             RaftoralClient.connect(
-                ClientOptions.of(addresses).withTimeout(PATIENCE), PayloadStore.of(objects))) {
+                ClientOptions.of(addresses).withTimeout(MAX_WAIT), PayloadStore.of(objects))) {
       for (String name : List.of("n1", "n2", "n3", "worker")) {
         launch(name, server);
       }
@@ -212,7 +212,7 @@ class LargeValuesIT {
   private String killLeader(RaftoralClient client) {
     String leader =
         Awaitility.await()
-            .atMost(PATIENCE)
+            .atMost(MAX_WAIT)
             .until(
                 () ->
                     client.clusterStatus().nodes().stream()
@@ -261,7 +261,7 @@ class LargeValuesIT {
 
   private void await(String what, Callable<Boolean> condition) {
     Awaitility.await(what + "; see " + directory)
-        .atMost(PATIENCE)
+        .atMost(MAX_WAIT)
         .pollInterval(Duration.ofMillis(500))
         .failFast(this::assertAlive)
         .until(condition);

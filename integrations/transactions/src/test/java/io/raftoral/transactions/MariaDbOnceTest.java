@@ -36,17 +36,17 @@ class MariaDbOnceTest extends ServerOnceContract {
   }
 
   @Override
-  String cut(long number) {
+  String terminateSql(long number) {
     return "KILL " + number;
   }
 
   @Override
-  String ownNumber() {
+  String connectionIdQuery() {
     return "SELECT connection_id()";
   }
 
   @Override
-  String timeLimit(int ms) {
+  String statementTimeoutSql(int ms) {
     return "SET GLOBAL max_statement_time = " + ms / 1000.0;
   }
 }

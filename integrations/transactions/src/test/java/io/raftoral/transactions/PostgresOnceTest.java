@@ -8,17 +8,17 @@ class PostgresOnceTest extends ServerOnceContract {
   }
 
   @Override
-  String cut(long number) {
+  String terminateSql(long number) {
     return "SELECT pg_terminate_backend(" + number + ")";
   }
 
   @Override
-  String ownNumber() {
+  String connectionIdQuery() {
     return "SELECT pg_backend_pid()";
   }
 
   @Override
-  String timeLimit(int ms) {
+  String statementTimeoutSql(int ms) {
     return "ALTER ROLE postgres SET statement_timeout = " + ms;
   }
 }

@@ -27,14 +27,14 @@ abstract class ServerOnceContract extends OnceContract {
     pool = Pools.of(server, 12);
   }
 
-  /** Returns SQL that terminates the connection with an ID from {@link #ownNumber}. */
-  abstract String cut(long number);
+  /** Returns SQL that terminates the connection with an ID from {@link #connectionIdQuery}. */
+  abstract String terminateSql(long number);
 
   /** Returns a query for the current connection's ID. */
-  abstract String ownNumber();
+  abstract String connectionIdQuery();
 
   /** Returns SQL that sets the statement timeout of new connections. Zero disables it. */
-  abstract String timeLimit(int ms);
+  abstract String statementTimeoutSql(int ms);
 
   @Override
   DataSource source() {
@@ -83,7 +83,7 @@ abstract class ServerOnceContract extends OnceContract {
     assertThat(
             runsUntilCommitted(
                 connection -> {
-                  administrator.execute(cut(Database.read(connection, ownNumber())));
+                  administrator.execute(terminateSql(Database.read(connection, connectionIdQuery())));
                   return null;
                 }))
         .isEqualTo(2);
@@ -104,11 +104,11 @@ abstract class ServerOnceContract extends OnceContract {
   @Test
   void waitingForAnotherNodeOutlastsTheStatementTimeout() throws Exception {
     Database administrator = new Database(pool);
-    administrator.execute(timeLimit(100));
+    administrator.execute(statementTimeoutSql(100));
     try (HikariDataSource limited = Pools.of(server, 2)) {
       waitsForAnotherNodeBeyondTimeouts(limited);
     } finally {
-      administrator.execute(timeLimit(0));
+      administrator.execute(statementTimeoutSql(0));
       // Connections that the pool opened meanwhile would keep the timeout.
       pool.getHikariPoolMXBean().softEvictConnections();
     }

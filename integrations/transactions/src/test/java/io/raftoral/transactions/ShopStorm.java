@@ -58,7 +58,7 @@ final class ShopStorm implements AutoCloseable {
       long failedStarts) {}
 
   /** The number of injected faults of each kind. */
-  record Harm(int nodesKilled, int connectionsCut, int databaseKilled) {}
+  record FaultCounts(int nodesKilled, int connectionsCut, int databaseKilled) {}
 
   private final int orders;
   private final Path directory;
@@ -85,11 +85,11 @@ final class ShopStorm implements AutoCloseable {
   }
 
   /** Receives progress messages. */
-  interface Narrator {
+  interface ProgressLog {
     void tell(String line);
   }
 
-  static Books run(int orders, Narrator narrator) throws Exception {
+  static Books run(int orders, ProgressLog progressLog) throws Exception {
     try (ShopStorm storm = new ShopStorm(orders);
         ExecutorService customers = Executors.newFixedThreadPool(CUSTOMERS)) {
       storm.open();
@@ -101,7 +101,7 @@ final class ShopStorm implements AutoCloseable {
                     .filter(number -> number % CUSTOMERS == first)
                     .forEach(storm::order));
       }
-      narrator.tell(storm.harm(narrator).toString());
+      progressLog.tell(storm.harm(progressLog).toString());
       return storm.books();
     }
   }
@@ -182,13 +182,13 @@ final class ShopStorm implements AutoCloseable {
   }
 
   /** Injects faults until all orders have finished. */
-  private Harm harm(Narrator narrator) throws IOException, InterruptedException {
+  private FaultCounts harm(ProgressLog progressLog) throws IOException, InterruptedException {
     int killed = 0;
     int cut = 0;
     int restarted = 0;
     int lastKill = 0;
     long doneAtLastKill = 0;
-    for (int second = 1; !isThrough(); second++) {
+    for (int second = 1; !isFinished(); second++) {
       Thread.sleep(1_000);
       // Require progress between kills. On a busy machine, nodes could otherwise restart too slowly
       // to form a quorum.
@@ -207,7 +207,7 @@ final class ShopStorm implements AutoCloseable {
         restarted++;
         server.kill();
         server.start();
-        narrator.tell(
+        progressLog.tell(
             second
                 + " s: "
                 + taken
@@ -218,7 +218,7 @@ final class ShopStorm implements AutoCloseable {
                 + " sent");
       }
     }
-    return new Harm(killed, cut, restarted);
+    return new FaultCounts(killed, cut, restarted);
   }
 
   private int cutAll() {
@@ -253,7 +253,7 @@ final class ShopStorm implements AutoCloseable {
     }
   }
 
-  private boolean isThrough() {
+  private boolean isFinished() {
     return count("parcels") >= orders && count("raftoral_starts") == 0;
   }
 

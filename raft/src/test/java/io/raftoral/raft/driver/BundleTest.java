@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 /** Tests bundles: commands that are proposed together and are valid only in one term. */
 class BundleTest {
   /** Records the result of each command, in order. */
-  private static class Told implements ProposalListener {
+  private static class ResultRecorder implements ProposalListener {
     final List<String> each = new ArrayList<>();
 
     @Override
@@ -28,11 +28,11 @@ class BundleTest {
     }
   }
 
-  private static Told submit(Node node, long term, String... commands) {
-    Told told = new Told();
+  private static ResultRecorder submit(Node node, long term, String... commands) {
+    ResultRecorder recorder = new ResultRecorder();
     node.group()
-        .propose(Stream.of(commands).map(command -> command.getBytes(UTF_8)).toList(), term, told);
-    return told;
+        .propose(Stream.of(commands).map(command -> command.getBytes(UTF_8)).toList(), term, recorder);
+    return recorder;
   }
 
   @Test
@@ -44,14 +44,14 @@ class BundleTest {
       // Frequent entries make the leader delay its commit notifications.
       leader.propose("step " + i);
     }
-    Told told =
-        new Told() {
+    ResultRecorder recorder =
+        new ResultRecorder() {
           @Override
           public long origin() {
             return 2;
           }
         };
-    leader.group().propose(List.of("mine".getBytes(UTF_8)), term, told);
+    leader.group().propose(List.of("mine".getBytes(UTF_8)), term, recorder);
     while (!cluster.node(2).machine().commands().contains("mine")) {
       cluster.step();
     }
@@ -63,9 +63,9 @@ class BundleTest {
     TestCluster cluster = TestCluster.ofThree();
     Node leader = cluster.elect(1);
     long term = leader.status().term();
-    Told told = submit(leader, term, "a", "b", "c");
+    ResultRecorder recorder = submit(leader, term, "a", "b", "c");
     cluster.settle();
-    assertThat(told.each).containsExactly("term " + term, "term " + term, "term " + term);
+    assertThat(recorder.each).containsExactly("term " + term, "term " + term, "term " + term);
     assertThat(cluster.node(2).machine().commands()).endsWith("a", "b", "c");
   }
 
@@ -83,9 +83,9 @@ class BundleTest {
     assertThat(leader.leads()).isTrue();
     assertThat(leader.status().term()).isGreaterThan(term);
 
-    Told late = submit(leader, term, "late", "later");
-    Told early = submit(leader, leader.status().term() + 1, "early");
-    Told other = submit(leader, leader.status().term(), "x");
+    ResultRecorder late = submit(leader, term, "late", "later");
+    ResultRecorder early = submit(leader, leader.status().term() + 1, "early");
+    ResultRecorder other = submit(leader, leader.status().term(), "x");
     cluster.settle();
     assertThat(late.each).containsExactly("NOT_LEADER", "NOT_LEADER");
     assertThat(early.each).containsExactly("NOT_LEADER");
@@ -101,8 +101,8 @@ class BundleTest {
     Node leader = cluster.elect(1);
     int most = DriverConfig.defaults(1).limits().maxProposals();
     String[] many = Stream.generate(() -> "x").limit(most + 1L).toArray(String[]::new);
-    Told told = submit(leader, leader.status().term(), many);
-    assertThat(told.each).hasSize(many.length).containsOnly("OVERLOADED");
+    ResultRecorder recorder = submit(leader, leader.status().term(), many);
+    assertThat(recorder.each).hasSize(many.length).containsOnly("OVERLOADED");
     assertThat(submit(leader, leader.status().term(), "y").each).isEmpty();
     cluster.settle();
     assertThat(cluster.node(2).machine().commands()).endsWith("y").doesNotContain("x");

@@ -29,7 +29,7 @@ class DriverFailureTest {
     Node leader = cluster.elect(1);
     leader.disk.failure = new UncheckedIOException(new IOException("fsync: input/output error"));
     Outcome outcome = leader.propose("never durable here");
-    assertThat(outcome.timesTold).isEqualTo(1);
+    assertThat(outcome.notifications).isEqualTo(1);
     assertThat(leader.failure)
         .isInstanceOf(DriverException.class)
         .hasMessageContaining("writing the log failed")
@@ -108,11 +108,11 @@ class DriverFailureTest {
     leader.driver().tick();
     assertThat(
             List.of(
-                appended.timesTold,
-                waiting.timesTold,
-                change.timesTold,
-                read.timesTold,
-                late.timesTold))
+                appended.notifications,
+                waiting.notifications,
+                change.notifications,
+                read.notifications,
+                late.notifications))
         .containsOnly(1);
     assertThat(appended.refusal).isNull();
     assertThat(List.of(waiting, change, late))
@@ -124,7 +124,7 @@ class DriverFailureTest {
   }
 
   @Test
-  void stopsWhenAListenerThrowsButTellsTheOthersFirst() {
+  void notifiesOtherListenersAndStopsWhenAListenerThrows() {
     TestCluster cluster = TestCluster.ofThree();
     Node leader = cluster.elect(1);
     Outcome before = leader.submit("before");
@@ -146,7 +146,7 @@ class DriverFailureTest {
     assertThat(leader.failure)
         .isInstanceOf(DriverException.class)
         .hasMessageContaining("broken listener");
-    assertThat(List.of(before.timesTold, after.timesTold)).containsOnly(1);
+    assertThat(List.of(before.notifications, after.notifications)).containsOnly(1);
     assertThat(after.refusal).isNull();
   }
 

@@ -72,10 +72,10 @@ class DriverGroupsTest {
         IntStream.range(0, 3000).mapToObj(i -> node.submit(1, "x".repeat(1000))).toList();
     Outcome quiet = node.submit(2, "quiet");
     node.pump();
-    assertThat(quiet.timesTold).isEqualTo(1);
+    assertThat(quiet.notifications).isEqualTo(1);
     assertThat(node.disk.groupsInLastWrite).isEqualTo(2);
     cluster.settle();
-    assertThat(busy).allMatch(outcome -> outcome.timesTold == 1 && outcome.refusal == null);
+    assertThat(busy).allMatch(outcome -> outcome.notifications == 1 && outcome.refusal == null);
   }
 
   @Test

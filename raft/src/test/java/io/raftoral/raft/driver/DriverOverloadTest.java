@@ -28,10 +28,10 @@ class DriverOverloadTest {
     List<Outcome> outcomes = IntStream.range(0, 15).mapToObj(i -> leader.submit("c" + i)).toList();
     assertThat(outcomes.subList(10, 15))
         .as("refused at the call")
-        .allMatch(outcome -> outcome.timesTold == 1 && outcome.refusal == Reason.OVERLOADED);
+        .allMatch(outcome -> outcome.notifications == 1 && outcome.refusal == Reason.OVERLOADED);
     cluster.settle();
     assertThat(outcomes.subList(0, 10))
-        .allMatch(outcome -> outcome.timesTold == 1 && outcome.refusal == null);
+        .allMatch(outcome -> outcome.notifications == 1 && outcome.refusal == null);
     assertThat(leader.propose("later").refusal).isNull();
     assertThat(leader.machine().commands()).hasSize(11);
   }
@@ -45,7 +45,7 @@ class DriverOverloadTest {
     cluster.settle();
     assertThat(outcomes.stream().filter(outcome -> outcome.refusal == Reason.OVERLOADED))
         .hasSize(5);
-    assertThat(outcomes).allMatch(outcome -> outcome.timesTold == 1);
+    assertThat(outcomes).allMatch(outcome -> outcome.notifications == 1);
     assertThat(leader.machine().commands()).hasSize(10);
   }
 
@@ -89,7 +89,7 @@ class DriverOverloadTest {
     List<Outcome> outcomes =
         IntStream.range(0, 4).mapToObj(i -> leader.submit(i + "x".repeat(90))).toList();
     cluster.settle();
-    assertThat(outcomes).allMatch(outcome -> outcome.timesTold == 1);
+    assertThat(outcomes).allMatch(outcome -> outcome.notifications == 1);
     assertThat(outcomes.stream().map(outcome -> outcome.refusal == null))
         .containsExactly(true, true, false, false);
     leader.applyStalled = false;
@@ -153,13 +153,13 @@ class DriverOverloadTest {
     TestCluster cluster = with(DriverLimits.DEFAULTS.withReads(3));
     Node leader = cluster.elect(1);
     List<ReadOutcome> reads = IntStream.range(0, 5).mapToObj(i -> leader.read()).toList();
-    assertThat(reads.subList(3, 5)).allMatch(read -> read.failed && read.timesTold == 1);
+    assertThat(reads.subList(3, 5)).allMatch(read -> read.failed && read.notifications == 1);
     cluster.settle();
-    assertThat(reads.subList(0, 3)).allMatch(read -> !read.failed && read.timesTold == 1);
+    assertThat(reads.subList(0, 3)).allMatch(read -> !read.failed && read.notifications == 1);
     ReadOutcome later = leader.read();
     cluster.settle();
     assertThat(later.failed).isFalse();
-    assertThat(later.timesTold).isEqualTo(1);
+    assertThat(later.notifications).isEqualTo(1);
   }
 
   @Test

@@ -28,7 +28,7 @@ class DriverReadTest {
     List<ReadOutcome> reads = cluster.all().stream().map(Node::read).toList();
     cluster.ticks(2);
     assertThat(reads)
-        .allMatch(read -> read.timesTold == 1 && !read.failed && read.index >= written.index);
+        .allMatch(read -> read.notifications == 1 && !read.failed && read.index >= written.index);
   }
 
   @Test
@@ -39,7 +39,7 @@ class DriverReadTest {
     cluster.sent.clear();
     List<ReadOutcome> reads = IntStream.range(0, 100).mapToObj(i -> follower.read()).toList();
     cluster.ticks(2);
-    assertThat(reads).allMatch(read -> read.timesTold == 1 && !read.failed);
+    assertThat(reads).allMatch(read -> read.notifications == 1 && !read.failed);
     assertThat(cluster.sent.stream().filter(message -> message instanceof Message.ReadIndexRequest))
         .hasSize(1);
   }
@@ -51,18 +51,18 @@ class DriverReadTest {
     cluster.start();
     ReadOutcome early = cluster.node(2).read();
     cluster.settle();
-    assertThat(early.timesTold).isZero();
+    assertThat(early.notifications).isZero();
     cluster.elect();
     cluster.ticks(8);
-    assertThat(early.timesTold).isEqualTo(1);
+    assertThat(early.notifications).isEqualTo(1);
     assertThat(early.failed).isFalse();
     cluster.all().forEach(node -> node.isolated = true);
     ReadOutcome hopeless = cluster.node(2).read();
     cluster.settle();
     cluster.ticks(99);
-    assertThat(hopeless.timesTold).isZero();
+    assertThat(hopeless.notifications).isZero();
     cluster.ticks(1);
-    assertThat(hopeless.timesTold).isEqualTo(1);
+    assertThat(hopeless.notifications).isEqualTo(1);
     assertThat(hopeless.failed).isTrue();
   }
 
@@ -76,9 +76,9 @@ class DriverReadTest {
     cluster.ticks(3);
     cluster.lost = _ -> false;
     long commit = leader.status().commit();
-    assertThat(reads).allMatch(read -> read.timesTold == 0);
+    assertThat(reads).allMatch(read -> read.notifications == 0);
     cluster.ticks(6);
-    assertThat(reads).allMatch(read -> read.timesTold == 1 && !read.failed && read.index >= commit);
+    assertThat(reads).allMatch(read -> read.notifications == 1 && !read.failed && read.index >= commit);
   }
 
   @Test
@@ -92,10 +92,10 @@ class DriverReadTest {
     ReadOutcome read = cluster.node(2).read();
     cluster.ticks(5);
     assertThat(late).hasSizeGreaterThan(1);
-    assertThat(read.timesTold).isZero();
+    assertThat(read.notifications).isZero();
     cluster.node(2).driver().received(TestCluster.GROUP, late.getFirst());
     cluster.node(2).pump();
-    assertThat(read.timesTold).isEqualTo(1);
+    assertThat(read.notifications).isEqualTo(1);
     assertThat(read.failed).isFalse();
   }
 
@@ -284,7 +284,7 @@ class DriverReadTest {
     Outcome before = leader.submit("before");
     leader.driver().leave();
     Outcome after = leader.submit("after");
-    assertThat(after.timesTold).as("refused at the call").isEqualTo(1);
+    assertThat(after.notifications).as("refused at the call").isEqualTo(1);
     assertThat(after.refusal).isEqualTo(ProposalResult.Reason.STOPPED);
     Outcome change = leader.change(ConfChange.simple(ConfChange.Kind.ADD_LEARNER, 9));
     assertThat(change.refusal).isEqualTo(ProposalResult.Reason.STOPPED);
@@ -312,7 +312,7 @@ class DriverReadTest {
     cluster.node(3).isolated = true;
     ReadOutcome still = confirm(leader, term);
     cluster.settle();
-    assertThat(still.timesTold).isEqualTo(1);
+    assertThat(still.notifications).isEqualTo(1);
     assertThat(still.failed).isFalse();
     assertThat(still.index).isEqualTo(leader.status().commit());
   }
@@ -327,7 +327,7 @@ class DriverReadTest {
     ReadOutcome still = confirm(leader, term);
     cluster.settle();
     assertThat(reads.getLast().failed).isTrue();
-    assertThat(still.timesTold).isEqualTo(1);
+    assertThat(still.notifications).isEqualTo(1);
     assertThat(still.failed).isFalse();
   }
 
@@ -348,11 +348,11 @@ class DriverReadTest {
     ReadOutcome still = confirm(leader, leader.status().term());
     ReadOutcome later = leader.read();
     cluster.settle();
-    assertThat(List.of(read.timesTold, still.timesTold, later.timesTold)).containsExactly(1, 0, 1);
+    assertThat(List.of(read.notifications, still.notifications, later.notifications)).containsExactly(1, 0, 1);
     cluster.ticks(15);
     assertThat(leader.leads()).isFalse();
     assertThat(still.failed).isTrue();
-    assertThat(still.timesTold).isEqualTo(1);
+    assertThat(still.notifications).isEqualTo(1);
   }
 
   @Test
@@ -364,7 +364,7 @@ class DriverReadTest {
         List.of(
             confirm(cluster.node(2), term), confirm(leader, term - 1), confirm(leader, term + 1));
     cluster.settle();
-    assertThat(others).allMatch(other -> other.timesTold == 1 && other.failed);
+    assertThat(others).allMatch(other -> other.notifications == 1 && other.failed);
   }
 
   @Test
@@ -381,7 +381,7 @@ class DriverReadTest {
     cluster.ticks(3);
     assertThat(leader.leads()).isTrue();
     assertThat(leader.status().term()).isGreaterThan(term);
-    assertThat(still.timesTold).isEqualTo(1);
+    assertThat(still.notifications).isEqualTo(1);
     assertThat(still.failed).isTrue();
   }
 

@@ -40,7 +40,7 @@ class DriverReplicationTest {
     Node leader = cluster.elect();
     Outcome outcome = leader.propose("hello");
     cluster.ticks(1);
-    assertThat(outcome.timesTold).isEqualTo(1);
+    assertThat(outcome.notifications).isEqualTo(1);
     assertThat(outcome.refusal).isNull();
     for (Node node : cluster.all()) {
       assertThat(node.machine().commands()).containsExactly("hello");
@@ -52,7 +52,7 @@ class DriverReplicationTest {
   void rejectsCommandsUnlessThisNodeLeads() {
     TestCluster cluster = TestCluster.ofThree();
     Outcome outcome = cluster.node(1).propose("too early");
-    assertThat(outcome.timesTold).isEqualTo(1);
+    assertThat(outcome.notifications).isEqualTo(1);
     assertThat(outcome.refusal).isEqualTo(Reason.NO_LEADER);
     cluster.elect(1);
     Outcome atAFollower = cluster.node(2).propose("wrong node");
@@ -72,7 +72,7 @@ class DriverReplicationTest {
     assertThat(after.commands() - before.commands()).isEqualTo(1000);
     assertThat(after.entries() - before.entries()).isEqualTo(1);
     assertThat(outcomes)
-        .allMatch(outcome -> outcome.timesTold == 1 && outcome.index == outcomes.getFirst().index);
+        .allMatch(outcome -> outcome.notifications == 1 && outcome.index == outcomes.getFirst().index);
     assertThat(leader.machine().commands())
         .hasSize(1000)
         .startsWith("c0", "c1", "c2")
@@ -94,9 +94,9 @@ class DriverReplicationTest {
       outcomes.add(leader.submit("then " + i));
       leader.pump();
     }
-    assertThat(outcomes).allMatch(outcome -> outcome.timesTold == 0);
+    assertThat(outcomes).allMatch(outcome -> outcome.notifications == 0);
     cluster.settle();
-    assertThat(outcomes).allMatch(outcome -> outcome.timesTold == 1 && outcome.refusal == null);
+    assertThat(outcomes).allMatch(outcome -> outcome.notifications == 1 && outcome.refusal == null);
     assertThat(leader.driver().stats().entries() - before.entries()).isEqualTo(2);
     assertThat(leader.machine().commands()).endsWith("then 8", "then 9");
   }
@@ -113,9 +113,9 @@ class DriverReplicationTest {
     leader.pump();
     Outcome waiting = leader.submit("waits for it");
     leader.pump();
-    assertThat(waiting.timesTold).isZero();
+    assertThat(waiting.notifications).isZero();
     Node next = cluster.follower();
-    for (int i = 0; waiting.timesTold == 0 && i < 100; i++) {
+    for (int i = 0; waiting.notifications == 0 && i < 100; i++) {
       cluster.ticks(1);
     }
     assertThat(waiting.refusal).isIn(Reason.NOT_LEADER, Reason.NO_LEADER);
@@ -136,7 +136,7 @@ class DriverReplicationTest {
     leader.pump();
     Outcome waiting = leader.submit("waits for it");
     leader.pump();
-    assertThat(waiting.timesTold).isZero();
+    assertThat(waiting.notifications).isZero();
     leader.disk.stalled = false;
     cluster.settle();
     assertThat(leader.machine().commands()).endsWith("first", "waits for it");
@@ -182,7 +182,7 @@ class DriverReplicationTest {
   }
 
   @Test
-  void startsAnotherEntryWhereOneIsFull() {
+  void startsANewEntryAtTheSizeLimit() {
     TestCluster cluster = new TestCluster(3);
     cluster.drivers = config -> config.withLimits(DriverLimits.DEFAULTS.withEntryBytes(100));
     Node leader = cluster.start().elect();
@@ -222,7 +222,7 @@ class DriverReplicationTest {
     assertThatThrownBy(() -> leader.group().propose(tooLarge, outcome))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("maxCommandBytes");
-    assertThat(outcome.timesTold).isZero();
+    assertThat(outcome.notifications).isZero();
   }
 
   @Test
@@ -353,7 +353,7 @@ class DriverReplicationTest {
     leader.submit("after");
     cluster.settle();
     cluster.ticks(1);
-    assertThat(outcome.timesTold).isEqualTo(1);
+    assertThat(outcome.notifications).isEqualTo(1);
     assertThat(outcome.refusal).isNull();
     assertThat(leader.machine().events).endsWith("before", "voters [1, 2]", "after");
     assertThat(leader.status().confState().voters()).containsExactly(1L, 2L);

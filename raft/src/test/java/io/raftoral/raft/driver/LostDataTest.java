@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class LostDataTest {
 
-  private static void isBack(TestCluster cluster, Node node) {
+  private static void hasRecovered(TestCluster cluster, Node node) {
     assertThat(node.failure).isNull();
     assertThat(node.machine().commands())
         .isEqualTo(cluster.elect().machine().commands())
@@ -44,7 +44,7 @@ class LostDataTest {
       cluster.ticks(1);
     }
     cluster.ticks(5);
-    isBack(cluster, lost);
+    hasRecovered(cluster, lost);
     assertThat(leader.status().term()).as("nobody else was elected").isEqualTo(term);
     cluster.node(2).crash();
     leader.propose("by the one that is back");
@@ -62,7 +62,7 @@ class LostDataTest {
     assertThat(leader).isNotSameAs(lost);
     leader.propose("two");
     cluster.ticks(5);
-    isBack(cluster, lost);
+    hasRecovered(cluster, lost);
   }
 
   @Test
@@ -80,7 +80,7 @@ class LostDataTest {
     lost.start();
     leader.propose("two");
     cluster.ticks(5);
-    isBack(cluster, lost);
+    hasRecovered(cluster, lost);
   }
 
   @Test
@@ -99,7 +99,7 @@ class LostDataTest {
     lost.loseData();
     lost.start();
     cluster.ticks(10);
-    isBack(cluster, lost);
+    hasRecovered(cluster, lost);
   }
 
   @Test
@@ -115,7 +115,7 @@ class LostDataTest {
     lost.loseData();
     lost.start();
     cluster.ticks(60);
-    isBack(cluster, lost);
+    hasRecovered(cluster, lost);
     assertThat(lost.machine().stagings).isPositive();
   }
 
@@ -143,7 +143,7 @@ class LostDataTest {
         .isZero();
     lost.crashAndRestart();
     cluster.ticks(60);
-    isBack(cluster, lost);
+    hasRecovered(cluster, lost);
   }
 
   @Test
@@ -156,7 +156,7 @@ class LostDataTest {
     cluster.ticks(5);
     leader.propose("two");
     cluster.ticks(2);
-    isBack(cluster, cluster.node(2));
+    hasRecovered(cluster, cluster.node(2));
   }
 
   @Test
@@ -179,7 +179,7 @@ class LostDataTest {
     assertThat(cluster.leader()).as("nobody who can be reached has everything").isNull();
     leader.isolated = false;
     cluster.ticks(TestCluster.ELECTION);
-    isBack(cluster, lost);
+    hasRecovered(cluster, lost);
     assertThat(lost.machine().commands()).endsWith("acknowledged by two");
   }
 
@@ -207,7 +207,7 @@ class LostDataTest {
     cluster.lost = _ -> false;
     lost.crashAndRestart();
     cluster.ticks(5);
-    isBack(cluster, lost);
+    hasRecovered(cluster, lost);
   }
 
   @Test
@@ -227,7 +227,7 @@ class LostDataTest {
     Node successor = cluster.elect();
     successor.propose("two");
     cluster.ticks(5);
-    isBack(cluster, lost);
+    hasRecovered(cluster, lost);
   }
 
   @Test
@@ -240,7 +240,7 @@ class LostDataTest {
     leader.propose("one");
     cluster.node(3).start();
     cluster.ticks(5);
-    isBack(cluster, cluster.node(3));
+    hasRecovered(cluster, cluster.node(3));
     assertThat(leader.status().term()).isEqualTo(term);
   }
 
@@ -281,7 +281,7 @@ class LostDataTest {
     leader.start();
     cluster.elect();
     cluster.ticks(5);
-    isBack(cluster, rival);
+    hasRecovered(cluster, rival);
   }
 
   @Test
@@ -294,7 +294,7 @@ class LostDataTest {
   }
 
   /** Wipes nodes 1 and 2, which bootstrap again while node 3 is partitioned with all the data. */
-  private static TestCluster foundedAnew(TestCluster cluster) {
+  private static TestCluster bootstrappedAgain(TestCluster cluster) {
     cluster.elect(1).propose("payment");
     cluster.node(1).propose("invoice");
     cluster.ticks(2);
@@ -313,7 +313,7 @@ class LostDataTest {
     cluster.node(3).isolated = false;
   }
 
-  private static void keepsApart(TestCluster cluster) {
+  private static void assertStaysSeparate(TestCluster cluster) {
     cluster.ticks(2 * TestCluster.ELECTION);
     cluster.elect().propose("later 2");
     cluster.ticks(5);
@@ -330,14 +330,14 @@ class LostDataTest {
   void nodeWithDataRejectsALeaderOfALaterBootstrap() {
     TestCluster cluster = new TestCluster(3);
     cluster.statesWriteThrough = true;
-    foundedAnew(cluster.start());
-    keepsApart(cluster);
+    bootstrappedAgain(cluster.start());
+    assertStaysSeparate(cluster);
     cluster.node(3).crashAndRestart();
-    keepsApart(cluster);
+    assertStaysSeparate(cluster);
     cluster.node(3).loseData();
     cluster.node(3).start();
     cluster.ticks(5);
-    isBack(cluster, cluster.node(3));
+    hasRecovered(cluster, cluster.node(3));
   }
 
   @Test
@@ -345,14 +345,14 @@ class LostDataTest {
     TestCluster cluster = new TestCluster(3);
     cluster.statesWriteThrough = true;
     cluster.groups = config -> config.withCompaction(10, 1 << 20, 0);
-    foundedAnew(cluster.start());
+    bootstrappedAgain(cluster.start());
     cluster.node(3).isolated = true;
     for (int i = 0; i < 50; i++) {
       cluster.elect().propose("more " + i);
     }
     cluster.node(3).crashAndRestart();
     cluster.node(3).isolated = false;
-    keepsApart(cluster);
+    assertStaysSeparate(cluster);
   }
 
   @Test
@@ -361,14 +361,14 @@ class LostDataTest {
     cluster.elect(3).propose("payment");
     cluster.node(3).propose("invoice");
     loseFirstTwo(cluster);
-    keepsApart(cluster);
+    assertStaysSeparate(cluster);
   }
 
   @Test
   void nodeWithOnlyUnappliedEntriesRejectsALaterBootstrap() {
     TestCluster cluster = TestCluster.ofThree();
     cluster.node(3).applyStalled = true;
-    foundedAnew(cluster);
+    bootstrappedAgain(cluster);
     assertThat(cluster.node(3).machine().commands()).isEmpty();
     cluster.ticks(TestCluster.ELECTION);
     assertThat(cluster.node(3).failure).hasMessageContaining("founded anew");
@@ -391,7 +391,7 @@ class LostDataTest {
     cluster.elect();
     cluster.ticks(2 * TestCluster.ELECTION);
     loseFirstTwo(cluster);
-    keepsApart(cluster);
+    assertStaysSeparate(cluster);
   }
 
   @Test

@@ -25,20 +25,20 @@ class MembershipCrashTest {
 
   @Test
   void aGroupThatGrowsHasOneMajority() {
-    staysOne(new TestCluster(5, 3), Set.of(1L, 4L, 5L), add(4), add(5));
+    assertNoSplitBrain(new TestCluster(5, 3), Set.of(1L, 4L, 5L), add(4), add(5));
   }
 
   @Test
   void aGroupThatShrinksHasOneMajority() {
-    staysOne(new TestCluster(5, 5), Set.of(1L, 2L), remove(4), remove(5));
+    assertNoSplitBrain(new TestCluster(5, 5), Set.of(1L, 2L), remove(4), remove(5));
   }
 
   @Test
   void aGroupWithAMemberReplacedHasOneMajority() {
-    staysOne(new TestCluster(4, 3), Set.of(1L, 4L), add(4), remove(2));
+    assertNoSplitBrain(new TestCluster(4, 3), Set.of(1L, 4L), add(4), remove(2));
   }
 
-  private static void staysOne(TestCluster cluster, Set<Long> leadersSide, Change... changes) {
+  private static void assertNoSplitBrain(TestCluster cluster, Set<Long> leadersSide, Change... changes) {
     cluster.drivers = config -> config.withLimits(DriverLimits.DEFAULTS.withWrites(1, 3_000));
     Node leader = cluster.start().elect(1);
     Node crashing = cluster.node(3);

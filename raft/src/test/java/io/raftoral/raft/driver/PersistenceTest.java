@@ -103,7 +103,7 @@ class PersistenceTest {
   }
 
   @Test
-  void writesACommitIndexAloneAndUnsyncedWhenNothingElseComes() {
+  void writesTheCommitIndexWithoutSyncWhenIdle() {
     persistence.add(ready(1, null, null, entries(1, 1, 1)));
     persistence.next();
     persistence.add(ready(2, new HardState(1, 1, 1), null, List.of()));

@@ -82,12 +82,12 @@ final class TestCluster {
   }
 
   /**
-   * Creates nodes 1 to {@code size}, of which the first {@code founders} are the initial voters.
+   * Creates nodes 1 to {@code size}, of which the first {@code initialVoters} are the initial voters.
    */
-  TestCluster(int size, int founders) {
+  TestCluster(int size, int initialVoters) {
     for (long id = 1; id <= size; id++) {
       nodes.put(id, new Node(id));
-      if (id <= founders) {
+      if (id <= initialVoters) {
         members.add(id);
       }
     }
@@ -219,7 +219,7 @@ final class TestCluster {
     private @Nullable RaftDriver driver;
     private boolean awake;
     private boolean expected;
-    private int lives;
+    private int generation;
 
     boolean running;
 
@@ -250,11 +250,11 @@ final class TestCluster {
     void start() {
       DriverConfig config = drivers.apply(DriverConfig.defaults(id));
       driver = new RaftDriver(config, disk, this, this);
-      lives++;
+      generation++;
       failure = null;
       for (long group : groupIds) {
         RandomGenerator random =
-            RandomGeneratorFactory.of("L64X128MixRandom").create(1000 * id + 10 * group + lives);
+            RandomGeneratorFactory.of("L64X128MixRandom").create(1000 * id + 10 * group + generation);
         RaftConfig raft = RaftConfig.defaults(id).withTicks(10, 1).withLeaderLease(true);
         ListMachine machine = machines.computeIfAbsent(group, _ -> new ListMachine(members));
         machine.writesThrough = statesWriteThrough;
@@ -457,38 +457,38 @@ final class TestCluster {
 
   /** Records the result of a proposal. */
   static final class Outcome implements ProposalListener {
-    int timesTold;
+    int notifications;
     long index;
     ProposalResult.@Nullable Reason refusal;
 
     @Override
     public void appended(long term, long index) {
-      timesTold++;
+      notifications++;
       this.index = index;
     }
 
     @Override
     public void refused(ProposalResult.Reason reason, long leader) {
-      timesTold++;
+      notifications++;
       refusal = reason;
     }
   }
 
   /** Records the result of a read. */
   static final class ReadOutcome implements ReadListener {
-    int timesTold;
+    int notifications;
     boolean failed;
     long index;
 
     @Override
     public void confirmed(long index) {
-      timesTold++;
+      notifications++;
       this.index = index;
     }
 
     @Override
     public void failed() {
-      timesTold++;
+      notifications++;
       failed = true;
     }
   }

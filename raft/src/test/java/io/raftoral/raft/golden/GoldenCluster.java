@@ -43,38 +43,38 @@ import java.util.TreeMap;
  * </pre>
  */
 final class GoldenCluster {
-  private final SortedMap<Long, GoldenNode> actors = new TreeMap<>();
+  private final SortedMap<Long, GoldenNode> nodesById = new TreeMap<>();
   private final List<Message> wire = new ArrayList<>();
-  private final List<String> told = new ArrayList<>();
+  private final List<String> output = new ArrayList<>();
   private final Recording recording = new Recording();
   private RaftConfig template = RaftConfig.defaults(1).withPreVote(false).withCheckQuorum(false);
 
   List<String> perform(String line) {
-    told.clear();
+    output.clear();
     List<String> words = Arrays.asList(line.trim().split("\\s+"));
     try {
       command(words.getFirst(), words.subList(1, words.size()));
     } catch (RaftInvariantViolation e) {
-      tell("violation: " + e.getMessage());
+      print("violation: " + e.getMessage());
     }
-    return List.copyOf(told);
+    return List.copyOf(output);
   }
 
   Recording recording() {
     return recording;
   }
 
-  private void tell(String line) {
-    told.add(line);
+  private void print(String line) {
+    output.add(line);
   }
 
   private void command(String verb, List<String> args) {
     switch (verb) {
       case "nodes" -> nodes(args);
       case "node" -> addNode(args);
-      case "log" -> fillLog(actor(args), numbers(args));
+      case "log" -> fillLog(node(args), numbers(args));
       case "hardstate" ->
-          actor(args)
+          node(args)
               .storage
               .hardState(
                   new HardState(
@@ -86,31 +86,31 @@ final class GoldenCluster {
       case "change" -> result(raw(args).proposeConfChange(change(args.subList(1, args.size()))));
       case "leave" -> result(raw(args).proposeConfChange(ConfChange.leaveJoint()));
       case "transfer" -> raw(args).transferLeader(Long.parseLong(args.get(1)));
-      case "read" -> tell(raw(args).readIndex(actor(args).nextRead()) ? "asked" : "refused");
+      case "read" -> print(raw(args).readIndex(node(args).nextRead()) ? "asked" : "refused");
       case "forget" -> raw(args).forgetLeader();
       case "unreachable" -> raw(args).reportUnreachable(Long.parseLong(args.get(1)));
       case "report" ->
           raw(args).reportSnapshot(Long.parseLong(args.get(1)), args.get(2).equals("delivered"));
-      case "ready" -> ready(actor(args), true);
-      case "take" -> ready(actor(args), false);
-      case "persist" -> repeat(args, () -> persist(actor(args)));
-      case "apply" -> repeat(args, () -> actor(args).apply());
+      case "ready" -> ready(node(args), true);
+      case "take" -> ready(node(args), false);
+      case "persist" -> repeat(args, () -> persist(node(args)));
+      case "apply" -> repeat(args, () -> node(args).apply());
       case "deliver" -> deliver(args);
-      case "drop" -> matching(args).forEach(m -> tell("lost " + GoldenFormat.of(m)));
+      case "drop" -> matching(args).forEach(m -> print("lost " + GoldenFormat.of(m)));
       case "settle" -> settle();
       case "quietly" -> {
         command(args.getFirst(), args.subList(1, args.size()));
-        told.clear();
+        output.clear();
       }
       case "state" ->
-          actors
+          nodesById
               .values()
-              .forEach(a -> tell(a.down() ? a.id + " is down" : GoldenFormat.of(a.raw().status())));
-      case "progress" -> raw(args).status().peers().forEach(peer -> tell(GoldenFormat.of(peer)));
-      case "terms" -> tell(actor(args).terms());
-      case "compact" -> actor(args).compact();
-      case "crash" -> actor(args).crash();
-      case "restart" -> actor(args).start();
+              .forEach(a -> print(a.down() ? a.id + " is down" : GoldenFormat.of(a.raw().status())));
+      case "progress" -> raw(args).status().peers().forEach(peer -> print(GoldenFormat.of(peer)));
+      case "terms" -> print(node(args).terms());
+      case "compact" -> node(args).compact();
+      case "crash" -> node(args).crash();
+      case "restart" -> node(args).start();
       default -> throw new IllegalArgumentException("unknown command " + verb);
     }
   }
@@ -124,7 +124,7 @@ final class GoldenCluster {
       voters.add(id);
     }
     voters.forEach(
-        id -> actors.put(id, new GoldenNode(id, template, ConfState.ofVoters(voters), recording)));
+        id -> nodesById.put(id, new GoldenNode(id, template, ConfState.ofVoters(voters), recording)));
   }
 
   private static RaftConfig configure(RaftConfig config, String option) {
@@ -150,7 +150,7 @@ final class GoldenCluster {
     long id = Long.parseLong(args.getFirst());
     ConfState confState =
         new ConfState(ids(args, "voters"), ids(args, "learners"), List.of(), List.of(), false);
-    actors.put(id, new GoldenNode(id, template, confState, recording));
+    nodesById.put(id, new GoldenNode(id, template, confState, recording));
   }
 
   private static List<Long> ids(List<String> args, String name) {
@@ -200,8 +200,8 @@ final class GoldenCluster {
     return new ConfChange(transition, changes);
   }
 
-  private GoldenNode actor(List<String> args) {
-    GoldenNode actor = actors.get(Long.valueOf(args.getFirst()));
+  private GoldenNode node(List<String> args) {
+    GoldenNode actor = nodesById.get(Long.valueOf(args.getFirst()));
     if (actor == null) {
       throw new IllegalArgumentException("no node " + args.getFirst());
     }
@@ -209,7 +209,7 @@ final class GoldenCluster {
   }
 
   private RawNode raw(List<String> args) {
-    return actor(args).raw();
+    return node(args).raw();
   }
 
   private static void repeat(List<String> args, Runnable action) {
@@ -221,15 +221,15 @@ final class GoldenCluster {
 
   private void result(ProposalResult result) {
     switch (result) {
-      case ProposalResult.Appended appended -> tell("appended at " + appended.firstIndex());
-      case ProposalResult.Forwarded forwarded -> tell("forwarded to " + forwarded.leader());
-      case ProposalResult.Refused refused -> tell("refused: " + refused.reason());
+      case ProposalResult.Appended appended -> print("appended at " + appended.firstIndex());
+      case ProposalResult.Forwarded forwarded -> print("forwarded to " + forwarded.leader());
+      case ProposalResult.Refused refused -> print("refused: " + refused.reason());
     }
   }
 
   private void ready(GoldenNode actor, boolean atOnce) {
     if (!actor.raw().hasReady()) {
-      tell("nothing");
+      print("nothing");
       return;
     }
     Ready ready = actor.take();
@@ -246,7 +246,7 @@ final class GoldenCluster {
   private void describe(Ready ready) {
     HardState hardState = ready.hardState();
     if (hardState != null) {
-      tell(
+      print(
           "hard state term=%d vote=%d commit=%d%s"
               .formatted(
                   hardState.term(),
@@ -257,21 +257,21 @@ final class GoldenCluster {
     Snapshot snapshot = ready.snapshot();
     if (snapshot != null) {
       SnapshotMetadata metadata = snapshot.metadata();
-      tell(
+      print(
           "install snapshot %d@%d %s"
               .formatted(metadata.index(), metadata.term(), GoldenFormat.of(metadata.confState())));
     }
     if (!ready.entries().isEmpty()) {
-      tell("write " + GoldenFormat.of(ready.entries()));
+      print("write " + GoldenFormat.of(ready.entries()));
     }
     if (!ready.committedEntries().isEmpty()) {
-      tell("apply " + GoldenFormat.of(ready.committedEntries()));
+      print("apply " + GoldenFormat.of(ready.committedEntries()));
     }
     ready
         .readStates()
-        .forEach(read -> tell("read %d at %d".formatted(read.context(), read.index())));
-    ready.messages().forEach(m -> tell("send " + GoldenFormat.of(m)));
-    ready.messagesAfterPersist().forEach(m -> tell("send later " + GoldenFormat.of(m)));
+        .forEach(read -> print("read %d at %d".formatted(read.context(), read.index())));
+    ready.messages().forEach(m -> print("send " + GoldenFormat.of(m)));
+    ready.messagesAfterPersist().forEach(m -> print("send later " + GoldenFormat.of(m)));
   }
 
   private void persist(GoldenNode actor) {
@@ -301,9 +301,9 @@ final class GoldenCluster {
   }
 
   private void deliver(Message message) {
-    GoldenNode actor = actors.get(message.to());
+    GoldenNode actor = nodesById.get(message.to());
     boolean lost = actor == null || actor.down();
-    tell((lost ? "lost " : "") + GoldenFormat.of(message));
+    print((lost ? "lost " : "") + GoldenFormat.of(message));
     if (actor != null && !lost) {
       actor.raw().step(message);
     }
@@ -313,12 +313,12 @@ final class GoldenCluster {
     boolean moved = true;
     while (moved) {
       moved = false;
-      for (GoldenNode actor : actors.values()) {
+      for (GoldenNode actor : nodesById.values()) {
         while (!actor.down() && actor.raw().hasReady()) {
           Ready ready = actor.take();
           ready
               .readStates()
-              .forEach(r -> tell("%d read %d at %d".formatted(actor.id, r.context(), r.index())));
+              .forEach(r -> print("%d read %d at %d".formatted(actor.id, r.context(), r.index())));
           send(ready.messages());
         }
         while (!actor.down() && actor.hasWrites()) {

@@ -209,7 +209,7 @@ class RaftLogTest {
   }
 
   @Test
-  void whatIsBeingAppliedIsBoundedInBytes() {
+  void inFlightApplyBatchesAreLimitedInBytes() {
     storage.append(entries(1, 1, 1, 1, 1, 1));
     storage.hardState(new HardState(1, 0, 5));
     RaftLog log = new RaftLog(VIOLATIONS, storage, 0, 2L * ENTRY_BYTES, true);
@@ -314,7 +314,7 @@ class RaftLogTest {
   }
 
   @Test
-  void aPageOfEntriesThatAreNotDurableMayBeExactlyFull() {
+  void aReadOfUnstableEntriesMayExactlyReachTheSizeLimit() {
     RaftLog log = log();
     log.append(entries(1, 1, 1, 1));
     assertThat(log.entries(1, 4, 2L * ENTRY_BYTES)).hasSize(2);

@@ -95,7 +95,7 @@ class ConfChangerProperties {
   }
 
   @Test
-  void theTransitionDecidesHowOneChangeIsMade() {
+  void theTransitionModeSelectsASimpleOrJointChange() {
     List<Change> one = List.of(new Change(Kind.ADD_VOTER, 4));
     assertThat(ConfChanger.apply(THREE, new ConfChange(Transition.AUTO, one)).votersOutgoing())
         .isEmpty();

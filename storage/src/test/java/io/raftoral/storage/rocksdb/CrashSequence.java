@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /** Runs and crashes a sequence of writer processes on one directory, verifying it after each. */
 final class CrashSequence {
   /** The maximum lifetime of a process that is killed at a random time. */
-  private static final int MAX_LIFE_MS = 300;
+  private static final int MAX_LIFETIME_MS = 300;
 
   /** The other processes are killed after at most this many acknowledgements. */
   private static final int MAX_ACKNOWLEDGEMENTS = 200;
@@ -113,7 +113,7 @@ final class CrashSequence {
       // One process in four is killed at a random time, possibly during recovery.
       boolean anywhere =
           random.nextInt(4) == 0
-              && !process.waitFor(random.nextInt(MAX_LIFE_MS), TimeUnit.MILLISECONDS);
+              && !process.waitFor(random.nextInt(MAX_LIFETIME_MS), TimeUnit.MILLISECONDS);
       int acknowledgements = anywhere ? 0 : 1 + random.nextInt(MAX_ACKNOWLEDGEMENTS);
       for (int left = acknowledgements; left > 0; left--) {
         String line = lines.readLine();

@@ -10,7 +10,7 @@ import io.raftoral.raft.driver.LogStore.GroupLog;
 import io.raftoral.raft.driver.LogStore.LogWrite;
 import io.raftoral.raft.message.Entry;
 import io.raftoral.raft.message.HardState;
-import io.raftoral.storage.Answer;
+import io.raftoral.storage.WriteCompletion;
 import io.raftoral.storage.LogLayout;
 import io.raftoral.storage.StateStore.Batch;
 import io.raftoral.storage.StorageException;
@@ -64,14 +64,14 @@ class DamagedFilesTest {
     GroupLog log = store.open(GROUP);
     for (int i = 0; i < 30; i++) {
       LogWrite write = append(GROUP, 1 + i / 10, 1 + 50L * i, 50 + 50L * i);
-      Answer answer = new Answer();
+      WriteCompletion answer = new WriteCompletion();
       store.write(List.of(write), answer);
       answer.await();
       log.persisted(write);
     }
     store.compact(GROUP, 300);
     LogWrite vote = new LogWrite(GROUP, new HardState(4, 2, 1_400), null, List.of(), true);
-    Answer answer = new Answer();
+    WriteCompletion answer = new WriteCompletion();
     store.write(List.of(vote), answer);
     answer.await();
     store.abandon();
@@ -203,7 +203,7 @@ class DamagedFilesTest {
     for (Path file : writtenFirst(torn, type)) {
       before.put(file, Files.readAllBytes(file));
     }
-    Answer answer = new Answer();
+    WriteCompletion answer = new WriteCompletion();
     store.write(List.of(append(GROUP, 4, log.lastIndex() + 1, log.lastIndex() + 20)), answer);
     answer.await();
     store.abandon();

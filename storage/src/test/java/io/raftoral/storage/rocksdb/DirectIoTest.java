@@ -44,8 +44,8 @@ class DirectIoTest {
     command.add(5, "-XX:-UsePerfData");
     Process limited =
         new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
-    try (BufferedReader said = CrashSequence.lines(limited)) {
-      assertThat(said.readLine()).isEqualTo("false");
+    try (BufferedReader output = CrashSequence.lines(limited)) {
+      assertThat(output.readLine()).isEqualTo("false");
     } finally {
       CrashSequence.kill(limited);
     }

@@ -11,7 +11,7 @@ import io.raftoral.raft.driver.LogStore.GroupLog;
 import io.raftoral.raft.driver.LogStore.LogWrite;
 import io.raftoral.raft.message.Entry;
 import io.raftoral.raft.message.HardState;
-import io.raftoral.storage.Answer;
+import io.raftoral.storage.WriteCompletion;
 import io.raftoral.storage.LogLayout;
 import io.raftoral.storage.LogModel;
 import io.raftoral.storage.StorageException;
@@ -74,8 +74,8 @@ class DiskLogStoreTest {
     return Objects.requireNonNull(present);
   }
 
-  private static Answer write(LogStore store, LogWrite write) {
-    Answer answer = new Answer();
+  private static WriteCompletion write(LogStore store, LogWrite write) {
+    WriteCompletion answer = new WriteCompletion();
     store.write(List.of(write), answer);
     return answer;
   }
@@ -99,7 +99,7 @@ class DiskLogStoreTest {
     opened.open(2);
     CountDownLatch release = new CountDownLatch(1);
     disk().hang = release;
-    List<Answer> answers = new ArrayList<>();
+    List<WriteCompletion> answers = new ArrayList<>();
     answers.add(write(opened, append(1, 1, 1, 1)));
     disk().hanging.await();
     for (int i = 1; i <= 100; i++) {
@@ -108,7 +108,7 @@ class DiskLogStoreTest {
     }
     disk().hang = null;
     release.countDown();
-    answers.forEach(Answer::await);
+    answers.forEach(WriteCompletion::await);
     assertThat(opened.stats().syncs()).isEqualTo(2);
     assertThat(opened.stats().calls()).isEqualTo(201);
     assertThat(opened.stats().entries()).isEqualTo(201);
@@ -131,7 +131,7 @@ class DiskLogStoreTest {
     opened.open(GROUP);
     CountDownLatch release = new CountDownLatch(1);
     disk().hang = release;
-    List<Answer> answers = new ArrayList<>();
+    List<WriteCompletion> answers = new ArrayList<>();
     answers.add(write(opened, append(GROUP, 1, 1, 1)));
     disk().hanging.await();
     for (int i = 2; i <= 11; i++) {
@@ -140,7 +140,7 @@ class DiskLogStoreTest {
     }
     disk().hang = null;
     release.countDown();
-    answers.forEach(Answer::await);
+    answers.forEach(WriteCompletion::await);
     assertThat(opened.stats().syncs()).isEqualTo(1 + 5);
   }
 
@@ -179,7 +179,7 @@ class DiskLogStoreTest {
     CountDownLatch release = new CountDownLatch(1);
     disk().hang = release;
     disk().failingSyncs.set(1);
-    List<Answer> answers = new ArrayList<>();
+    List<WriteCompletion> answers = new ArrayList<>();
     answers.add(write(opened, append(GROUP, 1, 1, 1)));
     disk().hanging.await();
     for (int i = 2; i <= 20; i++) {
@@ -187,7 +187,7 @@ class DiskLogStoreTest {
     }
     disk().hang = null;
     release.countDown();
-    for (Answer answer : answers) {
+    for (WriteCompletion answer : answers) {
       assertThat(answer.awaitFailure()).hasMessageContaining("Input/output error");
     }
   }
@@ -217,7 +217,7 @@ class DiskLogStoreTest {
   void canBeAbandonedFromACompletionCallback() {
     DiskLogStore opened = open();
     opened.open(GROUP);
-    Answer first = new Answer();
+    WriteCompletion first = new WriteCompletion();
     opened.write(
         List.of(append(GROUP, 1, 1, 1)),
         new LogStore.Completion() {
@@ -404,9 +404,9 @@ class DiskLogStoreTest {
     List<LogModel> models =
         List.of(new LogModel(1, seed), new LogModel(2, -seed), new LogModel(3, 7 * seed));
     Random random = new Random(seed);
-    for (int life = 0; life < 8; life++) {
+    for (int generation = 0; generation < 8; generation++) {
       LogLayout type = random.nextInt(3) == 0 ? LogLayout.ROCKSDB : LogLayout.SEGMENTS;
-      List<LogReport> seen = life == 0 ? List.of() : inspect(models);
+      List<LogReport> seen = generation == 0 ? List.of() : inspect(models);
       DiskLogStore opened = DiskLogStore.open(temporary.resolve("log"), type, small);
       store = opened;
       List<GroupLog> logs = models.stream().map(model -> opened.open(model.group())).toList();
@@ -428,7 +428,7 @@ class DiskLogStoreTest {
         }
         if (step % 20 == 0) {
           assertThat(model.matches(log))
-              .as("seed %s, life %s, group %s", seed, life, model)
+              .as("seed %s, life %s, group %s", seed, generation, model)
               .isTrue();
         }
       }

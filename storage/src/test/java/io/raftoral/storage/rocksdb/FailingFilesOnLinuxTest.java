@@ -9,7 +9,7 @@ import io.raftoral.raft.driver.LogStore.GroupLog;
 import io.raftoral.raft.driver.LogStore.LogWrite;
 import io.raftoral.raft.message.Entry;
 import io.raftoral.raft.message.HardState;
-import io.raftoral.storage.Answer;
+import io.raftoral.storage.WriteCompletion;
 import io.raftoral.storage.DataDirectory;
 import io.raftoral.storage.Identity;
 import io.raftoral.storage.LogLayout;
@@ -45,7 +45,7 @@ class FailingFilesOnLinuxTest {
   private static final int ENTRIES = 400;
 
   /** The kinds of I/O failure. */
-  enum Refusal {
+  enum FailingDevice {
     /** Every write fails with "no space left on device". */
     FULL("/dev/full", Kind.FULL),
     /** Every write fails with an I/O error, because a process's lowest addresses are unmapped. */
@@ -56,13 +56,13 @@ class FailingFilesOnLinuxTest {
     private final Path device;
     private final Kind kind;
 
-    Refusal(String device, Kind kind) {
+    FailingDevice(String device, Kind kind) {
       this.device = Path.of(device);
       this.kind = kind;
     }
 
     /** Links the next files that the database will create in {@code directory} to this device. */
-    List<Path> plant(Path directory) throws IOException {
+    List<Path> inject(Path directory) throws IOException {
       long newest;
       try (Stream<Path> files = Files.list(directory)) {
         newest =
@@ -84,7 +84,7 @@ class FailingFilesOnLinuxTest {
     }
 
     /** Links the next write-ahead log segment to this device. */
-    Path plantWal(Path directory) throws IOException {
+    Path injectIntoWal(Path directory) throws IOException {
       Path wal = directory.resolveSibling(directory.getFileName() + ".wal");
       int next = 0;
       while (Files.exists(wal.resolve("segment-" + next))) {
@@ -122,33 +122,33 @@ class FailingFilesOnLinuxTest {
 
   @ParameterizedTest
   @EnumSource
-  void theLogAcknowledgesNothingMoreAndLosesNothingWhenItsTablesCannotBeWritten(Refusal refusal)
+  void aTableWriteErrorFailsTheLogWithoutDataLoss(FailingDevice failingDevice)
       throws IOException {
-    acknowledgesNothingMoreAndLosesNothing(refusal, LogLayout.SEGMENTS, refusal::plant);
+    assertFailsWithoutDataLoss(failingDevice, LogLayout.SEGMENTS, failingDevice::inject);
   }
 
   @ParameterizedTest
   @EnumSource
-  void aPlainLogAcknowledgesNothingMoreAndLosesNothingWhenItsNextFilesCannotBeWritten(
-      Refusal refusal) throws IOException {
-    acknowledgesNothingMoreAndLosesNothing(refusal, LogLayout.ROCKSDB, refusal::plant);
+  void aWriteErrorFailsTheRocksDbLogWithoutDataLoss(
+      FailingDevice failingDevice) throws IOException {
+    assertFailsWithoutDataLoss(failingDevice, LogLayout.ROCKSDB, failingDevice::inject);
   }
 
   @ParameterizedTest
   @EnumSource
-  void theLogAcknowledgesNothingMoreAndLosesNothingWhenItsWriteAheadLogCannotBeWritten(
-      Refusal refusal) throws IOException {
-    acknowledgesNothingMoreAndLosesNothing(
-        refusal, LogLayout.SEGMENTS, directory -> List.of(refusal.plantWal(directory)));
+  void aWalWriteErrorFailsTheLogWithoutDataLoss(
+      FailingDevice failingDevice) throws IOException {
+    assertFailsWithoutDataLoss(
+        failingDevice, LogLayout.SEGMENTS, directory -> List.of(failingDevice.injectIntoWal(directory)));
   }
 
   /** Links a store's next files to a failing device. */
-  private interface Planting {
-    List<Path> plant(Path directory) throws IOException;
+  private interface FaultInjector {
+    List<Path> inject(Path directory) throws IOException;
   }
 
-  private void acknowledgesNothingMoreAndLosesNothing(
-      Refusal refusal, LogLayout type, Planting planting) throws IOException {
+  private void assertFailsWithoutDataLoss(
+      FailingDevice failingDevice, LogLayout type, FaultInjector injector) throws IOException {
     LogStoreOptions options =
         LogStoreOptions.DEFAULTS.withWriteBufferBytes(256 << 10).withMaxWalBytes(1 << 20);
     Path directory = buffered(temporary.resolve("log"));
@@ -159,9 +159,9 @@ class FailingFilesOnLinuxTest {
     StorageException failure = null;
     for (long index = 1; failure == null && index <= ENTRIES; index++) {
       if (index == 10) {
-        planted = planting.plant(directory);
+        planted = injector.inject(directory);
       }
-      Answer answer = new Answer();
+      WriteCompletion answer = new WriteCompletion();
       store.write(List.of(write(index)), answer);
       try {
         answer.await();
@@ -171,10 +171,10 @@ class FailingFilesOnLinuxTest {
         failure = (StorageException) e.getCause();
       }
     }
-    StorageException told = Objects.requireNonNull(failure, "nothing failed");
-    assertThat(told).hasMessageContaining(directory.toString());
-    assertThat(told.kind()).as(told.getMessage()).isEqualTo(refusal.kind);
-    Answer later = new Answer();
+    StorageException reported = Objects.requireNonNull(failure, "nothing failed");
+    assertThat(reported).hasMessageContaining(directory.toString());
+    assertThat(reported.kind()).as(reported.getMessage()).isEqualTo(failingDevice.kind);
+    WriteCompletion later = new WriteCompletion();
     store.write(List.of(write(acknowledged + 1)), later);
     assertThat(later.awaitFailure()).isInstanceOf(StorageException.class);
     store.abandon();
@@ -185,7 +185,7 @@ class FailingFilesOnLinuxTest {
     assertThat(acknowledged).isGreaterThanOrEqualTo(9);
     assertThat(log.lastIndex()).isGreaterThanOrEqualTo(acknowledged);
     assertThat(log.entries(1, acknowledged + 1, Long.MAX_VALUE)).hasSize((int) acknowledged);
-    Answer next = new Answer();
+    WriteCompletion next = new WriteCompletion();
     again.write(List.of(write(log.lastIndex() + 1)), next);
     next.await();
     again.abandon();
@@ -193,17 +193,17 @@ class FailingFilesOnLinuxTest {
 
   @ParameterizedTest
   @EnumSource
-  void stateStoreRejectsWritesAndKeepsFlushedDataAfterAnIoError(Refusal refusal)
+  void stateStoreRejectsWritesAndKeepsFlushedDataAfterAnIoError(FailingDevice failingDevice)
       throws IOException {
     Path directory = buffered(temporary.resolve("state"));
     RocksStateStore store = RocksStateStore.open(directory);
     put(store, "flushed");
     store.flush();
-    List<Path> planted = refusal.plant(directory);
+    List<Path> planted = failingDevice.inject(directory);
     put(store, "lost");
     StorageException failure = catchThrowableOfType(StorageException.class, store::flush);
     assertThat(failure).hasMessageContaining(directory.toString());
-    assertThat(failure.kind()).as(failure.getMessage()).isEqualTo(refusal.kind);
+    assertThat(failure.kind()).as(failure.getMessage()).isEqualTo(failingDevice.kind);
     assertThat(catchThrowableOfType(StorageException.class, () -> put(store, "more"))).isNotNull();
     store.abandon();
 

@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftoral.raft.driver.LogStore.GroupLog;
 import io.raftoral.raft.driver.LogStore.LogWrite;
 import io.raftoral.raft.message.HardState;
-import io.raftoral.storage.Answer;
+import io.raftoral.storage.WriteCompletion;
 import io.raftoral.storage.DataDirectory;
 import io.raftoral.storage.Identity;
 import io.raftoral.storage.LogLayout;
@@ -49,7 +49,7 @@ class InspectorTest {
   }
 
   private static void write(DiskLogStore store, GroupLog log, LogWrite write) {
-    Answer answer = new Answer();
+    WriteCompletion answer = new WriteCompletion();
     store.write(List.of(write), answer);
     answer.await();
     log.persisted(write);

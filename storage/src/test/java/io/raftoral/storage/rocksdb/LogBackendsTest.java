@@ -9,7 +9,7 @@ import io.raftoral.raft.driver.LogStore.GroupLog;
 import io.raftoral.raft.driver.LogStore.LogWrite;
 import io.raftoral.raft.message.Entry;
 import io.raftoral.raft.message.HardState;
-import io.raftoral.storage.Answer;
+import io.raftoral.storage.WriteCompletion;
 import io.raftoral.storage.LogLayout;
 import io.raftoral.storage.disk.DiskLogStore;
 import io.raftoral.storage.log.LogFormat;
@@ -47,7 +47,7 @@ class LogBackendsTest {
         List.of(
             append(GROUP, term, from, to),
             new LogWrite(GROUP, new HardState(term, 2, to), null, List.of(), true))) {
-      Answer answer = new Answer();
+      WriteCompletion answer = new WriteCompletion();
       store.write(List.of(write), answer);
       answer.await();
     }

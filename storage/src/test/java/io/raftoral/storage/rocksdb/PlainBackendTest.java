@@ -11,7 +11,7 @@ import io.raftoral.raft.driver.LogStore.GroupLog;
 import io.raftoral.raft.driver.LogStore.LogWrite;
 import io.raftoral.raft.message.Entry;
 import io.raftoral.raft.message.HardState;
-import io.raftoral.storage.Answer;
+import io.raftoral.storage.WriteCompletion;
 import io.raftoral.storage.LogLayout;
 import io.raftoral.storage.disk.DiskLogStore;
 import io.raftoral.storage.log.GroupCommitLog;
@@ -72,7 +72,7 @@ class PlainBackendTest {
   }
 
   private void write(LogWrite write) {
-    Answer answer = new Answer();
+    WriteCompletion answer = new WriteCompletion();
     store.write(List.of(write), answer);
     while (store.appendWaiting()) {
       store.syncAndAnswer();
@@ -182,7 +182,7 @@ class PlainBackendTest {
     rocks.close();
     try (DiskLogStore reopened = DiskLogStore.open(directory, layout, OPTIONS)) {
       assertThat(reopened.open(GROUP).lastIndex()).isEqualTo(last);
-      Answer answer = new Answer();
+      WriteCompletion answer = new WriteCompletion();
       reopened.write(List.of(append(GROUP, 2, last + 1, last + 1)), answer);
       answer.await();
     }

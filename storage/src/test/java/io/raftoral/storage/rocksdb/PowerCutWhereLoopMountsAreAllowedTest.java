@@ -29,7 +29,7 @@ class PowerCutWhereLoopMountsAreAllowedTest {
   @Test
   void acknowledgedWritesSurviveEveryPowerLoss() throws Exception {
     try (LoopDisk disk = LoopDisk.create(temporary.resolve("disk"), temporary.resolve("mounted"))) {
-      CrashSequence life =
+      CrashSequence sequence =
           new CrashSequence(
               new CrashProcesses(temporary),
               disk.path().resolve("data"),
@@ -42,13 +42,13 @@ class PowerCutWhereLoopMountsAreAllowedTest {
                 disk.mountAgain();
               });
       for (int cut = 1; cut <= CUTS; cut++) {
-        life.endOnce(cut);
+        sequence.endOnce(cut);
         if (cut % 50 == 0) {
           System.out.println(cut + " of " + CUTS + " power cuts");
         }
       }
-      System.out.println(CUTS + " power cuts: " + life.survived() + " log operations survived");
-      assertThat(life.survived()).isGreaterThan(CUTS);
+      System.out.println(CUTS + " power cuts: " + sequence.survived() + " log operations survived");
+      assertThat(sequence.survived()).isGreaterThan(CUTS);
     }
   }
 }

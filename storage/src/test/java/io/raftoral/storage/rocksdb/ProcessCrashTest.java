@@ -66,7 +66,7 @@ class ProcessCrashTest {
             () -> {
               for (int i = begun.getAndIncrement(); i < directories; i = begun.getAndIncrement()) {
                 List<LogLayout> types = TYPES.get(i % TYPES.size());
-                CrashSequence life =
+                CrashSequence sequence =
                     new CrashSequence(
                         victims,
                         temporary.resolve("data" + i),
@@ -76,14 +76,14 @@ class ProcessCrashTest {
                 for (int kill = 1;
                     kill <= Math.min(KILLS_PER_DIRECTORY, KILLS - i * KILLS_PER_DIRECTORY);
                     kill++) {
-                  life.endOnce(kill);
+                  sequence.endOnce(kill);
                   if (killed.incrementAndGet() % 500 == 0) {
                     System.out.println(killed.get() + " of " + KILLS + " kills");
                   }
                 }
-                survived.add(life.survived());
-                atRisk.add(life.atRisk());
-                life.remove();
+                survived.add(sequence.survived());
+                atRisk.add(sequence.atRisk());
+                sequence.remove();
               }
               return null;
             });

@@ -54,7 +54,7 @@ class ReplacementCrashTest {
   }
 
   /** Stages a replacement with every second key and a few new keys. */
-  private static FileReplacement gather(RocksStateStore store) {
+  private static FileReplacement stageReplacement(RocksStateStore store) {
     FileReplacement replacement = (FileReplacement) store.replace(FROM, TO);
     for (int i = 0; i < KEYS + 10; i += 2) {
       replacement.put(key(i), "new".getBytes(UTF_8));
@@ -86,7 +86,7 @@ class ReplacementCrashTest {
     Locale before = Locale.getDefault(Locale.Category.FORMAT);
     Locale.setDefault(Locale.Category.FORMAT, Locale.forLanguageTag("ar-EG-u-nu-arab"));
     try (RocksStateStore store = open()) {
-      gather(store).install();
+      stageReplacement(store).install();
     } finally {
       Locale.setDefault(Locale.Category.FORMAT, before);
     }
@@ -96,7 +96,7 @@ class ReplacementCrashTest {
   @Test
   void aCrashBeforeTheCommitKeepsTheOldContent() {
     RocksStateStore store = open();
-    gather(store);
+    stageReplacement(store);
     store.abandon();
     assertThat(incoming().resolve("000001.sst")).exists();
     assertHolds("old", KEYS);
@@ -105,7 +105,7 @@ class ReplacementCrashTest {
   @Test
   void aCrashAfterTheCommitInstallsTheNewContent() throws IOException {
     RocksStateStore store = open();
-    FileReplacement replacement = gather(store);
+    FileReplacement replacement = stageReplacement(store);
     replacement.complete();
     store.abandon();
     assertThat(incoming().resolve("install")).exists();
@@ -115,7 +115,7 @@ class ReplacementCrashTest {
   @Test
   void aCrashBeforeCleanupRepeatsTheInstallation() throws IOException {
     RocksStateStore store = open();
-    FileReplacement replacement = gather(store);
+    FileReplacement replacement = stageReplacement(store);
     IncomingRange range = replacement.complete();
     store.table().replaceRange(FROM, TO, range.offer());
     assertHolds(store, "new", KEYS / 2 + 5);
@@ -126,7 +126,7 @@ class ReplacementCrashTest {
   @Test
   void anInstallationThatWasHalfDoneIsFinished() throws IOException {
     RocksStateStore store = open();
-    FileReplacement replacement = gather(store);
+    FileReplacement replacement = stageReplacement(store);
     replacement.complete();
     // The old content is gone, the new one is not there.
     store.table().replaceRange(FROM, TO, new IncomingRange.Offer(List.of(), true));
@@ -137,7 +137,7 @@ class ReplacementCrashTest {
   @Test
   void aCorruptStagedFileIsNotInstalled() throws IOException {
     RocksStateStore store = open();
-    FileReplacement replacement = gather(store);
+    FileReplacement replacement = stageReplacement(store);
     replacement.finishFile();
     Path file = incoming().resolve("000001.sst");
     byte[] bytes = Files.readAllBytes(file);
@@ -156,7 +156,7 @@ class ReplacementCrashTest {
   @Test
   void aCorruptMarkerOrMissingStagedFilePreventsOpening() throws IOException {
     RocksStateStore store = open();
-    gather(store).complete();
+    stageReplacement(store).complete();
     store.abandon();
     Path note = incoming().resolve("install");
     Files.writeString(note, Files.readString(note).replaceFirst("to 02", "to 03"));

@@ -110,10 +110,10 @@ public final class LoopDisk implements AutoCloseable {
 
   private static boolean run(String... command) throws IOException, InterruptedException {
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-    String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     boolean done = process.waitFor(60, TimeUnit.SECONDS) && process.exitValue() == 0;
     if (!done) {
-      System.out.println(String.join(" ", command) + ": " + said.strip());
+      System.out.println(String.join(" ", command) + ": " + output.strip());
     }
     return done;
   }

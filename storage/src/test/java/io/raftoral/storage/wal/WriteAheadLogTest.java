@@ -159,13 +159,13 @@ class WriteAheadLogTest {
     for (int seed = 0; seed < 300; seed++) {
       Random random = new Random(seed);
       MemoryFiles disk = new MemoryFiles(random);
-      LifeOfALog life = new LifeOfALog(disk, random);
+      CrashScenario scenario = new CrashScenario(disk, random);
       for (int number = 0; number < 15; number++) {
         try {
-          life.open("seed " + seed + ", life " + number);
-          life.write(random.nextInt(60));
+          scenario.open("seed " + seed + ", life " + number);
+          scenario.write(random.nextInt(60));
         } catch (IOException failed) {
-          life.requireFinal(failed);
+          scenario.assertStaysFailed(failed);
         }
         if (random.nextInt(3) == 0) {
           disk.cutPower();
@@ -177,7 +177,7 @@ class WriteAheadLogTest {
   }
 
   /** Reopens a log repeatedly on one disk, and tracks the records that must survive. */
-  private static final class LifeOfALog {
+  private static final class CrashScenario {
     private final MemoryFiles disk;
     private final Random random;
     private final List<String> appended = new ArrayList<>();
@@ -191,7 +191,7 @@ class WriteAheadLogTest {
 
     private @Nullable WriteAheadLog log;
 
-    LifeOfALog(MemoryFiles disk, Random random) {
+    CrashScenario(MemoryFiles disk, Random random) {
       this.disk = disk;
       this.random = random;
     }
@@ -259,7 +259,7 @@ class WriteAheadLogTest {
     }
 
     /** Checks that a failed log acknowledges nothing more, even if the disk recovers. */
-    void requireFinal(IOException failure) {
+    void assertStaysFailed(IOException failure) {
       WriteAheadLog open = log;
       if (open != null) {
         assertThatThrownBy(open::sync)

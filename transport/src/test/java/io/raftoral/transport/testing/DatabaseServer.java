@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DatabaseServer implements AutoCloseable {
   private static final int NOBODY = 65_534;
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration MAX_WAIT = Duration.ofSeconds(60);
 
   /** Debian keeps PostgreSQL's programs off the path, in a directory for each version. */
   private static final Path DEBIAN = Path.of("/usr/lib/postgresql");
@@ -189,7 +189,7 @@ public final class DatabaseServer implements AutoCloseable {
     launch();
     Process started = Objects.requireNonNull(process);
     Awaitility.await()
-        .atMost(PATIENCE)
+        .atMost(MAX_WAIT)
         .until(
             () -> {
               if (!started.isAlive()) {
@@ -216,7 +216,7 @@ public final class DatabaseServer implements AutoCloseable {
       List<ProcessHandle> children = running.descendants().toList();
       running.destroyForcibly();
       children.forEach(ProcessHandle::destroyForcibly);
-      Awaitility.await().atMost(PATIENCE).until(() -> !running.isAlive());
+      Awaitility.await().atMost(MAX_WAIT).until(() -> !running.isAlive());
     }
   }
 

@@ -80,7 +80,7 @@ class CertificatesTest {
   }
 
   @Test
-  void keysInOtherFormsAreRefusedWithTheRemedy() throws Exception {
+  void unsupportedKeyFormatsAreRejectedWithTheFix() throws Exception {
     TlsFiles files = authority().issue(NODE, YEAR);
     Files.writeString(
         files.key(), "-----BEGIN EC PRIVATE KEY-----\nAAAA\n-----END EC PRIVATE KEY-----\n");

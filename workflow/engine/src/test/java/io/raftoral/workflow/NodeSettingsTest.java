@@ -40,7 +40,7 @@ class NodeSettingsTest {
   }
 
   @Test
-  void malformedAddressesAndListsAreRefusedWhereTheyAreGiven() {
+  void malformedAddressesAndListsAreRejectedByTheSetter() {
     assertThatThrownBy(() -> Raftoral.node("n1").listen("nowhere"))
         .hasMessageContaining("listen: \"nowhere\"");
     assertThatThrownBy(() -> Raftoral.node("n1").advertise("::1:3"))

@@ -316,7 +316,7 @@ class AgentRulesTest {
   }
 
   @Test
-  void aToolMayLetTheRunContinueAsNew() {
+  void aToolCanCallContinueAsNew() {
     assertThat(start(ASK, tool("again", "{\"task\": \"next\"}"), text("never")).result())
         .isEqualTo("begun anew");
     assertThat(provider.requests())

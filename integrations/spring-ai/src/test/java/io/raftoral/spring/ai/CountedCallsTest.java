@@ -68,7 +68,7 @@ class CountedCallsTest {
   }
 
   private final ScriptedProvider provider = ScriptedProvider.start(text("yes"));
-  private final List<ModelAnswer> told = new CopyOnWriteArrayList<>();
+  private final List<ModelAnswer> countedAnswers = new CopyOnWriteArrayList<>();
   private final ChatModel model = SupportAgentTest.model(provider);
   private final DurableChat chat =
       new DurableChat(
@@ -81,7 +81,7 @@ class CountedCallsTest {
                               "scripted", new Price(BigDecimal.ONE, BigDecimal.ONE, null, null))),
                       new Budget(MAX_CALLS, 0, BigDecimal.TEN),
                       null))
-              .withListener(told::add),
+              .withListener(countedAnswers::add),
           ToolCalls.AT_MOST_ONCE);
 
   @RegisterExtension
@@ -103,7 +103,7 @@ class CountedCallsTest {
     assertThatThrownBy(run::result)
         .hasMessageContaining("workflow a has exhausted its model budget (3 of 3 calls)");
     assertThat(provider.requests()).hasSize(MAX_CALLS);
-    assertThat(told)
+    assertThat(countedAnswers)
         .hasSize(MAX_CALLS)
         .allSatisfy(
             answer -> assertThat(Objects.requireNonNull(answer.cost()).amount()).isPositive());

@@ -30,7 +30,7 @@ class ServiceTest {
 
   /** Overrides the directory and the port, since the manual's port may be in use. */
   @DynamicPropertySource
-  static void elsewhere(DynamicPropertyRegistry properties) {
+  static void overrideProperties(DynamicPropertyRegistry properties) {
     properties.add("raftoral.data-dir", () -> directory.resolve("data"));
     properties.add("raftoral.peers.n1", () -> "127.0.0.1:0");
     properties.add("raftoral.queues.payments.running", () -> 50);

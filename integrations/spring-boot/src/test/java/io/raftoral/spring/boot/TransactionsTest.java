@@ -45,7 +45,7 @@ class TransactionsTest {
   @Autowired private PlatformTransactionManager manager;
 
   @DynamicPropertySource
-  static void elsewhere(DynamicPropertyRegistry properties) {
+  static void overrideProperties(DynamicPropertyRegistry properties) {
     properties.add("raftoral.data-dir", () -> directory.resolve("data"));
     properties.add("raftoral.peers.n1", () -> "127.0.0.1:0");
   }

@@ -48,7 +48,7 @@ class ProtocolTasksTest {
   }
 
   @Test
-  void aWakeUpThatNoTakeWaitsForIsDeclined() {
+  void aWakeUpWithoutAPendingTakeIsDeclined() {
     assertThat(take()).isEmpty();
     poll.complete(new Answer.Accepted());
 

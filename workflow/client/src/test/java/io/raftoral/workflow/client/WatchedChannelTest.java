@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class WatchedChannelTest {
   private static final WatchedChannel.ProbeTiming LITTLE = new WatchedChannel.ProbeTiming(1, 50, 1);
   private static final Duration LONG = Duration.ofMinutes(10);
-  private static final byte[] QUESTION =
+  private static final byte[] REQUEST =
       ClientCodec.encode(new ClientCodec.Call(new Request.AwaitEnd("id"), false));
   private static final byte[] ANSWER =
       ClientCodec.encode(new ClientCodec.Reply(new Answer.Accepted(), ""));
@@ -23,8 +23,8 @@ class WatchedChannelTest {
   @Test
   void aRequestToAHangingNodeFailsLongBeforeItsTimeout() {
     try (WatchedChannel channel = new WatchedChannel(new FakeNode().thenHang(), LITTLE)) {
-      CompletableFuture<byte[]> told = channel.request(QUESTION, LONG);
-      assertThat(told.handle((answer, failure) -> failure).orTimeout(1, TimeUnit.MINUTES).join())
+      CompletableFuture<byte[]> response = channel.request(REQUEST, LONG);
+      assertThat(response.handle((answer, failure) -> failure).orTimeout(1, TimeUnit.MINUTES).join())
           .isInstanceOfSatisfying(
               RequestFailedException.class,
               failure -> {
@@ -49,11 +49,11 @@ class WatchedChannelTest {
                   return CompletableFuture.completedFuture(ANSWER);
                 });
     try (WatchedChannel channel = new WatchedChannel(node, LITTLE)) {
-      CompletableFuture<byte[]> told = channel.request(QUESTION, LONG);
+      CompletableFuture<byte[]> response = channel.request(REQUEST, LONG);
       assertThat(pulses.await(1, TimeUnit.MINUTES)).isTrue();
-      assertThat(told).isNotDone();
+      assertThat(response).isNotDone();
       slow.complete(ANSWER);
-      assertThat(told.orTimeout(1, TimeUnit.MINUTES).join()).isEqualTo(ANSWER);
+      assertThat(response.orTimeout(1, TimeUnit.MINUTES).join()).isEqualTo(ANSWER);
     }
   }
 }

@@ -10,7 +10,7 @@ class RoundedIntegersTest {
   }
 
   @Test
-  void findsWhatJavaScriptMakesOfALong() {
+  void detectsALongThatJavaScriptHasRounded() {
     assertThat(isRounded("9007199254740993", "{\"id\":9007199254740992}")).isTrue();
     assertThat(isRounded("[-1234567890123456789]", "-1234567890123456800")).isTrue();
   }

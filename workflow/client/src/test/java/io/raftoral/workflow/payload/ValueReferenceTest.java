@@ -13,7 +13,7 @@ class ValueReferenceTest {
       new ValueReference("values/c1/17-" + "a".repeat(32), 20_000_000, "b".repeat(64), "k1");
 
   @Test
-  void aDamagedReferenceIsNoneOrStillNamesAnObjectOfThePayloadStore() {
+  void aCorruptReferenceNeverPointsOutsideThePayloadStore() {
     Random random = new Random(1);
     for (int round = 0; round < 10_000; round++) {
       byte[] bytes = REFERENCE.encode();

@@ -58,20 +58,20 @@ class PackedApplicationTest {
     Files.createDirectories(file.getParent());
     Files.writeString(file, source);
     Path classes = Files.createDirectories(directory.resolve("classes"));
-    ByteArrayOutputStream said = new ByteArrayOutputStream();
+    ByteArrayOutputStream output = new ByteArrayOutputStream();
     int code =
         ToolProvider.getSystemJavaCompiler()
             .run(
                 null,
-                said,
-                said,
+                output,
+                output,
                 "-proc:none",
                 "-d",
                 classes.toString(),
                 "-cp",
                 System.getProperty("java.class.path") + java.io.File.pathSeparator + classes,
                 file.toString());
-    assertThat(code).as(said.toString(java.nio.charset.StandardCharsets.UTF_8)).isZero();
+    assertThat(code).as(output.toString(java.nio.charset.StandardCharsets.UTF_8)).isZero();
   }
 
   /** The application, a library, and Raftoral itself in one jar. */

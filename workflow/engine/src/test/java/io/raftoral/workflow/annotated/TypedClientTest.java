@@ -48,7 +48,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(60)
 class TypedClientTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration MAX_WAIT = Duration.ofSeconds(60);
 
   @TempDir private Path directory;
 
@@ -203,7 +203,7 @@ class TypedClientTest {
 
       WorkflowRun<Basket> found = node.client().find(Basket.class, "b");
       found.signal(Basket::close);
-      run.result(PATIENCE);
+      run.result(MAX_WAIT);
       assertThat(found.query(Basket::shown)).as("after its end").endsWith("true");
       assertThatThrownBy(() -> found.signal(Basket::close)).isInstanceOf(RefusedException.class);
     }
@@ -279,14 +279,14 @@ class TypedClientTest {
           .hasMessageContaining("close is not annotated as a @Signal method");
 
       run.update(Parcel::close, "request-3");
-      assertThat(run.result(PATIENCE)).isEqualTo(11_109);
+      assertThat(run.result(MAX_WAIT)).isEqualTo(11_109);
       run.update(Parcel::close, "request-3");
 
       TypedRun<Parcel, Integer> other = node.client().start(Parcel::run, "q");
       other.cancel("changed my mind", "request-4");
-      assertThatThrownBy(() -> other.result(PATIENCE)).hasMessageContaining("changed my mind");
-      StartOptions anew = StartOptions.DEFAULT.withIdReuse(IdReuse.IF_ENDED);
-      node.client().with(anew).start(Parcel::run, "q");
+      assertThatThrownBy(() -> other.result(MAX_WAIT)).hasMessageContaining("changed my mind");
+      StartOptions reuseId = StartOptions.DEFAULT.withIdReuse(IdReuse.IF_ENDED);
+      node.client().with(reuseId).start(Parcel::run, "q");
       node.client().find(Parcel.class, "q").cancel("changed my mind", "request-4");
       assertThat(other.update(Parcel::add, 1)).as("the next run goes on").isEqualTo(1);
       other.terminate("enough", "request-5");
@@ -368,14 +368,14 @@ class TypedClientTest {
                       && found.describe().summary().run() > 1);
       found.signal(Turns::shout, "event-1", "ho", 3);
       found.signal(Turns::shout, "event-1", "ho", 3);
-      assertThat(run.result(PATIENCE))
+      assertThat(run.result(MAX_WAIT))
           .as("of the run that was continued with two inputs")
           .containsExactly("hohoho");
     }
   }
 
   @Test
-  void aRunMayBeginLater() {
+  void aStartCanBeDelayed() {
     try (RaftoralNode node =
         Raftoral.node("n1")
             .listen("127.0.0.1:0")
@@ -394,14 +394,14 @@ class TypedClientTest {
           .as("what waits until it begins")
           .containsExactly("ping");
       tomorrow.cancel("not needed");
-      assertThatThrownBy(() -> tomorrow.result(PATIENCE)).hasMessageContaining("not needed");
+      assertThatThrownBy(() -> tomorrow.result(MAX_WAIT)).hasMessageContaining("not needed");
 
       Instant before = Instant.now();
       StartOptions soon =
           StartOptions.DEFAULT.withDelay(Duration.ofMillis(300)).withSignal("ping", null);
       TypedRun<Parcel, Integer> run = node.client().with(soon).start(Parcel::run, "soon");
       run.update(Parcel::close);
-      assertThat(run.result(PATIENCE)).isEqualTo(100);
+      assertThat(run.result(MAX_WAIT)).isEqualTo(100);
       assertThat(Instant.now()).isAfterOrEqualTo(before.plusMillis(300));
       assertThatThrownBy(() -> later.withDelay(Duration.ofDays(-1)))
           .isInstanceOf(ConfigurationException.class);
@@ -449,13 +449,13 @@ class TypedClientTest {
             .register(Three.class)
             .start()) {
       RaftoralClient client = node.client();
-      assertThat(client.start(Parent::run, "p").result(PATIENCE))
+      assertThat(client.start(Parent::run, "p").result(MAX_WAIT))
           .isEqualTo("[Receipt[item=x, paid=6]] a2c");
       assertThat(client.describe("ended").summary().status()).isEqualTo(RunStatus.TERMINATED);
       assertThat(client.describe("ended-too").summary().status()).isEqualTo(RunStatus.TERMINATED);
-      assertThat(client.find(Three.class, "three").<String>result(PATIENCE)).isEqualTo("a2c");
+      assertThat(client.find(Three.class, "three").<String>result(MAX_WAIT)).isEqualTo("a2c");
       client.find(Parcel.class, "left-open").update(Parcel::close);
-      assertThat(client.find(Parcel.class, "left-open").<Integer>result(PATIENCE)).isZero();
+      assertThat(client.find(Parcel.class, "left-open").<Integer>result(MAX_WAIT)).isZero();
 
       Schedules schedules = client.schedules();
       ScheduleTiming yearly = ScheduleTiming.cron("0 0 1 1 *", ZoneOffset.UTC);
@@ -468,10 +468,10 @@ class TypedClientTest {
       for (ScheduleDescription each : schedules.list()) {
         schedules.backfill(each.id(), from, from.plusSeconds(1));
       }
-      client.find(Nothing.class, "none@" + from).result(PATIENCE);
-      assertThat(client.find(Several.class, "two@" + from).<List<Receipt>>result(PATIENCE))
+      client.find(Nothing.class, "none@" + from).result(MAX_WAIT);
+      assertThat(client.find(Several.class, "two@" + from).<List<Receipt>>result(MAX_WAIT))
           .containsExactly(new Receipt("x", 6));
-      assertThat(client.find(Three.class, "three@" + from).<String>result(PATIENCE))
+      assertThat(client.find(Three.class, "three@" + from).<String>result(MAX_WAIT))
           .isEqualTo("due b2d");
       assertThatThrownBy(
               () -> schedules.create("three", yearly, Nothing::go, ScheduleOptions.DEFAULT))
@@ -497,23 +497,23 @@ class TypedClientTest {
       RaftoralClient client = node.client();
 
       Receipt byClass = client.start(Checkout.class, "a", new Order("book", 5)).result();
-      Receipt byMethod = client.start(Checkout::run, "b", new Order("pen", 7)).result(PATIENCE);
+      Receipt byMethod = client.start(Checkout::run, "b", new Order("pen", 7)).result(MAX_WAIT);
       Receipt wrapped =
           client
               .start((Checkout each, Order order) -> each.run(order), "b2", new Order("cap", 8))
-              .result(PATIENCE);
+              .result(MAX_WAIT);
       List<Receipt> several =
-          client.start(Several::run, "c", List.of(new Order("x", 2)), 3).result(PATIENCE);
-      client.start(Nothing.class, "d").result(PATIENCE);
-      client.start(Nothing::go, "d2").result(PATIENCE);
+          client.start(Several::run, "c", List.of(new Order("x", 2)), 3).result(MAX_WAIT);
+      client.start(Nothing.class, "d").result(MAX_WAIT);
+      client.start(Nothing::go, "d2").result(MAX_WAIT);
 
       assertThat(byClass).isEqualTo(new Receipt("book", 5));
       assertThat(byMethod).isEqualTo(new Receipt("pen", 7));
       assertThat(wrapped).isEqualTo(new Receipt("cap", 8));
       assertThat(several).containsExactly(new Receipt("x", 6));
-      assertThat(client.find(Checkout.class, "a").<Receipt>result(PATIENCE)).isEqualTo(byClass);
+      assertThat(client.find(Checkout.class, "a").<Receipt>result(MAX_WAIT)).isEqualTo(byClass);
       assertThat(
-              client.start("Several", "e", "[[{\"item\":\"y\",\"cents\":1}],2]").result(PATIENCE))
+              client.start("Several", "e", "[[{\"item\":\"y\",\"cents\":1}],2]").result(MAX_WAIT))
           .isEqualTo("[{\"item\":\"y\",\"paid\":2}]");
 
       assertThatThrownBy(() -> client.start(Checkout.class, "f", "book"))
@@ -529,7 +529,7 @@ class TypedClientTest {
                       new Order("x", 1)))
           .hasMessageContaining("Checkout must be started by its entry method, Checkout::run");
       assertThatThrownBy(
-              () -> client.start(Checkout::run, "g", new Order("car", 999)).result(PATIENCE))
+              () -> client.start(Checkout::run, "g", new Order("car", 999)).result(MAX_WAIT))
           .isInstanceOf(WorkflowFailedException.class)
           .hasMessageContaining("no money");
     }

@@ -32,9 +32,9 @@ class ChangedCodeTest {
     return context.sideEffect(name, String.class, call -> name + " ").call();
   }
 
-  /** Returns a workflow that runs {@code place} between two fixed steps. */
+  /** Returns a workflow that runs {@code changedStep} between two fixed steps. */
   private static WorkflowType<String, String> order(
-      BiFunction<WorkflowContext, String, String> place) {
+      BiFunction<WorkflowContext, String, String> changedStep) {
     return WorkflowType.of(
         "order",
         1,
@@ -42,7 +42,7 @@ class ChangedCodeTest {
         String.class,
         (context, input) -> {
           String done =
-              effect(context, "reserve") + place.apply(context, input) + effect(context, "pack");
+              effect(context, "reserve") + changedStep.apply(context, input) + effect(context, "pack");
           context.receive("pay", String.class);
           return done + effect(context, "ship");
         });

@@ -23,7 +23,7 @@ class CommandRelayTest {
 
   /** A follower that records its relayed commands and their rejections. */
   private final class Owner {
-    final List<byte[]> brought = new ArrayList<>();
+    final List<byte[]> relayed = new ArrayList<>();
     final List<Reason> refusals = new ArrayList<>();
     final CommandRelay relay;
 
@@ -34,7 +34,7 @@ class CommandRelayTest {
               new LeaseTimes(1_000),
               new TestGroup(TestCluster.of(1), 1),
               (leader, request) -> {
-                brought.addAll(((Request.Bundle) request).commands());
+                relayed.addAll(((Request.Bundle) request).commands());
                 return CompletableFuture.failedFuture(new IllegalStateException("no answer"));
               },
               new Holder(node, 1),
@@ -80,16 +80,16 @@ class CommandRelayTest {
     second.propose(command);
     third.propose(new byte[] {4});
     pass(1_000);
-    assertThat(second.brought.getFirst()).isEqualTo(command);
-    assertThat(second.brought.getLast()).isNotEqualTo(command);
+    assertThat(second.relayed.getFirst()).isEqualTo(command);
+    assertThat(second.relayed.getLast()).isNotEqualTo(command);
 
     // The leader received node 2's command promptly, and node 3's bundle late.
-    second.applied(1, third.brought.getLast());
+    second.applied(1, third.relayed.getLast());
     assertThat(second.refusals).isEmpty();
     second.applied(2, command);
-    second.applied(3, second.brought.getLast());
+    second.applied(3, second.relayed.getLast());
     assertThat(second.refusals).isEmpty();
-    third.applied(1, third.brought.getLast());
+    third.applied(1, third.relayed.getLast());
     assertThat(third.refusals).containsExactly(Reason.NOT_LEADER);
   }
 
@@ -100,8 +100,8 @@ class CommandRelayTest {
     byte[] command = {1, 2, 3};
     second.propose(command);
     pass(1_000);
-    assertThat(second.brought.getLast()).isNotEqualTo(command);
+    assertThat(second.relayed.getLast()).isNotEqualTo(command);
     // Members of older releases apply it too, and stop on an unknown command version.
-    assertThat(WorkflowProto.Command.parseFrom(second.brought.getLast()).getVersion()).isEqualTo(1);
+    assertThat(WorkflowProto.Command.parseFrom(second.relayed.getLast()).getVersion()).isEqualTo(1);
   }
 }

@@ -140,7 +140,7 @@ class EffectAttemptsTest {
   }
 
   @Test
-  void anExceptionThatIsNotRetryableIsTheOutcomeAtOnceSubclassesIncluded() {
+  void nonRetryableExceptionsAndTheirSubclassesFailImmediately() {
     TestCluster three =
         running(
             effect(

@@ -51,14 +51,14 @@ class EffectLimitsTest extends Scenarios {
   private int request;
 
   /** Whether calls end when they are interrupted. */
-  private boolean listens;
+  private boolean interruptible;
 
   private TestCluster cluster(boolean shared, int limit, UnaryOperator<Effect<String>> options) {
     calls.clear();
     open.clear();
     answered.clear();
     most = 0;
-    listens = false;
+    interruptible = false;
     WorkflowType<String, String> type =
         type(
             (context, input) ->
@@ -70,7 +70,7 @@ class EffectLimitsTest extends Scenarios {
     return three;
   }
 
-  /** Blocks until the test answers the call. Ignores interrupts unless {@link #listens} is set. */
+  /** Blocks until the test answers the call. Ignores interrupts unless {@link #interruptible} is set. */
   private String charge(EffectContext effect) throws InterruptedException {
     calls.add(effect);
     open.add(effect);
@@ -80,7 +80,7 @@ class EffectLimitsTest extends Scenarios {
       try {
         cluster.get().runtime.block();
       } catch (InterruptedException interrupted) {
-        if (listens) {
+        if (interruptible) {
           throw interrupted;
         }
       }
@@ -286,7 +286,7 @@ class EffectLimitsTest extends Scenarios {
             new Command.ChangeQueue(
                 three.runtime.nowMs(),
                 new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.RESUME, "r"))),
-        new Unheard());
+        new IgnoringListener());
     three.advance(1_000);
     assertThat(bank(three).running()).isOne();
     assertThat(calls).isEmpty();
@@ -322,7 +322,7 @@ class EffectLimitsTest extends Scenarios {
             lose,
             lose,
             lose)) {
-      three.append(1, CommandCodec.encode(command), new Unheard());
+      three.append(1, CommandCodec.encode(command), new IgnoringListener());
     }
     three.settle();
 
@@ -371,13 +371,13 @@ class EffectLimitsTest extends Scenarios {
             new Command.ChangeQueue(
                 three.runtime.nowMs(),
                 new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.RESUME, "r"))),
-        new Unheard());
+        new IgnoringListener());
     three.advance(1_000);
     three.append(
         1,
         CommandCodec.encode(
             new Command.RevokePermits(three.runtime.nowMs(), List.of(new Holder(1, 1)))),
-        new Unheard());
+        new IgnoringListener());
     three.settle();
     assertThat(calls).isEmpty();
 
@@ -410,7 +410,7 @@ class EffectLimitsTest extends Scenarios {
       TestCluster three =
           cluster(false, 1, effect -> effect.withTimeout(Duration.ofSeconds(deposed ? 1_000 : 5)));
       putLimits(three, QueueLimits.atMost(1).withKeptFor(Duration.ofSeconds(30)));
-      listens = true;
+      interruptible = true;
       start(three, 2);
       assertThat(calls).hasSize(1);
       if (deposed) {
@@ -583,7 +583,7 @@ class EffectLimitsTest extends Scenarios {
             new Command.RunRef(1, 1),
             "charge",
             List.of());
-    three.append(1, CommandCodec.encode(again), new Unheard());
+    three.append(1, CommandCodec.encode(again), new IgnoringListener());
     three.settle();
 
     answer(three, "w1");
@@ -668,7 +668,7 @@ class EffectLimitsTest extends Scenarios {
     idle(three);
   }
 
-  private static final class Unheard implements ProposalListener {
+  private static final class IgnoringListener implements ProposalListener {
     @Override
     public void appended(long term, long index) {}
 
@@ -873,17 +873,17 @@ class EffectLimitsTest extends Scenarios {
    * Resumes the queue while the leader's own proposals are rejected, so the first run wakes but
    * cannot claim its permit.
    */
-  private void resumeUnheard(TestCluster three) {
+  private void resumeWhileProposalsFail(TestCluster three) {
     three.node(1).group.refuse(ProposalResult.Reason.OVERLOADED);
-    appendUnheard(
+    appendDirectly(
         three,
         new Command.ChangeQueue(
             three.runtime.nowMs(),
             new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.RESUME, "r")));
   }
 
-  private static void appendUnheard(TestCluster three, Command command) {
-    three.append(1, CommandCodec.encode(command), new Unheard());
+  private static void appendDirectly(TestCluster three, Command command) {
+    three.append(1, CommandCodec.encode(command), new IgnoringListener());
     three.settle();
   }
 
@@ -894,12 +894,12 @@ class EffectLimitsTest extends Scenarios {
   @Test
   void aPermitIsReservedForTenSecondsForTheRunItWoke() {
     TestCluster three = sleeping(false, 2);
-    resumeUnheard(three);
+    resumeWhileProposalsFail(three);
     three.advance(9_000);
-    appendUnheard(three, new Command.RevokePermits(three.runtime.nowMs(), List.of(Holder.NOBODY)));
+    appendDirectly(three, new Command.RevokePermits(three.runtime.nowMs(), List.of(Holder.NOBODY)));
     assertThat(holding(three)).containsExactly("w1");
     three.advance(2_000);
-    appendUnheard(three, new Command.RevokePermits(three.runtime.nowMs(), List.of(Holder.NOBODY)));
+    appendDirectly(three, new Command.RevokePermits(three.runtime.nowMs(), List.of(Holder.NOBODY)));
     assertThat(holding(three)).containsExactly("w2");
 
     three.node(1).group.mode(TestGroup.Mode.APPEND);
@@ -914,7 +914,7 @@ class EffectLimitsTest extends Scenarios {
   @Test
   void aPermitIsReservedForTheNextOwnerOfTheRunItWoke() {
     TestCluster three = sleeping(false, 2);
-    resumeUnheard(three);
+    resumeWhileProposalsFail(three);
     three.crash(1);
     three.elect(2);
     three.advance(200);
@@ -926,8 +926,8 @@ class EffectLimitsTest extends Scenarios {
   @Test
   void aPermitIsReleasedIfItsRunEndsBeforeClaimingIt() {
     TestCluster three = sleeping(false, 2);
-    resumeUnheard(three);
-    appendUnheard(three, new Command.Cancel(three.runtime.nowMs(), "w1", "t", "enough", true));
+    resumeWhileProposalsFail(three);
+    appendDirectly(three, new Command.Cancel(three.runtime.nowMs(), "w1", "t", "enough", true));
 
     assertThat(holding(three)).containsExactly("w2");
   }
@@ -1065,17 +1065,17 @@ class EffectLimitsTest extends Scenarios {
   @Test
   void aPermitOfADeletedQueueIsInvalidInTheRecreatedQueue() {
     TestCluster three = sleeping(false, 1);
-    resumeUnheard(three);
+    resumeWhileProposalsFail(three);
     long nowMs = three.runtime.nowMs();
-    appendUnheard(
+    appendDirectly(
         three,
         new Command.ChangeQueue(
             nowMs, new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.DELETE, "delete")));
-    appendUnheard(
+    appendDirectly(
         three,
         new Command.PutQueue(
             nowMs, new Request.PutQueue(BANK, QueueLimits.atMost(1), false, "again")));
-    appendUnheard(
+    appendDirectly(
         three,
         new Command.ChangeQueue(
             nowMs, new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PAUSE, "pause")));

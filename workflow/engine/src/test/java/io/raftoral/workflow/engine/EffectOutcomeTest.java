@@ -107,7 +107,7 @@ class EffectOutcomeTest {
   }
 
   @Test
-  void withoutAttemptsLeftTheWorkflowLearnsThatItDidNotHappen() {
+  void aRuledOutEffectWithoutAttemptsLeftIsReportedAsNotExecuted() {
     TestCluster three = running(3, effect -> once(effect).withVerify(saying(Verified.ruledOut())));
     failOver(three);
     assertThat(result(three)).isEqualTo("\"io.raftoral.workflow.RuledOut\"");

@@ -16,7 +16,7 @@ class EffectRulesTest {
     return three;
   }
 
-  private static void assertRight(TestCluster three) {
+  private static void assertInvariants(TestCluster three) {
     for (int node = 1; node <= 3; node++) {
       ProgramWorkflow.check(three, node, "w");
     }
@@ -34,7 +34,7 @@ class EffectRulesTest {
 
     three.settle();
     assertThat(three.world.calls()).hasSize(1);
-    assertRight(three);
+    assertInvariants(three);
   }
 
   @Test
@@ -83,6 +83,6 @@ class EffectRulesTest {
 
     assertThat(three.world.calls("amo")).hasSize(1);
     assertThat(ProgramWorkflow.result(three, 1, "w")).contains(ProgramWorkflow.UNKNOWN);
-    assertRight(three);
+    assertInvariants(three);
   }
 }

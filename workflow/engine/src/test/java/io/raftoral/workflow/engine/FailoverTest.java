@@ -211,7 +211,7 @@ class FailoverTest {
   }
 
   @Test
-  void twoRoleFlipsInARowWithinOneBatchLeaveOneActivation() {
+  void twoRoleChangesInOneBatchCauseOneActivation() {
     TestCluster three = program.on(3);
     three.elect(1);
     three.settle();

@@ -262,7 +262,7 @@ class HostileCodeTest {
   }
 
   @Test
-  void aStartThatASnapshotContainsIsAnsweredWithItsRun() throws Exception {
+  void aStartAppliedThroughASnapshotReturnsItsRun() throws Exception {
     TestCluster three = running((context, input) -> input);
     var kept = three.start("w", "x", "\"in\"");
     three.runLater();
@@ -277,7 +277,7 @@ class HostileCodeTest {
   }
 
   @Test
-  void aStartWhoseIndexIsNeverReachedAgainIsAnsweredWhenANewTermBegins() {
+  void aStartWhoseEntryWasLostGetsAResponseInTheNextTerm() {
     TestCluster three = running((context, input) -> input);
     for (String id : List.of("a", "b", "c")) {
       three.submit("w", id, "\"in\"");
@@ -300,7 +300,7 @@ class HostileCodeTest {
   public record Narrow(String first) {}
 
   @Test
-  void aStartIsTheSameAfterItsInputHasGrownInAnotherRelease() throws Exception {
+  void aStartIsDeduplicatedAfterItsInputTypeGainsAField() throws Exception {
     WorkflowType<Narrow, String> before =
         WorkflowType.of("w", 1, Narrow.class, String.class, (context, input) -> "done");
     WorkflowType<Wide, String> after =

@@ -29,7 +29,7 @@ class LatencyRecorderTest {
   private static final WorkflowType<String, String> ECHO =
       WorkflowType.of("echo", 1, String.class, String.class, (context, input) -> input);
 
-  private final List<String> told = new ArrayList<>();
+  private final List<String> recorded = new ArrayList<>();
   private final AtomicReference<TestCluster> cluster = new AtomicReference<>();
 
   private TestCluster led(WorkflowType<?, ?>... types) {
@@ -52,13 +52,13 @@ class LatencyRecorderTest {
 
     @Override
     public void effectEnded(String workflowType, String effect, EffectEnd end, long nanos) {
-      told.add(
+      recorded.add(
           "n" + node + " " + workflowType + " " + effect + " " + end + " " + nanos / 1_000_000);
     }
 
     @Override
     public void runEnded(String workflowType, RunStatus status, long millis) {
-      told.add("n" + node + " " + workflowType + " " + status + " " + millis);
+      recorded.add("n" + node + " " + workflowType + " " + status + " " + millis);
     }
 
     @Override
@@ -84,7 +84,7 @@ class LatencyRecorderTest {
     three.elect(2);
     three.advance(5_000);
 
-    assertThat(told).containsExactly("n1 nap COMPLETED 5000", "n2 nap COMPLETED 5000");
+    assertThat(recorded).containsExactly("n1 nap COMPLETED 5000", "n2 nap COMPLETED 5000");
   }
 
   @Test
@@ -98,7 +98,7 @@ class LatencyRecorderTest {
     three.elect(2, three.uncommitted());
     three.settle();
 
-    assertThat(told).containsExactly("n1 echo COMPLETED 0");
+    assertThat(recorded).containsExactly("n1 echo COMPLETED 0");
   }
 
   private static WorkflowType<String, String> effect(EffectBody<String> body) {
@@ -131,7 +131,7 @@ class LatencyRecorderTest {
     three.submit("effect", "w", "\"\"");
     three.advance(60_000);
 
-    assertThat(told)
+    assertThat(recorded)
         .containsExactly(
             "n1 effect call FAILED 0",
             "n1 effect call TIMED_OUT 3000",
@@ -157,7 +157,7 @@ class LatencyRecorderTest {
     three.world.unblock();
     three.world.block();
     three.settle();
-    told.clear();
+    recorded.clear();
     three.submit("effect", "v", "\"\"");
     three.advance(1_000);
     three.elect(2);
@@ -165,7 +165,7 @@ class LatencyRecorderTest {
     three.world.unblock();
     three.settle();
 
-    assertThat(told)
+    assertThat(recorded)
         .contains(
             "n1 effect call INTERRUPTED 1000",
             "n2 effect call COMPLETED 0",

@@ -19,7 +19,7 @@ class LeaseRulesTest {
     return three;
   }
 
-  private static void assertRight(TestCluster three) {
+  private static void assertInvariants(TestCluster three) {
     for (int node = 1; node <= 3; node++) {
       ProgramWorkflow.check(three, node, "w");
     }
@@ -38,7 +38,7 @@ class LeaseRulesTest {
     three.node(1).group.lease(null);
     three.advance(500);
     assertThat(three.world.calls()).hasSize(1);
-    assertRight(three);
+    assertInvariants(three);
   }
 
   @Test
@@ -73,7 +73,7 @@ class LeaseRulesTest {
     three.world.unblock();
     three.settle();
     assertThat(three.world.calls("alo")).hasSize(2);
-    assertRight(three);
+    assertInvariants(three);
   }
 
   @Test
@@ -97,7 +97,7 @@ class LeaseRulesTest {
     assertThat(three.world.calls()).hasSize(2);
     assertThat(three.world.calls().get(0).context())
         .isEqualTo(three.world.calls().get(1).context());
-    assertRight(three);
+    assertInvariants(three);
   }
 
   @Test
@@ -148,7 +148,7 @@ class LeaseRulesTest {
     three.world.unblock();
     three.advance(100);
     assertThat(three.world.calls()).hasSize(1);
-    assertRight(three);
+    assertInvariants(three);
   }
 
   @Test
@@ -260,7 +260,7 @@ class LeaseRulesTest {
     assertThat(three.world.calls()).hasSize(3);
     assertThat(three.world.calls().subList(1, 3))
         .allMatch(call -> call.context().node().equals("n2"));
-    assertRight(three);
+    assertInvariants(three);
   }
 
   @Test

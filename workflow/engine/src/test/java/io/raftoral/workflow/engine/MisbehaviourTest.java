@@ -236,7 +236,7 @@ class MisbehaviourTest {
   }
 
   @Test
-  void aFullJournalRefusesEverythingButTheEndOnEveryReplica() {
+  void aFullJournalAcceptsOnlyTheRunsCompletionOnEveryReplica() {
     AtomicInteger refused = new AtomicInteger();
     RunDescription run =
         everywhere(
@@ -260,7 +260,7 @@ class MisbehaviourTest {
   }
 
   @Test
-  void startingIsIdempotentByIdAndRefusesAnotherUseOfIt() throws Exception {
+  void startsAreIdempotentByIdAndConflictingOnesAreRejected() throws Exception {
     TestCluster three = running((context, input) -> input);
     var again = three.start("w", "w", "  \"in\" ");
     assertThat(again.get()).isEqualTo(new Answer.Started(three.describe(1, "w").summary().run()));

@@ -219,7 +219,7 @@ class ModelTest extends Scenarios {
   }
 
   @Test
-  void resultsOfManyChildrenThatHaveEndedTakeFewEntriesOfTheLog() {
+  void resultsOfManyFinishedChildrenAreBatchedIntoFewLogEntries() {
     int many = 300;
     TestCluster three =
         started(

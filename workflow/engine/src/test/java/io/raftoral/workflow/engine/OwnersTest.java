@@ -140,7 +140,7 @@ class OwnersTest {
   }
 
   @Test
-  void aNewLeaderKnowsAtOnceWhoIsDead() {
+  void aNewLeaderDetectsDeadOwnersImmediately() {
     TestCluster three = three();
     String id = idOf(three, 1, "order-");
     three.world.block();
@@ -386,7 +386,7 @@ class OwnersTest {
     work(three, 2, "before-", 1);
     three.crash(2);
     // Simulate a lost disk after a process whose clock was ahead.
-    three.lives = 0;
+    three.generation = 0;
     three.restart(2);
     three.advance(6_000);
 
@@ -397,7 +397,7 @@ class OwnersTest {
   }
 
   @Test
-  void aMemberThatIsAddedAndNotStartedMovesNothing() {
+  void addingAMemberThatNeverStartsMovesNoWorkflows() {
     TestCluster three = three();
     long version = owners(three, 1).version();
     three.configure(new ConfState(List.of(1L, 2L, 3L), List.of(), List.of(4L), List.of(), false));
@@ -473,7 +473,7 @@ class OwnersTest {
   }
 
   @Test
-  void longEffectsOfANodeThatClosesHoldBackNoOtherWorkflows() {
+  void longEffectsOfAClosingNodeDoNotDelayOtherWorkflows() {
     TestCluster three = three();
     three.world.block();
     Set<Integer> busy = new TreeSet<>();

@@ -31,7 +31,7 @@ import java.util.concurrent.Semaphore;
  * effects}, the side effects are queued instead of the runs.
  */
 public final class QueuesMeasurement {
-  private static final int STARTS_UNDER_WAY = 2_000;
+  private static final int MAX_PENDING_STARTS = 2_000;
   private static final int MEASURED_SECONDS = 10;
   private static final RunLimits LIMITS = new RunLimits(1 << 20, 50_000, 10_000, 10_000);
 
@@ -134,10 +134,10 @@ public final class QueuesMeasurement {
 
   private static void start(WorkflowEngine engine, int runs, boolean effects)
       throws InterruptedException {
-    Semaphore room = new Semaphore(STARTS_UNDER_WAY);
+    Semaphore capacity = new Semaphore(MAX_PENDING_STARTS);
     for (int i = 0; i < runs; i++) {
-      room.acquire();
-      if (effects && i % STARTS_UNDER_WAY == 0) {
+      capacity.acquire();
+      if (effects && i % MAX_PENDING_STARTS == 0) {
         awaitThat(() -> engine.status().awakeRuns() < MAX_AWAKE);
       }
       String customer = "customer-" + i % (runs / 100 + 1);
@@ -162,10 +162,10 @@ public final class QueuesMeasurement {
                     if (failed != null) {
                       System.out.println(failed);
                     }
-                    room.release();
+                    capacity.release();
                   });
     }
-    room.acquire(STARTS_UNDER_WAY);
+    capacity.acquire(MAX_PENDING_STARTS);
   }
 
   private static void awaitThat(Callable<Boolean> condition) {

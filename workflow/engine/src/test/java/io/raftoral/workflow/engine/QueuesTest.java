@@ -130,7 +130,7 @@ class QueuesTest extends Scenarios {
     return answer.queues().getFirst();
   }
 
-  private static void alike(TestCluster three) {
+  private static void assertReplicasAgree(TestCluster three) {
     assertThat(three.digests()).containsOnly(three.digests().getFirst());
   }
 
@@ -171,7 +171,7 @@ class QueuesTest extends Scenarios {
                 assertThat(queue.begun()).isEqualTo(7);
                 assertThat(queue.oldest()).isNull();
               });
-      alike(three);
+      assertReplicasAgree(three);
     }
   }
 
@@ -192,7 +192,7 @@ class QueuesTest extends Scenarios {
       assertThat(queue(three).begunPerSecond()).isBetween(1.5, 2.5);
       three.advance(6_000);
       assertThat(queue(three).begunPerSecond()).isZero();
-      alike(three);
+      assertReplicasAgree(three);
     }
   }
 
@@ -214,7 +214,7 @@ class QueuesTest extends Scenarios {
         .containsExactlyElementsOf(names("a", 1, 5));
     assertThat(begun.stream().filter(id -> id.startsWith("b")))
         .containsExactlyElementsOf(names("b", 1, 2));
-    alike(three);
+    assertReplicasAgree(three);
   }
 
   @Test
@@ -239,7 +239,7 @@ class QueuesTest extends Scenarios {
       assertThat(begun.stream().filter(id -> id.startsWith("k")))
           .as("%s", trouble)
           .containsExactlyElementsOf(names("k", 1, 90));
-      alike(three);
+      assertReplicasAgree(three);
     }
   }
 
@@ -276,7 +276,7 @@ class QueuesTest extends Scenarios {
       }
       three.advance(5_000);
       assertThat(begun).as("%s", trouble).containsExactlyElementsOf(names("w", 1, 40));
-      alike(three);
+      assertReplicasAgree(three);
     }
   }
 
@@ -290,7 +290,7 @@ class QueuesTest extends Scenarios {
     int first = begun.size();
     put(three, after);
     three.advance(ms);
-    alike(three);
+    assertReplicasAgree(three);
     return begun.size() - first;
   }
 
@@ -349,7 +349,7 @@ class QueuesTest extends Scenarios {
     assertThat(begun).hasSize(11);
     put(three, QueueLimits.NONE);
     assertThat(begun).hasSize(12);
-    alike(three);
+    assertReplicasAgree(three);
   }
 
   @Test
@@ -398,7 +398,7 @@ class QueuesTest extends Scenarios {
         new Request.PutQueue("gone", QueueLimits.NONE, false, "gone", seen),
         RefusedException.Code.ID_IN_USE);
     done(three, new Request.PutQueue("new", QueueLimits.NONE, false, "new", Queues.NO_QUEUE));
-    alike(three);
+    assertReplicasAgree(three);
   }
 
   @Test
@@ -462,11 +462,11 @@ class QueuesTest extends Scenarios {
     three.advance(11_000);
     assertThat(status(three, "late")).isEqualTo(RunStatus.TIMED_OUT);
     assertThat(queue(three).running()).isZero();
-    alike(three);
+    assertReplicasAgree(three);
   }
 
   @Test
-  void oneStartForEachDeduplicationKeyWhileItWaits() {
+  void onlyOneRunPerDeduplicationKeyCanBeQueued() {
     TestCluster three = cluster(QueueLimits.atMost(1));
     start(three, "w1", QueueEntry.in(Q));
     start(three, "w2", QueueEntry.in(Q).withDeduplicationKey("cart"));
@@ -521,7 +521,7 @@ class QueuesTest extends Scenarios {
         .containsExactly("w0", "more");
     three.advance(1_100);
     assertThat(queue(three).running()).isZero();
-    alike(three);
+    assertReplicasAgree(three);
   }
 
   @Test
@@ -548,7 +548,7 @@ class QueuesTest extends Scenarios {
     three.advance(5_000);
     assertThat(status(three, "w1")).isEqualTo(RunStatus.COMPLETED);
     assertThat(queue(three).running()).isZero();
-    alike(three);
+    assertReplicasAgree(three);
   }
 
   @Test
@@ -572,7 +572,7 @@ class QueuesTest extends Scenarios {
       assertThat(queue(three))
           .extracting(QueueDescription::waiting, QueueDescription::running, QueueDescription::begun)
           .containsExactly(0L, 0L, 3L);
-      alike(three);
+      assertReplicasAgree(three);
     }
   }
 
@@ -604,7 +604,7 @@ class QueuesTest extends Scenarios {
       done(three, new Request.ChangeQueue("bank", Kind.RESUME, "resume"));
       three.advance(120_000);
       assertThat(status(three, "w2")).as("%s", trouble).isEqualTo(RunStatus.COMPLETED);
-      alike(three);
+      assertReplicasAgree(three);
     }
   }
 
@@ -640,7 +640,7 @@ class QueuesTest extends Scenarios {
     change(three, Kind.RESUME);
     three.advance(3_000);
     assertThat(begun).hasSize(1_300);
-    alike(three);
+    assertReplicasAgree(three);
   }
 
   @Test

@@ -39,7 +39,7 @@ class RebuildTest {
     return three;
   }
 
-  private static void assertRight(TestCluster three) {
+  private static void assertInvariants(TestCluster three) {
     for (int node = 1; node <= 3; node++) {
       ProgramWorkflow.check(three, node, "w");
     }
@@ -90,7 +90,7 @@ class RebuildTest {
 
     three.node(1).group.mode(TestGroup.Mode.APPEND);
     three.advance(2_000);
-    assertRight(three);
+    assertInvariants(three);
     assertThat(three.node(1).activations).containsExactly(1L);
   }
 
@@ -121,7 +121,7 @@ class RebuildTest {
   }
 
   @Test
-  void aRunWhoseThreadsEachGetOneProposalThroughIsRebuiltWithoutLongPauses() {
+  void rebuildBackoffStaysShortWhileTheRunMakesProgress() {
     TestCluster three = program.on(3);
     three.elect(1);
     three.settle();
@@ -181,7 +181,7 @@ class RebuildTest {
 
     three.world.unblock();
     three.advance(2_000);
-    assertRight(three);
+    assertInvariants(three);
     assertThat(ProgramWorkflow.result(three, 1, "w")).isEqualTo("\"7 \"");
   }
 
@@ -198,7 +198,7 @@ class RebuildTest {
 
     three.node(1).group.mode(TestGroup.Mode.APPEND);
     three.advance(5_000);
-    assertRight(three);
+    assertInvariants(three);
     assertThat(ProgramWorkflow.result(three, 1, "w")).doesNotContain(ProgramWorkflow.UNKNOWN);
   }
 
@@ -222,7 +222,7 @@ class RebuildTest {
         .as("once what was refused is through")
         .isFalse();
     three.advance(5_000);
-    assertRight(three);
+    assertInvariants(three);
     three.submit("program", "new", "\"a\"");
   }
 
@@ -276,6 +276,6 @@ class RebuildTest {
 
     three.elect(3);
     three.settle();
-    assertRight(three);
+    assertInvariants(three);
   }
 }

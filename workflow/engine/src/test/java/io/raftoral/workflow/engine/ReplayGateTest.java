@@ -449,7 +449,7 @@ class ReplayGateTest {
   }
 
   @Test
-  void oneBusyTypeGetsTheSampleThatTheOthersLeave() {
+  void aBusyTypeGetsTheUnusedSampleShareOfOtherTypes() {
     startWithSleepingOrders(false);
     IntStream.range(0, 100).forEach(i -> cluster.submit("order", "more-" + i, "\"\""));
     cluster.advance(100);

@@ -169,7 +169,7 @@ class RestartTest {
   }
 
   @Test
-  void noSignalIsLostThatComesWhileAWorkflowIsBeingRestarted() {
+  void aSignalSentDuringARestartIsNotLost() {
     broken.set(false);
     TestCluster three = TestCluster.of(3, order, PART);
     three.elect(1);

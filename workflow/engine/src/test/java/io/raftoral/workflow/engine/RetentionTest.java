@@ -32,7 +32,7 @@ class RetentionTest {
     return three;
   }
 
-  private static void alike(TestCluster three) {
+  private static void assertReplicasAgree(TestCluster three) {
     assertThat(three.digests()).hasSize(3).containsOnly(three.digests().getFirst());
   }
 
@@ -54,13 +54,13 @@ class RetentionTest {
           .extracting(RunSummary::workflowId)
           .containsExactly("open");
     }
-    alike(three);
+    assertReplicasAgree(three);
 
     three.advance(60 * ProgramWorkflow.SLEEP.toMillis() + 2 * RETENTION_MS);
     assertThat(three.engine(1).status().openRuns()).isZero();
     assertThat(three.engine(1).stateDigest().sha256()).isNotEqualTo(empty);
     assertThat(three.engine(1).views().list(RunFilter.ALL).runs()).isEmpty();
-    alike(three);
+    assertReplicasAgree(three);
   }
 
   @Test
@@ -75,7 +75,7 @@ class RetentionTest {
     three.settle();
     assertThat(again.get()).isNotEqualTo(new Answer.Started(first));
     assertThat(three.describe(1, "w").summary().run()).isGreaterThan(first);
-    alike(three);
+    assertReplicasAgree(three);
   }
 
   @Test
@@ -92,7 +92,7 @@ class RetentionTest {
       three.advance(5);
     }
     assertThat(left).containsExactly(100L, 84L, 68L, 52L, 36L, 20L, 4L, 0L);
-    alike(three);
+    assertReplicasAgree(three);
   }
 
   @Test
@@ -176,7 +176,7 @@ class RetentionTest {
     assertThat(ids(three)).containsExactly("audit failed");
     three.advance(2 * RETENTION_MS);
     assertThat(ids(three)).isEmpty();
-    alike(three);
+    assertReplicasAgree(three);
   }
 
   @Test
@@ -190,7 +190,7 @@ class RetentionTest {
 
     assertThat(ids(three))
         .containsExactlyInAnyOrder("order failed", "audit completed", "audit failed");
-    alike(three);
+    assertReplicasAgree(three);
   }
 
   private static TestCluster withCompletedAndFailedRuns(RetentionPolicy policy) {
@@ -259,7 +259,7 @@ class RetentionTest {
     three.deliver(3);
     three.settle();
     assertThat(three.engine(3).status().openRuns()).isZero();
-    alike(three);
+    assertReplicasAgree(three);
   }
 
   @Test
@@ -294,7 +294,7 @@ class RetentionTest {
     assertThat(three.describe(2, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
     three.advance(2 * RETENTION_MS);
     assertThat(three.engine(2).status().endedRuns()).isZero();
-    alike(three);
+    assertReplicasAgree(three);
   }
 
   @Test

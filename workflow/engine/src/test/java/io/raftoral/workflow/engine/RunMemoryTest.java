@@ -231,7 +231,7 @@ class RunMemoryTest extends Scenarios {
 
   @ParameterizedTest
   @EnumSource
-  void valuesThatArriveLaterCountToo(LargeValue source) {
+  void valuesReceivedAfterTheStartCountAgainstTheBudget(LargeValue source) {
     TestCluster three =
         cluster(
             false,

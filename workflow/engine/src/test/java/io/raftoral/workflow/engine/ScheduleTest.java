@@ -130,7 +130,7 @@ class ScheduleTest {
     return Objects.requireNonNull(cluster.engine(cluster.leader()).views().schedule("s"));
   }
 
-  private static void alike(TestCluster cluster) {
+  private static void assertReplicasAgree(TestCluster cluster) {
     assertThat(cluster.digests()).containsOnly(cluster.digests().getFirst());
   }
 
@@ -150,7 +150,7 @@ class ScheduleTest {
               "s@" + Instant.ofEpochMilli(fromMs + 3 * MINUTE));
       assertThat(runs(cluster)).extracting(RunSummary::status).contains(RunStatus.COMPLETED);
       assertThat(progress(cluster).nextMs()).isEqualTo(fromMs + 4 * MINUTE);
-      alike(cluster);
+      assertReplicasAgree(cluster);
     }
   }
 
@@ -199,7 +199,7 @@ class ScheduleTest {
             RunStatus.FAILED);
     three.advance(20 * MINUTE);
     assertThat(progress(three).ends()).hasSize(10);
-    alike(three);
+    assertReplicasAgree(three);
   }
 
   @Test
@@ -228,7 +228,7 @@ class ScheduleTest {
     three.advance(MINUTE);
     String run = runs(three).getFirst().workflowId();
     assertThat(three.describe(2, run).headers()).isEqualTo(schedule.headers());
-    alike(three);
+    assertReplicasAgree(three);
   }
 
   @Test
@@ -255,7 +255,7 @@ class ScheduleTest {
         three.restart(1);
         three.advance(MINUTE);
         assertThat(runs(three)).hasSize(2);
-        alike(three);
+        assertReplicasAgree(three);
       }
     }
   }
@@ -278,7 +278,7 @@ class ScheduleTest {
     assertThat(progress(three).started()).isBetween(10L, 11L);
     assertThat(progress(three).waiting()).isEmpty();
     assertThat(progress(three).skipped()).isEqualTo(1);
-    alike(three);
+    assertReplicasAgree(three);
   }
 
   @Test
@@ -306,16 +306,16 @@ class ScheduleTest {
     // or down.
     for (boolean down : new boolean[] {false, true}) {
       for (int hours : new int[] {1, 3}) {
-        MovingZone.INSTANCE.offset(2);
+        MutableTimeZone.INSTANCE.offset(2);
         TestCluster one = cluster(1);
         one.announceAll();
-        create(one, timed(new ScheduleTiming.Cron("0 7 * * *", MovingZone.ID)));
+        create(one, timed(new ScheduleTiming.Cron("0 7 * * *", MutableTimeZone.ID)));
         long sevenMs = progress(one).nextMs();
         if (down) {
           one.engine(1).makeDurable();
           one.crashAll();
         }
-        MovingZone.INSTANCE.offset(hours);
+        MutableTimeZone.INSTANCE.offset(hours);
         if (down) {
           one.restart(1);
           one.elect(1);
@@ -329,7 +329,7 @@ class ScheduleTest {
   }
 
   @Test
-  void aSnapshotBringsSchedulesToANodeThatLeadsLater() {
+  void aLeaderFiresSchedulesThatItReceivedInASnapshot() {
     TestCluster three = cluster(3);
     three.crash(3);
     create(three, everyMinute(OverlapPolicy.SKIP, 1));
@@ -339,14 +339,14 @@ class ScheduleTest {
     three.elect(3);
     three.advance(MINUTE);
     assertThat(runs(three)).hasSize(2);
-    alike(three);
+    assertReplicasAgree(three);
   }
 
   private List<String> overlapping(OverlapPolicy policy) {
     TestCluster three = cluster(3);
     create(three, everyMinute(policy, 150));
     three.advance(4 * MINUTE + 30_000);
-    alike(three);
+    assertReplicasAgree(three);
     Schedule.Progress progress = progress(three);
     List<String> seen = new ArrayList<>();
     runs(three).forEach(run -> seen.add(run.status().name()));
@@ -390,7 +390,7 @@ class ScheduleTest {
     three.advance(MINUTE / 2);
     assertThat(runs(three)).as("with the time before the first one").hasSize(6);
     assertThat(runs(three)).extracting(RunSummary::status).containsOnly(RunStatus.COMPLETED);
-    alike(three);
+    assertReplicasAgree(three);
   }
 
   @Test
@@ -433,7 +433,7 @@ class ScheduleTest {
   }
 
   @Test
-  void aScheduleThatIsPutIsCreatedChangedOrLeftAsItIs() {
+  void putCreatesOrUpdatesAScheduleIdempotently() {
     TestCluster three = cluster(3);
     three.announceAll();
     long fromMs = three.runtime.nowMs() - 1;
@@ -453,11 +453,11 @@ class ScheduleTest {
         .isEqualTo("s@" + Instant.ofEpochMilli(fromMs + MINUTE));
     assertThat(refusal(() -> create(three, everyMinute(OverlapPolicy.SKIP, 1))))
         .isEqualTo(RefusedException.Code.ID_IN_USE);
-    alike(three);
+    assertReplicasAgree(three);
   }
 
   /** Reads the schedule's revision, which later changes send as their expected revision. */
-  private void look(TestCluster cluster) {
+  private void readRevision(TestCluster cluster) {
     Answer answer = cluster.engine(cluster.leader()).views().answer(new Request.AskSchedules("s"));
     seen = ((Answer.Schedules) answer).schedules().getFirst().revision();
   }
@@ -467,7 +467,7 @@ class ScheduleTest {
     TestCluster three = cluster(3);
     three.announceAll();
     create(three, everyMinute(OverlapPolicy.SKIP, 1));
-    look(three);
+    readRevision(three);
     three.advance(MINUTE);
     put(three, everyMinute(OverlapPolicy.SKIP, 2));
     put(three, everyMinute(OverlapPolicy.SKIP, 2));
@@ -480,10 +480,10 @@ class ScheduleTest {
       assertThat(refusal(late)).isEqualTo(RefusedException.Code.ID_IN_USE);
     }
     assertThat(new String(known(three).input(), StandardCharsets.UTF_8)).isEqualTo("2");
-    look(three);
+    readRevision(three);
     put(three, everyMinute(OverlapPolicy.SKIP, 3));
     assertThat(new String(known(three).input(), StandardCharsets.UTF_8)).isEqualTo("3");
-    alike(three);
+    assertReplicasAgree(three);
   }
 
   @Test
@@ -494,7 +494,7 @@ class ScheduleTest {
       seen = "";
       create(one, everyMinute(overlap, 50));
       change(one, "s", ChangeSchedule.Kind.TRIGGER, 5, 0);
-      look(one);
+      readRevision(one);
       change(one, "s", ChangeSchedule.Kind.TRIGGER, 7, 0);
       change(one, "s", ChangeSchedule.Kind.TRIGGER, 7, 0);
       assertThat(refusal(() -> change(one, "s", ChangeSchedule.Kind.TRIGGER, 8, 0)))
@@ -509,7 +509,7 @@ class ScheduleTest {
     TestCluster one = cluster(1);
     one.announceAll();
     create(one, everyMinute(OverlapPolicy.SKIP, 1));
-    look(one);
+    readRevision(one);
     change(one, "s", ChangeSchedule.Kind.DELETE);
     assertThat(refusal(() -> put(one, everyMinute(OverlapPolicy.SKIP, 2))))
         .isEqualTo(RefusedException.Code.ID_IN_USE);
@@ -517,7 +517,7 @@ class ScheduleTest {
     seen = "";
     one.advance(MINUTE);
     create(one, everyMinute(OverlapPolicy.SKIP, 1));
-    look(one);
+    readRevision(one);
     assertThat(seen).as("of another schedule that looks the same").isNotEqualTo(former);
   }
 
@@ -636,7 +636,7 @@ class ScheduleTest {
     assertThat(three.describe(2, "s@noon").result())
         .as("started by a client")
         .isEqualTo("\"none s@noon\"");
-    alike(three);
+    assertReplicasAgree(three);
   }
 
   private static RefusedException.Code refusal(Runnable request) {

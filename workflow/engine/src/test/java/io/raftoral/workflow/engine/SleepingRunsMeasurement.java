@@ -24,7 +24,7 @@ import java.util.concurrent.Semaphore;
  * test: run {@code main} with {@code -Xmx300m} and the number of runs.
  */
 public final class SleepingRunsMeasurement {
-  private static final int STARTS_UNDER_WAY = 2_000;
+  private static final int MAX_PENDING_STARTS = 2_000;
   private static final RunLimits LIMITS = new RunLimits(1 << 20, 50_000, 10_000_000, 10_000);
 
   private SleepingRunsMeasurement() {}
@@ -99,9 +99,9 @@ public final class SleepingRunsMeasurement {
   private static void start(WorkflowEngine engine, long from, int runs)
       throws InterruptedException {
     awaitThat(() -> engine.status().active());
-    Semaphore room = new Semaphore(STARTS_UNDER_WAY);
+    Semaphore capacity = new Semaphore(MAX_PENDING_STARTS);
     for (long i = from; i < from + runs; i++) {
-      room.acquire();
+      capacity.acquire();
       // Limit the runs that are not suspended yet, because their threads use most of the memory.
       if (engine.status().awakeRuns() > 50_000) {
         awaitThat(() -> engine.status().awakeRuns() <= 50_000);
@@ -111,9 +111,9 @@ public final class SleepingRunsMeasurement {
           engine
               .requests()
               .execute(new Request.Start("subscription", 0, "subscription-" + i, input))
-              .whenComplete((started, failed) -> room.release());
+              .whenComplete((started, failed) -> capacity.release());
     }
-    room.acquire(STARTS_UNDER_WAY);
+    capacity.acquire(MAX_PENDING_STARTS);
   }
 
   private static void awaitThat(Callable<Boolean> condition) {

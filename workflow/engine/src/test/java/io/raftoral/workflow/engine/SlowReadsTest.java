@@ -45,7 +45,7 @@ class SlowReadsTest extends Scenarios {
   }
 
   /** Restarts node 3 with a store that stalls the calling thread after the given read. */
-  private void holdUp(TestCluster three, int read) {
+  private void stallAtRead(TestCluster three, int read) {
     Thread applying = Thread.currentThread();
     three.crash(3);
     three.node(3).store =
@@ -68,7 +68,7 @@ class SlowReadsTest extends Scenarios {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
-  void branchesThatAreBeingForkedLearnWhatWasAppliedMeanwhile(int read) {
+  void newBranchesSeeEntriesAppliedDuringTheirFork(int read) {
     TestCluster three =
         three(
             type(
@@ -79,7 +79,7 @@ class SlowReadsTest extends Scenarios {
                             List.of(
                                 () -> once(context),
                                 () -> effect(context, "a") + effect(context, "b"))))));
-    holdUp(three, read);
+    stallAtRead(three, read);
     three.submit("w", "w", "\"in\"");
     three.advance(100);
     assertThat(held).isTrue();

@@ -72,7 +72,7 @@ final class TestCluster {
   long quietNanos;
 
   /** The counter from which each started process takes its generation. */
-  long lives;
+  long generation;
 
   /** Links that are partitioned in both directions, as {@code from * 10 + to}. */
   final Set<Integer> cut = new TreeSet<>();
@@ -146,7 +146,7 @@ final class TestCluster {
       if (shared) {
         config =
             config.withSharing(
-                new EngineConfig.Sharing(true, new Holder(id, ++lives), ELECTION_MS, labels));
+                new EngineConfig.Sharing(true, new Holder(id, ++generation), ELECTION_MS, labels));
         group.quorum(true);
       }
       WorkflowEngine opened =
@@ -575,7 +575,7 @@ final class TestCluster {
 
   /** Announces a node's workflow types and format. */
   void announce(int id) {
-    CompletableFuture<?> said =
+    CompletableFuture<?> response =
         engine(leader)
             .requests()
             .execute(
@@ -585,8 +585,8 @@ final class TestCluster {
                     engine(id).views().announcedTypes(),
                     "n" + id + "/" + ++announced));
     settle();
-    if (!said.isDone() || said.isCompletedExceptionally()) {
-      throw new AssertionError("what node " + id + " has was not taken: " + said);
+    if (!response.isDone() || response.isCompletedExceptionally()) {
+      throw new AssertionError("what node " + id + " has was not taken: " + response);
     }
   }
 

@@ -36,7 +36,7 @@ class UnreadableStateTest extends Scenarios {
     three.advance(2 * NAP.toMillis());
   }
 
-  private static void goesOnElsewhere(TestCluster three) {
+  private static void assertContinuesOnAnotherNode(TestCluster three) {
     assertThat(three.describe(2, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
     assertThat(three.node(1).blocked).singleElement().asString().contains("StorageException");
     three.crash(1);
@@ -59,12 +59,12 @@ class UnreadableStateTest extends Scenarios {
 
   @Test
   void aSignalThatCannotBeReadFailsNoWorkflow() {
-    goesOnElsewhere(signalledAndDamaged((context, input) -> context.receive("go", String.class)));
+    assertContinuesOnAnotherNode(signalledAndDamaged((context, input) -> context.receive("go", String.class)));
   }
 
   @Test
   void codeThatCatchesEverythingDoesNotDiverge() {
-    goesOnElsewhere(
+    assertContinuesOnAnotherNode(
         signalledAndDamaged(
             (context, input) -> {
               try {
@@ -77,7 +77,7 @@ class UnreadableStateTest extends Scenarios {
 
   @Test
   void aBranchThatCannotReadFailsNoWorkflow() {
-    goesOnElsewhere(
+    assertContinuesOnAnotherNode(
         signalledAndDamaged(
             (context, input) ->
                 context
@@ -96,6 +96,6 @@ class UnreadableStateTest extends Scenarios {
             });
     damage(three);
 
-    goesOnElsewhere(three);
+    assertContinuesOnAnotherNode(three);
   }
 }

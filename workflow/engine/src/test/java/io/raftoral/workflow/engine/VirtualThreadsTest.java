@@ -56,7 +56,7 @@ import org.junit.jupiter.api.Test;
 class VirtualThreadsTest {
   private static final int RUNS = 200;
   private static final int ASSIGNMENTS = 50;
-  private static final long PATIENCE_S = 60;
+  private static final long MAX_WAIT_SECONDS = 60;
 
   private final Map<String, AtomicInteger> atMostOnce = new ConcurrentHashMap<>();
   private final Pipe pipe = new Pipe();
@@ -138,9 +138,9 @@ class VirtualThreadsTest {
     // One for each assignment, and for each of three effects.
     long expected = ASSIGNMENTS + 3;
     for (int i = 0; i < RUNS; i++) {
-      RunEnd end = ends.get(i).get(PATIENCE_S, TimeUnit.SECONDS);
+      RunEnd end = ends.get(i).get(MAX_WAIT_SECONDS, TimeUnit.SECONDS);
       assertThat(end.result()).as("run %s: %s", i, end).isEqualTo(String.valueOf(i + expected));
-      assertThat(otherEnds.get(i).get(PATIENCE_S, TimeUnit.SECONDS)).isEqualTo(end);
+      assertThat(otherEnds.get(i).get(MAX_WAIT_SECONDS, TimeUnit.SECONDS)).isEqualTo(end);
     }
     assertThat(atMostOnce.values()).allMatch(times -> times.get() <= 1);
     assertThat(pipe.failures).isEmpty();
@@ -151,7 +151,7 @@ class VirtualThreadsTest {
                 pipe.engines.get(0).stateDigest().equals(pipe.engines.get(1).stateDigest())
                     && pipe.engines.get(0).status().blockedRuns() == 0
                     && pipe.engines.get(1).status().blockedRuns() == 0));
-    assertThat(equal.get(PATIENCE_S, TimeUnit.SECONDS)).isTrue();
+    assertThat(equal.get(MAX_WAIT_SECONDS, TimeUnit.SECONDS)).isTrue();
   }
 
   /** Increments a plain counter in branches and handlers, and assigns a hash of their order. */
@@ -207,7 +207,7 @@ class VirtualThreadsTest {
     }
     for (WorkflowEngine engine : pipe.engines) {
       for (int run = 0; run < runs; run++) {
-        RunEnd end = engine.waits().awaitEnd("run-" + run).get(PATIENCE_S, TimeUnit.SECONDS);
+        RunEnd end = engine.waits().awaitEnd("run-" + run).get(MAX_WAIT_SECONDS, TimeUnit.SECONDS);
         assertThat(end.result()).as("%s", end).isEqualTo(String.valueOf(run + 20));
       }
     }
@@ -236,9 +236,9 @@ class VirtualThreadsTest {
         .get(0)
         .requests()
         .execute(new Request.Start("sleeper", 0, "early", "50".getBytes(StandardCharsets.UTF_8)))
-        .get(PATIENCE_S, TimeUnit.SECONDS);
+        .get(MAX_WAIT_SECONDS, TimeUnit.SECONDS);
 
-    RunEnd end = pipe.engines.get(0).waits().awaitEnd("early").get(PATIENCE_S, TimeUnit.SECONDS);
+    RunEnd end = pipe.engines.get(0).waits().awaitEnd("early").get(MAX_WAIT_SECONDS, TimeUnit.SECONDS);
     assertThat(end.result()).isEqualTo("\"awake\"");
     assertThat(pipe.failures).isEmpty();
   }
@@ -302,7 +302,7 @@ class VirtualThreadsTest {
                       "run-" + run,
                       String.valueOf(run).getBytes(StandardCharsets.UTF_8)));
       try {
-        started.get(PATIENCE_S, TimeUnit.SECONDS);
+        started.get(MAX_WAIT_SECONDS, TimeUnit.SECONDS);
         return;
       } catch (java.util.concurrent.ExecutionException refused) {
         assertThat(refused).hasCauseInstanceOf(io.raftoral.workflow.RefusedException.class);

@@ -32,7 +32,7 @@ class WatchdogTest {
   private static final long STUCK_AFTER_MS = 100;
 
   private final VirtualThreadRuntime runtime = new VirtualThreadRuntime("n1");
-  private final Queue<RunProblem> told = new ConcurrentLinkedQueue<>();
+  private final Queue<RunProblem> reported = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean released = new AtomicBoolean();
   private final CountDownLatch latch = new CountDownLatch(1);
   private AutoCloseable log = () -> {};
@@ -51,7 +51,7 @@ class WatchdogTest {
             new NodeListener() {
               @Override
               public void runStuck(String node, String workflowId, RunProblem problem) {
-                told.add(problem);
+                reported.add(problem);
               }
             });
     log = new SingleNodeLog(engine, 1);
@@ -86,8 +86,8 @@ class WatchdogTest {
               }
               return input;
             });
-    await().until(() -> !told.isEmpty());
-    assertThat(told.element().message()).contains("WatchdogTest.java:");
+    await().until(() -> !reported.isEmpty());
+    assertThat(reported.element().message()).contains("WatchdogTest.java:");
     released.set(true);
     ends(engine);
   }
@@ -118,11 +118,11 @@ class WatchdogTest {
     assertThat(problem.stack()).anyMatch(frame -> frame.contains("WatchdogTest"));
     assertThat(Objects.requireNonNull(engine.views().describe("w")).problem())
         .contains("WatchdogTest.java:");
-    await().until(() -> told.size() == 1);
+    await().until(() -> reported.size() == 1);
 
     released.set(true);
     ends(engine);
-    assertThat(told).hasSize(1);
+    assertThat(reported).hasSize(1);
   }
 
   @DistributedWorkflow(name = "w")
@@ -165,8 +165,8 @@ class WatchdogTest {
               return input;
             });
 
-    await().until(() -> !told.isEmpty());
-    assertThat(told.element().stack()).anyMatch(frame -> frame.contains("CountDownLatch.await"));
+    await().until(() -> !reported.isEmpty());
+    assertThat(reported.element().stack()).anyMatch(frame -> frame.contains("CountDownLatch.await"));
     latch.countDown();
     ends(engine);
   }
@@ -187,6 +187,6 @@ class WatchdogTest {
             });
     ends(engine);
 
-    assertThat(told).isEmpty();
+    assertThat(reported).isEmpty();
   }
 }

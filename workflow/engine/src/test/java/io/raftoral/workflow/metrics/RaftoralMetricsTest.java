@@ -47,7 +47,7 @@ class RaftoralMetricsTest {
                   .withRetry(RetryPolicy.exponential(2, Duration.ofMillis(1)))
                   .call());
 
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration MAX_WAIT = Duration.ofSeconds(60);
 
   @TempDir private Path directory;
 
@@ -104,7 +104,7 @@ class RaftoralMetricsTest {
 
   /** Some meters are registered on first use, possibly after the client has its response. */
   private static ConditionFactory awaitMeter() {
-    return await().atMost(PATIENCE).ignoreException(MeterNotFoundException.class);
+    return await().atMost(MAX_WAIT).ignoreException(MeterNotFoundException.class);
   }
 
   private double gauge(String name) {

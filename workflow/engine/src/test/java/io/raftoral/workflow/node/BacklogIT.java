@@ -49,7 +49,7 @@ class BacklogIT {
   private static final int RUNS = Math.toIntExact(HEAPS * (HEAP_MIB << 20) / INPUT_CHARS);
   private static final int CLIENT_THREADS = 16;
   private static final String STARTED = "process started";
-  private static final Duration PATIENCE = Duration.ofMinutes(5);
+  private static final Duration MAX_WAIT = Duration.ofMinutes(5);
 
   /** A run that waits for a worker has a larger descriptor, so fewer fit into the memory budget. */
   private static final int TASK_RUNS = RUNS / 2;
@@ -143,14 +143,14 @@ class BacklogIT {
   @Test
   void aBacklogWithoutWorkersDrainsWhenAWorkerArrives() throws Exception {
     startNodes("leader");
-    try (RaftoralClient client = RaftoralClient.connect(addresses, PATIENCE)) {
+    try (RaftoralClient client = RaftoralClient.connect(addresses, MAX_WAIT)) {
       forEachRun(TASK_RUNS, run -> client.start(WITH_TASK, "order-" + run, input(run)));
       awaitWaitingTasks(client, TASK_RUNS);
     }
 
     killNodes();
     startNodes("leader");
-    try (RaftoralClient client = RaftoralClient.connect(addresses, PATIENCE)) {
+    try (RaftoralClient client = RaftoralClient.connect(addresses, MAX_WAIT)) {
       awaitWaitingTasks(client, TASK_RUNS);
       try (Worker _ =
           client
@@ -161,7 +161,7 @@ class BacklogIT {
         forEachRun(
             TASK_RUNS,
             run ->
-                assertThat(client.handle("order-" + run, Integer.class).result(PATIENCE))
+                assertThat(client.handle("order-" + run, Integer.class).result(MAX_WAIT))
                     .isEqualTo(input(run).hashCode()));
       }
       awaitWaitingTasks(client, 0);
@@ -170,7 +170,7 @@ class BacklogIT {
 
   private void awaitWaitingTasks(RaftoralClient client, int expected) {
     await()
-        .atMost(PATIENCE)
+        .atMost(MAX_WAIT)
         .failFast(this::assertAllAlive)
         .ignoreExceptionsInstanceOf(RaftoralException.class)
         .until(
@@ -183,20 +183,20 @@ class BacklogIT {
   private void fillRestartAndDrain(String owners) throws Exception {
     WorkflowType<String, Integer> type = type(directory.resolve("service"));
     startNodes(owners);
-    try (RaftoralClient client = RaftoralClient.connect(addresses, PATIENCE)) {
+    try (RaftoralClient client = RaftoralClient.connect(addresses, MAX_WAIT)) {
       forEachRun(RUNS, run -> client.start(type, "order-" + run, input(run)));
     }
     assertAllAlive();
 
     killNodes();
     startNodes(owners);
-    try (RaftoralClient client = RaftoralClient.connect(addresses, PATIENCE)) {
+    try (RaftoralClient client = RaftoralClient.connect(addresses, MAX_WAIT)) {
       assertThat(client.describe("order-0").summary().status().ended()).isFalse();
       Files.createFile(directory.resolve("service"));
       forEachRun(
           RUNS,
           run ->
-              assertThat(client.handle("order-" + run, Integer.class).result(PATIENCE))
+              assertThat(client.handle("order-" + run, Integer.class).result(MAX_WAIT))
                   .isEqualTo(input(run).hashCode()));
     }
     assertAllAlive();

@@ -10,7 +10,7 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.wire.Answer;
 import org.junit.jupiter.api.Test;
 
-class BackupServerTest extends NodeOfThree {
+class BackupServerTest extends RequestServerFixture {
   private final BackupServer backups = new BackupServer(replica, members(), threads);
 
   /** Returns a view with several parts, which stays in use after its first one. */

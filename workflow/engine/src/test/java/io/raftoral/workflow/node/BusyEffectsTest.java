@@ -68,7 +68,7 @@ class BusyEffectsTest {
 
       released.set(true);
       await()
-          .atMost(TestCluster.PATIENCE)
+          .atMost(TestCluster.MAX_WAIT)
           .until(() -> ((MetricsSource) node).measurements().engine().leftEffects() == 0);
     } finally {
       released.set(true);

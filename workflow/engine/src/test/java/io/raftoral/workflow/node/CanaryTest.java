@@ -76,7 +76,7 @@ class CanaryTest {
             (_, node) -> node.register(RenamedOrder.class).electionTimeout(Duration.ofSeconds(10));
         RaftoralNode canary = cluster.start("n3");
         await()
-            .atMost(TestCluster.PATIENCE)
+            .atMost(TestCluster.MAX_WAIT)
             .until(() -> Objects.requireNonNull(canary.status().build()).regressions() > 0);
 
         assertThat(canary.health().gated()).isTrue();
@@ -91,7 +91,7 @@ class CanaryTest {
             .hasMessageContaining("@JsonAlias(\"cents\")");
 
         client.acceptBuild("n3");
-        await().atMost(TestCluster.PATIENCE).until(() -> !canary.health().gated());
+        await().atMost(TestCluster.MAX_WAIT).until(() -> !canary.health().gated());
 
         assertThatThrownBy(() -> canary.client().find(Order.class, "paid").query(Order::progress))
             .hasMessageContaining("@Replicated(name = \"status\")");

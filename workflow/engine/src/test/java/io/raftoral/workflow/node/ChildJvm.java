@@ -12,7 +12,7 @@ import java.util.List;
 
 /** A JVM with the test's class path and a capped heap. It exits when it runs out of memory. */
 final class ChildJvm {
-  private static final Duration PATIENCE = Duration.ofMinutes(3);
+  private static final Duration MAX_WAIT = Duration.ofMinutes(3);
 
   private final Process process;
   private final Path log;
@@ -49,7 +49,7 @@ final class ChildJvm {
   /** Waits until the process has printed a string, and fails if it exits without doing so. */
   void awaitOutput(String expected) throws IOException {
     await("'" + expected + "' in " + log)
-        .atMost(PATIENCE)
+        .atMost(MAX_WAIT)
         .until(() -> !process.isAlive() || Files.readString(log).contains(expected));
     assertThat(Files.readString(log)).contains(expected);
   }
@@ -59,7 +59,7 @@ final class ChildJvm {
   }
 
   void awaitCleanExit() throws InterruptedException {
-    assertThat(process.waitFor(PATIENCE)).as("the process of %s has exited", log).isTrue();
+    assertThat(process.waitFor(MAX_WAIT)).as("the process of %s has exited", log).isTrue();
     assertThat(process.exitValue()).as("the exit status of the process of %s", log).isZero();
   }
 

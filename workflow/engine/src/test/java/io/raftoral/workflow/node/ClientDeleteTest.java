@@ -61,7 +61,7 @@ class ClientDeleteTest {
     assertThat(client.delete("once")).isTrue();
     assertThat(client.delete("once")).isFalse();
     assertThatThrownBy(() -> client.describe("once")).isInstanceOf(RefusedException.class);
-    await().atMost(TestCluster.PATIENCE).until(() -> listed("once").isEmpty());
+    await().atMost(TestCluster.MAX_WAIT).until(() -> listed("once").isEmpty());
 
     assertThat(client.start(TYPE, "once", "second").result()).isEqualTo("second");
     assertThat(client.delete("once", first)).isFalse();
@@ -85,13 +85,13 @@ class ClientDeleteTest {
     long first = listed("chain").stream().min(Long::compare).orElseThrow();
     assertThat(client.delete("chain")).isTrue();
 
-    await().atMost(TestCluster.PATIENCE).until(() -> listed("chain").equals(List.of(first)));
+    await().atMost(TestCluster.MAX_WAIT).until(() -> listed("chain").equals(List.of(first)));
     assertThat(client.describe("chain", first).input()).isEqualTo("\"continue\"");
     assertThat(client.history("chain", first)).hasSize(1);
     assertThatThrownBy(handle::result).isInstanceOf(RefusedException.class);
     assertThat(client.delete("chain")).as("does not move on to an earlier run").isFalse();
     assertThat(client.delete("chain", first)).isTrue();
-    await().atMost(TestCluster.PATIENCE).until(() -> listed("chain").isEmpty());
+    await().atMost(TestCluster.MAX_WAIT).until(() -> listed("chain").isEmpty());
   }
 
   @Test

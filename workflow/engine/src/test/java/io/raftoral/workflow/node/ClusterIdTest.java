@@ -38,7 +38,7 @@ class ClusterIdTest {
   }
 
   @Test
-  void aFreshClusterHasOtherKeysThanAFormerOneOfItsName() {
+  void aNewClusterWithTheSameNameUsesDifferentIdempotencyKeys() {
     List<String> keys = new ArrayList<>();
     for (String one : List.of("former", "fresh")) {
       try (RaftoralNode node = node(one, "shop").start()) {
@@ -53,7 +53,7 @@ class ClusterIdTest {
   }
 
   @Test
-  void aClusterWhoseLastNodeComesLateHasItsIdFromTheFirstWorkflowOn() {
+  void theFirstWorkflowHasTheClusterIdEvenIfANodeStartsLate() {
     try (TestCluster three = new TestCluster(directory, 3, KEY)) {
       three.start("n1");
       three.start("n2");

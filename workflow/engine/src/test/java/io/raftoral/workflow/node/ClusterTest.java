@@ -89,7 +89,7 @@ class ClusterTest {
   }
 
   @Test
-  void everyNodeAndARemoteClientServeEverything() {
+  void allRequestsWorkThroughEveryNodeAndARemoteClient() {
     try (TestCluster cluster = cluster().startAll();
         RaftoralClient remote = cluster.remote()) {
       List<RaftoralClient> clients =
@@ -189,7 +189,7 @@ class ClusterTest {
       assertThatThrownBy(() -> leader.client().describe("x"))
           .isInstanceOf(NodeStoppedException.class);
       gate.countDown();
-      assertThat(held.result(TestCluster.PATIENCE)).isEqualTo(new Receipt("h", 3, 3));
+      assertThat(held.result(TestCluster.MAX_WAIT)).isEqualTo(new Receipt("h", 3, 3));
       assertThat(waiting.get(60, TimeUnit.SECONDS)).isEqualTo(new Receipt("h", 3, 3));
       stop.set(true);
       assertThat(viaRemote.get(60, TimeUnit.SECONDS)).isPositive();
@@ -315,7 +315,7 @@ class ClusterTest {
   }
 
   @Test
-  void aMinorityServesNothingNewAndSaysSo() {
+  void aMinorityRejectsNewRequestsWithTheReason() {
     try (TestCluster cluster = cluster().startAll()) {
       cluster.leader().client().start(ORDER, "1", new Order("x", 1)).result();
       cluster.kill(cluster.follower());

@@ -53,13 +53,13 @@ class CopiedDirectoryTest {
       cluster.kill(cluster.node("n2"));
       Path copy = copyOf(cluster.directory("n2"));
       cluster.start("n2");
-      await().atMost(TestCluster.PATIENCE).until(() -> cluster.node("n2").health().caughtUp());
+      await().atMost(TestCluster.MAX_WAIT).until(() -> cluster.node("n2").health().caughtUp());
 
       String elsewhere = "127.0.0.1:" + FreePorts.find(1).getFirst();
       try (RaftoralNode second = cluster.builder("n2").listen(elsewhere).dataDir(copy).start()) {
         for (String other : List.of("n1", "n3")) {
           await()
-              .atMost(TestCluster.PATIENCE)
+              .atMost(TestCluster.MAX_WAIT)
               .untilAsserted(
                   () ->
                       assertThat(warnings(cluster.node(other)))
@@ -74,7 +74,7 @@ class CopiedDirectoryTest {
         assertThat(second.health().leader()).isNull();
       }
       await()
-          .atMost(TestCluster.PATIENCE)
+          .atMost(TestCluster.MAX_WAIT)
           .untilAsserted(() -> assertThat(warnings(cluster.node("n1"))).isEmpty());
     }
   }
@@ -89,7 +89,7 @@ class CopiedDirectoryTest {
       cluster.startAll();
       Files.delete(cluster.directory("n1").resolve("identity"));
       await()
-          .atMost(TestCluster.PATIENCE)
+          .atMost(TestCluster.MAX_WAIT)
           .untilAsserted(
               () ->
                   assertThat(warnings(cluster.node("n1")))
@@ -112,7 +112,7 @@ class CopiedDirectoryTest {
       for (int i = 0; i < 3; i++) {
         cluster.kill(cluster.node("n2"));
         cluster.start("n2");
-        await().atMost(TestCluster.PATIENCE).until(() -> cluster.node("n2").health().caughtUp());
+        await().atMost(TestCluster.MAX_WAIT).until(() -> cluster.node("n2").health().caughtUp());
       }
       assertThat(warnings(cluster.node("n1"))).isEmpty();
       assertThat(warnings(cluster.node("n3"))).isEmpty();

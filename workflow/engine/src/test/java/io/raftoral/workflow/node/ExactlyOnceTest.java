@@ -88,8 +88,8 @@ class ExactlyOnceTest {
     try (TestCluster cluster = new TestCluster(directory, 3, COLLECTOR, POLLER).startAll();
         RaftoralClient client =
             RemoteClient.connect(
-                ClientOptions.of(cluster.addresses()).withTimeout(TestCluster.PATIENCE),
-                address -> new Forgetful(address, asked))) {
+                ClientOptions.of(cluster.addresses()).withTimeout(TestCluster.MAX_WAIT),
+                address -> new LossyChannel(address, asked))) {
       cluster.leader();
       everythingOnce(client, "lossy");
       WorkflowHandle<String> ended = client.start("collector", "terminated", "0");
@@ -100,11 +100,11 @@ class ExactlyOnceTest {
   }
 
   /** A channel that drops every second response after the node has executed the request. */
-  private static final class Forgetful implements RequestChannel {
+  private static final class LossyChannel implements RequestChannel {
     private final RequestChannel node;
     private final AtomicInteger asked;
 
-    Forgetful(HostPort address, AtomicInteger asked) {
+    LossyChannel(HostPort address, AtomicInteger asked) {
       node = NettyRequestChannel.connect(address.host(), address.port(), "", Security.loopbackOnly());
       this.asked = asked;
     }
@@ -137,7 +137,7 @@ class ExactlyOnceTest {
             CompletableFuture.runAsync(
                 () -> {
                   // Each knows one node only, which is killed now and then.
-                  try (RaftoralClient client = RaftoralClient.connect(List.of(address), TestCluster.PATIENCE)) {
+                  try (RaftoralClient client = RaftoralClient.connect(List.of(address), TestCluster.MAX_WAIT)) {
                     everythingOnce(client, "through " + address);
                   }
                 },
@@ -160,23 +160,23 @@ class ExactlyOnceTest {
   private static void everythingOnce(RaftoralClient client, String prefix) {
     String collector = prefix + " collector";
     String poller = prefix + " poller";
-    again(() -> client.start("collector", collector, "1"));
-    again(() -> client.start("poller", poller, "[]"));
+    withRetries(() -> client.start("collector", collector, "1"));
+    withRetries(() -> client.start("poller", poller, "[]"));
     for (int i = 1; i <= REQUESTS; i++) {
       String json = Integer.toString(i);
       String requestId = "request " + i;
-      again(() -> signal(client, collector, requestId, json));
-      again(() -> signal(client, poller, requestId, json));
-      String sum = again(() -> client.update(collector, "add", requestId + " u", "1"));
+      withRetries(() -> signal(client, collector, requestId, json));
+      withRetries(() -> signal(client, poller, requestId, json));
+      String sum = withRetries(() -> client.update(collector, "add", requestId + " u", "1"));
       assertThat(sum).isEqualTo(Integer.toString(i + 1));
-      assertThat(again(() -> client.query(collector, "sum", "null"))).isEqualTo(sum);
+      assertThat(withRetries(() -> client.query(collector, "sum", "null"))).isEqualTo(sum);
     }
-    again(() -> client.start("poller", poller, "[]"));
-    again(() -> signal(client, collector, "last", "-1"));
-    again(() -> signal(client, poller, "last", "-1"));
+    withRetries(() -> client.start("poller", poller, "[]"));
+    withRetries(() -> signal(client, collector, "last", "-1"));
+    withRetries(() -> signal(client, poller, "last", "-1"));
     int[] expected = IntStream.rangeClosed(1, REQUESTS).toArray();
-    assertThat(again(() -> client.handle(collector, int[].class).result())).containsExactly(expected);
-    assertThat(again(() -> client.handle(poller, int[].class).result())).containsExactly(expected);
+    assertThat(withRetries(() -> client.handle(collector, int[].class).result())).containsExactly(expected);
+    assertThat(withRetries(() -> client.handle(poller, int[].class).result())).containsExactly(expected);
   }
 
   private static boolean signal(RaftoralClient client, String id, String requestId, String json) {
@@ -185,7 +185,7 @@ class ExactlyOnceTest {
   }
 
   /** Retries a request with the same IDs after an unknown outcome or a retryable rejection. */
-  private static <T> T again(Supplier<T> request) {
+  private static <T> T withRetries(Supplier<T> request) {
     long endNanos = System.nanoTime() + Duration.ofMinutes(1).toNanos();
     while (true) {
       try {

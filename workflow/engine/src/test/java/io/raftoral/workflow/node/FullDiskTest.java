@@ -29,7 +29,7 @@ class FullDiskTest {
   @TempDir private Path directory;
   private final Map<String, Long> freeMib = new ConcurrentHashMap<>();
   private final AtomicLong totalMib = new AtomicLong(20_000);
-  private @Nullable OddMachines machines;
+  private @Nullable FakeMachineCluster machines;
 
   @BeforeEach
   void start() {
@@ -37,7 +37,7 @@ class FullDiskTest {
       freeMib.put(name, 10_000L);
     }
     machines =
-        new OddMachines(
+        new FakeMachineCluster(
             directory,
             3,
             ECHO,
@@ -69,10 +69,10 @@ class FullDiskTest {
     NodeStatus full = leader();
     freeMib.put(full.node(), 20L);
 
-    await().atMost(TestCluster.PATIENCE).until(() -> !leader().node().equals(full.node()));
+    await().atMost(TestCluster.MAX_WAIT).until(() -> !leader().node().equals(full.node()));
     assertThat(client().start(ECHO, "after", 7).result()).isEqualTo(7);
     await()
-        .atMost(TestCluster.PATIENCE)
+        .atMost(TestCluster.MAX_WAIT)
         .untilAsserted(
             () -> {
               NodeStatus now =
@@ -92,7 +92,7 @@ class FullDiskTest {
     // The second reading proves that the first has been evaluated.
     for (long mib : new long[] {4_000, 3_999}) {
       freeMib.replaceAll((name, free) -> mib);
-      await().atMost(TestCluster.PATIENCE).until(() -> leader().freeDiskBytes() == mib * MIB);
+      await().atMost(TestCluster.MAX_WAIT).until(() -> leader().freeDiskBytes() == mib * MIB);
     }
 
     assertThat(leader().warnings()).isEmpty();
@@ -109,7 +109,7 @@ class FullDiskTest {
     freeMib.replaceAll((name, free) -> 1L);
 
     await()
-        .atMost(TestCluster.PATIENCE)
+        .atMost(TestCluster.MAX_WAIT)
         .untilAsserted(
             () ->
                 assertThat(leader().warnings())
@@ -123,11 +123,11 @@ class FullDiskTest {
   void theNodeWithFreeSpaceEventuallyLeads() {
     freeMib.put("n1", 20L);
     freeMib.put("n2", 30L);
-    await().atMost(TestCluster.PATIENCE).until(() -> leader().node().equals("n3"));
+    await().atMost(TestCluster.MAX_WAIT).until(() -> leader().node().equals("n3"));
 
     freeMib.put("n3", 20L);
     freeMib.put("n1", 10_000L);
-    await().atMost(TestCluster.PATIENCE).until(() -> leader().node().equals("n1"));
+    await().atMost(TestCluster.MAX_WAIT).until(() -> leader().node().equals("n1"));
   }
 
   @Test
@@ -137,7 +137,7 @@ class FullDiskTest {
     // A new leader accepts starts until its first disk check, which takes up to a second.
     AtomicInteger tries = new AtomicInteger();
     await()
-        .atMost(TestCluster.PATIENCE)
+        .atMost(TestCluster.MAX_WAIT)
         .untilAsserted(
             () ->
                 assertThatThrownBy(
@@ -149,7 +149,7 @@ class FullDiskTest {
                     .hasMessageContaining("20 MiB of disk left"));
 
     freeMib.replaceAll((name, free) -> 10_000L);
-    await().atMost(TestCluster.PATIENCE).until(() -> leader().warnings().isEmpty());
+    await().atMost(TestCluster.MAX_WAIT).until(() -> leader().warnings().isEmpty());
     assertThat(client().start(ECHO, "after", 2).result()).isEqualTo(2);
   }
 }

@@ -61,7 +61,7 @@ class HangingLogTest {
       }
       RaftoralNode any = cluster.leader();
       await()
-          .atMost(TestCluster.PATIENCE)
+          .atMost(TestCluster.MAX_WAIT)
           .until(
               () ->
                   any.client()

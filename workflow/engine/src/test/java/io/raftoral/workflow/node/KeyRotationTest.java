@@ -73,7 +73,7 @@ class KeyRotationTest {
     keys.set(NEW);
     assertThat(client.schedules().describe("s").input()).isEqualTo("\"Ada\"");
     client.schedules().trigger("s");
-    await().atMost(TestCluster.PATIENCE).until(() -> client.schedules().describe("s").started() == 1);
+    await().atMost(TestCluster.MAX_WAIT).until(() -> client.schedules().describe("s").started() == 1);
     assertThat(client.handle(String.valueOf(client.schedules().describe("s").lastWorkflowId()), String.class).result()).isEqualTo("Ada");
   }
 

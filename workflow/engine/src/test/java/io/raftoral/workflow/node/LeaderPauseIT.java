@@ -1,6 +1,6 @@
 package io.raftoral.workflow.node;
 
-import static io.raftoral.workflow.node.TestCluster.PATIENCE;
+import static io.raftoral.workflow.node.TestCluster.MAX_WAIT;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -157,7 +157,7 @@ class LeaderPauseIT {
   private static String balancedLeader(RaftoralClient client) {
     List<NodeStatus> all =
         await()
-            .atMost(PATIENCE)
+            .atMost(MAX_WAIT)
             .until(
                 () -> client.clusterStatus(false).nodes(),
                 statuses -> statuses.stream().allMatch(node -> node.share() > 0.3));
@@ -186,12 +186,12 @@ class LeaderPauseIT {
 
   private void awaitStarts(String phase, int count) {
     await()
-        .atMost(PATIENCE)
+        .atMost(MAX_WAIT)
         .pollInterval(Duration.ofMillis(10))
         .until(() -> ledger(phase).size() >= count);
   }
 
   private static void awaitResults(List<CompletableFuture<WorkflowHandle<String>>> runs) {
-    runs.forEach(run -> assertThat(run.join().result(PATIENCE)).startsWith("n"));
+    runs.forEach(run -> assertThat(run.join().result(MAX_WAIT)).startsWith("n"));
   }
 }

@@ -74,7 +74,7 @@ class LongWaitTest {
         RaftoralClient remote = one.remote()) {
       for (RaftoralClient client : new RaftoralClient[] {without.client(), remote}) {
         // Retry, because on a busy machine the response may arrive after the client's timeout.
-        await().atMost(TestCluster.PATIENCE).untilAsserted(() -> assertSaysWhy(client));
+        await().atMost(TestCluster.MAX_WAIT).untilAsserted(() -> assertSaysWhy(client));
       }
     }
   }

@@ -35,7 +35,7 @@ class LostDirectoryTest {
 
   /** Runs one workflow after the other until it is closed, and counts those that ended. */
   private static final class Load implements AutoCloseable {
-    private final AtomicBoolean goesOn = new AtomicBoolean(true);
+    private final AtomicBoolean running = new AtomicBoolean(true);
     private final AtomicInteger ended = new AtomicInteger();
     private final CompletableFuture<?> done;
 
@@ -44,8 +44,8 @@ class LostDirectoryTest {
           CompletableFuture.runAsync(
               () -> {
                 try (RaftoralClient client = cluster.remote()) {
-                  for (int i = 0; goesOn.get(); i++) {
-                    assertThat(client.start(TWICE, "load-" + i, i).result(TestCluster.PATIENCE))
+                  for (int i = 0; running.get(); i++) {
+                    assertThat(client.start(TWICE, "load-" + i, i).result(TestCluster.MAX_WAIT))
                         .isEqualTo(2 * i);
                     ended.incrementAndGet();
                   }
@@ -56,12 +56,12 @@ class LostDirectoryTest {
 
     void awaitMore() {
       int before = ended.get();
-      await().atMost(TestCluster.PATIENCE).until(() -> ended.get() > before + 20 || done.isDone());
+      await().atMost(TestCluster.MAX_WAIT).until(() -> ended.get() > before + 20 || done.isDone());
     }
 
     @Override
     public void close() {
-      goesOn.set(false);
+      running.set(false);
       done.join();
     }
   }
@@ -78,7 +78,7 @@ class LostDirectoryTest {
 
   private static void awaitRole(TestCluster cluster, String node, String role) {
     await(node + " is " + role)
-        .atMost(TestCluster.PATIENCE)
+        .atMost(TestCluster.MAX_WAIT)
         .ignoreExceptions()
         .until(
             () ->
@@ -150,12 +150,12 @@ class LostDirectoryTest {
 
       // Wait until the node knows the leader, or the leader has stepped down.
       await()
-          .atMost(TestCluster.PATIENCE)
+          .atMost(TestCluster.MAX_WAIT)
           .until(() -> again.health().leader() != null || leader.health().leader() == null);
       assertThat(again.health().caughtUp()).isFalse();
 
       cluster.start(other.name());
-      await().atMost(TestCluster.PATIENCE).until(() -> again.health().caughtUp());
+      await().atMost(TestCluster.MAX_WAIT).until(() -> again.health().caughtUp());
     }
   }
 
@@ -172,7 +172,7 @@ class LostDirectoryTest {
         load.awaitMore();
         int last = load.ended.get() - 1;
         await()
-            .atMost(TestCluster.PATIENCE)
+            .atMost(TestCluster.MAX_WAIT)
             .ignoreExceptions()
             .until(
                 () -> again.client().handle("load-" + last, Integer.class).result(),
@@ -191,7 +191,7 @@ class LostDirectoryTest {
             .electionTimeout(TestCluster.ELECTION_TIMEOUT)
             .register(TWICE)
             .start();
-    await().atMost(TestCluster.PATIENCE).until(() -> node.status().appliedIndex() > 0);
+    await().atMost(TestCluster.MAX_WAIT).until(() -> node.status().appliedIndex() > 0);
     return node;
   }
 
@@ -228,7 +228,7 @@ class LostDirectoryTest {
       assertThat(cluster.leader().client().start(TWICE, "later", 1).result()).isEqualTo(2);
 
       RaftoralNode third = cluster.start("n3");
-      await().atMost(TestCluster.PATIENCE).until(() -> third.health().failure() != null);
+      await().atMost(TestCluster.MAX_WAIT).until(() -> third.health().failure() != null);
       assertThat(third.health().failure()).contains("founded anew", "backup", "empty directory");
 
       cluster.killAll();

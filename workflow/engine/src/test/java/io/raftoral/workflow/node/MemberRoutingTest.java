@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
  * Tests how requests are routed to another member. This node is n1, n2 leads, and n3 owns the
  * workflow.
  */
-class MemberRoutingTest extends NodeOfThree {
+class MemberRoutingTest extends RequestServerFixture {
   private static final Request RENEWAL =
       new Request.AskPermit(new Holder(3, 1), false, false, false, false, 0);
 

@@ -105,7 +105,7 @@ class MembershipTest {
       cluster.start("n1");
       cluster.start("n2");
       try (RaftoralNode again = joining(cluster, "n4", fourth).start()) {
-        assertThat(again.client().handle("before", Integer.class).result(TestCluster.PATIENCE))
+        assertThat(again.client().handle("before", Integer.class).result(TestCluster.MAX_WAIT))
             .isEqualTo(2);
         assertThat(again.client().start(TWICE, "after", 2).result()).isEqualTo(4);
       }
@@ -126,7 +126,7 @@ class MembershipTest {
         client.removeNode("n1");
         cluster.stop(cluster.node("n1"));
         await()
-            .atMost(TestCluster.PATIENCE)
+            .atMost(TestCluster.MAX_WAIT)
             .ignoreExceptionsMatching(
                 refused -> refused instanceof RefusedException known && known.retryable())
             .until(
@@ -141,7 +141,7 @@ class MembershipTest {
           }
         }
         RaftoralNode back = cluster.start("n3");
-        await().atMost(TestCluster.PATIENCE).until(() -> "n4".equals(back.status().leader()));
+        await().atMost(TestCluster.MAX_WAIT).until(() -> "n4".equals(back.status().leader()));
         awaitRole(joined.client(), "n3", "follower");
         cluster.kill(cluster.node("n2"));
         assertThat(joined.client().start(TWICE, "after", 21).result()).isEqualTo(42);
@@ -202,7 +202,7 @@ class MembershipTest {
       client.removeNode(follower.name());
 
       await()
-          .atMost(TestCluster.PATIENCE)
+          .atMost(TestCluster.MAX_WAIT)
           .untilAsserted(
               () ->
                   assertThatThrownBy(() -> follower.client().clusterStatus())
@@ -239,7 +239,7 @@ class MembershipTest {
       RaftoralNode alive = cluster.follower();
 
       await()
-          .atMost(TestCluster.PATIENCE)
+          .atMost(TestCluster.MAX_WAIT)
           .untilAsserted(
               () ->
                   assertThatThrownBy(() -> client.removeNode(alive.name()))

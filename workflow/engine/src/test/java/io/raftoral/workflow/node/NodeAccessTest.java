@@ -37,7 +37,7 @@ import org.slf4j.helpers.MessageFormatter;
 import org.slf4j.helpers.SubstituteLogger;
 
 /** Checks every node request against every role. A new request needs a row in {@link #ALLOWED}. */
-class NodeAccessTest extends NodeOfThree {
+class NodeAccessTest extends RequestServerFixture {
   /** "service" is a starter and a reader, and "joiner" is a node that is not a member. */
   private static final String ALLOWED =
       """

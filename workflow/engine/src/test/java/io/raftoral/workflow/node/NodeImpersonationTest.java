@@ -59,7 +59,7 @@ class NodeImpersonationTest {
     try (NettyRequestChannel channel =
         NettyRequestChannel.connect(at.host(), at.port(), "shop", security)) {
       byte[] call = ClientCodec.encode(new ClientCodec.Call(request, false));
-      return ClientCodec.decodeReply(channel.request(call, TestCluster.PATIENCE).join()).answer();
+      return ClientCodec.decodeReply(channel.request(call, TestCluster.MAX_WAIT).join()).answer();
     }
   }
 
@@ -88,7 +88,7 @@ class NodeImpersonationTest {
         RaftoralNode node = nodes.getFirst();
         // Genuine reports are accepted: every node has announced itself and owns workflows.
         await()
-            .atMost(TestCluster.PATIENCE)
+            .atMost(TestCluster.MAX_WAIT)
             .until(
                 () ->
                     node.client().clusterStatus().nodes().stream()
@@ -138,7 +138,7 @@ class NodeImpersonationTest {
               Security.loopbackOnly())) {
         byte[] call = ClientCodec.encode(new ClientCodec.Call(diverged(), false));
         assertThat(
-                ClientCodec.decodeReply(channel.request(call, TestCluster.PATIENCE).join())
+                ClientCodec.decodeReply(channel.request(call, TestCluster.MAX_WAIT).join())
                     .answer())
             .isInstanceOfSatisfying(
                 Answer.Refused.class,

@@ -51,7 +51,7 @@ class NodeLifecycleTest {
   void aSingleNodeServesOnAnEphemeralPort() {
     try (RaftoralNode node = alone().start();
         RaftoralClient remote =
-            RaftoralClient.connect(List.of(node.address()), TestCluster.PATIENCE)) {
+            RaftoralClient.connect(List.of(node.address()), TestCluster.MAX_WAIT)) {
       assertThat(node.name()).isEqualTo("n1");
       assertThat(node.address()).startsWith("127.0.0.1:").doesNotEndWith(":0");
       assertThat(remote.start(TWICE, "a", 21).result()).isEqualTo(42);
@@ -208,12 +208,12 @@ class NodeLifecycleTest {
 
   @Test
   void aNodeThatFailedTellsItsListenerAndItsClientsWhy() throws Exception {
-    CompletableFuture<Throwable> told = new CompletableFuture<>();
+    CompletableFuture<Throwable> reported = new CompletableFuture<>();
     NodeListener listener =
         new NodeListener() {
           @Override
           public void failed(String node, Throwable cause) {
-            told.complete(cause);
+            reported.complete(cause);
           }
         };
     try (RaftoralNode node = alone().listener(listener).start();
@@ -222,7 +222,7 @@ class NodeLifecycleTest {
       node.client().start(TWICE, "a", 1).result();
       IllegalStateException cause = new IllegalStateException("the disk is gone");
       ((RunningNode) node).onFailure(cause);
-      assertThat(told.get(60, TimeUnit.SECONDS)).isSameAs(cause);
+      assertThat(reported.get(60, TimeUnit.SECONDS)).isSameAs(cause);
       assertThatThrownBy(() -> node.client().describe("a"))
           .isInstanceOf(NodeStoppedException.class)
           .hasMessageContaining("the disk is gone");

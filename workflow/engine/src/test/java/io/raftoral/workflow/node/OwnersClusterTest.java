@@ -49,7 +49,7 @@ class OwnersClusterTest {
 
   private static void awaitShares(TestCluster cluster, int nodes) {
     await()
-        .atMost(TestCluster.PATIENCE)
+        .atMost(TestCluster.MAX_WAIT)
         .until(
             () ->
                 cluster.nodes().getFirst().client().clusterStatus().nodes().stream()
@@ -131,14 +131,14 @@ class OwnersClusterTest {
       for (int i = 0; i < ORDERS; i++) {
         handles.add(other.client().start(slow, "slow-" + i, ""));
       }
-      await().atMost(TestCluster.PATIENCE).until(begun::get, count -> count == ORDERS);
+      await().atMost(TestCluster.MAX_WAIT).until(begun::get, count -> count == ORDERS);
 
       CompletableFuture<Void> closing =
           CompletableFuture.runAsync(
-              () -> leader.close(TestCluster.PATIENCE), task -> Thread.ofPlatform().start(task));
+              () -> leader.close(TestCluster.MAX_WAIT), task -> Thread.ofPlatform().start(task));
       // Wait until the closing node has handed off all slots except those with in-flight effects.
       await()
-          .atMost(TestCluster.PATIENCE)
+          .atMost(TestCluster.MAX_WAIT)
           .until(() -> share(other, leader.name()), share -> share < 0.1);
       assertThat(interrupted).hasValue(0);
       assertThat(closing).isNotDone();
@@ -166,7 +166,7 @@ class OwnersClusterTest {
       cluster.stop(cluster.node(restarted));
       cluster.start(restarted);
       await()
-          .atMost(TestCluster.PATIENCE)
+          .atMost(TestCluster.MAX_WAIT)
           .until(
               () ->
                   cluster.node(restarted).client().clusterStatus().nodes().stream()
@@ -177,7 +177,7 @@ class OwnersClusterTest {
 
       RaftoralNode leader = cluster.leader();
       CompletableFuture<Void> closing = closeInAnHour(leader);
-      await().atMost(TestCluster.PATIENCE).until(closing::isDone);
+      await().atMost(TestCluster.MAX_WAIT).until(closing::isDone);
       cluster.stop(leader);
       assertThat(order(cluster, "next-")).hasSize(1).doesNotContainKey(leader.name());
     }
@@ -199,7 +199,7 @@ class OwnersClusterTest {
           cluster.nodes().stream().map(OwnersClusterTest::closeInAnHour).toList();
 
       await()
-          .atMost(TestCluster.PATIENCE)
+          .atMost(TestCluster.MAX_WAIT)
           .until(() -> closing.stream().allMatch(CompletableFuture::isDone));
       assertThat(closing).allSatisfy(closed -> assertThat(closed).isCompleted());
     }
@@ -208,13 +208,13 @@ class OwnersClusterTest {
   @Test
   void theRunsOfAStalledLeaderFailOver() {
     AtomicReference<String> hanging = new AtomicReference<>("");
-    CompletableFuture<Boolean> mended = new CompletableFuture<>();
+    CompletableFuture<Boolean> repaired = new CompletableFuture<>();
     NodeListener hangs =
         new NodeListener() {
           @Override
           public void checkpointApplied(String node, String workflowId, long position, long term) {
             if (node.equals(hanging.get())) {
-              mended.join();
+              repaired.join();
             }
           }
         };
@@ -229,13 +229,13 @@ class OwnersClusterTest {
       try {
         hanging.set(leader);
         go.countDown();
-        await().atMost(TestCluster.PATIENCE).until(() -> other.status().share() > 0.45);
+        await().atMost(TestCluster.MAX_WAIT).until(() -> other.status().share() > 0.45);
         for (int i = 0; i < ORDERS; i++) {
           assertThat(other.client().start(orders, "order-" + i, "").result()).isNotEqualTo(leader);
         }
         assertThat(open.result()).isNotNull();
       } finally {
-        mended.complete(true);
+        repaired.complete(true);
       }
       awaitShares(cluster, 3);
     }

@@ -46,7 +46,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Large values on a real node: request threads, older clients, backups and key rotation. */
 class PayloadStoreIT {
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final Duration MAX_WAIT = Duration.ofMinutes(2);
   private static final String LARGE = "x".repeat(5_000_000);
   private static final WorkflowType<String, String> TYPE =
       WorkflowType.<String, String>of(
@@ -77,7 +77,7 @@ class PayloadStoreIT {
         .listen("127.0.0.1:0")
         .peers("n1=127.0.0.1:0")
         .dataDir(directory.resolve("n1"))
-        .clientTimeout(PATIENCE)
+        .clientTimeout(MAX_WAIT)
         .payloadStore(PayloadStore.of(objects))
         .register(TYPE);
   }
@@ -120,12 +120,12 @@ class PayloadStoreIT {
       RaftoralClient client = node.client();
       var starts =
           IntStream.range(0, 3).mapToObj(n -> client.startAsync(TYPE, "large" + n, LARGE)).toList();
-      await().atMost(PATIENCE).until(() -> hanging.get() >= 2);
+      await().atMost(MAX_WAIT).until(() -> hanging.get() >= 2);
       assertThat(finish(client.start(TYPE, "small", ""))).isEqualTo("b!");
       assertThat(hanging).hasValue(2);
       recovered.complete(true);
       for (var start : starts) {
-        CompletableFuture<String> result = start.join().resultAsync(PATIENCE);
+        CompletableFuture<String> result = start.join().resultAsync(MAX_WAIT);
         start.join().signal("go", "!");
         assertThat(result.join().equals(LARGE + "b!")).isTrue();
       }
@@ -146,7 +146,7 @@ class PayloadStoreIT {
       try (RequestChannel channel =
           NettyRequestChannel.connect(
               address.host(), address.port(), "", Certificates.security(null, false))) {
-        assertThat(ClientCodec.decodeReply(channel.request(older, PATIENCE).join()).answer())
+        assertThat(ClientCodec.decodeReply(channel.request(older, MAX_WAIT).join()).answer())
             .isInstanceOfSatisfying(
                 Answer.Refused.class,
                 refused -> assertThat(refused.message()).contains("payload store", "0.5.0"));
@@ -208,12 +208,12 @@ class PayloadStoreIT {
       Tasks tasks = node.client().tasks();
       String json = "\"" + "x".repeat(chars) + "\"";
       String id =
-          tasks.take("w", List.of("render"), 1, limit, PATIENCE, () -> true).getFirst().id();
+          tasks.take("w", List.of("render"), 1, limit, MAX_WAIT, () -> true).getFirst().id();
       CompletableFuture<Tasks.Receipt> receipt =
           CompletableFuture.supplyAsync(
               () ->
                   await()
-                      .atMost(PATIENCE)
+                      .atMost(MAX_WAIT)
                       .pollInterval(Duration.ofMillis(250))
                       .ignoreExceptionsMatching(
                           failed ->
@@ -225,7 +225,7 @@ class PayloadStoreIT {
 
       Files.createDirectory(directory.resolve("objects"));
       assertThat(run.result()).isEqualTo(chars);
-      assertThat(receipt).succeedsWithin(PATIENCE);
+      assertThat(receipt).succeedsWithin(MAX_WAIT);
     }
   }
 
@@ -236,10 +236,10 @@ class PayloadStoreIT {
     try (RaftoralNode node = node(objects()).payloadStore(store).start();
         RaftoralClient client =
             RaftoralClient.connect(
-                ClientOptions.of(List.of(node.address())).withTimeout(PATIENCE), store)) {
+                ClientOptions.of(List.of(node.address())).withTimeout(MAX_WAIT), store)) {
       WorkflowHandle<String> first = client.start(TYPE, "first", input);
       // Only 256 waits get requests of their own.
-      var waits = IntStream.range(0, 400).mapToObj(_ -> first.resultAsync(PATIENCE)).toList();
+      var waits = IntStream.range(0, 400).mapToObj(_ -> first.resultAsync(MAX_WAIT)).toList();
       assertThat(finish(client.start(TYPE, "second", input + "2"))).isEqualTo(input + "2b!");
       first.signal("go", "?");
       assertThat(waits).allSatisfy(wait -> assertThat(wait.join()).isEqualTo(input + "b?"));

@@ -68,7 +68,7 @@ class PlatformThreadEffectsTest {
                 return run.sideEffect(
                         "block", String.class,
                         _ -> {
-                          NodeOfThree.awaitQuietly(new CountDownLatch(1));
+                          RequestServerFixture.awaitQuietly(new CountDownLatch(1));
                           ended.countDown();
                           return "late";
                         })
@@ -108,7 +108,7 @@ class PlatformThreadEffectsTest {
       cluster.others = (_, builder) -> builder.electionTimeout(Duration.ofSeconds(3));
       RaftoralClient client = cluster.start("n1").client();
       List<WorkflowHandle<String>> first = IntStream.range(0, LIMIT).mapToObj(i -> client.start(type, "w" + i, "")).toList();
-      await().atMost(TestCluster.PATIENCE).until(() -> begun.size() == LIMIT);
+      await().atMost(TestCluster.MAX_WAIT).until(() -> begun.size() == LIMIT);
 
       WorkflowHandle<String> cancelled = client.start(type, "cancelled", "");
       WorkflowHandle<String> next = client.start(type, "next", "");
@@ -118,7 +118,7 @@ class PlatformThreadEffectsTest {
       assertThat(begun).hasSize(LIMIT);
 
       first.getFirst().terminate("frees a thread");
-      await().atMost(TestCluster.PATIENCE).until(() -> begun.contains("next"));
+      await().atMost(TestCluster.MAX_WAIT).until(() -> begun.contains("next"));
       released.countDown();
       assertThat(next.result()).isEqualTo("done");
       assertThat(begun).doesNotContain("cancelled");

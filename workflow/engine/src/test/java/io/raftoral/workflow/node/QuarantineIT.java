@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Processes with a capped heap, under a supervisor that restarts them, execute runs that kill them. */
 @Timeout(value = 6, unit = TimeUnit.MINUTES)
 class QuarantineIT {
-  private static final Duration PATIENCE = Duration.ofMinutes(3);
+  private static final Duration MAX_WAIT = Duration.ofMinutes(3);
   private static final int INNOCENT_RUNS = 6;
   private static final int MAX_CRASHES_PER_NODE = 5;
 
@@ -142,20 +142,20 @@ class QuarantineIT {
     try (RaftoralClient client = connect()) {
       IntStream.range(0, INNOCENT_RUNS).forEach(i -> client.start(type(directory), "innocent-" + i, "slow"));
       client.start(type(directory), "poison", kind);
-      await().atMost(PATIENCE).ignoreExceptions().until(() -> String.valueOf(client.describe("poison").problem()).contains("quarantined"));
+      await().atMost(MAX_WAIT).ignoreExceptions().until(() -> String.valueOf(client.describe("poison").problem()).contains("quarantined"));
 
       Files.createFile(directory.resolve("service"));
       for (int i = 0; i < INNOCENT_RUNS; i++) {
-        assertThat(client.handle("innocent-" + i, String.class).result(PATIENCE)).isEqualTo("done 0");
+        assertThat(client.handle("innocent-" + i, String.class).result(MAX_WAIT)).isEqualTo("done 0");
       }
       assertThat(crashes()).isBetween(3, MAX_CRASHES_PER_NODE * nodes);
       awaitAllUp(client);
       assertThat(warnings(client)).anyMatch(warning -> warning.contains("quarantined"));
 
       Files.createFile(directory.resolve("fixed"));
-      await().atMost(PATIENCE).until(() -> !client.retry("poison").isEmpty() && client.describe("poison").summary().status().ended());
-      assertThat(client.handle("poison", String.class).result(PATIENCE)).isEqualTo("done 0");
-      await().atMost(PATIENCE).until(() -> warnings(client).stream().noneMatch(warning -> warning.contains("quarantined")));
+      await().atMost(MAX_WAIT).until(() -> !client.retry("poison").isEmpty() && client.describe("poison").summary().status().ended());
+      assertThat(client.handle("poison", String.class).result(MAX_WAIT)).isEqualTo("done 0");
+      await().atMost(MAX_WAIT).until(() -> warnings(client).stream().noneMatch(warning -> warning.contains("quarantined")));
     }
   }
 
@@ -177,13 +177,13 @@ class QuarantineIT {
       client.start(type(directory), "innocent", "quick");
       awaitAllUp(client);
       assertThat(warnings(client)).filteredOn(warning -> warning.startsWith("safe mode")).hasSize(3);
-      await().atMost(PATIENCE).until(() -> String.valueOf(client.describe("innocent").problem()).contains("safe mode"));
+      await().atMost(MAX_WAIT).until(() -> String.valueOf(client.describe("innocent").problem()).contains("safe mode"));
       client.handle("poison", String.class).terminate("it allocates without limit");
 
       // Killed, so that it recovers from its log. It must then get the work from the nodes that stay in safe mode.
       int follower = IntStream.range(0, 3).filter(i -> !client.clusterStatus().nodes().get(i).active()).findFirst().orElseThrow();
       leaveSafeMode(follower);
-      assertThat(client.handle("innocent", String.class).result(PATIENCE)).isEqualTo("done 0");
+      assertThat(client.handle("innocent", String.class).result(MAX_WAIT)).isEqualTo("done 0");
       assertThat(client.describe("poison").summary().status()).isEqualTo(RunStatus.TERMINATED);
       assertThat(crashes()).isZero();
     }
@@ -196,7 +196,7 @@ class QuarantineIT {
   }
 
   private static void awaitAllUp(RaftoralClient client) {
-    await().atMost(PATIENCE).until(() -> client.clusterStatus().nodes().stream().allMatch(NodeStatus::reachable));
+    await().atMost(MAX_WAIT).until(() -> client.clusterStatus().nodes().stream().allMatch(NodeStatus::reachable));
   }
 
   private static List<String> warnings(RaftoralClient client) {
@@ -204,7 +204,7 @@ class QuarantineIT {
   }
 
   private synchronized RaftoralClient connect() {
-    return RaftoralClient.connect(addresses, PATIENCE);
+    return RaftoralClient.connect(addresses, MAX_WAIT);
   }
 
   private synchronized int crashes() {

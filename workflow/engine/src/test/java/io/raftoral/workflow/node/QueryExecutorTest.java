@@ -46,7 +46,7 @@ class QueryExecutorTest {
   }
 
   private static void assertRefused(CompletableFuture<Answer> answer, Refusal refusal, String message) {
-    NodeOfThree.assertRefused(answer.join(), refusal);
+    RequestServerFixture.assertRefused(answer.join(), refusal);
     assertThat(((Answer.Refused) answer.join()).message()).contains(message);
   }
 
@@ -70,7 +70,7 @@ class QueryExecutorTest {
   void aQueryThatLoopsForEveryRunLeavesThreadsForOtherTypes() {
     List<CompletableFuture<Answer>> calls = IntStream.range(0, 30).mapToObj(i -> query("order", "o" + i, SHORT_MS, this::ignoreInterrupts)).toList();
     assertThat(query("invoice", "i", LONG_MS, () -> OK).join()).isEqualTo(OK);
-    calls.forEach(call -> NodeOfThree.assertRefused(call.join(), Refusal.BAD_REQUEST));
+    calls.forEach(call -> RequestServerFixture.assertRefused(call.join(), Refusal.BAD_REQUEST));
     assertThat(entered).hasValue(QueryExecutor.THREADS_PER_QUERY);
   }
 
@@ -86,7 +86,7 @@ class QueryExecutorTest {
   void aBlockedQueryIsInterruptedAndItsThreadIsReused() {
     Supplier<Answer> blocks =
         () -> {
-          NodeOfThree.awaitQuietly(new CountDownLatch(1));
+          RequestServerFixture.awaitQuietly(new CountDownLatch(1));
           return OK;
         };
     assertRefused(query("order", "a", SHORT_MS, blocks), Refusal.BAD_REQUEST, "timed out");

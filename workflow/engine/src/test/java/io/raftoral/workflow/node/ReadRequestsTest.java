@@ -35,7 +35,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
-class ReadRequestsTest extends NodeOfThree {
+class ReadRequestsTest extends RequestServerFixture {
   @Test
   void aFollowerWithoutAShadowAsksTheLeaderForTheRunsActivity() throws Exception {
     replica.role = FOLLOWS_N2;
@@ -123,7 +123,7 @@ class ReadRequestsTest extends NodeOfThree {
   }
 
   @Test
-  void readsThatNoLeaderConfirmsAreRefusedInTheEnd() throws Exception {
+  void readsThatNoLeaderConfirmsAreRejectedAtTheDeadline() throws Exception {
     replica.onBarrier = FakeReplica::noBarrier;
     assertRefused(ask(new Request.Describe("id"), SHORT), Refusal.NO_LEADER);
     replica.onBarrier = CompletableFuture::new;
@@ -218,7 +218,7 @@ class ReadRequestsTest extends NodeOfThree {
   }
 
   @Test
-  void replicasAreAskedForOnEveryNode() throws Exception {
+  void listingReplicasQueriesEveryNode() throws Exception {
     replica.knows("w");
     RunReplica asleep = new RunReplica("n2", RunReplica.State.ASLEEP, null);
     others.add(() -> bytes(new Answer.Replicas(List.of(asleep))));

@@ -80,7 +80,7 @@ class ReplayerTest {
       var finished = client.start(RECORDED, "finished", "");
       finished.signal("paid", "yes");
       assertThat(finished.result()).isEqualTo("yes");
-      await().atMost(TestCluster.PATIENCE).until(() -> EFFECTS.get() == 2 * OPEN_RUNS + 3);
+      await().atMost(TestCluster.MAX_WAIT).until(() -> EFFECTS.get() == 2 * OPEN_RUNS + 3);
       client.backup(backup, false);
       for (String id : List.of("finished", "open-7")) {
         RunExport export = new RunExport(id, client.describe(id).summary().run());

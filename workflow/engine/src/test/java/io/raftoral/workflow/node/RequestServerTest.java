@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-class RequestServerTest extends NodeOfThree {
+class RequestServerTest extends RequestServerFixture {
   @Test
   void theLeaderHandlesAStartLocally() throws Exception {
     replica.role = LEADS;
@@ -48,7 +48,7 @@ class RequestServerTest extends NodeOfThree {
   }
 
   @Test
-  void aStartThatAStoppingNodeProposedIsUnknown() throws Exception {
+  void aStartProposedByAStoppingNodeHasAnUnknownOutcome() throws Exception {
     replica.role = LEADS;
     replica.onStart = () -> CompletableFuture.failedFuture(new NodeStoppedException("stopped"));
     assertRefused(ask(START, SHORT), Refusal.OUTCOME_UNKNOWN);
@@ -139,20 +139,20 @@ class RequestServerTest extends NodeOfThree {
   }
 
   @Test
-  void aStartWithoutALeaderIsRefusedInTheEnd() throws Exception {
+  void aStartWithoutALeaderIsRejectedAtTheDeadline() throws Exception {
     replica.role = NO_LEADER;
     assertRefused(ask(START, SHORT), Refusal.NO_LEADER);
   }
 
   @Test
-  void aStartThatWasProposedAndNotConfirmedIsUnknown() throws Exception {
+  void anUnconfirmedStartHasAnUnknownOutcome() throws Exception {
     replica.role = LEADS;
     replica.onStart = CompletableFuture::new;
     assertRefused(ask(START, SHORT), Refusal.OUTCOME_UNKNOWN);
   }
 
   @Test
-  void aStartWhoseForwardGotLostIsUnknownEvenIfLaterOnesAreRefused() throws Exception {
+  void aLostForwardedStartHasAnUnknownOutcomeEvenIfRetriesAreRejected() throws Exception {
     replica.role = FOLLOWS_N2;
     others.add(() -> failed(Reason.CONNECTION_LOST, true));
     assertRefused(ask(START, SHORT), Refusal.OUTCOME_UNKNOWN);

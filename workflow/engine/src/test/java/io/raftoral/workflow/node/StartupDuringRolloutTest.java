@@ -39,7 +39,7 @@ class StartupDuringRolloutTest {
                     .sideEffect("count", Integer.class, call -> reports.incrementAndGet())
                     .call());
     try (TestCluster three = new TestCluster(directory, 3, ECHO).startAll()) {
-      three.leader().client().start(ECHO, "first", "").result(TestCluster.PATIENCE);
+      three.leader().client().start(ECHO, "first", "").result(TestCluster.MAX_WAIT);
       three.others = (name, builder) -> builder.register(report);
       for (String name : List.of("n1", "n2", "n3")) {
         three.stop(three.node(name));
@@ -61,8 +61,8 @@ class StartupDuringRolloutTest {
           assertThat(reports).hasValue(0);
         }
       }
-      await().atMost(TestCluster.PATIENCE).until(() -> reports.get() > 0);
-      assertThat(three.node("n3").client().start(report, "late", "").result(TestCluster.PATIENCE))
+      await().atMost(TestCluster.MAX_WAIT).until(() -> reports.get() > 0);
+      assertThat(three.node("n3").client().start(report, "late", "").result(TestCluster.MAX_WAIT))
           .isPositive();
     }
   }

@@ -56,7 +56,7 @@ class StuckCodeTest {
 
   private static void awaitProblems(RaftoralNode node, String... kinds) {
     await()
-        .atMost(TestCluster.PATIENCE)
+        .atMost(TestCluster.MAX_WAIT)
         .until(
             () ->
                 node.health().problems().stream()
@@ -169,7 +169,7 @@ class StuckCodeTest {
       startAndTerminate(node, type);
       awaitProblems(node, "leaked-threads");
       await()
-          .atMost(TestCluster.PATIENCE)
+          .atMost(TestCluster.MAX_WAIT)
           .until(() -> thread.get().getState() == Thread.State.WAITING);
     }
   }
@@ -188,16 +188,16 @@ class StuckCodeTest {
         caller.setUncaughtExceptionHandler((_, _) -> {});
         caller.start();
       }
-      await().atMost(TestCluster.PATIENCE).until(() -> INPUTS_STUCK.get() == 2);
+      await().atMost(TestCluster.MAX_WAIT).until(() -> INPUTS_STUCK.get() == 2);
       assertThat(node.client().start(type, "c", new Input(false)).result()).isEqualTo("done");
       await()
-          .atMost(TestCluster.PATIENCE)
+          .atMost(TestCluster.MAX_WAIT)
           .until(() -> node.health().problems().toString().contains("2 request threads"));
 
-      try (RaftoralClient impatient =
+      try (RaftoralClient withShortTimeout =
           RaftoralClient.connect(
               ClientOptions.of(List.of(node.address())).withTimeout(Duration.ofSeconds(1)))) {
-        assertThatThrownBy(() -> impatient.start(type, "a", new Input(true)))
+        assertThatThrownBy(() -> withShortTimeout.start(type, "a", new Input(true)))
             .isInstanceOf(RaftoralException.class);
       }
       assertThat(INPUTS_STUCK).hasValue(2);

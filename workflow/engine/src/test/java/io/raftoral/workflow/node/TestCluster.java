@@ -28,7 +28,7 @@ import org.awaitility.Awaitility;
 /** Real nodes in this process, on loopback, each with a directory of its own. */
 final class TestCluster implements AutoCloseable {
   static final Duration ELECTION_TIMEOUT = Duration.ofMillis(300);
-  static final Duration PATIENCE = Duration.ofSeconds(60);
+  static final Duration MAX_WAIT = Duration.ofSeconds(60);
 
   static {
     // Check conditions immediately, without an initial delay.
@@ -70,7 +70,7 @@ final class TestCluster implements AutoCloseable {
   TestCluster startAll() {
     peers.keySet().forEach(this::start);
     await()
-        .atMost(PATIENCE)
+        .atMost(MAX_WAIT)
         .until(
             () ->
                 running.values().stream()
@@ -79,12 +79,12 @@ final class TestCluster implements AutoCloseable {
   }
 
   /** Configures {@code node} with an unused port for {@code other}. */
-  void mistakes(String node, String other) {
-    mistakes(node, other, "127.0.0.1:" + FreePorts.find(1).getFirst());
+  void misconfigureAddress(String node, String other) {
+    misconfigureAddress(node, other, "127.0.0.1:" + FreePorts.find(1).getFirst());
   }
 
   /** Configures {@code node} with the address {@code wrong} for {@code other}. */
-  void mistakes(String node, String other, String wrong) {
+  void misconfigureAddress(String node, String other, String wrong) {
     mistaken.computeIfAbsent(node, _ -> new TreeMap<>(peers)).put(other, wrong);
   }
 
@@ -148,7 +148,7 @@ final class TestCluster implements AutoCloseable {
   /** The node that is active, once there is one. */
   RaftoralNode leader() {
     return await()
-        .atMost(PATIENCE)
+        .atMost(MAX_WAIT)
         .until(
             () ->
                 running.values().stream()
@@ -184,14 +184,14 @@ final class TestCluster implements AutoCloseable {
   }
 
   RaftoralClient remote() {
-    return RaftoralClient.connect(ClientOptions.of(addresses()).withTimeout(PATIENCE));
+    return RaftoralClient.connect(ClientOptions.of(addresses()).withTimeout(MAX_WAIT));
   }
 
   /** Waits until all nodes have the same state, and returns it. */
   ClusterStatus converged() {
     RaftoralNode any = running.values().iterator().next();
     return await()
-        .atMost(PATIENCE)
+        .atMost(MAX_WAIT)
         .until(
             () -> any.client().clusterStatus(),
             status ->

@@ -133,7 +133,7 @@ class WaitSessionsTest {
   }
 
   @Test
-  void everyWaitGetsItsOwnResultWithoutARequestOfItsOwn() {
+  void waitsShareARequestButReceiveTheirOwnResults() {
     var results = IntStream.range(0, 1_500).mapToObj(i -> result("w" + i)).toList();
     await(() -> registered.size() == results.size());
 

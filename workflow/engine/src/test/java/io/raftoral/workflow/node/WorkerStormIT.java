@@ -62,7 +62,7 @@ class WorkerStormIT {
   private static final long START_INTERVAL_MS = 50;
   private static final int MAX_OPEN_RUNS = 200;
   private static final int BACKLOG_WITHOUT_WORKERS = 60;
-  private static final Duration PATIENCE = Duration.ofMinutes(3);
+  private static final Duration MAX_WAIT = Duration.ofMinutes(3);
 
   private enum Disruption {
     KILL_WORKER,
@@ -82,7 +82,7 @@ class WorkerStormIT {
   private final Random inputs = new Random(SEED);
   private final List<String> addresses =
       FreePorts.find(NODES.size()).stream().map(port -> "127.0.0.1:" + port).toList();
-  private final RaftoralClient client = RaftoralClient.connect(addresses, PATIENCE);
+  private final RaftoralClient client = RaftoralClient.connect(addresses, MAX_WAIT);
 
   /** The nodes and workers that should be alive, by name. */
   private final Map<String, ChildJvm> processes = new TreeMap<>();
@@ -188,7 +188,7 @@ class WorkerStormIT {
     List<Execution> pinned = pinTasks(List.of(victim));
     Awaitility.await()
         .during(Duration.ofSeconds(3))
-        .atMost(PATIENCE)
+        .atMost(MAX_WAIT)
         .until(process(victim)::isAlive);
     return pinned;
   }
@@ -312,7 +312,7 @@ class WorkerStormIT {
     try {
       long startNanos = System.nanoTime();
       var _ = client.start(StormApplication.WORKFLOW, id, Long.toString(input));
-      Order order = client.handle(id, Order.class).result(PATIENCE);
+      Order order = client.handle(id, Order.class).result(MAX_WAIT);
       return new Run(id, input, startNanos, System.nanoTime(), order);
     } finally {
       openRuns.release();
@@ -372,7 +372,7 @@ class WorkerStormIT {
 
   private NodeStatus leader() {
     return Awaitility.await("a leader")
-        .atMost(PATIENCE)
+        .atMost(MAX_WAIT)
         .pollDelay(Duration.ZERO)
         .until(() -> nodes().stream().filter(NodeStatus::active).toList(), all -> all.size() == 1)
         .getFirst();
@@ -402,7 +402,7 @@ class WorkerStormIT {
   }
 
   private static void await(String what, Callable<Boolean> condition) {
-    Awaitility.await(what).atMost(PATIENCE).until(condition);
+    Awaitility.await(what).atMost(MAX_WAIT).until(condition);
   }
 
   private void logTotals(List<Run> completed) throws IOException {

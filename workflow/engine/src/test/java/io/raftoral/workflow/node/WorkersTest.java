@@ -1,6 +1,6 @@
 package io.raftoral.workflow.node;
 
-import static io.raftoral.workflow.node.TestCluster.PATIENCE;
+import static io.raftoral.workflow.node.TestCluster.MAX_WAIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -90,11 +90,11 @@ class WorkersTest {
   }
 
   private Tasks.Execution take(String task, Duration lease) {
-    return client.tasks().take("raw", List.of(task), 1, lease, PATIENCE, () -> true).getFirst();
+    return client.tasks().take("raw", List.of(task), 1, lease, MAX_WAIT, () -> true).getFirst();
   }
 
   private Tasks.Execution take(String task) {
-    return take(task, PATIENCE);
+    return take(task, MAX_WAIT);
   }
 
   private static int waiting(RaftoralClient through, String task) {
@@ -140,9 +140,9 @@ class WorkersTest {
                 })
             .start();
     List<WorkflowHandle<Integer>> runs = start(client, "drain", 3, "");
-    await().atMost(PATIENCE).until(() -> worker.running() == 2 && waiting(client, "drain") == 1);
+    await().atMost(MAX_WAIT).until(() -> worker.running() == 2 && waiting(client, "drain") == 1);
     Thread closing = Thread.ofPlatform().start(worker::close);
-    await().atMost(PATIENCE).until(() -> closing.getState() == Thread.State.WAITING);
+    await().atMost(MAX_WAIT).until(() -> closing.getState() == Thread.State.WAITING);
     proceed.countDown();
     closing.join();
 
@@ -167,7 +167,7 @@ class WorkersTest {
             .start();
     WorkflowHandle<Integer> run = start("slow");
     await()
-        .atMost(PATIENCE)
+        .atMost(MAX_WAIT)
         .until(
             () -> run.describe().activities().stream().anyMatch(each -> each.reportedAt() != null));
     worker.close(Duration.ZERO);
@@ -206,7 +206,7 @@ class WorkersTest {
     assertThat(second.effect().operationKey()).isEqualTo(first.effect().operationKey());
     String[] tags = {"task", "late", "node", second.effect().node()};
     await()
-        .atMost(PATIENCE)
+        .atMost(MAX_WAIT)
         .untilAsserted(
             () -> {
               assertThat(
@@ -314,11 +314,11 @@ class WorkersTest {
                       })
                   .start()) {
         WorkflowHandle<Integer> run = start(remote, "roll", 1, "").getFirst();
-        await().atMost(PATIENCE).until(() -> worker.running() == 1);
+        await().atMost(MAX_WAIT).until(() -> worker.running() == 1);
         RaftoralNode owner = rolling.node(String.valueOf(run.describe().owner()));
         double share = owner.status().share();
-        Thread closing = Thread.ofPlatform().start(() -> owner.close(PATIENCE));
-        await().atMost(PATIENCE).until(() -> owner.status().share() < share);
+        Thread closing = Thread.ofPlatform().start(() -> owner.close(MAX_WAIT));
+        await().atMost(MAX_WAIT).until(() -> owner.status().share() < share);
         proceed.countDown();
         closing.join();
         assertThat(run.result()).isEqualTo(1);
@@ -339,7 +339,7 @@ class WorkersTest {
                 () ->
                     keyless
                         .tasks()
-                        .take("raw", List.of("secret"), 1, PATIENCE, PATIENCE, () -> true))
+                        .take("raw", List.of("secret"), 1, MAX_WAIT, MAX_WAIT, () -> true))
             .isInstanceOf(PayloadException.class)
             .hasMessageContaining("no value codec is configured");
         try (Worker _ =
@@ -364,7 +364,7 @@ class WorkersTest {
       List<WorkflowHandle<Integer>> runs = start(node.client(), "backlog", backlog, text);
 
       // Autoscalers see the whole backlog, although most of its runs have no threads.
-      await().atMost(PATIENCE).until(() -> waiting(node.client(), "backlog") == backlog);
+      await().atMost(MAX_WAIT).until(() -> waiting(node.client(), "backlog") == backlog);
       RunMemory.Usage usage = ((MetricsSource) node).measurements().engine().memory();
       assertThat(usage.usedBytes()).isLessThanOrEqualTo(budget);
       assertThat((long) usage.loadedRuns() * 2 * text.length()).isLessThan(budget);

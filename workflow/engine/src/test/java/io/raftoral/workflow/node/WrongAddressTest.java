@@ -25,7 +25,7 @@ class WrongAddressTest {
   @Test
   void twoNodesElectALeaderIfOneHasAWrongPeerAddress() {
     try (TestCluster cluster = new TestCluster(directory, 3, GREETING)) {
-      cluster.mistakes("n2", "n3");
+      cluster.misconfigureAddress("n2", "n3");
       cluster.startAll();
       lose(cluster, "n1");
     }
@@ -34,8 +34,8 @@ class WrongAddressTest {
   @Test
   void twoNodesWithWrongAddressesForEachOtherLearnThemFromAThird() {
     try (TestCluster cluster = new TestCluster(directory, 3, GREETING)) {
-      cluster.mistakes("n2", "n3");
-      cluster.mistakes("n3", "n2");
+      cluster.misconfigureAddress("n2", "n3");
+      cluster.misconfigureAddress("n3", "n2");
       cluster.startAll();
       lose(cluster, "n1");
     }
@@ -44,9 +44,9 @@ class WrongAddressTest {
   @Test
   void swappedAddressesAndWrongHostsAreTolerated() {
     try (TestCluster cluster = new TestCluster(directory, 3, GREETING)) {
-      cluster.mistakes("n1", "n2", cluster.address("n3"));
-      cluster.mistakes("n1", "n3", cluster.address("n2"));
-      cluster.mistakes("n2", "n3", cluster.address("n3").replace("127.0.0.1", "127.0.0.9"));
+      cluster.misconfigureAddress("n1", "n2", cluster.address("n3"));
+      cluster.misconfigureAddress("n1", "n3", cluster.address("n2"));
+      cluster.misconfigureAddress("n2", "n3", cluster.address("n3").replace("127.0.0.1", "127.0.0.9"));
       cluster.startAll();
       lose(cluster, "n1");
     }
@@ -57,7 +57,7 @@ class WrongAddressTest {
   void theSameWrongPortOnAllNodesIsTolerated() {
     try (TestCluster cluster = new TestCluster(directory, 3, GREETING)) {
       String wrong = "127.0.0.1:" + FreePorts.find(1).getFirst();
-      List.of("n1", "n2", "n3").forEach(node -> cluster.mistakes(node, "n3", wrong));
+      List.of("n1", "n2", "n3").forEach(node -> cluster.misconfigureAddress(node, "n3", wrong));
       cluster.startAll();
       lose(cluster, "n1");
     }
@@ -66,10 +66,10 @@ class WrongAddressTest {
   @Test
   void theStatusNamesTheWrongAddressAndTheRightOne() {
     try (TestCluster cluster = new TestCluster(directory, 3, GREETING)) {
-      cluster.mistakes("n2", "n3");
+      cluster.misconfigureAddress("n2", "n3");
       cluster.startAll();
       await()
-          .atMost(TestCluster.PATIENCE)
+          .atMost(TestCluster.MAX_WAIT)
           .untilAsserted(() -> assertThat(warnings(cluster, "n2")).hasSize(1));
       assertThat(warnings(cluster, "n2").getFirst()).contains("n3").contains(cluster.address("n3"));
       assertThat(warnings(cluster, "n1")).isEmpty();
@@ -87,7 +87,7 @@ class WrongAddressTest {
 
   private static void lose(TestCluster cluster, String name) {
     await()
-        .atMost(TestCluster.PATIENCE)
+        .atMost(TestCluster.MAX_WAIT)
         .until(
             () -> {
               RaftoralNode leader = cluster.leader();

@@ -34,11 +34,11 @@ class WrongClockTest {
 
   @TempDir private Path directory;
   private final Map<String, Long> aheadMs = new ConcurrentHashMap<>();
-  private @Nullable OddMachines machines;
+  private @Nullable FakeMachineCluster machines;
 
   private void start(int count) {
     machines =
-        new OddMachines(
+        new FakeMachineCluster(
             directory,
             count,
             NOW,
@@ -75,11 +75,11 @@ class WrongClockTest {
     aheadMs.put(wrong, 31 * DAY);
     timeIsRight("at once");
 
-    await().atMost(TestCluster.PATIENCE).until(() -> !leader().node().equals(wrong));
+    await().atMost(TestCluster.MAX_WAIT).until(() -> !leader().node().equals(wrong));
     timeIsRight("after");
     assertThat(client().describe("month").summary().status()).isEqualTo(RunStatus.RUNNING);
     await()
-        .atMost(TestCluster.PATIENCE)
+        .atMost(TestCluster.MAX_WAIT)
         .until(
             () ->
                 client().clusterStatus().nodes().stream()
@@ -94,7 +94,7 @@ class WrongClockTest {
     aheadMs.put("n2", -MINUTE / 60);
     start(3);
     timeIsRight("first");
-    await().atMost(TestCluster.PATIENCE).until(() -> !leader().node().equals("n1"));
+    await().atMost(TestCluster.MAX_WAIT).until(() -> !leader().node().equals("n1"));
     timeIsRight("second");
   }
 
@@ -104,7 +104,7 @@ class WrongClockTest {
     client().start(NOW, "before", 0L).result();
     aheadMs.put("n1", DAY);
     await()
-        .atMost(TestCluster.PATIENCE)
+        .atMost(TestCluster.MAX_WAIT)
         .until(
             () ->
                 client().start(NOW, "during" + System.nanoTime(), 0L).result()
@@ -113,7 +113,7 @@ class WrongClockTest {
     long ahead = client().start(NOW, "after", 0L).result();
     assertThat(ahead).as("never back").isGreaterThan(System.currentTimeMillis() + DAY / 2);
     await()
-        .atMost(TestCluster.PATIENCE)
+        .atMost(TestCluster.MAX_WAIT)
         .until(() -> leader().warnings().toString().contains("10% slower"));
   }
 }

@@ -16,7 +16,7 @@ import org.springframework.ai.chat.client.ChatClient;
 /** A node process of {@link KillIT}. */
 final class ClerkNode {
   /** Long enough that no node is considered dead while three JVMs start on a busy machine. */
-  private static final Duration PATIENCE = Duration.ofSeconds(4);
+  private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(4);
 
   private ClerkNode() {}
 
@@ -35,7 +35,7 @@ final class ClerkNode {
             .peers(args[2])
             .dataDir(Path.of(args[3]))
             .owners(Owners.EVERY_NODE)
-            .electionTimeout(PATIENCE)
+            .electionTimeout(ELECTION_TIMEOUT)
             .register(
                 Clerk.class,
                 durable.clients(ChatClient.builder(AnthropicChatModel.builder().options(options).build())),

@@ -41,7 +41,7 @@ class KillIT {
   private static final int MODEL_CALLS = 14;
   private static final int TOOL_CALLS = 5;
   private static final Pattern QUESTION = Pattern.compile("question (\\d) about (\\S+?)\"");
-  private static final Duration PATIENCE = Duration.ofMinutes(3);
+  private static final Duration MAX_WAIT = Duration.ofMinutes(3);
 
   @TempDir private Path directory;
   private final Map<String, String> addresses =
@@ -50,9 +50,9 @@ class KillIT {
           .collect(Collectors.toMap(i -> "n" + i, i -> "127.0.0.1:" + FreePorts.next()));
   private final Map<String, Process> processes = new ConcurrentHashMap<>();
   private final ScriptedProvider provider = ScriptedProvider.start(0, this::reply);
-  private final Office.Server office = new Office.Server(this::happens);
+  private final Office.Server office = new Office.Server(this::recordCall);
   private final RaftoralClient client =
-      RaftoralClient.connect(List.copyOf(addresses.values()), PATIENCE);
+      RaftoralClient.connect(List.copyOf(addresses.values()), MAX_WAIT);
 
   /** The current run's external calls, in order. */
   private final List<String> log = Collections.synchronizedList(new ArrayList<>());
@@ -82,7 +82,7 @@ class KillIT {
             .orElseThrow();
     String customer = question.group(2);
     boolean isNew = request.lastMessage().startsWith("question");
-    happens("model " + question.group(1) + (isNew ? "" : ", " + request.lastMessage()));
+    recordCall("model " + question.group(1) + (isNew ? "" : ", " + request.lastMessage()));
     if (!isNew) {
       return text("so " + request.lastMessage());
     }
@@ -103,11 +103,11 @@ class KillIT {
   /**
    * Records an external call before its response is sent, and kills the owner at the chosen call.
    */
-  private void happens(String what) {
+  private void recordCall(String what) {
     boolean kills;
     synchronized (log) {
       boolean isNew = log.isEmpty() || !log.getLast().equals(what);
-      kills = isNew && inARowOnce(log).size() == killedAt;
+      kills = isNew && withoutRepetitions(log).size() == killedAt;
       log.add(what);
     }
     if (kills) {
@@ -144,11 +144,11 @@ class KillIT {
               directory.resolve(name).toString(),
               provider.baseUrl(),
               office.office().url());
-      File said = directory.resolve(name + ".log").toFile();
+      File logFile = directory.resolve(name + ".log").toFile();
       processes.put(
           name,
           node.redirectErrorStream(true)
-              .redirectOutput(ProcessBuilder.Redirect.appendTo(said))
+              .redirectOutput(ProcessBuilder.Redirect.appendTo(logFile))
               .start());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -157,7 +157,7 @@ class KillIT {
 
   private void awaitAll() {
     Awaitility.await("all nodes")
-        .atMost(PATIENCE)
+        .atMost(MAX_WAIT)
         .ignoreExceptions()
         .until(
             () ->
@@ -171,11 +171,11 @@ class KillIT {
     log.clear();
     var handle = client.start(Clerk::run, run, "ada");
     handle.signal(Clerk::approve, "o-ada");
-    return handle.result(PATIENCE);
+    return handle.result(MAX_WAIT);
   }
 
   /** Collapses consecutive duplicates, which are repetitions of an in-flight call. */
-  private static List<String> inARowOnce(List<String> all) {
+  private static List<String> withoutRepetitions(List<String> all) {
     return IntStream.range(0, all.size())
         .filter(i -> i == 0 || !all.get(i).equals(all.get(i - 1)))
         .mapToObj(all::get)
@@ -187,7 +187,7 @@ class KillIT {
     addresses.keySet().forEach(this::start);
     awaitAll();
     String answer = answer(-1);
-    List<String> undisturbed = inARowOnce(List.copyOf(log));
+    List<String> undisturbed = withoutRepetitions(List.copyOf(log));
     assertThat(undisturbed.stream().filter(each -> each.startsWith("model "))).hasSize(MODEL_CALLS);
     assertThat(undisturbed).hasSize(MODEL_CALLS + TOOL_CALLS);
     int exact = 0;
@@ -196,7 +196,7 @@ class KillIT {
       String killed = undisturbed.get(i);
       assertThat(answer(i)).as("killed at %s", killed).isEqualTo(answer);
       List<String> all = List.copyOf(log);
-      assertThat(inARowOnce(all))
+      assertThat(withoutRepetitions(all))
           .as("killed at %s, what was asked: %s", killed, all)
           .isEqualTo(undisturbed);
       assertThat(all).as("killed at %s", killed).hasSizeGreaterThan(undisturbed.size());

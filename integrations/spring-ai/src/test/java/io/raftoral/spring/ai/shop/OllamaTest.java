@@ -40,7 +40,7 @@ class OllamaTest {
     properties.add("raftoral.ai.budget.run.tokens", () -> 200_000);
   }
 
-  private static void agentIsUnderstood(RaftoralClient client, Shop shop, boolean streams) {
+  private static void assertConversationCompletes(RaftoralClient client, Shop shop, boolean streams) {
     var run = client.start(SupportAgent::run, "q-1", "my money, please");
     run.signal(SupportAgent::approve, "ada-1");
     assertThat(run.result()).isEqualTo("You have your money back.");
@@ -59,7 +59,7 @@ class OllamaTest {
   @Nested
   @SpringBootTest(classes = SpringServiceTest.Service.class)
   @AutoConfigureRaftoral
-  class WordByWord {
+  class Streaming {
     @Autowired private RaftoralClient client;
     @Autowired private Shop shop;
 
@@ -70,14 +70,14 @@ class OllamaTest {
 
     @Test
     void anAgentCompletesAConversationWithOllama() {
-      agentIsUnderstood(client, shop, true);
+      assertConversationCompletes(client, shop, true);
     }
   }
 
   @Nested
   @SpringBootTest(classes = SpringServiceTest.Service.class)
   @AutoConfigureRaftoral
-  class AtOnce {
+  class NonStreaming {
     @Autowired private RaftoralClient client;
     @Autowired private Shop shop;
 
@@ -88,7 +88,7 @@ class OllamaTest {
 
     @Test
     void anAgentCompletesAConversationWithOllama() {
-      agentIsUnderstood(client, shop, false);
+      assertConversationCompletes(client, shop, false);
     }
   }
 }

@@ -34,7 +34,7 @@ import org.springframework.test.context.DynamicPropertySource;
 @AutoConfigureRaftoral
 class OtherBeansModelCallsTest {
   private static final int MAX_CALLS = 3;
-  private static final List<ModelAnswer> TOLD = new CopyOnWriteArrayList<>();
+  private static final List<ModelAnswer> COUNTED_ANSWERS = new CopyOnWriteArrayList<>();
   private static final ScriptedProvider PROVIDER =
       ScriptedProvider.start(
           0,
@@ -56,7 +56,7 @@ class OtherBeansModelCallsTest {
   static class Service {
     @Bean
     Consumer<ModelAnswer> answers() {
-      return TOLD::add;
+      return COUNTED_ANSWERS::add;
     }
 
     @Bean
@@ -75,7 +75,7 @@ class OtherBeansModelCallsTest {
   @BeforeEach
   void forget() {
     PROVIDER.reset();
-    TOLD.clear();
+    COUNTED_ANSWERS.clear();
   }
 
   @AfterAll
@@ -98,7 +98,7 @@ class OtherBeansModelCallsTest {
   void eachRequestCountsOnce(String way, int requests) {
     assertThat(client.start(Writer::run, way, way).result()).contains("oui");
     assertThat(PROVIDER.requests()).hasSize(requests);
-    assertThat(TOLD)
+    assertThat(COUNTED_ANSWERS)
         .hasSize(requests)
         .allSatisfy(answer -> assertThat(answer.tokens().total()).isPositive());
   }
@@ -106,7 +106,7 @@ class OtherBeansModelCallsTest {
   @Test
   void anAnswerCountsThoughItsObservationOutlivesTheSideEffect() {
     client.start(Writer::run, "late", "observed late").result();
-    assertThat(TOLD).hasSize(3);
+    assertThat(COUNTED_ANSWERS).hasSize(3);
   }
 
   @Test
@@ -119,6 +119,6 @@ class OtherBeansModelCallsTest {
   @Test
   void callsOutsideWorkflowsAreNotCounted() {
     assertThat(translator.translate("on and on")).isEqualTo("never");
-    assertThat(TOLD).isEmpty();
+    assertThat(COUNTED_ANSWERS).isEmpty();
   }
 }

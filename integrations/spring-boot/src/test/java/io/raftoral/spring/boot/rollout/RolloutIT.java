@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * last is ready.
  */
 class RolloutIT {
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final Duration MAX_WAIT = Duration.ofMinutes(2);
 
   /** An order that takes longer than this has stalled. */
   private static final Duration STALLED = Duration.ofSeconds(20);
@@ -99,7 +99,7 @@ class RolloutIT {
             customers.scheduleWithFixedDelay(() -> order(client), 0, 100, TimeUnit.MILLISECONDS);
       }
       await()
-          .atMost(PATIENCE)
+          .atMost(MAX_WAIT)
           .until(
               () ->
                   client.replicas(waiting.getLast().id()).getLast().state()
@@ -113,7 +113,7 @@ class RolloutIT {
       }
 
       customers.shutdown();
-      assertThat(customers.awaitTermination(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isTrue();
+      assertThat(customers.awaitTermination(MAX_WAIT.toSeconds(), TimeUnit.SECONDS)).isTrue();
       waiting.forEach(order -> order.signal("delivered", "yes"));
       waiting.forEach(order -> assertThat(order.result()).isEqualTo("yes"));
       assertNoAlerts();
@@ -134,7 +134,7 @@ class RolloutIT {
 
   private void deployIncompatibleCanary(RaftoralClient client) throws Exception {
     deploy(3, "incompatible");
-    await().atMost(PATIENCE).until(() -> meter(3, "raftoral.replay.regressions") >= WAITING_ORDERS);
+    await().atMost(MAX_WAIT).until(() -> meter(3, "raftoral.replay.regressions") >= WAITING_ORDERS);
     awaitOrders(200);
     assertThat(ask(3, READINESS)).isEqualTo("OUT_OF_SERVICE");
     assertThat(ask(3, "livenessStateHealthIndicator")).isEqualTo("UP");
@@ -160,7 +160,7 @@ class RolloutIT {
   /** A node that takes a second to respond, as a cold JVM may, is listed as unreachable. */
   private static List<NodeStatus> statusOfAllNodes(RaftoralClient client) {
     return await()
-        .atMost(PATIENCE)
+        .atMost(MAX_WAIT)
         .until(
             () -> client.clusterStatus().nodes(),
             nodes -> nodes.stream().allMatch(NodeStatus::reachable));
@@ -192,13 +192,13 @@ class RolloutIT {
 
   private void awaitOrders(int count) {
     int target = completed.get() + count;
-    await().atMost(PATIENCE).until(() -> completed.get() >= target || !failures.isEmpty());
+    await().atMost(MAX_WAIT).until(() -> completed.get() >= target || !failures.isEmpty());
     assertThat(failures).isEmpty();
   }
 
   private void deploy(int node, String build) throws IOException, InterruptedException {
     process(node).getOutputStream().close();
-    assertThat(process(node).waitFor(PATIENCE)).as("n%s has shut down", node).isTrue();
+    assertThat(process(node).waitFor(MAX_WAIT)).as("n%s has shut down", node).isTrue();
     start(node, build);
   }
 
@@ -242,7 +242,7 @@ class RolloutIT {
   }
 
   private void awaitReady(int node) {
-    await().atMost(PATIENCE).until(() -> ask(node, READINESS).equals("UP"));
+    await().atMost(MAX_WAIT).until(() -> ask(node, READINESS).equals("UP"));
   }
 
   private double meter(int node, String name) throws IOException {

@@ -62,9 +62,9 @@ class CompilationLintTest {
             "Late", "", "public String run() {\n  return \"\"\n    + Instant\n      .now();\n}");
 
     for (int i = 0; i < 2; i++) {
-      List<Diagnostic<? extends JavaFileObject>> said =
+      List<Diagnostic<? extends JavaFileObject>> diagnostics =
           Programs.compile(directory, List.of(clock), PROCESSOR);
-      assertThat(said)
+      assertThat(diagnostics)
           .filteredOn(each -> each.getKind() == Diagnostic.Kind.ERROR)
           .singleElement()
           .satisfies(
@@ -121,11 +121,11 @@ class CompilationLintTest {
             "",
             "public void run() {}\n}\n@DistributedWorkflow(name = \"Same\") class Other { public void run() {}");
 
-    List<Diagnostic<? extends JavaFileObject>> said =
+    List<Diagnostic<? extends JavaFileObject>> diagnostics =
         Programs.compile(directory, List.of(bad, twin), PROCESSOR);
 
     int first = Programs.HEAD_LINES + 1;
-    assertThat(said)
+    assertThat(diagnostics)
         .filteredOn(each -> each.getKind() == Diagnostic.Kind.ERROR)
         .extracting(
             each ->

@@ -58,9 +58,9 @@ final class Modules {
       for (String name : names) {
         arguments.add(sources.resolve(name + ".java").toString());
       }
-      ByteArrayOutputStream said = new ByteArrayOutputStream();
-      int code = ToolProvider.getSystemJavaCompiler().run(null, said, said, arguments.toArray(String[]::new));
-      return new Outcome(code, said.toString(StandardCharsets.UTF_8));
+      ByteArrayOutputStream compilerOutput = new ByteArrayOutputStream();
+      int code = ToolProvider.getSystemJavaCompiler().run(null, compilerOutput, compilerOutput, arguments.toArray(String[]::new));
+      return new Outcome(code, compilerOutput.toString(StandardCharsets.UTF_8));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -19,7 +19,7 @@ class PayloadTypesTest {
 
   @TempDir private Path directory;
 
-  private List<String> said(String body) {
+  private List<String> diagnostics(String body) {
     return Programs.compile(directory, List.of(new Program("Flow", "", body)), PROCESSOR).stream()
         .filter(each -> each.getKind() == Diagnostic.Kind.ERROR)
         .map(
@@ -39,7 +39,7 @@ class PayloadTypesTest {
         "static class Order { List<Line> lines; } static class Line { Order order; } public void run(Order order) {}"
       })
   void unserializableTypesAreRejected(String body) {
-    assertThat(said(body))
+    assertThat(diagnostics(body))
         .singleElement()
         .asString()
         .startsWith("1 the ")
@@ -56,7 +56,7 @@ class PayloadTypesTest {
         "public Map<String, List<Optional<Instant>>> run(UUID id, BigDecimal sum, DayOfWeek day) { return Map.of(); }"
       })
   void serializableTypesAreAccepted(String body) {
-    assertThat(said(body)).isEmpty();
+    assertThat(diagnostics(body)).isEmpty();
   }
 
   /** An effect that returns a future would count as finished before its work is done. */
@@ -69,7 +69,7 @@ class PayloadTypesTest {
         "List<Future<String>>"
       })
   void futuresMustBeAwaitedInsideTheEffect(String type) {
-    assertThat(said("public void run() {}\n@SideEffect\n" + type + " pay() { return null; }"))
+    assertThat(diagnostics("public void run() {}\n@SideEffect\n" + type + " pay() { return null; }"))
         .singleElement()
         .asString()
         .startsWith("3 the result of Flow.pay cannot be sent as JSON: a ")
@@ -79,7 +79,7 @@ class PayloadTypesTest {
 
   @Test
   void anErrorIsReportedAtTheDeclaringMember() {
-    assertThat(said("public void run() {}\n@SideEffect\nStream<String> lines() { return null; }"))
+    assertThat(diagnostics("public void run() {}\n@SideEffect\nStream<String> lines() { return null; }"))
         .singleElement()
         .asString()
         .startsWith(

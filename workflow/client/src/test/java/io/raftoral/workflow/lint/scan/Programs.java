@@ -76,7 +76,7 @@ final class Programs {
   static List<Diagnostic<? extends JavaFileObject>> compile(
       Path directory, List<Program> programs, List<String> options) {
     JavaCompiler javac = ToolProvider.getSystemJavaCompiler();
-    DiagnosticCollector<JavaFileObject> said = new DiagnosticCollector<>();
+    DiagnosticCollector<JavaFileObject> diagnostics = new DiagnosticCollector<>();
     List<String> all =
         new ArrayList<>(List.of("-d", directory.toString(), "-g", "-cp", classPath()));
     all.addAll(options);
@@ -91,8 +91,8 @@ final class Programs {
             }
           });
     }
-    javac.getTask(null, null, said, all, null, sources).call();
-    return said.getDiagnostics();
+    javac.getTask(null, null, diagnostics, all, null, sources).call();
+    return diagnostics.getDiagnostics();
   }
 
   private static String classPath() {
@@ -152,7 +152,7 @@ final class Programs {
     return findings;
   }
 
-  static void assertCompiles(List<Diagnostic<? extends JavaFileObject>> said) {
-    assertThat(said).filteredOn(each -> each.getKind() == Diagnostic.Kind.ERROR).isEmpty();
+  static void assertCompiles(List<Diagnostic<? extends JavaFileObject>> diagnostics) {
+    assertThat(diagnostics).filteredOn(each -> each.getKind() == Diagnostic.Kind.ERROR).isEmpty();
   }
 }

@@ -27,7 +27,7 @@ class StateLintTest {
   @TempDir private Path directory;
 
   @Test
-  void findsExactlyWhatEachProgramLists() throws IOException {
+  void reportsExactlyTheExpectedFindingsOfEachProgram() throws IOException {
     List<Program> programs = Programs.read("state.txt");
     var diagnostics = compile(programs, "warning");
     Programs.assertCompiles(diagnostics);

@@ -139,12 +139,12 @@ public class GroupClockTest {
   @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
   void aPreemptedReaderNeitherBlocksOthersNorSetsTheClockBack() throws InterruptedException {
     CompletableFuture<Boolean> inside = new CompletableFuture<>();
-    CompletableFuture<Boolean> goesOn = new CompletableFuture<>();
+    CompletableFuture<Boolean> resume = new CompletableFuture<>();
     times.pass(5);
     times.onLook =
         () -> {
           if (inside.complete(true)) {
-            goesOn.join();
+            resume.join();
           }
         };
     Thread reader = Thread.ofVirtual().start(clock::nowMs);
@@ -152,7 +152,7 @@ public class GroupClockTest {
 
     clock.applied(NOON + 1_000);
     assertThat(clock.nowMs()).isEqualTo(NOON + 1_000);
-    goesOn.complete(true);
+    resume.complete(true);
     reader.join();
     assertThat(clock.nowMs()).isEqualTo(NOON + 1_000);
   }

@@ -122,14 +122,14 @@ class LookupTest {
   private static List<Long> found(
       RunTable table, RunSearch search, int pageSize, List<Map.Entry<String, JsonMatch>> values) {
     List<Long> runs = new ArrayList<>();
-    RunScan.@Nullable Cursor place = null;
+    RunScan.@Nullable Cursor cursor = null;
     RunScan.Page page;
     do {
       page =
           new RunScan(table, search, search.parent().isEmpty() ? 0 : 3, values)
-              .nextPage(place, pageSize, true);
+              .nextPage(cursor, pageSize, true);
       page.candidates().forEach(candidate -> runs.add(candidate.run()));
-      place =
+      cursor =
           page.candidates().isEmpty()
               ? null
               : RunScan.Cursor.parse(page.candidates().getLast().cursor().token(), search.order());

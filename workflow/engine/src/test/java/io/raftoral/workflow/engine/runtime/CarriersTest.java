@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class CarriersTest {
   /** More than there are carriers. */
-  private static final int GUESTS = Runtime.getRuntime().availableProcessors() + 3;
+  private static final int BLOCKERS = Runtime.getRuntime().availableProcessors() + 3;
 
   /** Waits in a class initializer, which pins a virtual thread to its carrier. */
   private static final class Pinned {
@@ -46,15 +46,15 @@ class CarriersTest {
   }
 
   /**
-   * Checks that another virtual thread progresses while {@code guests} occupy every carrier. They
+   * Checks that another virtual thread progresses while {@code blockers} occupy every carrier. They
    * finish when {@code last} is released.
    */
-  private static void othersGoOn(List<Runnable> guests, CountDownLatch last)
+  private static void assertOtherThreadsProgress(List<Runnable> blockers, CountDownLatch last)
       throws InterruptedException {
     List<Thread> threads = new ArrayList<>();
-    for (Runnable guest : guests) {
+    for (Runnable blocker : blockers) {
       threads.add(
-          Thread.ofVirtual().start(() -> CarrierCompensator.INSTANCE.runCompensated(guest)));
+          Thread.ofVirtual().start(() -> CarrierCompensator.INSTANCE.runCompensated(blocker)));
     }
     Thread.ofVirtual()
         .start(
@@ -93,10 +93,10 @@ class CarriersTest {
   @Test
   void threadsThatAreNotSideEffectsAreFoundAndCompensatedFor() throws InterruptedException {
     CountDownLatch last = new CountDownLatch(1);
-    CountDownLatch spinning = new CountDownLatch(GUESTS);
+    CountDownLatch spinning = new CountDownLatch(BLOCKERS);
     try (VirtualThreadRuntime _ = new VirtualThreadRuntime("n")) {
       List<Thread> threads = new ArrayList<>();
-      for (int i = 0; i < GUESTS; i++) {
+      for (int i = 0; i < BLOCKERS; i++) {
         threads.add(
             Thread.startVirtualThread(
                 () -> {
@@ -118,23 +118,23 @@ class CarriersTest {
   @Test
   void virtualThreadsProgressDespiteCpuBoundCode() throws InterruptedException {
     CountDownLatch last = new CountDownLatch(1);
-    List<Runnable> guests = new ArrayList<>();
-    for (int i = 0; i < GUESTS; i++) {
-      guests.add(
+    List<Runnable> blockers = new ArrayList<>();
+    for (int i = 0; i < BLOCKERS; i++) {
+      blockers.add(
           () -> {
             while (last.getCount() > 0) {
               Thread.onSpinWait();
             }
           });
     }
-    othersGoOn(guests, last);
+    assertOtherThreadsProgress(blockers, last);
   }
 
   @Test
   void virtualThreadsProgressDespitePinnedCarriers() throws InterruptedException {
     CountDownLatch last = new CountDownLatch(1);
     Pinned.release = last;
-    othersGoOn(
+    assertOtherThreadsProgress(
         List.of(
             () -> assertThat(Pinned.First.DONE).isTrue(),
             () -> assertThat(Pinned.Second.DONE).isTrue(),

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Timeout(60)
 class ShortLockTest {
   @Test
-  void aFreeLockIsNotKeptForAVirtualThreadThatGetsNoCarrier() throws InterruptedException {
+  void aStarvedVirtualThreadDoesNotReserveAFreeLock() throws InterruptedException {
     ShortLock lock = ShortLock.outer();
     AtomicBoolean over = new AtomicBoolean();
     Runnable taking =

@@ -68,7 +68,7 @@ class TimingsTest {
   }
 
   @Test
-  void aDailyRunComesEveryDayWhereMidnightOrAWholeDayIsMissing() {
+  void aDailyScheduleFiresInZonesThatSkipMidnightOrAWholeDay() {
     assertThat(
             next(
                 ScheduleTiming.cron("@daily", ZoneId.of("America/Santiago")),
@@ -102,7 +102,7 @@ class TimingsTest {
   }
 
   @Test
-  void aDailyRunComesOnceADayInEveryZone() {
+  void aDailyScheduleFiresOncePerDayInEveryZone() {
     Instant from = Instant.parse("2025-01-01T12:00:00Z");
     Instant to = Instant.parse("2026-01-01T12:00:00Z");
     Map<Object, ZoneId> differing = new HashMap<>();

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the chart's jobs and starts real nodes in the order in which Helm and Kubernetes would. */
 class ManagedClusterIT {
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final Duration MAX_WAIT = Duration.ofMinutes(1);
 
   /** The timeout of requests that cannot succeed. */
   private static final Duration BRIEF = Duration.ofMillis(200);
@@ -47,7 +47,7 @@ class ManagedClusterIT {
   private final List<Integer> ports = FreePorts.find(3);
   private final Map<Integer, RaftoralNode> running = new TreeMap<>();
   private int count;
-  private Duration timeout = PATIENCE;
+  private Duration timeout = MAX_WAIT;
   private @Nullable Path restoreRequest;
 
   @AfterEach
@@ -187,12 +187,12 @@ class ManagedClusterIT {
       start(pod);
     }
     awaitVoters();
-    await().atMost(PATIENCE).until(() -> !client().clusterStatus(false).clusterId().isEmpty());
+    await().atMost(MAX_WAIT).until(() -> !client().clusterStatus(false).clusterId().isEmpty());
   }
 
   private void scale(int size) {
     await()
-        .atMost(PATIENCE)
+        .atMost(MAX_WAIT)
         .ignoreException(RefusedException.class)
         .untilAsserted(() -> job(size).run(pods(count)));
     count = size;
@@ -221,7 +221,7 @@ class ManagedClusterIT {
 
   private void awaitVoters() {
     await()
-        .atMost(PATIENCE)
+        .atMost(MAX_WAIT)
         .untilAsserted(
             () ->
                 assertThat(members())

@@ -409,7 +409,7 @@ class ApplierTest {
   }
 
   @Test
-  void branchesHaveChainsOfTheirOwn() {
+  void eachBranchHasItsOwnPositionSequence() {
     RunInfo run = started("w");
     BranchPath child = new BranchPath(List.of(new BranchPath.Fork(2, 1)));
     ByteString outcome = ByteString.copyFrom(OutcomeCodec.encode(assign("a", "1")));
@@ -610,7 +610,7 @@ class ApplierTest {
 
   /** Range tombstones slow down every RocksDB read. */
   @Test
-  void raisingTheFormatLeavesNoDeletedRangesWhereNoTimerWas() {
+  void aFormatUpgradeWithoutTimersWritesNoRangeTombstones() {
     List<byte[]> ranges = new ArrayList<>();
     Table watched =
         new ForwardingTable(new MemoryDisk().attach()) {

@@ -61,10 +61,10 @@ class ManyKeysTest {
   private long index;
 
   /** The key of each unreleased permit request, by request number. */
-  private final Map<Long, String> asked = new HashMap<>();
+  private final Map<Long, String> requested = new HashMap<>();
 
   /** The granted requests, in grant order. */
-  private final Deque<Long> given = new ArrayDeque<>();
+  private final Deque<Long> granted = new ArrayDeque<>();
 
   private long numbers;
 
@@ -83,7 +83,7 @@ class ManyKeysTest {
     Committed entry = new Committed.Commands(++index, 1, List.of(CommandCodec.encode(command)));
     for (Applied event : single.apply(List.of(entry))) {
       if (event instanceof Applied.PermitDecision place && place.granted()) {
-        given.add(place.number());
+        granted.add(place.number());
       }
     }
     batch.add(entry);
@@ -109,8 +109,8 @@ class ManyKeysTest {
     apply(new Command.ChangeQueue(NOW_MS, new Request.ChangeQueue("q", kind, "r" + index)));
   }
 
-  private long ask(String key) {
-    asked.put(++numbers, key);
+  private long requestPermit(String key) {
+    requested.put(++numbers, key);
     apply(
         new Command.RequestPermit(
             NOW_MS,
@@ -123,9 +123,9 @@ class ManyKeysTest {
     return numbers;
   }
 
-  private void giveBack(long number) {
-    asked.remove(number);
-    given.remove(number);
+  private void release(long number) {
+    requested.remove(number);
+    granted.remove(number);
     apply(new Command.ReleasePermits(NOW_MS, HOLDER, List.of(number)));
   }
 
@@ -146,10 +146,10 @@ class ManyKeysTest {
   /** Releases permits until none is held, and returns the requests in grant order. */
   private List<Long> drain() {
     List<Long> order = new ArrayList<>();
-    while (!given.isEmpty()) {
-      assertThat(given.stream().map(asked::get)).doesNotHaveDuplicates();
-      order.add(given.getFirst());
-      giveBack(order.getLast());
+    while (!granted.isEmpty()) {
+      assertThat(granted.stream().map(requested::get)).doesNotHaveDuplicates();
+      order.add(granted.getFirst());
+      release(order.getLast());
     }
     return order;
   }
@@ -168,7 +168,7 @@ class ManyKeysTest {
   void keysAreServedRoundRobinAndLeaveNoData(int count) {
     put(QueueLimits.atMost(2).withRunningPerKey(1));
     for (int i = 0; i < 2 * count; i++) {
-      ask("key-" + i % count);
+      requestPermit("key-" + i % count);
     }
 
     assertThat(drain()).isEqualTo(LongStream.rangeClosed(1, 2L * count).boxed().toList());
@@ -180,16 +180,16 @@ class ManyKeysTest {
     put(QueueLimits.NONE);
     List<Long> former =
         LongStream.range(0, EffectPermitTable.MAX_CACHED_PERMITS + 50)
-            .mapToObj(i -> ask("former-" + i))
+            .mapToObj(i -> requestPermit("former-" + i))
             .toList();
     change(Request.ChangeQueue.Kind.DELETE);
     put(QueueLimits.atMost(1));
-    long first = ask("first");
-    long second = ask("second");
+    long first = requestPermit("first");
+    long second = requestPermit("second");
 
-    former.forEach(this::giveBack);
+    former.forEach(this::release);
 
-    assertThat(given).containsExactly(first);
+    assertThat(granted).containsExactly(first);
     assertThat(drain()).containsExactly(first, second);
     assertThat(recordsOfTheQueue()).isZero();
   }
@@ -198,7 +198,7 @@ class ManyKeysTest {
   void permitRequestsOfADeadProcessAreRevokedInBatches() {
     put(QueueLimits.atMost(1));
     for (int i = 0; i < 2 * QueueState.MAX_WAITERS_PER_COMMAND + 10; i++) {
-      ask("");
+      requestPermit("");
     }
     StateReader reader = new StateReader(keys, store);
     for (int left : new int[] {QueueState.MAX_WAITERS_PER_COMMAND + 10, 10, 0}) {
@@ -211,9 +211,9 @@ class ManyKeysTest {
   @Test
   void anUnresponsiveProcessKeepsItsOriginalPermitTimeoutAfterItIsLowered() {
     put(QueueLimits.atMost(1));
-    long running = ask("");
-    ask("");
-    ask("");
+    long running = requestPermit("");
+    requestPermit("");
+    requestPermit("");
     long laterMs = NOW_MS + 10_000;
     apply(
         new Command.PutQueue(
@@ -237,10 +237,10 @@ class ManyKeysTest {
     put(QueueLimits.NONE.withRunningPerKey(1));
     List<Long> line = new ArrayList<>();
     for (int i = 0; i < 5 * ConcurrencyKeyState.MAX_INLINE_TICKETS; i++) {
-      line.add(ask("long"));
-      giveBack(ask("other"));
+      line.add(requestPermit("long"));
+      release(requestPermit("other"));
       if (i % 3 == 2) {
-        giveBack(line.remove(1 + random.nextInt(line.size() - 1)));
+        release(line.remove(1 + random.nextInt(line.size() - 1)));
       }
     }
 
@@ -251,8 +251,8 @@ class ManyKeysTest {
   @Test
   void aGrantWakesTheRunSuspendedOnTheRequestEvenIfAnotherRunMadeIt() {
     put(QueueLimits.atMost(1));
-    long first = ask("");
-    long question = ask("");
+    long first = requestPermit("");
+    long question = requestPermit("");
     apply(new Command.Start(NOW_MS, "heir", "t", 1, new byte[] {'1'}, 500_000, Map.of()));
     RunInfo heir = Objects.requireNonNull(single.reader(store).info("heir"));
     apply(
@@ -270,16 +270,16 @@ class ManyKeysTest {
         new Command.TransferPermit(NOW_MS, HOLDER, question, new Command.RunRef(7, 7), "late", 0));
     assertThat(single.meta().asleepRuns()).isOne();
 
-    giveBack(first);
+    release(first);
     assertThat(single.meta().asleepRuns()).isZero();
   }
 
   @Test
   void anImmediateGrantStoresOnlyThePermit() {
     put(QueueLimits.NONE.withRunningPerKey(1));
-    long first = ask("account");
+    long first = requestPermit("account");
 
-    assertThat(given).containsExactly(first);
+    assertThat(granted).containsExactly(first);
     assertThat(recordsOfTheQueue()).isOne();
   }
 
@@ -287,47 +287,47 @@ class ManyKeysTest {
   void runsAndEffectsOfOneKeyShareItsLimit() {
     put(QueueLimits.NONE.withRunningPerKey(2));
     start("run", "account");
-    long first = ask("account");
+    long first = requestPermit("account");
     reopen();
-    long second = ask("account");
+    long second = requestPermit("account");
     start("later", "account");
-    assertThat(given).containsExactly(first);
+    assertThat(granted).containsExactly(first);
 
-    giveBack(first);
-    assertThat(given).containsExactly(second);
+    release(first);
+    assertThat(granted).containsExactly(second);
     assertThat(single.waitingRuns()).isOne();
 
-    giveBack(second);
+    release(second);
     assertThat(single.waitingRuns()).isZero();
   }
 
   @Test
   void aNewPerKeyLimitCountsEffectsAlreadyRunning() {
     put(QueueLimits.NONE);
-    long first = ask("account");
-    long second = ask("account");
+    long first = requestPermit("account");
+    long second = requestPermit("account");
     put(QueueLimits.NONE.withRunningPerKey(1));
     reopen();
-    long third = ask("account");
-    giveBack(first);
-    assertThat(given).containsExactly(second);
+    long third = requestPermit("account");
+    release(first);
+    assertThat(granted).containsExactly(second);
 
-    giveBack(second);
-    assertThat(given).containsExactly(third);
+    release(second);
+    assertThat(granted).containsExactly(third);
   }
 
   @Test
   void aRecreatedQueueDoesNotCountItsPredecessorsPermits() {
     put(QueueLimits.NONE.withRunningPerKey(1));
     start("run", "customer");
-    long before = ask("account");
+    long before = requestPermit("account");
     change(Request.ChangeQueue.Kind.DELETE);
     assertThat(recordsOfTheQueue()).isZero();
 
     put(QueueLimits.NONE.withRunningPerKey(1));
-    long first = ask("account");
-    ask("account");
-    giveBack(before);
-    assertThat(given).containsExactly(first);
+    long first = requestPermit("account");
+    requestPermit("account");
+    release(before);
+    assertThat(granted).containsExactly(first);
   }
 }

@@ -40,7 +40,7 @@ class OwnerTableTest {
   }
 
   @Test
-  void typesAreAddedOnceAndOnlyWhereThereIsATable() {
+  void aTypeIsAddedOnceAndOnlyToAnExistingOwnerTable() {
     OwnerTable table = first.withTypes(List.of(RENDER, RENDER), 3);
     assertThat(table.withTypes(List.of(RENDER), 9)).isSameAs(table);
     assertThat(OwnerTable.NONE.withTypes(List.of(RENDER), 1)).isSameAs(OwnerTable.NONE);

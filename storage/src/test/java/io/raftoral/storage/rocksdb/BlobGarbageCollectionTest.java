@@ -1,0 +1,62 @@
+package io.raftoral.storage.rocksdb;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.storage.StateStore.Batch;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class BlobGarbageCollectionTest {
+  private static final int VALUE_BYTES = 1_000;
+  private static final int ROUND = 500;
+
+  /** One value in this many is never deleted. */
+  private static final int KEPT = 20;
+
+  private final Random random = new Random(3);
+
+  @TempDir private Path directory;
+
+  @Test
+  void collectsBlobGarbageOnlyWhileTheRatioIsHigh() {
+    RocksStateStore store = RocksStateStore.open(directory.resolve("state"), 64 << 10);
+    int round = 0;
+    for (; round < 20; round++) {
+      write(store, round, false);
+      assertThat(store.isCollectingGarbage()).isFalse();
+    }
+    // From here on, each round deletes most of the values written twenty rounds earlier.
+    while (!store.isCollectingGarbage() && round < 1_000) {
+      write(store, round++, true);
+    }
+    assertThat(store.isCollectingGarbage()).isTrue();
+    while (store.isCollectingGarbage() && round < 2_000) {
+      write(store, round++, true);
+    }
+    assertThat(store.isCollectingGarbage()).isFalse();
+    long kept = (long) round * ROUND * VALUE_BYTES / KEPT + 20L * ROUND * VALUE_BYTES;
+    assertThat(store.sizeBytes()).isLessThan(3 * kept);
+    store.close();
+  }
+
+  private void write(RocksStateStore store, int round, boolean deletes) {
+    Batch batch = store.newBatch();
+    for (int i = 0; i < ROUND; i++) {
+      byte[] value = new byte[VALUE_BYTES];
+      random.nextBytes(value);
+      batch.put(key(round, i), value);
+      if (deletes && i % KEPT != 0) {
+        batch.delete(key(round - 20, i));
+      }
+    }
+    store.write(batch);
+    store.flush();
+  }
+
+  private static byte[] key(int round, int number) {
+    return ByteBuffer.allocate(Long.BYTES).putInt(number).putInt(round).array();
+  }
+}
