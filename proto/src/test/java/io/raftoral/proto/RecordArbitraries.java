@@ -75,29 +75,57 @@ public final class RecordArbitraries {
     return switch (kind) {
       case APPEND_REQUEST -> append(from, to, term);
       case APPEND_ACCEPTED -> new Message.AppendAccepted(from, to, term, number());
-      case APPEND_REJECTED -> new Message.AppendRejected(from, to, term, number(), number(), number());
-      case HEARTBEAT -> new Message.Heartbeat(from, to, term, number(), random.nextLong(Long.MAX_VALUE), number(), random.nextBoolean(), number());
-      case HEARTBEAT_RESPONSE -> new Message.HeartbeatResponse(from, to, term, random.nextLong(Long.MAX_VALUE));
+      case APPEND_REJECTED ->
+          new Message.AppendRejected(from, to, term, number(), number(), number());
+      case HEARTBEAT ->
+          new Message.Heartbeat(
+              from,
+              to,
+              term,
+              number(),
+              random.nextLong(Long.MAX_VALUE),
+              number(),
+              random.nextBoolean(),
+              number());
+      case HEARTBEAT_RESPONSE ->
+          new Message.HeartbeatResponse(from, to, term, random.nextLong(Long.MAX_VALUE));
       case VOTE_REQUEST ->
           new Message.VoteRequest(
-              from, to, term, positive(), random.nextLong(1, term + 1), number(), number(), random.nextBoolean(), number());
-      case VOTE_RESPONSE -> new Message.VoteResponse(from, to, term, random.nextBoolean(), number(), number(), number());
-      case PRE_VOTE_REQUEST -> new Message.PreVoteRequest(from, to, term, 0, 0, number(), number(), number());
+              from,
+              to,
+              term,
+              positive(),
+              random.nextLong(1, term + 1),
+              number(),
+              number(),
+              random.nextBoolean(),
+              number());
+      case VOTE_RESPONSE ->
+          new Message.VoteResponse(
+              from, to, term, random.nextBoolean(), number(), number(), number());
+      case PRE_VOTE_REQUEST ->
+          new Message.PreVoteRequest(from, to, term, 0, 0, number(), number(), number());
       case PRE_VOTE_RESPONSE ->
           random.nextBoolean()
-              ? new Message.PreVoteResponse(from, to, term, random.nextBoolean(), number(), number())
+              ? new Message.PreVoteResponse(
+                  from, to, term, random.nextBoolean(), number(), number())
               : new Message.PreVoteResponse(from, to, 0, false, 0, 0);
-      case INSTALL_SNAPSHOT -> new Message.InstallSnapshot(from, to, term, new Snapshot(metadata(term), bytes()), number());
+      case INSTALL_SNAPSHOT ->
+          new Message.InstallSnapshot(
+              from, to, term, new Snapshot(metadata(term), bytes()), number());
       case TIMEOUT_NOW -> new Message.TimeoutNow(from, to, term);
-      case FORWARDED_PROPOSAL -> new Message.ForwardedProposal(from, to, List.of(bytes(), bytes(), bytes()));
+      case FORWARDED_PROPOSAL ->
+          new Message.ForwardedProposal(from, to, List.of(bytes(), bytes(), bytes()));
       case FORWARDED_CONF_CHANGE -> new Message.ForwardedConfChange(from, to, confChange());
       case READ_INDEX_REQUEST ->
-          new Message.ReadIndexRequest(from, to, random.nextLong(Long.MAX_VALUE), random.nextBoolean());
+          new Message.ReadIndexRequest(
+              from, to, random.nextLong(Long.MAX_VALUE), random.nextBoolean());
       case READ_INDEX_RESPONSE ->
           new Message.ReadIndexResponse(
               from, to, term, random.nextLong(Long.MAX_VALUE), number(), random.nextBoolean());
       case FORWARDED_TRANSFER -> new Message.ForwardedTransfer(from, to, positive());
-      case SNAPSHOT_REQUEST -> new Message.SnapshotRequest(from, to, positive(), positive(), bytes());
+      case SNAPSHOT_REQUEST ->
+          new Message.SnapshotRequest(from, to, positive(), positive(), bytes());
       case SNAPSHOT_PART ->
           new Message.SnapshotPart(
               from, to, positive(), positive(), bytes(), bytes(), bytes(), random.nextInt());
@@ -114,6 +142,7 @@ public final class RecordArbitraries {
       entryTerm = random.nextLong(entryTerm, term + 1);
       entries.add(entry(entryTerm, prevIndex + entries.size() + 1));
     }
-    return new Message.AppendRequest(from, to, term, prevIndex, prevTerm, number(), entries, number());
+    return new Message.AppendRequest(
+        from, to, term, prevIndex, prevTerm, number(), entries, number());
   }
 }

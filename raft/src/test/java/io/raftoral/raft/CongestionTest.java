@@ -71,7 +71,8 @@ class CongestionTest {
   void newLeaderRespectsCongestionReportedBeforeItsElection() {
     TestNode candidate = candidate();
     candidate.raw().reportCongestion(3, true);
-    assertThat(typesSentToNode3(candidate.step(new Message.VoteResponse(2, 1, 1, true, 0, 0)))).isEmpty();
+    assertThat(typesSentToNode3(candidate.step(new Message.VoteResponse(2, 1, 1, true, 0, 0))))
+        .isEmpty();
     assertThat(candidate.status().role()).isEqualTo(RoleName.LEADER);
     candidate.raw().reportCongestion(3, false);
     assertThat(typesSentToNode3(candidate.handleReadys())).containsExactly("AppendRequest");

@@ -247,7 +247,9 @@ class MediaFaultsTest {
             Integer.class,
             Integer.class,
             (context, chars) ->
-                withShortTimeout.keep(".".repeat(chars), (text, change) -> change.apply(text)).length());
+                withShortTimeout
+                    .keep(".".repeat(chars), (text, change) -> change.apply(text))
+                    .length());
     try (VirtualCluster own = SimulatedCluster.of(1).register(type).open()) {
       assertThat(own.start(type, "k", 70_000).result()).isEqualTo(70_000);
     }

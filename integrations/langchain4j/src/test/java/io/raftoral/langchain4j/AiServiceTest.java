@@ -361,7 +361,11 @@ class AiServiceTest {
     assertThat(RecordedModel.read(openAi).tokenUsage()).isEqualTo(new TokenUsage(150, 5, 155));
     ModelAnswer anthropic =
         RecordedModel.write(
-            ChatResponse.builder().aiMessage(aiMessage).tokenUsage(new UsageWithCacheTokens()).build(), null);
+            ChatResponse.builder()
+                .aiMessage(aiMessage)
+                .tokenUsage(new UsageWithCacheTokens())
+                .build(),
+            null);
     assertThat(anthropic.tokens()).isEqualTo(new ModelAnswer.Tokens(150, 5, 15, 100, 40));
     assertThat(RecordedModel.read(anthropic).tokenUsage()).isEqualTo(new TokenUsage(10, 5, 15));
   }
@@ -374,10 +378,13 @@ class AiServiceTest {
             .thinking("she has two")
             .attributes(Map.of("thinking_signature", "c2ln", "n", 5L))
             .build();
-    ChatResponse response = ChatResponse.builder().aiMessage(aiMessage).modelName("m").id("a").build();
-    assertThat(RecordedModel.read(RecordedModel.write(response, null)).aiMessage()).isEqualTo(aiMessage);
+    ChatResponse response =
+        ChatResponse.builder().aiMessage(aiMessage).modelName("m").id("a").build();
+    assertThat(RecordedModel.read(RecordedModel.write(response, null)).aiMessage())
+        .isEqualTo(aiMessage);
     // Messages are also serialized as the input of a run that continues the conversation.
-    AiMessage signed = aiMessage.toBuilder().attributes(Map.of("thinking_signature", "c2ln")).build();
+    AiMessage signed =
+        aiMessage.toBuilder().attributes(Map.of("thinking_signature", "c2ln")).build();
     assertThat(
             ChatMessageDeserializer.messagesFromJson(
                 ChatMessageSerializer.messagesToJson(List.of(signed))))

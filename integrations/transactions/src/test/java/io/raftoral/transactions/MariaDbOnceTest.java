@@ -18,18 +18,23 @@ class MariaDbOnceTest extends ServerOnceContract {
   @ValueSource(strings = {"45000", "44000", "02000", "U0001"})
   void anErrorSignalledByATriggerFailsOnce(String state) {
     new Database(source())
-        .execute("CREATE TRIGGER no_payments BEFORE INSERT ON payments FOR EACH ROW SIGNAL SQLSTATE '" + state + "' SET MESSAGE_TEXT = 'closed'");
+        .execute(
+            "CREATE TRIGGER no_payments BEFORE INSERT ON payments FOR EACH ROW SIGNAL SQLSTATE '"
+                + state
+                + "' SET MESSAGE_TEXT = 'closed'");
     AtomicInteger runs = new AtomicInteger();
     assertThatThrownBy(
             () ->
-                Transactions.of(source()).withPatience(Duration.ofSeconds(2)).step(
-                    effect("shop/signal/1/" + state, true),
-                    Integer.class,
-                    connection -> {
-                      runs.incrementAndGet();
-                      Database.update(connection, "INSERT INTO payments VALUES ('o-1', 1)");
-                      return 1;
-                    }))
+                Transactions.of(source())
+                    .withPatience(Duration.ofSeconds(2))
+                    .step(
+                        effect("shop/signal/1/" + state, true),
+                        Integer.class,
+                        connection -> {
+                          runs.incrementAndGet();
+                          Database.update(connection, "INSERT INTO payments VALUES ('o-1', 1)");
+                          return 1;
+                        }))
         .isInstanceOf(TransactionFailedException.class)
         .hasMessageContaining("closed");
     assertThat(runs).hasValue(1);

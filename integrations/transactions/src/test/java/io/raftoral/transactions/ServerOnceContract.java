@@ -83,7 +83,8 @@ abstract class ServerOnceContract extends OnceContract {
     assertThat(
             runsUntilCommitted(
                 connection -> {
-                  administrator.execute(terminateSql(Database.read(connection, connectionIdQuery())));
+                  administrator.execute(
+                      terminateSql(Database.read(connection, connectionIdQuery())));
                   return null;
                 }))
         .isEqualTo(2);

@@ -14,7 +14,10 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 
-/** A process of the shop that {@link ShopStorm} kills: a node whose workflows write payments and parcels. */
+/**
+ * A process of the shop that {@link ShopStorm} kills: a node whose workflows write payments and
+ * parcels.
+ */
 final class ShopNode {
   /** The number of running-total rows. Payments that update the same row contend for its lock. */
   static final int TILLS = 8;
@@ -28,7 +31,11 @@ final class ShopNode {
     HikariDataSource pool = Pools.of(arguments[4], arguments[5], 20);
     Transactions transactions = Transactions.of(pool);
     RaftoralNode node =
-        Raftoral.node(arguments[0]).cluster("shop").listen(arguments[1]).peers(arguments[2]).dataDir(Path.of(arguments[3]))
+        Raftoral.node(arguments[0])
+            .cluster("shop")
+            .listen(arguments[1])
+            .peers(arguments[2])
+            .dataDir(Path.of(arguments[3]))
             .owners(Owners.EVERY_NODE)
             .register(checkout(transactions))
             .start();
@@ -40,16 +47,22 @@ final class ShopNode {
 
   /** Pays an order and sends its parcel, and returns the sum of its receipts. */
   static WorkflowType<Order, Integer> checkout(@Nullable Transactions transactions) {
-    return WorkflowType.of("checkout", 1, Order.class, Integer.class, (context, order) -> {
-      int paid = 0;
-      for (String table : new String[] {"payments", "parcels"}) {
-        paid +=
-            context.sideEffect(table, Integer.class, effect -> write(transactions, table, order))
-                .withRetry(RetryPolicy.exponential(100, Duration.ofMillis(100)))
-                .call();
-      }
-      return paid;
-    });
+    return WorkflowType.of(
+        "checkout",
+        1,
+        Order.class,
+        Integer.class,
+        (context, order) -> {
+          int paid = 0;
+          for (String table : new String[] {"payments", "parcels"}) {
+            paid +=
+                context
+                    .sideEffect(table, Integer.class, effect -> write(transactions, table, order))
+                    .withRetry(RetryPolicy.exponential(100, Duration.ofMillis(100)))
+                    .call();
+          }
+          return paid;
+        });
   }
 
   private static int write(@Nullable Transactions transactions, String table, Order order) {
@@ -59,8 +72,16 @@ final class ShopNode {
     return transactions.<Integer, RuntimeException>once(
         Integer.class,
         connection -> {
-          update(connection, "INSERT INTO " + table + " (number, cents) VALUES (?, ?)", order.number(), order.cents());
-          update(connection, "UPDATE tills SET cents = cents + ? WHERE id = ?", order.cents(), order.number() % TILLS);
+          update(
+              connection,
+              "INSERT INTO " + table + " (number, cents) VALUES (?, ?)",
+              order.number(),
+              order.cents());
+          update(
+              connection,
+              "UPDATE tills SET cents = cents + ? WHERE id = ?",
+              order.cents(),
+              order.number() % TILLS);
           return order.cents();
         });
   }

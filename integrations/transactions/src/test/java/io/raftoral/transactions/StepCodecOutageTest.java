@@ -24,11 +24,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A transactional step waits out a codec outage within one attempt of its side effect, and commits once. */
+/**
+ * A transactional step waits out a codec outage within one attempt of its side effect, and commits
+ * once.
+ */
 @Timeout(60)
 class StepCodecOutageTest {
-  private static final ValueCodec WORKING = AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32]));
-  private static final WorkflowType<String, String> OTHER = WorkflowType.of("other", 1, String.class, String.class, (context, input) -> input);
+  private static final ValueCodec WORKING =
+      AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32]));
+  private static final WorkflowType<String, String> OTHER =
+      WorkflowType.of("other", 1, String.class, String.class, (context, input) -> input);
 
   @TempDir private Path directory;
   private final AtomicInteger encodeFailures = new AtomicInteger();
@@ -42,7 +47,8 @@ class StepCodecOutageTest {
   private final class FlakyCodec implements ValueCodec {
     @Override
     public Encoded encode(byte[] value) {
-      if (encodeFailures.getAndDecrement() > 0 || new String(value, StandardCharsets.UTF_8).contains("poison")) {
+      if (encodeFailures.getAndDecrement() > 0
+          || new String(value, StandardCharsets.UTF_8).contains("poison")) {
         throw new IllegalStateException("the vault is down");
       }
       return WORKING.encode(value);
@@ -66,9 +72,13 @@ class StepCodecOutageTest {
   void createTables() throws SQLException {
     database = new Database(H2OnceTest.database("outage-" + directory.getFileName()));
     // Disable database retries, to show that their time limit does not apply to the codec.
-    transactions = Transactions.of(database.source()).withValueCodec(new FlakyCodec()).withPatience(Duration.ZERO);
+    transactions =
+        Transactions.of(database.source())
+            .withValueCodec(new FlakyCodec())
+            .withPatience(Duration.ZERO);
     transactions.createTables();
-    try (Connection connection = database.source().getConnection(); Statement statement = connection.createStatement()) {
+    try (Connection connection = database.source().getConnection();
+        Statement statement = connection.createStatement()) {
       statement.execute("CREATE TABLE bookings (n INT)");
     }
   }
@@ -85,16 +95,30 @@ class StepCodecOutageTest {
 
   private String run(int maxAttempts, Duration timeout, EffectBody<String> effect) {
     WorkflowType<String, String> type =
-        WorkflowType.of("booking", 1, String.class, String.class, (context, input) ->
-            context
-                .sideEffect("book", String.class, call -> {
-                  attempts.incrementAndGet();
-                  return effect.run(call);
-                })
-                .withRetry(RetryPolicy.exponential(maxAttempts, Duration.ofMillis(1)))
-                .withTimeout(timeout)
-                .call());
-    try (RaftoralNode node = Raftoral.node("n1").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(directory).register(type).start()) {
+        WorkflowType.of(
+            "booking",
+            1,
+            String.class,
+            String.class,
+            (context, input) ->
+                context
+                    .sideEffect(
+                        "book",
+                        String.class,
+                        call -> {
+                          attempts.incrementAndGet();
+                          return effect.run(call);
+                        })
+                    .withRetry(RetryPolicy.exponential(maxAttempts, Duration.ofMillis(1)))
+                    .withTimeout(timeout)
+                    .call());
+    try (RaftoralNode node =
+        Raftoral.node("n1")
+            .listen("127.0.0.1:0")
+            .peers("n1=127.0.0.1:0")
+            .dataDir(directory)
+            .register(type)
+            .start()) {
       return node.client().start(type, "b", "").result();
     }
   }
@@ -103,57 +127,80 @@ class StepCodecOutageTest {
     assertThat(run(maxAttempts, Duration.ofMinutes(1), effect)).isEqualTo("booked");
     assertThat(attempts).hasValue(maxAttempts);
     assertThat(database.number("SELECT count(*) FROM bookings")).isEqualTo(1);
-    assertThat(database.number("SELECT count(*) FROM raftoral_steps WHERE outcome LIKE 'encrypted(k1:%'")).isEqualTo(1);
+    assertThat(
+            database.number(
+                "SELECT count(*) FROM raftoral_steps WHERE outcome LIKE 'encrypted(k1:%'"))
+        .isEqualTo(1);
   }
 
   @Test
   void aStepDoesNotBeginDuringAnOutage() {
     encodeFailures.set(5);
-    assertBookedOnce(1, effect -> transactions.once(String.class, connection -> book(connection, 0)));
+    assertBookedOnce(
+        1, effect -> transactions.once(String.class, connection -> book(connection, 0)));
     assertThat(bodies).hasValue(1);
   }
 
   @Test
   void anOutageThatBeginsInTheTransactionRollsItBackAndIsWaitedOut() {
-    assertBookedOnce(1, effect -> transactions.once(String.class, connection -> book(connection, 5)));
+    assertBookedOnce(
+        1, effect -> transactions.once(String.class, connection -> book(connection, 5)));
     assertThat(bodies).hasValue(2);
   }
 
   @Test
   void aWorkflowStartInTheBodyIsRecordedOnce() {
-    assertBookedOnce(1, effect ->
-        transactions.once(String.class, connection -> {
-          String outcome = book(connection, 5);
-          transactions.start(OTHER, "other", "input");
-          return outcome;
-        }));
+    assertBookedOnce(
+        1,
+        effect ->
+            transactions.once(
+                String.class,
+                connection -> {
+                  String outcome = book(connection, 5);
+                  transactions.start(OTHER, "other", "input");
+                  return outcome;
+                }));
     assertThat(database.number("SELECT count(*) FROM raftoral_starts")).isEqualTo(1);
   }
 
   @Test
   void aCommittedOutcomeIsReturnedOnceItCanBeDecrypted() {
-    assertBookedOnce(2, effect -> {
-      String outcome = transactions.once(String.class, connection -> book(connection, 0));
-      if (attempts.get() == 1) {
-        decodeFailures.set(5);
-        throw new IllegalStateException("fails after the commit");
-      }
-      return outcome;
-    });
+    assertBookedOnce(
+        2,
+        effect -> {
+          String outcome = transactions.once(String.class, connection -> book(connection, 0));
+          if (attempts.get() == 1) {
+            decodeFailures.set(5);
+            throw new IllegalStateException("fails after the commit");
+          }
+          return outcome;
+        });
     assertThat(bodies).hasValue(1);
   }
 
   @Test
   void theTimeoutOfTheSideEffectEndsTheWait() {
     encodeFailures.set(Integer.MAX_VALUE);
-    assertThatThrownBy(() -> run(1, Duration.ofMillis(200), effect -> transactions.once(String.class, connection -> book(connection, 0))))
+    assertThatThrownBy(
+            () ->
+                run(
+                    1,
+                    Duration.ofMillis(200),
+                    effect -> transactions.once(String.class, connection -> book(connection, 0))))
         .isInstanceOf(WorkflowFailedException.class);
     assertThat(bodies).hasValue(0);
   }
 
   @Test
   void aValueThatAWorkingCodecRejectsFailsTheAttempt() {
-    assertThatThrownBy(() -> run(1, Duration.ofMinutes(1), effect -> transactions.once(String.class, connection -> book(connection, 0) + "poison")))
+    assertThatThrownBy(
+            () ->
+                run(
+                    1,
+                    Duration.ofMinutes(1),
+                    effect ->
+                        transactions.once(
+                            String.class, connection -> book(connection, 0) + "poison")))
         .hasMessageContaining("cannot be encrypted");
     assertThat(database.number("SELECT count(*) FROM bookings")).isZero();
   }

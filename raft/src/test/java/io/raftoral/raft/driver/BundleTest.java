@@ -31,7 +31,8 @@ class BundleTest {
   private static ResultRecorder submit(Node node, long term, String... commands) {
     ResultRecorder recorder = new ResultRecorder();
     node.group()
-        .propose(Stream.of(commands).map(command -> command.getBytes(UTF_8)).toList(), term, recorder);
+        .propose(
+            Stream.of(commands).map(command -> command.getBytes(UTF_8)).toList(), term, recorder);
     return recorder;
   }
 

@@ -78,7 +78,8 @@ class DriverReadTest {
     long commit = leader.status().commit();
     assertThat(reads).allMatch(read -> read.notifications == 0);
     cluster.ticks(6);
-    assertThat(reads).allMatch(read -> read.notifications == 1 && !read.failed && read.index >= commit);
+    assertThat(reads)
+        .allMatch(read -> read.notifications == 1 && !read.failed && read.index >= commit);
   }
 
   @Test
@@ -348,7 +349,8 @@ class DriverReadTest {
     ReadOutcome still = confirm(leader, leader.status().term());
     ReadOutcome later = leader.read();
     cluster.settle();
-    assertThat(List.of(read.notifications, still.notifications, later.notifications)).containsExactly(1, 0, 1);
+    assertThat(List.of(read.notifications, still.notifications, later.notifications))
+        .containsExactly(1, 0, 1);
     cluster.ticks(15);
     assertThat(leader.leads()).isFalse();
     assertThat(still.failed).isTrue();

@@ -72,7 +72,8 @@ class DriverReplicationTest {
     assertThat(after.commands() - before.commands()).isEqualTo(1000);
     assertThat(after.entries() - before.entries()).isEqualTo(1);
     assertThat(outcomes)
-        .allMatch(outcome -> outcome.notifications == 1 && outcome.index == outcomes.getFirst().index);
+        .allMatch(
+            outcome -> outcome.notifications == 1 && outcome.index == outcomes.getFirst().index);
     assertThat(leader.machine().commands())
         .hasSize(1000)
         .startsWith("c0", "c1", "c2")

@@ -38,7 +38,8 @@ class MembershipCrashTest {
     assertNoSplitBrain(new TestCluster(4, 3), Set.of(1L, 4L), add(4), remove(2));
   }
 
-  private static void assertNoSplitBrain(TestCluster cluster, Set<Long> leadersSide, Change... changes) {
+  private static void assertNoSplitBrain(
+      TestCluster cluster, Set<Long> leadersSide, Change... changes) {
     cluster.drivers = config -> config.withLimits(DriverLimits.DEFAULTS.withWrites(1, 3_000));
     Node leader = cluster.start().elect(1);
     Node crashing = cluster.node(3);

@@ -82,7 +82,8 @@ final class TestCluster {
   }
 
   /**
-   * Creates nodes 1 to {@code size}, of which the first {@code initialVoters} are the initial voters.
+   * Creates nodes 1 to {@code size}, of which the first {@code initialVoters} are the initial
+   * voters.
    */
   TestCluster(int size, int initialVoters) {
     for (long id = 1; id <= size; id++) {
@@ -254,7 +255,8 @@ final class TestCluster {
       failure = null;
       for (long group : groupIds) {
         RandomGenerator random =
-            RandomGeneratorFactory.of("L64X128MixRandom").create(1000 * id + 10 * group + generation);
+            RandomGeneratorFactory.of("L64X128MixRandom")
+                .create(1000 * id + 10 * group + generation);
         RaftConfig raft = RaftConfig.defaults(id).withTicks(10, 1).withLeaderLease(true);
         ListMachine machine = machines.computeIfAbsent(group, _ -> new ListMachine(members));
         machine.writesThrough = statesWriteThrough;

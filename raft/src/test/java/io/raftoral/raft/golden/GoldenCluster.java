@@ -105,7 +105,8 @@ final class GoldenCluster {
       case "state" ->
           nodesById
               .values()
-              .forEach(a -> print(a.down() ? a.id + " is down" : GoldenFormat.of(a.raw().status())));
+              .forEach(
+                  a -> print(a.down() ? a.id + " is down" : GoldenFormat.of(a.raw().status())));
       case "progress" -> raw(args).status().peers().forEach(peer -> print(GoldenFormat.of(peer)));
       case "terms" -> print(node(args).terms());
       case "compact" -> node(args).compact();
@@ -124,7 +125,8 @@ final class GoldenCluster {
       voters.add(id);
     }
     voters.forEach(
-        id -> nodesById.put(id, new GoldenNode(id, template, ConfState.ofVoters(voters), recording)));
+        id ->
+            nodesById.put(id, new GoldenNode(id, template, ConfState.ofVoters(voters), recording)));
   }
 
   private static RaftConfig configure(RaftConfig config, String option) {

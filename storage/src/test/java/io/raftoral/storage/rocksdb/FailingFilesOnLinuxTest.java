@@ -9,13 +9,13 @@ import io.raftoral.raft.driver.LogStore.GroupLog;
 import io.raftoral.raft.driver.LogStore.LogWrite;
 import io.raftoral.raft.message.Entry;
 import io.raftoral.raft.message.HardState;
-import io.raftoral.storage.WriteCompletion;
 import io.raftoral.storage.DataDirectory;
 import io.raftoral.storage.Identity;
 import io.raftoral.storage.LogLayout;
 import io.raftoral.storage.StateStore.Batch;
 import io.raftoral.storage.StorageException;
 import io.raftoral.storage.StorageException.Kind;
+import io.raftoral.storage.WriteCompletion;
 import io.raftoral.storage.disk.DiskLogStore;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -122,24 +122,24 @@ class FailingFilesOnLinuxTest {
 
   @ParameterizedTest
   @EnumSource
-  void aTableWriteErrorFailsTheLogWithoutDataLoss(FailingDevice failingDevice)
-      throws IOException {
+  void aTableWriteErrorFailsTheLogWithoutDataLoss(FailingDevice failingDevice) throws IOException {
     assertFailsWithoutDataLoss(failingDevice, LogLayout.SEGMENTS, failingDevice::inject);
   }
 
   @ParameterizedTest
   @EnumSource
-  void aWriteErrorFailsTheRocksDbLogWithoutDataLoss(
-      FailingDevice failingDevice) throws IOException {
+  void aWriteErrorFailsTheRocksDbLogWithoutDataLoss(FailingDevice failingDevice)
+      throws IOException {
     assertFailsWithoutDataLoss(failingDevice, LogLayout.ROCKSDB, failingDevice::inject);
   }
 
   @ParameterizedTest
   @EnumSource
-  void aWalWriteErrorFailsTheLogWithoutDataLoss(
-      FailingDevice failingDevice) throws IOException {
+  void aWalWriteErrorFailsTheLogWithoutDataLoss(FailingDevice failingDevice) throws IOException {
     assertFailsWithoutDataLoss(
-        failingDevice, LogLayout.SEGMENTS, directory -> List.of(failingDevice.injectIntoWal(directory)));
+        failingDevice,
+        LogLayout.SEGMENTS,
+        directory -> List.of(failingDevice.injectIntoWal(directory)));
   }
 
   /** Links a store's next files to a failing device. */

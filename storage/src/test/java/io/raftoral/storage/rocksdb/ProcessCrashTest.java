@@ -25,9 +25,11 @@ import org.junit.jupiter.api.io.TempDir;
  * Kills real processes with SIGKILL while they write, and compares what is left with what they had
  * acknowledged.
  *
- * <p>{@code -Draftoral.storage.kills=N} sets the number of kills (60 with {@code -Dall}); {@code -Draftoral.storage.seed=N} sets what they write and when they die. A kill loses
- * nothing that the process gave to the operating system; power loss is covered by {@link
- * PowerCutWhereLoopMountsAreAllowedTest}, and by {@link DamagedFilesTest}, which truncates unsynced data.
+ * <p>{@code -Draftoral.storage.kills=N} sets the number of kills (60 with {@code -Dall}); {@code
+ * -Draftoral.storage.seed=N} sets what they write and when they die. A kill loses nothing that the
+ * process gave to the operating system; power loss is covered by {@link
+ * PowerCutWhereLoopMountsAreAllowedTest}, and by {@link DamagedFilesTest}, which truncates unsynced
+ * data.
  */
 @Order(1)
 class ProcessCrashTest {

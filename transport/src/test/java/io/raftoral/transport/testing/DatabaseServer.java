@@ -50,16 +50,34 @@ public final class DatabaseServer implements AutoCloseable {
   public static DatabaseServer postgres() {
     return create(
         (directory, port) -> {
-          run(directory, program("initdb"), "-D", directory + "/data", "-U", "postgres", "-A", "trust", "-E", "UTF8", "-N");
+          run(
+              directory,
+              program("initdb"),
+              "-D",
+              directory + "/data",
+              "-U",
+              "postgres",
+              "-A",
+              "trust",
+              "-E",
+              "UTF8",
+              "-N");
           return new DatabaseServer(
               directory,
               "jdbc:postgresql://127.0.0.1:" + port + "/postgres",
               "postgres",
               List.of(
-                  program("postgres"), "-D", directory + "/data", "-p", String.valueOf(port),
-                  "-c", "listen_addresses=127.0.0.1",
-                  "-c", "unix_socket_directories=",
-                  "-c", "max_connections=200"));
+                  program("postgres"),
+                  "-D",
+                  directory + "/data",
+                  "-p",
+                  String.valueOf(port),
+                  "-c",
+                  "listen_addresses=127.0.0.1",
+                  "-c",
+                  "unix_socket_directories=",
+                  "-c",
+                  "max_connections=200"));
         });
   }
 
@@ -67,20 +85,31 @@ public final class DatabaseServer implements AutoCloseable {
     return create(
         (directory, port) -> {
           String data = "--datadir=" + directory + "/data";
-          run(directory, program("mariadb-install-db"), "--no-defaults", data, "--auth-root-authentication-method=normal");
+          run(
+              directory,
+              program("mariadb-install-db"),
+              "--no-defaults",
+              data,
+              "--auth-root-authentication-method=normal");
           return new DatabaseServer(
               directory,
               "jdbc:mariadb://127.0.0.1:" + port + "/shop?createDatabaseIfNotExist=true",
               "root",
               List.of(
-                  program("mariadbd"), "--no-defaults", data, "--port=" + port,
+                  program("mariadbd"),
+                  "--no-defaults",
+                  data,
+                  "--port=" + port,
                   "--bind-address=127.0.0.1",
                   "--socket=" + directory + "/socket",
                   "--max-connections=200"));
         });
   }
 
-  /** PgBouncer in front of this PostgreSQL server, in transaction mode: consecutive transactions of a client use different sessions. */
+  /**
+   * PgBouncer in front of this PostgreSQL server, in transaction mode: consecutive transactions of
+   * a client use different sessions.
+   */
   public DatabaseServer pgBouncer(int sessions) {
     String program = program("pgbouncer");
     int target = URI.create(url.substring("jdbc:".length())).getPort();
@@ -109,7 +138,10 @@ public final class DatabaseServer implements AutoCloseable {
           }
           // PgBouncer before 1.21 does not support named prepared statements in transaction mode.
           return new DatabaseServer(
-              home, "jdbc:postgresql://127.0.0.1:" + port + "/postgres?prepareThreshold=0", user, List.of(program, config.toString()));
+              home,
+              "jdbc:postgresql://127.0.0.1:" + port + "/postgres?prepareThreshold=0",
+              user,
+              List.of(program, config.toString()));
         });
   }
 
@@ -152,7 +184,8 @@ public final class DatabaseServer implements AutoCloseable {
   private static void run(Path directory, String... command) {
     try {
       if (launch(directory, List.of(command)).waitFor() != 0) {
-        throw new AssertionError(command[0] + " has failed: " + Files.readString(directory.resolve("log")));
+        throw new AssertionError(
+            command[0] + " has failed: " + Files.readString(directory.resolve("log")));
       }
     } catch (IOException failed) {
       throw new UncheckedIOException(failed);
@@ -193,7 +226,8 @@ public final class DatabaseServer implements AutoCloseable {
         .until(
             () -> {
               if (!started.isAlive()) {
-                throw new AssertionError("the server has ended: " + Files.readString(directory.resolve("log")));
+                throw new AssertionError(
+                    "the server has ended: " + Files.readString(directory.resolve("log")));
               }
               return answers();
             });

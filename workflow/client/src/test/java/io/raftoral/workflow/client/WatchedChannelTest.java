@@ -24,7 +24,8 @@ class WatchedChannelTest {
   void aRequestToAHangingNodeFailsLongBeforeItsTimeout() {
     try (WatchedChannel channel = new WatchedChannel(new FakeNode().thenHang(), LITTLE)) {
       CompletableFuture<byte[]> response = channel.request(REQUEST, LONG);
-      assertThat(response.handle((answer, failure) -> failure).orTimeout(1, TimeUnit.MINUTES).join())
+      assertThat(
+              response.handle((answer, failure) -> failure).orTimeout(1, TimeUnit.MINUTES).join())
           .isInstanceOfSatisfying(
               RequestFailedException.class,
               failure -> {

@@ -42,7 +42,9 @@ class ChangedCodeTest {
         String.class,
         (context, input) -> {
           String done =
-              effect(context, "reserve") + changedStep.apply(context, input) + effect(context, "pack");
+              effect(context, "reserve")
+                  + changedStep.apply(context, input)
+                  + effect(context, "pack");
           context.receive("pay", String.class);
           return done + effect(context, "ship");
         });

@@ -70,7 +70,10 @@ class EffectLimitsTest extends Scenarios {
     return three;
   }
 
-  /** Blocks until the test answers the call. Ignores interrupts unless {@link #interruptible} is set. */
+  /**
+   * Blocks until the test answers the call. Ignores interrupts unless {@link #interruptible} is
+   * set.
+   */
   private String charge(EffectContext effect) throws InterruptedException {
     calls.add(effect);
     open.add(effect);

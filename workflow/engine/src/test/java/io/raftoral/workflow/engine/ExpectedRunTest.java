@@ -115,7 +115,8 @@ class ExpectedRunTest {
     CompletableFuture<Answer> restarted = three.engine(1).requests().execute(restart(0, failed));
     CompletableFuture<Answer> again = three.engine(1).requests().execute(restart(0, failed));
     CompletableFuture<Answer> ended = three.engine(1).requests().execute(end(failed));
-    CompletableFuture<Answer> response = three.engine(1).requests().execute(signalRequest("fail", failed));
+    CompletableFuture<Answer> response =
+        three.engine(1).requests().execute(signalRequest("fail", failed));
     assertThat(three.uncommitted()).as("commands that nobody has applied").isEqualTo(4);
     three.settle();
 

@@ -356,7 +356,8 @@ class PermitReuseTest extends Scenarios {
     TestCluster three = cluster(true, QueueLimits.atMost(3));
     start(three, "plain", 12);
     for (int times = 0; times < 10; times++) {
-      assertThat(callsIn(three, 5 * MAX_REUSE_MS).stream().map(EffectContext::workflowId).distinct())
+      assertThat(
+              callsIn(three, 5 * MAX_REUSE_MS).stream().map(EffectContext::workflowId).distinct())
           .hasSize(12);
     }
     assertThat(most).isEqualTo(3);
@@ -368,7 +369,8 @@ class PermitReuseTest extends Scenarios {
     start(three, "plain", 9);
     three.advance(SETTLE_MS);
     start(three, "urgent", 3);
-    assertThat(callsIn(three, MAX_REUSE_MS)).anyMatch(call -> call.workflowId().startsWith("urgent"));
+    assertThat(callsIn(three, MAX_REUSE_MS))
+        .anyMatch(call -> call.workflowId().startsWith("urgent"));
 
     List<EffectContext> later = callsIn(three, 500);
     assertThat(later)

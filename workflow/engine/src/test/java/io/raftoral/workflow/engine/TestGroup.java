@@ -143,7 +143,10 @@ final class TestGroup implements Group {
 
   @Override
   public void read(ReadListener listener) {
-    cluster.later(cluster.leader() == 0 ? listener::failed : () -> listener.confirmed(cluster.committedIndex()));
+    cluster.later(
+        cluster.leader() == 0
+            ? listener::failed
+            : () -> listener.confirmed(cluster.committedIndex()));
   }
 
   @Override

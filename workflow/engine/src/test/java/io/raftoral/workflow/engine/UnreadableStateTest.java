@@ -59,7 +59,8 @@ class UnreadableStateTest extends Scenarios {
 
   @Test
   void aSignalThatCannotBeReadFailsNoWorkflow() {
-    assertContinuesOnAnotherNode(signalledAndDamaged((context, input) -> context.receive("go", String.class)));
+    assertContinuesOnAnotherNode(
+        signalledAndDamaged((context, input) -> context.receive("go", String.class)));
   }
 
   @Test

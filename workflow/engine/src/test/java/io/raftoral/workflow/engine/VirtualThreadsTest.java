@@ -238,7 +238,8 @@ class VirtualThreadsTest {
         .execute(new Request.Start("sleeper", 0, "early", "50".getBytes(StandardCharsets.UTF_8)))
         .get(MAX_WAIT_SECONDS, TimeUnit.SECONDS);
 
-    RunEnd end = pipe.engines.get(0).waits().awaitEnd("early").get(MAX_WAIT_SECONDS, TimeUnit.SECONDS);
+    RunEnd end =
+        pipe.engines.get(0).waits().awaitEnd("early").get(MAX_WAIT_SECONDS, TimeUnit.SECONDS);
     assertThat(end.result()).isEqualTo("\"awake\"");
     assertThat(pipe.failures).isEmpty();
   }

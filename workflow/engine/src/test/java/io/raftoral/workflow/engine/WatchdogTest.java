@@ -166,7 +166,8 @@ class WatchdogTest {
             });
 
     await().until(() -> !reported.isEmpty());
-    assertThat(reported.element().stack()).anyMatch(frame -> frame.contains("CountDownLatch.await"));
+    assertThat(reported.element().stack())
+        .anyMatch(frame -> frame.contains("CountDownLatch.await"));
     latch.countDown();
     ends(engine);
   }

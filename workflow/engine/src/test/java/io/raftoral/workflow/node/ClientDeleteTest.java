@@ -27,12 +27,17 @@ import org.junit.jupiter.api.io.TempDir;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ClientDeleteTest {
   private static final WorkflowType<String, String> TYPE =
-      WorkflowType.of("w", 1, String.class, String.class, (context, input) ->
-          switch (input) {
-            case "continue" -> context.continueAsNew("continued");
-            case "wait" -> context.receive("go", String.class);
-            default -> input;
-          });
+      WorkflowType.of(
+          "w",
+          1,
+          String.class,
+          String.class,
+          (context, input) ->
+              switch (input) {
+                case "continue" -> context.continueAsNew("continued");
+                case "wait" -> context.receive("go", String.class);
+                default -> input;
+              });
 
   private TestCluster cluster;
   private RaftoralClient client;
@@ -51,7 +56,9 @@ class ClientDeleteTest {
   }
 
   private List<Long> listed(String id) {
-    return client.list(RunFilter.ALL.withWorkflowId(id)).runs().stream().map(RunSummary::run).toList();
+    return client.list(RunFilter.ALL.withWorkflowId(id)).runs().stream()
+        .map(RunSummary::run)
+        .toList();
   }
 
   @Test
@@ -66,14 +73,17 @@ class ClientDeleteTest {
     assertThat(client.start(TYPE, "once", "second").result()).isEqualTo("second");
     assertThat(client.delete("once", first)).isFalse();
     assertThat(client.forRun(first).delete("once")).isFalse();
-    assertThatThrownBy(() -> client.delete("once", 0)).hasMessageContaining("run numbers start at 1");
+    assertThatThrownBy(() -> client.delete("once", 0))
+        .hasMessageContaining("run numbers start at 1");
     assertThat(client.describe("once").result()).isEqualTo("\"second\"");
   }
 
   @Test
   void anOpenRunIsRefused() {
     var handle = client.start(TYPE, "open", "wait");
-    assertThatThrownBy(() -> client.delete("open")).isInstanceOf(RefusedException.class).hasMessageContaining("still open");
+    assertThatThrownBy(() -> client.delete("open"))
+        .isInstanceOf(RefusedException.class)
+        .hasMessageContaining("still open");
     handle.signal("go", "done");
     assertThat(handle.result()).isEqualTo("done");
   }
@@ -101,7 +111,9 @@ class ClientDeleteTest {
         String id = "contended-" + round;
         var _ = client.start(TYPE, id, "x").result();
         List<CompletableFuture<Boolean>> calls =
-            Stream.generate(() -> CompletableFuture.supplyAsync(() -> client.delete(id), threads)).limit(8).toList();
+            Stream.generate(() -> CompletableFuture.supplyAsync(() -> client.delete(id), threads))
+                .limit(8)
+                .toList();
         assertThat(calls.stream().map(CompletableFuture::join)).contains(true);
       }
     }

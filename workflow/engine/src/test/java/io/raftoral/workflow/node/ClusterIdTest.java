@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Services that deduplicate side effects can tell clusters of one name apart, and recognise a restored one. */
+/**
+ * Services that deduplicate side effects can tell clusters of one name apart, and recognise a
+ * restored one.
+ */
 @Timeout(120)
 class ClusterIdTest {
   private static final WorkflowType<String, String> KEY =
@@ -23,7 +26,8 @@ class ClusterIdTest {
           1,
           String.class,
           String.class,
-          (context, input) -> context.sideEffect("charge", String.class, EffectContext::operationKey).call());
+          (context, input) ->
+              context.sideEffect("charge", String.class, EffectContext::operationKey).call());
 
   @TempDir private Path directory;
 
@@ -88,7 +92,9 @@ class ClusterIdTest {
         copies.add(key(node, "o-2"));
       }
     }
-    assertThat(copies.getFirst()).matches("copy-[0-9a-f]{16}").doesNotEndWith(old.substring("shop".length()));
+    assertThat(copies.getFirst())
+        .matches("copy-[0-9a-f]{16}")
+        .doesNotEndWith(old.substring("shop".length()));
     assertThat(copies.getLast()).isEqualTo(copies.getFirst());
   }
 }

@@ -95,7 +95,10 @@ class ExactlyOnceTest {
       WorkflowHandle<String> ended = client.start("collector", "terminated", "0");
       ended.terminate("because");
       assertThat(ended.describe().summary().status()).isEqualTo(RunStatus.TERMINATED);
-      assertThat(client.list(RunFilter.ALL).runs().stream().filter(run -> run.type().equals("collector"))).hasSize(2);
+      assertThat(
+              client.list(RunFilter.ALL).runs().stream()
+                  .filter(run -> run.type().equals("collector")))
+          .hasSize(2);
     }
   }
 
@@ -105,7 +108,8 @@ class ExactlyOnceTest {
     private final AtomicInteger asked;
 
     LossyChannel(HostPort address, AtomicInteger asked) {
-      node = NettyRequestChannel.connect(address.host(), address.port(), "", Security.loopbackOnly());
+      node =
+          NettyRequestChannel.connect(address.host(), address.port(), "", Security.loopbackOnly());
       this.asked = asked;
     }
 
@@ -117,7 +121,8 @@ class ExactlyOnceTest {
               answer ->
                   lost
                       ? CompletableFuture.failedFuture(
-                          new RequestFailedException(Reason.CONNECTION_LOST, "cut by the test", true))
+                          new RequestFailedException(
+                              Reason.CONNECTION_LOST, "cut by the test", true))
                       : CompletableFuture.completedFuture(answer));
     }
 
@@ -137,13 +142,15 @@ class ExactlyOnceTest {
             CompletableFuture.runAsync(
                 () -> {
                   // Each knows one node only, which is killed now and then.
-                  try (RaftoralClient client = RaftoralClient.connect(List.of(address), TestCluster.MAX_WAIT)) {
+                  try (RaftoralClient client =
+                      RaftoralClient.connect(List.of(address), TestCluster.MAX_WAIT)) {
                     everythingOnce(client, "through " + address);
                   }
                 },
                 Thread::startVirtualThread));
       }
-      CompletableFuture<Void> all = CompletableFuture.allOf(clients.toArray(CompletableFuture[]::new));
+      CompletableFuture<Void> all =
+          CompletableFuture.allOf(clients.toArray(CompletableFuture[]::new));
       int killed = 0;
       while (!all.isDone()) {
         RaftoralNode leader = cluster.leader();
@@ -175,8 +182,10 @@ class ExactlyOnceTest {
     withRetries(() -> signal(client, collector, "last", "-1"));
     withRetries(() -> signal(client, poller, "last", "-1"));
     int[] expected = IntStream.rangeClosed(1, REQUESTS).toArray();
-    assertThat(withRetries(() -> client.handle(collector, int[].class).result())).containsExactly(expected);
-    assertThat(withRetries(() -> client.handle(poller, int[].class).result())).containsExactly(expected);
+    assertThat(withRetries(() -> client.handle(collector, int[].class).result()))
+        .containsExactly(expected);
+    assertThat(withRetries(() -> client.handle(poller, int[].class).result()))
+        .containsExactly(expected);
   }
 
   private static boolean signal(RaftoralClient client, String id, String requestId, String json) {
@@ -192,7 +201,8 @@ class ExactlyOnceTest {
         return request.get();
       } catch (RaftoralException e) {
         boolean retryable =
-            e instanceof RequestOutcomeUnknownException || e instanceof RefusedException refused && refused.retryable();
+            e instanceof RequestOutcomeUnknownException
+                || e instanceof RefusedException refused && refused.retryable();
         if (!retryable || System.nanoTime() > endNanos) {
           throw e;
         }

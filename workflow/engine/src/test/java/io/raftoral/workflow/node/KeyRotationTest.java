@@ -30,7 +30,8 @@ class KeyRotationTest {
   private static final EncryptionKeys NEW = EncryptionKeys.NONE.withEncrypting("k2", new byte[16]);
   private static final ScheduleTiming DAILY = ScheduleTiming.every(Duration.ofDays(1));
 
-  private static final WorkflowType<String, String> ECHO = WorkflowType.of("echo", 1, String.class, String.class, (context, input) -> input);
+  private static final WorkflowType<String, String> ECHO =
+      WorkflowType.of("echo", 1, String.class, String.class, (context, input) -> input);
 
   @TempDir private Path directory;
   private final AtomicReference<EncryptionKeys> keys = new AtomicReference<>(OLD);
@@ -73,8 +74,15 @@ class KeyRotationTest {
     keys.set(NEW);
     assertThat(client.schedules().describe("s").input()).isEqualTo("\"Ada\"");
     client.schedules().trigger("s");
-    await().atMost(TestCluster.MAX_WAIT).until(() -> client.schedules().describe("s").started() == 1);
-    assertThat(client.handle(String.valueOf(client.schedules().describe("s").lastWorkflowId()), String.class).result()).isEqualTo("Ada");
+    await()
+        .atMost(TestCluster.MAX_WAIT)
+        .until(() -> client.schedules().describe("s").started() == 1);
+    assertThat(
+            client
+                .handle(
+                    String.valueOf(client.schedules().describe("s").lastWorkflowId()), String.class)
+                .result())
+        .isEqualTo("Ada");
   }
 
   @Test
@@ -101,7 +109,9 @@ class KeyRotationTest {
   @Test
   void aRequestIsRetriedWhileTheNodeCannotLoadItsKeys() {
     supplierFailures.set(3);
-    try (RaftoralClient remote = RaftoralClient.connect(ClientOptions.of(cluster.addresses()).withValueCodec(AesGcm.of(OLD)))) {
+    try (RaftoralClient remote =
+        RaftoralClient.connect(
+            ClientOptions.of(cluster.addresses()).withValueCodec(AesGcm.of(OLD)))) {
       assertThat(remote.start(ECHO, "e", "Ada").result()).isEqualTo("Ada");
     }
     assertThat(supplierFailures).hasNegativeValue();

@@ -53,7 +53,8 @@ class PlatformThreadEffectsTest {
   void onlyAnnotatedEffectsRunOnPlatformThreadsAndTheyKeepTheirContext() {
     try (TestCluster cluster = new TestCluster(directory, 1)) {
       cluster.others = (_, builder) -> builder.register(Render.class);
-      assertThat(cluster.start("n1").client().start(Render::run, "r", "").result()).isEqualTo("false false, true");
+      assertThat(cluster.start("n1").client().start(Render::run, "r", "").result())
+          .isEqualTo("false false, true");
     }
   }
 
@@ -62,11 +63,15 @@ class PlatformThreadEffectsTest {
     CountDownLatch ended = new CountDownLatch(1);
     WorkflowType<String, String> type =
         WorkflowType.of(
-            "slow", 1, String.class, String.class,
+            "slow",
+            1,
+            String.class,
+            String.class,
             (run, _) -> {
               try {
                 return run.sideEffect(
-                        "block", String.class,
+                        "block",
+                        String.class,
                         _ -> {
                           RequestServerFixture.awaitQuietly(new CountDownLatch(1));
                           ended.countDown();
@@ -80,7 +85,8 @@ class PlatformThreadEffectsTest {
               }
             });
     try (TestCluster cluster = new TestCluster(directory, 1, type)) {
-      assertThat(cluster.start("n1").client().start(type, "w", "").result()).isEqualTo(TimeoutException.class.getName());
+      assertThat(cluster.start("n1").client().start(type, "w", "").result())
+          .isEqualTo(TimeoutException.class.getName());
       ended.await();
     }
   }
@@ -91,10 +97,14 @@ class PlatformThreadEffectsTest {
     CountDownLatch released = new CountDownLatch(1);
     WorkflowType<String, String> type =
         WorkflowType.of(
-            "heavy", 1, String.class, String.class,
+            "heavy",
+            1,
+            String.class,
+            String.class,
             (run, _) ->
                 run.sideEffect(
-                        "block", String.class,
+                        "block",
+                        String.class,
                         effect -> {
                           begun.add(effect.workflowId());
                           released.await();
@@ -107,7 +117,8 @@ class PlatformThreadEffectsTest {
       // A lease that lapses on a busy machine would make the outcomes unknown.
       cluster.others = (_, builder) -> builder.electionTimeout(Duration.ofSeconds(3));
       RaftoralClient client = cluster.start("n1").client();
-      List<WorkflowHandle<String>> first = IntStream.range(0, LIMIT).mapToObj(i -> client.start(type, "w" + i, "")).toList();
+      List<WorkflowHandle<String>> first =
+          IntStream.range(0, LIMIT).mapToObj(i -> client.start(type, "w" + i, "")).toList();
       await().atMost(TestCluster.MAX_WAIT).until(() -> begun.size() == LIMIT);
 
       WorkflowHandle<String> cancelled = client.start(type, "cancelled", "");

@@ -31,7 +31,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Processes with a capped heap, under a supervisor that restarts them, execute runs that kill them. */
+/**
+ * Processes with a capped heap, under a supervisor that restarts them, execute runs that kill them.
+ */
 @Timeout(value = 6, unit = TimeUnit.MINUTES)
 class QuarantineIT {
   private static final Duration MAX_WAIT = Duration.ofMinutes(3);
@@ -49,9 +51,13 @@ class QuarantineIT {
   private List<Integer> safeNodes = List.of();
   private int crashes;
 
-  /** The input says what a run does. Harmful ones stop when the file {@code fixed} exists, and slow ones wait for {@code service}. */
+  /**
+   * The input says what a run does. Harmful ones stop when the file {@code fixed} exists, and slow
+   * ones wait for {@code service}.
+   */
   static WorkflowType<String, String> type(Path directory) {
-    return WorkflowType.of("work", 1, String.class, String.class, (context, kind) -> run(context, kind, directory));
+    return WorkflowType.of(
+        "work", 1, String.class, String.class, (context, kind) -> run(context, kind, directory));
   }
 
   private static String run(WorkflowContext context, String kind, Path directory) {
@@ -82,7 +88,10 @@ class QuarantineIT {
     return "done ";
   }
 
-  /** Runs a node until its standard input ends. Arguments: name, address, peers, directory, owners, safe mode. */
+  /**
+   * Runs a node until its standard input ends. Arguments: name, address, peers, directory, owners,
+   * safe mode.
+   */
   static final class Node {
     private Node() {}
 
@@ -140,22 +149,36 @@ class QuarantineIT {
   private void quarantineAndRelease(int nodes, String policy, String kind) throws Exception {
     startNodes(nodes, policy);
     try (RaftoralClient client = connect()) {
-      IntStream.range(0, INNOCENT_RUNS).forEach(i -> client.start(type(directory), "innocent-" + i, "slow"));
+      IntStream.range(0, INNOCENT_RUNS)
+          .forEach(i -> client.start(type(directory), "innocent-" + i, "slow"));
       client.start(type(directory), "poison", kind);
-      await().atMost(MAX_WAIT).ignoreExceptions().until(() -> String.valueOf(client.describe("poison").problem()).contains("quarantined"));
+      await()
+          .atMost(MAX_WAIT)
+          .ignoreExceptions()
+          .until(() -> String.valueOf(client.describe("poison").problem()).contains("quarantined"));
 
       Files.createFile(directory.resolve("service"));
       for (int i = 0; i < INNOCENT_RUNS; i++) {
-        assertThat(client.handle("innocent-" + i, String.class).result(MAX_WAIT)).isEqualTo("done 0");
+        assertThat(client.handle("innocent-" + i, String.class).result(MAX_WAIT))
+            .isEqualTo("done 0");
       }
       assertThat(crashes()).isBetween(3, MAX_CRASHES_PER_NODE * nodes);
       awaitAllUp(client);
       assertThat(warnings(client)).anyMatch(warning -> warning.contains("quarantined"));
 
       Files.createFile(directory.resolve("fixed"));
-      await().atMost(MAX_WAIT).until(() -> !client.retry("poison").isEmpty() && client.describe("poison").summary().status().ended());
+      await()
+          .atMost(MAX_WAIT)
+          .until(
+              () ->
+                  !client.retry("poison").isEmpty()
+                      && client.describe("poison").summary().status().ended());
       assertThat(client.handle("poison", String.class).result(MAX_WAIT)).isEqualTo("done 0");
-      await().atMost(MAX_WAIT).until(() -> warnings(client).stream().noneMatch(warning -> warning.contains("quarantined")));
+      await()
+          .atMost(MAX_WAIT)
+          .until(
+              () ->
+                  warnings(client).stream().noneMatch(warning -> warning.contains("quarantined")));
     }
   }
 
@@ -176,12 +199,21 @@ class QuarantineIT {
       client.start(type(directory), "poison", "allocate");
       client.start(type(directory), "innocent", "quick");
       awaitAllUp(client);
-      assertThat(warnings(client)).filteredOn(warning -> warning.startsWith("safe mode")).hasSize(3);
-      await().atMost(MAX_WAIT).until(() -> String.valueOf(client.describe("innocent").problem()).contains("safe mode"));
+      assertThat(warnings(client))
+          .filteredOn(warning -> warning.startsWith("safe mode"))
+          .hasSize(3);
+      await()
+          .atMost(MAX_WAIT)
+          .until(() -> String.valueOf(client.describe("innocent").problem()).contains("safe mode"));
       client.handle("poison", String.class).terminate("it allocates without limit");
 
-      // Killed, so that it recovers from its log. It must then get the work from the nodes that stay in safe mode.
-      int follower = IntStream.range(0, 3).filter(i -> !client.clusterStatus().nodes().get(i).active()).findFirst().orElseThrow();
+      // Killed, so that it recovers from its log. It must then get the work from the nodes that
+      // stay in safe mode.
+      int follower =
+          IntStream.range(0, 3)
+              .filter(i -> !client.clusterStatus().nodes().get(i).active())
+              .findFirst()
+              .orElseThrow();
       leaveSafeMode(follower);
       assertThat(client.handle("innocent", String.class).result(MAX_WAIT)).isEqualTo("done 0");
       assertThat(client.describe("poison").summary().status()).isEqualTo(RunStatus.TERMINATED);
@@ -196,11 +228,15 @@ class QuarantineIT {
   }
 
   private static void awaitAllUp(RaftoralClient client) {
-    await().atMost(MAX_WAIT).until(() -> client.clusterStatus().nodes().stream().allMatch(NodeStatus::reachable));
+    await()
+        .atMost(MAX_WAIT)
+        .until(() -> client.clusterStatus().nodes().stream().allMatch(NodeStatus::reachable));
   }
 
   private static List<String> warnings(RaftoralClient client) {
-    return client.clusterStatus().nodes().stream().flatMap(node -> node.warnings().stream()).toList();
+    return client.clusterStatus().nodes().stream()
+        .flatMap(node -> node.warnings().stream())
+        .toList();
   }
 
   private synchronized RaftoralClient connect() {
@@ -215,7 +251,8 @@ class QuarantineIT {
     addresses = FreePorts.find(nodes).stream().map(port -> "127.0.0.1:" + port).toList();
     owners = policy;
     IntStream.range(0, nodes).forEach(node -> processes.add(launch(node)));
-    var _ = supervisor.scheduleWithFixedDelay(this::restartDeadNodes, 0, 100, TimeUnit.MILLISECONDS);
+    var _ =
+        supervisor.scheduleWithFixedDelay(this::restartDeadNodes, 0, 100, TimeUnit.MILLISECONDS);
   }
 
   private synchronized void restartDeadNodes() {
@@ -228,7 +265,10 @@ class QuarantineIT {
   }
 
   private Process launch(int node) {
-    String peers = IntStream.range(0, addresses.size()).mapToObj(i -> "n" + i + "=" + addresses.get(i)).collect(Collectors.joining(","));
+    String peers =
+        IntStream.range(0, addresses.size())
+            .mapToObj(i -> "n" + i + "=" + addresses.get(i))
+            .collect(Collectors.joining(","));
     try {
       return new ProcessBuilder(
               Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -249,7 +289,8 @@ class QuarantineIT {
               owners,
               String.valueOf(safeNodes.contains(node)))
           .redirectErrorStream(true)
-          .redirectOutput(ProcessBuilder.Redirect.appendTo(directory.resolve("n" + node + ".log").toFile()))
+          .redirectOutput(
+              ProcessBuilder.Redirect.appendTo(directory.resolve("n" + node + ".log").toFile()))
           .start();
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -39,13 +39,18 @@ class QueryExecutorTest {
     return released.join();
   }
 
-  private CompletableFuture<Answer> query(String type, String id, long timeoutMs, Supplier<Answer> code) {
+  private CompletableFuture<Answer> query(
+      String type, String id, long timeoutMs, Supplier<Answer> code) {
     CompletableFuture<Answer> answer = new CompletableFuture<>();
-    executor.new QueryCall(new Request.Query(id, "status", new byte[0]), Deadline.afterMs(timeoutMs), answer).submit(type, code);
+    executor
+        .new QueryCall(
+            new Request.Query(id, "status", new byte[0]), Deadline.afterMs(timeoutMs), answer)
+        .submit(type, code);
     return answer;
   }
 
-  private static void assertRefused(CompletableFuture<Answer> answer, Refusal refusal, String message) {
+  private static void assertRefused(
+      CompletableFuture<Answer> answer, Refusal refusal, String message) {
     RequestServerFixture.assertRefused(answer.join(), refusal);
     assertThat(((Answer.Refused) answer.join()).message()).contains(message);
   }
@@ -56,7 +61,8 @@ class QueryExecutorTest {
     CompletableFuture<Answer> concurrent = query("order", "a", LONG_MS, this::ignoreInterrupts);
     assertRefused(first, Refusal.BAD_REQUEST, "timed out");
     assertRefused(concurrent, Refusal.BAD_REQUEST, "still running");
-    assertRefused(query("order", "a", LONG_MS, this::ignoreInterrupts), Refusal.BAD_REQUEST, "still running");
+    assertRefused(
+        query("order", "a", LONG_MS, this::ignoreInterrupts), Refusal.BAD_REQUEST, "still running");
     assertThat(entered).hasValue(1);
     assertThat(executor.problem()).contains("1 of 16", "\"status\"", "\"a\"");
     assertThat(query("order", "b", LONG_MS, () -> OK).join()).isEqualTo(OK);
@@ -68,7 +74,10 @@ class QueryExecutorTest {
 
   @Test
   void aQueryThatLoopsForEveryRunLeavesThreadsForOtherTypes() {
-    List<CompletableFuture<Answer>> calls = IntStream.range(0, 30).mapToObj(i -> query("order", "o" + i, SHORT_MS, this::ignoreInterrupts)).toList();
+    List<CompletableFuture<Answer>> calls =
+        IntStream.range(0, 30)
+            .mapToObj(i -> query("order", "o" + i, SHORT_MS, this::ignoreInterrupts))
+            .toList();
     assertThat(query("invoice", "i", LONG_MS, () -> OK).join()).isEqualTo(OK);
     calls.forEach(call -> RequestServerFixture.assertRefused(call.join(), Refusal.BAD_REQUEST));
     assertThat(entered).hasValue(QueryExecutor.THREADS_PER_QUERY);
@@ -90,14 +99,25 @@ class QueryExecutorTest {
           return OK;
         };
     assertRefused(query("order", "a", SHORT_MS, blocks), Refusal.BAD_REQUEST, "timed out");
-    await().until(() -> query("order", "a", LONG_MS, () -> Thread.interrupted() ? RequestThreads.OVERLOADED : OK).join().equals(OK));
+    await()
+        .until(
+            () ->
+                query(
+                        "order",
+                        "a",
+                        LONG_MS,
+                        () -> Thread.interrupted() ? RequestThreads.OVERLOADED : OK)
+                    .join()
+                    .equals(OK));
     assertThat(executor.problem()).isNull();
   }
 
   @Test
   void theQueueIsBoundedAndDrains() {
     List<CompletableFuture<Answer>> calls =
-        IntStream.rangeClosed(0, QueryExecutor.MAX_WAITING).mapToObj(_ -> query("order", "a", LONG_MS, this::ignoreInterrupts)).toList();
+        IntStream.rangeClosed(0, QueryExecutor.MAX_WAITING)
+            .mapToObj(_ -> query("order", "a", LONG_MS, this::ignoreInterrupts))
+            .toList();
     assertRefused(query("order", "a", LONG_MS, () -> OK), Refusal.OVERLOADED, "waiting");
     released.complete(OK);
     assertThat(calls).allSatisfy(call -> assertThat(call.join()).isEqualTo(OK));

@@ -46,7 +46,8 @@ class WrongAddressTest {
     try (TestCluster cluster = new TestCluster(directory, 3, GREETING)) {
       cluster.misconfigureAddress("n1", "n2", cluster.address("n3"));
       cluster.misconfigureAddress("n1", "n3", cluster.address("n2"));
-      cluster.misconfigureAddress("n2", "n3", cluster.address("n3").replace("127.0.0.1", "127.0.0.9"));
+      cluster.misconfigureAddress(
+          "n2", "n3", cluster.address("n3").replace("127.0.0.1", "127.0.0.9"));
       cluster.startAll();
       lose(cluster, "n1");
     }

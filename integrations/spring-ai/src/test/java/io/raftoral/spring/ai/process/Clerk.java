@@ -55,7 +55,9 @@ public class Clerk {
 
   @Tool(description = "Pays money back")
   String refund(String order) {
-    return Workflow.await(() -> approved.contains(order), Duration.ofDays(3)) ? pay(order) : "refused";
+    return Workflow.await(() -> approved.contains(order), Duration.ofDays(3))
+        ? pay(order)
+        : "refused";
   }
 
   @SideEffect

@@ -26,7 +26,13 @@ final class ClerkNode {
    */
   public static void main(String[] args) throws InterruptedException {
     AnthropicChatOptions options =
-        AnthropicChatOptions.builder().baseUrl(args[4]).apiKey("none").model("claude").maxTokens(1_000).maxRetries(0).build();
+        AnthropicChatOptions.builder()
+            .baseUrl(args[4])
+            .apiKey("none")
+            .model("claude")
+            .maxTokens(1_000)
+            .maxRetries(0)
+            .build();
     Office office = new Office(args[5]);
     DurableChat durable = new DurableChat(ModelCalls.DEFAULT, new ToolCalls(Set.of("write")));
     try (RaftoralNode node =
@@ -38,7 +44,8 @@ final class ClerkNode {
             .electionTimeout(ELECTION_TIMEOUT)
             .register(
                 Clerk.class,
-                durable.clients(ChatClient.builder(AnthropicChatModel.builder().options(options).build())),
+                durable.clients(
+                    ChatClient.builder(AnthropicChatModel.builder().options(options).build())),
                 DurableChat.DEFAULT.memory(),
                 office,
                 new Clerk.Letters(office))

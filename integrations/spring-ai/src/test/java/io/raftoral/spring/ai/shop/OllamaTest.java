@@ -40,7 +40,8 @@ class OllamaTest {
     properties.add("raftoral.ai.budget.run.tokens", () -> 200_000);
   }
 
-  private static void assertConversationCompletes(RaftoralClient client, Shop shop, boolean streams) {
+  private static void assertConversationCompletes(
+      RaftoralClient client, Shop shop, boolean streams) {
     var run = client.start(SupportAgent::run, "q-1", "my money, please");
     run.signal(SupportAgent::approve, "ada-1");
     assertThat(run.result()).isEqualTo("You have your money back.");

@@ -40,7 +40,9 @@ public class SupportAgent {
   /** Waits up to three days for approval, without holding a thread. */
   @Tool(description = "Pays money back")
   String refund(String order, int cents) {
-    return Workflow.await(() -> approved.contains(order), Duration.ofDays(3)) ? pay(order, cents) : "refused";
+    return Workflow.await(() -> approved.contains(order), Duration.ofDays(3))
+        ? pay(order, cents)
+        : "refused";
   }
 
   @SideEffect

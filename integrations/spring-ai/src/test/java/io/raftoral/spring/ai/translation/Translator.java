@@ -41,8 +41,11 @@ public class Translator {
           case "stream" -> chat.prompt(QUESTION).stream().content().blockLast();
           // This advisor takes the request to another thread.
           case "stream with memory" ->
-              chat.prompt(QUESTION)
-                  .advisors(MessageChatMemoryAdvisor.builder(MessageWindowChatMemory.builder().build()).build())
+              chat
+                  .prompt(QUESTION)
+                  .advisors(
+                      MessageChatMemoryAdvisor.builder(MessageWindowChatMemory.builder().build())
+                          .build())
                   .advisors(with -> with.param(ChatMemory.CONVERSATION_ID, "c"))
                   .stream()
                   .content()
@@ -50,9 +53,14 @@ public class Translator {
           // Simulates a stream whose thread is delayed between the last chunk and the end of the
           // observation.
           case "observed late" -> {
-            ChatModelObservationContext call = ChatModelObservationContext.builder().prompt(new Prompt(QUESTION)).provider("openai").build();
+            ChatModelObservationContext call =
+                ChatModelObservationContext.builder()
+                    .prompt(new Prompt(QUESTION))
+                    .provider("openai")
+                    .build();
             Observation.start("gen_ai.client.operation", () -> call, observations);
-            call.setResponse(new ChatResponse(List.of(new Generation(new AssistantMessage("oui")))));
+            call.setResponse(
+                new ChatResponse(List.of(new Generation(new AssistantMessage("oui")))));
             yield "oui";
           }
           case "and fails" -> throw new IllegalStateException(model.call(QUESTION));

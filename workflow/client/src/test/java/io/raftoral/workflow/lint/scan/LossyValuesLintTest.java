@@ -40,7 +40,8 @@ class LossyValuesLintTest {
   private List<String> lostIn(String name) {
     ClassIndex index =
         new ClassIndex(
-            ClassSource.of(directory).or(ClassSource.of(LossyValuesLintTest.class.getClassLoader())));
+            ClassSource.of(directory)
+                .or(ClassSource.of(LossyValuesLintTest.class.getClassLoader())));
     ClassModel model = Objects.requireNonNull(index.find(name));
     return Stream.concat(
             PayloadTypes.of(index, model).stream().map(WorkflowShape.Problem::message),

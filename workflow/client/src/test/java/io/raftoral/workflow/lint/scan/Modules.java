@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 
-/** The modules of an application, each with sources and classes of its own, compiled as build tools do it. */
+/**
+ * The modules of an application, each with sources and classes of its own, compiled as build tools
+ * do it.
+ */
 final class Modules {
   private final Path root;
 
@@ -38,7 +41,10 @@ final class Modules {
     return root.resolve(module + "/classes");
   }
 
-  /** Compiles some sources of a module, all if none is named, against its own classes and those of other modules. */
+  /**
+   * Compiles some sources of a module, all if none is named, against its own classes and those of
+   * other modules.
+   */
   Outcome compile(String module, List<String> others, String... names) {
     try {
       Files.createDirectories(classes(module));
@@ -47,19 +53,25 @@ final class Modules {
       others.forEach(each -> path.append(File.pathSeparator).append(classes(each)));
       // An incremental build finds the omitted sources' classes on the class path.
       path.append(File.pathSeparator).append(classes(module));
-      arguments.addAll(List.of("-d", classes(module).toString(), "-g", "-cp", path.toString(), "-implicit:none"));
+      arguments.addAll(
+          List.of(
+              "-d", classes(module).toString(), "-g", "-cp", path.toString(), "-implicit:none"));
       arguments.addAll(List.of("-processor", "io.raftoral.workflow.lint.javac.WorkflowProcessor"));
       Path sources = root.resolve(module + "/src");
       if (names.length == 0) {
         try (Stream<Path> all = Files.walk(sources)) {
-          all.filter(each -> each.toString().endsWith(".java")).sorted().forEach(each -> arguments.add(each.toString()));
+          all.filter(each -> each.toString().endsWith(".java"))
+              .sorted()
+              .forEach(each -> arguments.add(each.toString()));
         }
       }
       for (String name : names) {
         arguments.add(sources.resolve(name + ".java").toString());
       }
       ByteArrayOutputStream compilerOutput = new ByteArrayOutputStream();
-      int code = ToolProvider.getSystemJavaCompiler().run(null, compilerOutput, compilerOutput, arguments.toArray(String[]::new));
+      int code =
+          ToolProvider.getSystemJavaCompiler()
+              .run(null, compilerOutput, compilerOutput, arguments.toArray(String[]::new));
       return new Outcome(code, compilerOutput.toString(StandardCharsets.UTF_8));
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -69,7 +69,8 @@ class PayloadTypesTest {
         "List<Future<String>>"
       })
   void futuresMustBeAwaitedInsideTheEffect(String type) {
-    assertThat(diagnostics("public void run() {}\n@SideEffect\n" + type + " pay() { return null; }"))
+    assertThat(
+            diagnostics("public void run() {}\n@SideEffect\n" + type + " pay() { return null; }"))
         .singleElement()
         .asString()
         .startsWith("3 the result of Flow.pay cannot be sent as JSON: a ")
@@ -79,7 +80,9 @@ class PayloadTypesTest {
 
   @Test
   void anErrorIsReportedAtTheDeclaringMember() {
-    assertThat(diagnostics("public void run() {}\n@SideEffect\nStream<String> lines() { return null; }"))
+    assertThat(
+            diagnostics(
+                "public void run() {}\n@SideEffect\nStream<String> lines() { return null; }"))
         .singleElement()
         .asString()
         .startsWith(
