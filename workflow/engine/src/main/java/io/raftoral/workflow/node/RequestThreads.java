@@ -6,16 +6,14 @@ import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.client.Deadline;
+import io.raftoral.workflow.engine.runtime.TimerThread;
 import io.raftoral.workflow.payload.TransferScope;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Answer.Refusal;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -47,7 +45,7 @@ final class RequestThreads implements AutoCloseable {
       new Answer.Refused(
           Refusal.OVERLOADED, "too many requests are queued on this node: try again later");
 
-  private final ScheduledThreadPoolExecutor timer;
+  private final TimerThread timer;
   private final Workers workers;
 
   /** Serves the requests that need the payload store, so that a slow store delays only these. */
@@ -57,32 +55,18 @@ final class RequestThreads implements AutoCloseable {
   private final QueryExecutor queries;
 
   /**
-   * Acquires the timer's lock on behalf of virtual threads. The request limits bound its queue:
-   * each request has only a few timers at once.
-   */
-  private final Workers timerDelegate;
-
-  /**
    * Creates the threads.
    *
    * @param name the node's name
    * @param maxWaiting the limit on requests that wait for a worker
    */
   RequestThreads(String name, int maxWaiting) {
-    timer =
-        new ScheduledThreadPoolExecutor(
-            1, Thread.ofPlatform().daemon().name(name + "-request-timer").factory());
-    timer.setRemoveOnCancelPolicy(true);
-    timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    timer = new TimerThread(name + "-request-timer");
     workers =
         new Workers(
             WORKERS,
             maxWaiting,
             Thread.ofPlatform().daemon().name(name + "-requests-", 1).factory());
-    timerDelegate =
-        Workers.occasional(
-            Integer.MAX_VALUE,
-            Thread.ofPlatform().daemon().name(name + "-request-timer-setter").factory());
     transferWorkers =
         new Workers(
             WORKERS,
@@ -90,12 +74,12 @@ final class RequestThreads implements AutoCloseable {
             Thread.ofPlatform().daemon().name(name + "-payloads-", 1).factory());
     stuckWorkers = new StuckWorkers(workers);
     queries = new QueryExecutor(name, this);
-    var _ =
-        timer.scheduleWithFixedDelay(
-            stuckWorkers::check,
-            StuckWorkers.CHECK_MS,
-            StuckWorkers.CHECK_MS,
-            TimeUnit.MILLISECONDS);
+    timer.schedule(StuckWorkers.CHECK_MS, this::checkWorkers);
+  }
+
+  private void checkWorkers() {
+    stuckWorkers.check();
+    timer.schedule(StuckWorkers.CHECK_MS, this::checkWorkers);
   }
 
   /**
@@ -190,14 +174,12 @@ final class RequestThreads implements AutoCloseable {
 
   /** Schedules a short, non-blocking task. It does not run if the node stops first. */
   void schedule(long delayMs, Runnable task) {
-    schedule(delayMs, new CompletableFuture<>(), task);
+    timer.schedule(delayMs, task);
   }
 
   /** Schedules a short, non-blocking task that is cancelled when {@code answer} completes. */
   void schedule(long delayMs, CompletableFuture<?> answer, Runnable task) {
-    // A stopping node has already failed its pending requests, so a rejected task needs no
-    // handling.
-    scheduleTimer(delayMs, answer, task, () -> {});
+    Futures.whenEnded(answer, timer.schedule(delayMs, task)::cancel);
   }
 
   /**
@@ -206,41 +188,10 @@ final class RequestThreads implements AutoCloseable {
    */
   void completeAtDeadline(
       Deadline deadline, CompletableFuture<Answer> answer, Supplier<Answer> fallback) {
-    scheduleTimer(
-        deadline.leftMs(),
-        answer,
-        () -> answer.complete(fallback.get()),
-        () ->
-            answer.complete(new Answer.Refused(Refusal.UNAVAILABLE, "the node is being stopped")));
-  }
-
-  private void scheduleTimer(
-      long delayMs, CompletableFuture<?> answer, Runnable task, Runnable stopped) {
-    onPlatformThread(
-        () -> {
-          try {
-            Future<?> waiting = timer.schedule(task, delayMs, TimeUnit.MILLISECONDS);
-            Futures.whenEnded(answer, () -> onPlatformThread(() -> waiting.cancel(false)));
-          } catch (RejectedExecutionException e) {
-            stopped.run();
-          }
-        });
-  }
-
-  /**
-   * Runs {@code action} on a platform thread. The apply and network threads also take the timer's
-   * lock, and must not queue behind a virtual thread that is waiting for a carrier.
-   */
-  private void onPlatformThread(Runnable action) {
-    try {
-      if (Thread.currentThread().isVirtual()) {
-        timerDelegate.execute(action);
-        return;
-      }
-    } catch (RejectedExecutionException e) {
-      log.debug("A timer was scheduled or cancelled while the node is stopping");
+    schedule(deadline.leftMs(), answer, () -> answer.complete(fallback.get()));
+    if (timer.isClosed()) {
+      answer.complete(new Answer.Refused(Refusal.UNAVAILABLE, "the node is being stopped"));
     }
-    action.run();
   }
 
   /** Converts {@code failure} into a response for the client. */
@@ -264,10 +215,9 @@ final class RequestThreads implements AutoCloseable {
 
   @Override
   public void close() {
-    timer.shutdownNow();
+    timer.close();
     workers.shutdown();
     transferWorkers.shutdown();
     queries.close();
-    timerDelegate.shutdown();
   }
 }

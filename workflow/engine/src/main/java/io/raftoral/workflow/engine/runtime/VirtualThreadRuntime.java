@@ -4,11 +4,7 @@ import java.security.SecureRandom;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.ForkJoinPool;
-import java.util.concurrent.ForkJoinWorkerThread;
-import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
@@ -28,7 +24,7 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
 
   private final String name;
   private final LongSupplier wallClock;
-  private final ForkJoinPool timers;
+  private final TimerThread timers;
   private final ExecutorService background;
   private final @Nullable VirtualThreadRuntime steady;
   private final PlatformPermits platformPermits = new PlatformPermits(PLATFORM_THREADS);
@@ -55,40 +51,12 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
     this.steady = steady;
     this.name = name;
     this.wallClock = wallClock;
-    timers = timers(name + "-timers");
+    timers = new TimerThread(name + "-timers");
     background =
         Executors.newSingleThreadExecutor(
             Thread.ofPlatform().daemon().name(name + "-background").factory());
     leakedThreads = new LeakedThreads(this);
     CarrierCompensator.INSTANCE.attach();
-  }
-
-  /**
-   * Creates the single-threaded timer executor. It is a {@link ForkJoinPool} because that schedules
-   * tasks without a lock. A virtual thread that waited for a lock would release its carrier, and
-   * then wait behind all CPU-bound side effects while holding locks that other threads need.
-   */
-  private static ForkJoinPool timers(String threadName) {
-    ClassLoader loader = Thread.currentThread().getContextClassLoader();
-    ForkJoinPool pool =
-        new ForkJoinPool(
-            1,
-            owner -> {
-              ForkJoinWorkerThread thread = new ForkJoinWorkerThread(owner) {};
-              thread.setName(threadName);
-              thread.setContextClassLoader(loader);
-              return thread;
-            },
-            null,
-            true,
-            1,
-            1,
-            0,
-            _ -> true,
-            1,
-            TimeUnit.MINUTES);
-    pool.cancelDelayedTasksOnShutdown();
-    return pool;
   }
 
   @Override
@@ -158,13 +126,7 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
 
   @Override
   public Cancellable schedule(long delayMs, Runnable task) {
-    try {
-      Future<?> future = timers.schedule(task, Math.max(0, delayMs), TimeUnit.MILLISECONDS);
-      return () -> future.cancel(false);
-    } catch (RejectedExecutionException stopped) {
-      // The node is shutting down, so later tasks no longer matter.
-      return () -> {};
-    }
+    return timers.schedule(delayMs, task);
   }
 
   @Override
@@ -192,7 +154,7 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
     if (closed.compareAndSet(false, true)) {
       CarrierCompensator.INSTANCE.detach();
     }
-    timers.shutdownNow();
+    timers.close();
     background.shutdown();
     if (steady != null) {
       steady.close();
