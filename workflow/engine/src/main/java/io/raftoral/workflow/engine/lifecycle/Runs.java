@@ -174,6 +174,10 @@ public final class Runs {
   }
 
   private void startReplica(RunInfo info, RunHead head) {
+    startReplica(info, head, false);
+  }
+
+  private void startReplica(RunInfo info, RunHead head, boolean isNewRun) {
     RunHost host =
         new RunHost(
             services,
@@ -183,6 +187,9 @@ public final class Runs {
             services.ownership().epoch(info.ownerSlot()),
             sleeping,
             watchdog);
+    if (isNewRun) {
+      host.markNoStoredProgress();
+    }
     hosts.put(info.run(), host);
     hostCache[(int) info.run() & HOST_CACHE_SIZE - 1] = host;
     host.start(memory);
@@ -289,7 +296,7 @@ public final class Runs {
     switch (event) {
       case Applied.Started started -> {
         if (started.created() && !started.queued()) {
-          startReplica(started.info(), RunHead.NEW);
+          startReplica(started.info(), RunHead.NEW, true);
         }
       }
       case Applied.Advanced advanced -> {

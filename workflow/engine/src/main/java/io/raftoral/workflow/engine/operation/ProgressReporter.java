@@ -208,7 +208,8 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
     try (ShortLock _ = lock.hold()) {
       json = latest;
     }
-    if (json == null) {
+    // A read would force the applier to write its open batch.
+    if (json == null && branch.incarnation().host().mayHaveStoredProgress()) {
       try {
         json =
             context

@@ -37,6 +37,8 @@ public final class RunHost implements GuardedRun {
   private final ShortLock lock = ShortLock.outer();
   private final RunServices services;
   private volatile boolean isProbe;
+
+  private volatile boolean mayHaveStoredProgress = true;
   private final RunInfo info;
   private final RunProgram code;
   private final SleepScheduler sleeping;
@@ -445,12 +447,23 @@ public final class RunHost implements GuardedRun {
 
   /** Called when an effect in flight has reported progress. */
   public void onProgressReported(BranchPath path, long atMs) {
+    mayHaveStoredProgress = true;
     try (ShortLock _ = lock.hold()) {
       Branch branch = branch(path);
       if (branch != null) {
         branch.onProgressReported(atMs);
       }
     }
+  }
+
+  /** Records that the run has just been created, so this host will see all its progress reports. */
+  public void markNoStoredProgress() {
+    mayHaveStoredProgress = false;
+  }
+
+  /** Returns false if it is certain that the store has no progress of this run's effects. */
+  public boolean mayHaveStoredProgress() {
+    return mayHaveStoredProgress;
   }
 
   /**
@@ -570,6 +583,7 @@ public final class RunHost implements GuardedRun {
    * newHead}.
    */
   public void onSnapshotRestored(RunHead newHead) {
+    mayHaveStoredProgress = true;
     try (ShortLock _ = lock.hold()) {
       head = newHead.main();
       revision = newHead.revision();
