@@ -8,7 +8,7 @@ import io.raftoral.raft.message.Message;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What a leader sends to a member whose connection is congested. */
+/** Tests which messages a leader sends over a congested connection. */
 class CongestionTest {
   private static final byte[] DATA = {7};
 

@@ -16,9 +16,8 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
- * A network of cores in memory, without a driver: messages are delivered in the order they were
- * sent, unless a filter drops them; every node writes and applies at once, unless it is told to
- * wait.
+ * An in-memory cluster of Raft cores without a driver. Messages are delivered in order unless a
+ * filter drops them. Nodes write and apply immediately by default.
  */
 final class TestCluster {
   final SortedMap<Long, TestNode> nodes = new TreeMap<>();

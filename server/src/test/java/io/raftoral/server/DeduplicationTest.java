@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/** Tests that a command which a server resends is applied only once, in order. */
 class DeduplicationTest {
   private final Deduplication tables = new Deduplication(List.of());
 

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A leader whose {@code apply} blocks its real thread, and the member metrics. */
+/** Tests stall reporting and leadership transfer while a leader's {@code apply} blocks. */
 class StalledServerTest {
   @TempDir Path root;
 

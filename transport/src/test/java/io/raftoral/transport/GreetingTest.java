@@ -12,10 +12,15 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
 
+/** Tests reading the sender's identity from the start of an inbound connection. */
 class GreetingTest {
   private static byte[] sentBy(String node) {
     ByteArrayOutputStream sent = new ByteArrayOutputStream();
-    ByteBuf hello = Frames.of(ByteBufAllocator.DEFAULT, FrameType.FRAME_TYPE_HELLO, Handshake.clientHello("shop", node));
+    ByteBuf hello =
+        Frames.of(
+            ByteBufAllocator.DEFAULT,
+            FrameType.FRAME_TYPE_HELLO,
+            Handshake.clientHello("shop", node));
     sent.writeBytes(ByteBufUtil.getBytes(Frames.magic()));
     sent.writeBytes(ByteBufUtil.getBytes(hello));
     hello.release();

@@ -39,7 +39,7 @@ public final class LeakWatch implements AfterAllCallback {
 
   @Override
   public void afterAll(ExtensionContext context) {
-    // A leak shows when its buffer was collected and the next one is tracked.
+    // Netty reports a leak only after the buffer is collected and another one is tracked.
     for (int i = 0; i < 3; i++) {
       lookForLeaks();
     }

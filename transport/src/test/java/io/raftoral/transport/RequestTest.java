@@ -197,7 +197,7 @@ class RequestTest {
 
   @Test
   void aTimeoutDuringTheHandshakeFailsTheRequestAsNotExecuted() throws Exception {
-    // Accepts by backlog alone, and never says Welcome.
+    // The socket's backlog accepts connections, but nothing answers the handshake.
     try (ServerSocket mute = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       NettyRequestChannel channel = channel(mute.getLocalPort());
       assertFailed(channel.request(new byte[1], Duration.ofMillis(200)), Reason.TIMED_OUT, false);

@@ -266,7 +266,7 @@ class TlsTest {
       }
     }
     assertThat(node.transport.stats().inboundPeers()).isZero();
-    // The right one is let in.
+    // A matching Hello is accepted.
     try (RawConnection connection =
         new RawConnection(
             TlsSockets.connect(

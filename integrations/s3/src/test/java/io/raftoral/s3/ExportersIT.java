@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** What the JDBC and JSON Lines exporters store. */
+/** Tests the data that the JDBC and JSON Lines exporters write. */
 @Timeout(300)
 class ExportersIT {
   private static final Duration MAX_WAIT = Duration.ofMinutes(1);

@@ -25,7 +25,10 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** In transaction mode, PgBouncer shares sessions between clients, so nothing may be set on a session. */
+/**
+ * In transaction mode, PgBouncer shares sessions between clients, so nothing may be set on a
+ * session.
+ */
 @Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class PostgresPgBouncerTest {
@@ -40,8 +43,10 @@ class PostgresPgBouncerTest {
   void startServers() {
     DatabaseServer postgres = closedLater(DatabaseServer.postgres());
     try (HikariDataSource direct = Pools.of(postgres, 1)) {
-      // Neither the dispatcher's level nor that of the steps, so that either would show if it leaked.
-      new Database(direct).execute("ALTER ROLE postgres SET default_transaction_isolation = 'repeatable read'");
+      // Use an isolation level that differs from the dispatcher's and the steps', so that a leak is
+      // visible.
+      new Database(direct)
+          .execute("ALTER ROLE postgres SET default_transaction_isolation = 'repeatable read'");
     }
     pool = closedLater(Pools.of(closedLater(postgres.pgBouncer(SESSIONS)), 10));
     database = new Database(pool);
@@ -69,9 +74,13 @@ class PostgresPgBouncerTest {
         Connection connection = pool.getConnection();
         held.add(connection);
         connection.setAutoCommit(false);
-        assertThat(Database.read(connection, "SELECT count(*) FROM pg_settings WHERE source = 'session' AND name LIKE 'default_transaction%'"))
+        assertThat(
+                Database.read(
+                    connection,
+                    "SELECT count(*) FROM pg_settings WHERE source = 'session' AND name LIKE 'default_transaction%'"))
             .isZero();
-        assertThat(connection.getTransactionIsolation()).isEqualTo(Connection.TRANSACTION_REPEATABLE_READ);
+        assertThat(connection.getTransactionIsolation())
+            .isEqualTo(Connection.TRANSACTION_REPEATABLE_READ);
       }
     } finally {
       for (Connection each : held) {
@@ -95,7 +104,10 @@ class PostgresPgBouncerTest {
                         effect,
                         Integer.class,
                         connection -> {
-                          Database.update(connection, "UPDATE counter SET n = " + (Database.read(connection, "SELECT n FROM counter") + 1));
+                          Database.update(
+                              connection,
+                              "UPDATE counter SET n = "
+                                  + (Database.read(connection, "SELECT n FROM counter") + 1));
                           return connection.getTransactionIsolation();
                         })));
       }
@@ -120,17 +132,31 @@ class PostgresPgBouncerTest {
   }
 
   @Test
-  void aDispatcherStartsWorkflowsAndLeavesTheApplicationsIsolationAlone(@TempDir Path directory) throws SQLException {
-    WorkflowType<Integer, Integer> echo = WorkflowType.of("echo", 1, Integer.class, Integer.class, (context, number) -> number);
+  void aDispatcherStartsWorkflowsAndLeavesTheApplicationsIsolationAlone(@TempDir Path directory)
+      throws SQLException {
+    WorkflowType<Integer, Integer> echo =
+        WorkflowType.of("echo", 1, Integer.class, Integer.class, (context, number) -> number);
     AtomicInteger polls = new AtomicInteger();
-    try (RaftoralNode node = Raftoral.node("n1").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(directory).register(echo).start();
-        StartDispatcher _ = Transactions.of(new FaultySource(pool, polls::incrementAndGet)).dispatch(node.client())) {
+    try (RaftoralNode node =
+            Raftoral.node("n1")
+                .listen("127.0.0.1:0")
+                .peers("n1=127.0.0.1:0")
+                .dataDir(directory)
+                .register(echo)
+                .start();
+        StartDispatcher _ =
+            Transactions.of(new FaultySource(pool, polls::incrementAndGet))
+                .dispatch(node.client())) {
       transactions.inTransaction(
           connection -> {
             transactions.start(echo, "bounced", 7);
             return 0;
           });
-      await().atMost(Duration.ofSeconds(60)).until(() -> polls.get() > 5 && database.number("SELECT count(*) FROM raftoral_starts") == 0);
+      await()
+          .atMost(Duration.ofSeconds(60))
+          .until(
+              () ->
+                  polls.get() > 5 && database.number("SELECT count(*) FROM raftoral_starts") == 0);
       assertThat(node.client().handle("bounced", Integer.class).result()).isEqualTo(7);
       assertNoSessionState();
     }

@@ -10,6 +10,7 @@ import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
+/** Tests the bounded task queue of {@link Workers}. */
 @Timeout(60)
 class WorkersTest {
   @Test

@@ -27,10 +27,7 @@ final class ListMachine implements StateMachine {
   private State durable;
   private State state;
 
-  /**
-   * Everything that happened to it, in order: commands, "leads 3", "follows 2 in 3", "voters [1,
-   * 2]", "restored 9".
-   */
+  /** All events in order: commands, "leads 3", "follows 2 in 3", "voters [1, 2]", "restored 9". */
   final List<String> events = new ArrayList<>();
 
   /** The number of entries in each call of {@code apply}. */

@@ -36,7 +36,7 @@ class LostDisksTest {
     private final StringBuilder history;
     private int commands;
 
-    /** Whether most nodes had a log once. */
+    /** Whether a majority has ever had a log. */
     private boolean begun;
 
     /** Whether a majority later had no log, so that the group may have been bootstrapped again. */

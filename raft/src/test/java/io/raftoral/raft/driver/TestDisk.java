@@ -16,8 +16,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A disk in memory on which a write is in flight until the test lets it finish. Power cuts lose
- * what is in flight, and what was written without sync after the last synced write.
+ * An in-memory log store whose writes complete when the test allows it. A power failure loses
+ * pending and unsynced writes.
  */
 final class TestDisk implements LogStore {
   long maxHeldBytes = Long.MAX_VALUE;

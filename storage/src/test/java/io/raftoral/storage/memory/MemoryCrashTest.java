@@ -17,8 +17,8 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /**
- * Crashes of a simulated disk, between any two steps of its work and with any part of the un-synced
- * writes kept.
+ * Crashes a simulated disk between any two steps, with any portion of its unsynced writes
+ * surviving.
  */
 class MemoryCrashTest {
 

@@ -25,8 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What the state store on RocksDB does when the disk fails, is full, or the store is killed under
- * its readers.
+ * Tests the RocksDB state store with a failing or full disk, and when it is killed during reads.
  */
 class StateStoreFaultsTest {
   @TempDir private Path temporary;

@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
+/** Tests lazy iteration over paginated results. */
 class PagesTest {
   private record Page(List<Integer> numbers, String next) {}
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import org.junit.jupiter.api.Test;
 
+/** Tests the error for a service implementation that is missing from the class path. */
 class ProvidersTest {
   /** Something that no library provides. */
   interface Absent {}

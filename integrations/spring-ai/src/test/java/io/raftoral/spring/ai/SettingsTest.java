@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
+/** Tests the {@code raftoral.ai} configuration properties. */
 class SettingsTest {
   private final ApplicationContextRunner context =
       new ApplicationContextRunner()

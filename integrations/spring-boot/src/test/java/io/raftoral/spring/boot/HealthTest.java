@@ -34,6 +34,7 @@ import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 
+/** Tests the health indicator and the liveness and readiness probes. */
 class HealthTest {
   @TempDir private Path directory;
 
@@ -190,10 +191,7 @@ class HealthTest {
         .isEqualTo(Status.UP);
   }
 
-  /**
-   * Starting does not wait for the others, and the process is not restarted because they are
-   * missing.
-   */
+  /** Startup does not wait for peers, and missing peers must not cause a restart. */
   @Test
   void aNodeThatReachesNoPeersIsLiveButNotReady() throws IOException {
     int port;

@@ -13,6 +13,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
+/** Tests the detection of stored properties that a changed class would drop. */
 class DecodingLossTest {
   record Price(@Nullable Long amount) {}
 

@@ -10,6 +10,7 @@ import io.raftoral.workflow.payload.Envelopes.Comparison;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
+/** Tests the envelope format that wraps encrypted values. */
 class EnvelopesTest {
   private static final EncryptionKeys KEYS = EncryptionKeys.NONE.withEncrypting("k1", new byte[16]);
   private final Envelopes envelopes = Envelopes.of(AesGcm.of(KEYS));

@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
+/** Tests the detection of JSON property names that do not match the target class. */
 class PropertyNamesTest {
   sealed interface Document {}
 

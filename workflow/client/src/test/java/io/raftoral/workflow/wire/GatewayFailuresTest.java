@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
+/** Tests how the task failures that workers report are recorded. */
 class GatewayFailuresTest {
   private static final Tasks.TaskFailure BUSY =
       new Tasks.TaskFailure(

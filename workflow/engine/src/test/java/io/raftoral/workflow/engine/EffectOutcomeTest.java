@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class EffectOutcomeTest {
   private final AtomicReference<TestCluster> cluster = new AtomicReference<>();
 
-  /** Who ran what, in order. */
+  /** The executions so far and their nodes, in order. */
   private final List<String> seen = new ArrayList<>();
 
   /** Runs an effect that hangs on the first node, and returns the node's name on any other. */

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
 
+/** Searches match exactly, even where the index shortens or normalizes values. */
 class ExactSearchTest {
   record Order(int day, String error) {}
 

@@ -21,7 +21,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Values, exceptions and placeholders whose own methods throw at critical points. */
+/** Tests the engine with application values, exceptions and callbacks whose own methods throw. */
 class HostileCodeTest {
 
   private static TestCluster running(WorkflowCode<String, String> code) {

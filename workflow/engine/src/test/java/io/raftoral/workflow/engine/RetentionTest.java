@@ -246,14 +246,14 @@ class RetentionTest {
   void aLaggingNodeDropsRunsThatWereRemovedMeanwhile() {
     TestCluster three = three();
     three.crash(3);
-    // More than is kept in memory for threads that are behind.
+    // Write more entries than are cached for lagging threads.
     three.submit("program", "w", "\"" + "a".repeat(1_100) + "t\"");
     three.settle();
     int begun = (int) three.committedIndex();
     three.advance(3 * RETENTION_MS);
     assertThat(three.engine(1).views().describe("w")).isNull();
 
-    // Its thread has its first turn when all of this is applied.
+    // The run's thread is first scheduled after all these entries are applied.
     three.restart(3);
     three.deliver(3, begun);
     three.deliver(3);

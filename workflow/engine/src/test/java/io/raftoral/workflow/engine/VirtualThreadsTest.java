@@ -125,7 +125,7 @@ class VirtualThreadsTest {
       if (i % 20 == 19) {
         pipe.elect(i / 20 % 2);
       }
-      // Whether it still finds the run, and a leader, does not matter.
+      // It does not matter whether the run is still open or a leader exists.
       byte[] one = "1".getBytes(StandardCharsets.UTF_8);
       var _ =
           pipe.engines

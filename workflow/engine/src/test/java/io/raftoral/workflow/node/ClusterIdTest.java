@@ -14,10 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Services that deduplicate side effects can tell clusters of one name apart, and recognise a
- * restored one.
- */
+/** Idempotency keys distinguish clusters with the same name, and stay the same after a restore. */
 @Timeout(120)
 class ClusterIdTest {
   private static final WorkflowType<String, String> KEY =
@@ -35,7 +32,7 @@ class ClusterIdTest {
     return new TestCluster(directory.resolve(directoryName), 1, KEY).builder("n1").cluster(cluster);
   }
 
-  /** The key of the only effect of that run; without the run's number and the position. */
+  /** Returns the key of the run's only effect, without the run number and position. */
   private static String key(RaftoralNode node, String id) {
     String key = node.client().start(KEY, id, "").result();
     return key.substring(0, key.indexOf("/" + id + "/"));

@@ -67,7 +67,7 @@ class CopiedDirectoryTest {
                           .asString()
                           .contains("n2", "copied"));
         }
-        // From here on nothing is committed without the first n2.
+        // From here on, the original n2 is needed for a quorum.
         cluster.kill(cluster.node("n3"));
         assertThat(cluster.node("n1").client().start(GREETING, "after", "you").result())
             .isEqualTo("hello you");

@@ -141,7 +141,7 @@ class ExactlyOnceTest {
         clients.add(
             CompletableFuture.runAsync(
                 () -> {
-                  // Each knows one node only, which is killed now and then.
+                  // Each client connects to only one node, which is killed from time to time.
                   try (RaftoralClient client =
                       RaftoralClient.connect(List.of(address), TestCluster.MAX_WAIT)) {
                     everythingOnce(client, "through " + address);

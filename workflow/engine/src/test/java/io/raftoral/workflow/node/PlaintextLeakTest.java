@@ -306,7 +306,7 @@ class PlaintextLeakTest {
       String leader = cluster.leader().name();
       keys.put(leader, OLD.withEncrypting("k2", NEW));
       run.signal("go", "2");
-      // Inputs encrypted with either key are the same, wherever they come from.
+      // Equal inputs are deduplicated whichever key encrypted them.
       for (String node : List.of("n1", "n2", "n3")) {
         cluster.node(node).client().start(WAITING, "w", "a");
         assertThatThrownBy(() -> cluster.node(node).client().start(WAITING, "w", "b"))

@@ -19,6 +19,7 @@ import javax.tools.JavaFileObject;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/** Tests the lint for value types that do not survive a JSON round trip. */
 class LossyValuesLintTest {
   private static final String TYPES =
       """

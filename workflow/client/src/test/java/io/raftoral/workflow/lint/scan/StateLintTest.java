@@ -22,7 +22,7 @@ import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The analysis of state that branches, handlers and queries share. */
+/** Tests the lint for state that branches, handlers and queries share. */
 class StateLintTest {
   @TempDir private Path directory;
 

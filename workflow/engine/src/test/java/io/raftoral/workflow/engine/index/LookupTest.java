@@ -35,7 +35,7 @@ class LookupTest {
   private static final Comparator<RunTable.Row> BY_NUMBER =
       Comparator.comparingLong(RunTable.Row::run);
 
-  /** Runs with colliding ends, ids and types, of which some are removed again. */
+  /** Returns runs with duplicate end times, IDs and types, some of which are then removed. */
   private final List<RunTable.Row> rows = new ArrayList<>();
 
   /** The newest run of each id, also if it was removed. */

@@ -13,6 +13,7 @@ import io.raftoral.workflow.wire.Result;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
+/** Tests how callers that wait for a run's result are notified. */
 class WaitsTest {
   private final Waits.Waiters<Integer, String> waiters = new Waits.Waiters<>();
 

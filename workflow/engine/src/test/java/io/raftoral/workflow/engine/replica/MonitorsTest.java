@@ -20,7 +20,7 @@ class MonitorsTest {
   private static final List<String> PACKAGES =
       List.of("cluster", "lifecycle", "limiter", "operation", "quarantine", "replica");
 
-  /** The node's threads take these. Workflows' threads do not, or seldom, as when they diverge. */
+  /** Monitors of node threads, which workflow threads acquire only rarely, as on a divergence. */
   private static final List<String> OF_THE_NODE =
       List.of(
           "CrashGuard",
@@ -32,7 +32,7 @@ class MonitorsTest {
           "VersionProbe",
           "Watchdog");
 
-  /** Only the threads of one run take these. */
+  /** Monitors that only the threads of a single run acquire. */
   private static final List<String> OF_ONE_RUN = List.of("Children", "RunCounts");
 
   @Test

@@ -13,7 +13,10 @@ import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks the run's lock, which Error Prone cannot. */
+/**
+ * Checks that {@code @GuardedByRun} fields are accessed only under the run's lock, which Error
+ * Prone cannot verify.
+ */
 class RunLockTest {
   @Test
   void guardedFieldsAreUsedOnlyUnderTheLock() throws Exception {

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
 class CarriersTest {
-  /** More than there are carriers. */
+  /** More threads than the scheduler has carriers. */
   private static final int BLOCKERS = Runtime.getRuntime().availableProcessors() + 3;
 
   /** Waits in a class initializer, which pins a virtual thread to its carrier. */

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
+/** Tests the fire times of interval and cron schedules, including daylight saving changes. */
 class TimingsTest {
   private static final ZoneId BERLIN = ZoneId.of("Europe/Berlin");
 

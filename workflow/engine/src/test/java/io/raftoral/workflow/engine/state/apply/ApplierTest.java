@@ -149,7 +149,7 @@ class ApplierTest {
     RunInfo run = started("w");
     apply(1, checkpoint(run, FIRST, 0, 1, assign("a", "1")));
 
-    // Its thread has computed position 1 itself, differently: base is still 0.
+    // The author computed its own position 1 instead of reading it, so its base is still 0.
     assertThat(rejection(apply(1, checkpoint(run, OTHER, 0, 2, assign("b", "9")))))
         .isEqualTo(Applied.RejectionReason.CHAIN);
     assertThat(rejection(apply(1, intent(run, OTHER, 0, 2))))

@@ -26,6 +26,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
+/** Tests deferred state writes: readers must still see every applied entry. */
 class OpenBatchTest {
   private final KeyLayout keys = new KeyLayout(1);
   private final MemoryDisk disk = new MemoryDisk();

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
+/** Tests the in-memory filter that avoids store reads for unused workflow IDs. */
 class IdFilterTest {
   private static final int SLOT = 7;
 

@@ -17,6 +17,7 @@ import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Test;
 
+/** Tests the cache of pages that group sequentially numbered records. */
 class OpenPagesTest {
   private final KeyLayout keys = new KeyLayout(1);
   private final QueueKeys queue = keys.queueKeys("q");
