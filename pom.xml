@@ -43,8 +43,8 @@
     <module>workflow/client</module>
     <module>workflow/engine</module>
     <module>workflow/console</module>
+    <module>simulation/library</module>
     <module>simulation</module>
-    <module>simulation/command</module>
     <module>integrations/transactions</module>
     <module>benchmarks</module>
     <module>examples</module>

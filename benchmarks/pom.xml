@@ -17,7 +17,7 @@
   </properties>
   <dependencies>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-workflow</artifactId></dependency>
-    <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-simulation</artifactId></dependency>
+    <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-simulation-command</artifactId></dependency>
     <!-- Found as a service. -->
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-console</artifactId><scope>runtime</scope></dependency>
     <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId></dependency>

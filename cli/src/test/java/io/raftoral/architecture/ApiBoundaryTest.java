@@ -52,7 +52,7 @@ class ApiBoundaryTest {
     try (Stream<Path> workflow = Files.list(ROOT.resolve("workflow"));
         Stream<Path> integrations = Files.list(ROOT.resolve("integrations"))) {
       Stream<Path> others =
-          Stream.of("raft", "proto", "transport", "storage", "server", "simulation")
+          Stream.of("raft", "proto", "transport", "storage", "server", "simulation/library")
               .map(ROOT::resolve);
       return Stream.concat(others, Stream.concat(workflow, integrations))
           .map(module -> module.resolve("src/main/java"))

@@ -1,4 +1,4 @@
-/** How fast the simulator is. Depends on {@code raftoral-simulation}. */
+/** Measures the simulator's speed. */
 @NullMarked
 package io.raftoral.benchmarks.simulation;
 

@@ -2,12 +2,11 @@ package io.raftoral.simulation.run;
 
 import io.raftoral.simulation.check.Invariant;
 import io.raftoral.simulation.check.Invariant.Violation;
-import io.raftoral.simulation.plan.PlanJson;
-import io.raftoral.simulation.plan.PlanShrinker;
+import io.raftoral.simulation.generator.PlanJson;
+import io.raftoral.simulation.generator.PlanShrinker;
 import io.raftoral.simulation.plan.SimPlan;
 import io.raftoral.simulation.plan.SimPlan.OwnerPolicy;
 import io.raftoral.simulation.trace.Describe;
-import io.raftoral.simulation.trace.HtmlTimeline;
 import io.raftoral.simulation.trace.Trace;
 import io.raftoral.simulation.trace.Trace.TraceLine;
 import java.io.IOException;

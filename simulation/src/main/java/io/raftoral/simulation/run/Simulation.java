@@ -1,5 +1,6 @@
 package io.raftoral.simulation.run;
 
+import io.raftoral.raft.membership.ConfState;
 import io.raftoral.simulation.bootstrap.BootstrapRun;
 import io.raftoral.simulation.check.Invariant;
 import io.raftoral.simulation.check.Invariant.Violation;
@@ -12,8 +13,11 @@ import io.raftoral.simulation.plan.SimPlan;
 import io.raftoral.simulation.trace.Trace;
 import io.raftoral.simulation.trace.Trace.TraceLine;
 import io.raftoral.simulation.workflow.EngineThreads;
-import io.raftoral.simulation.workflow.OperationsWorkload;
-import io.raftoral.simulation.workflow.RandomWorkflows;
+import io.raftoral.simulation.workflow.EngineWorkload;
+import io.raftoral.simulation.workflow.WorkflowCluster;
+import io.raftoral.simulation.workload.OperationsWorkload;
+import io.raftoral.simulation.workload.RandomWorkflows;
+import io.raftoral.simulation.workload.ReferenceState;
 import io.raftoral.simulation.world.World;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -46,6 +50,7 @@ public final class Simulation {
   private final Trace trace;
   private final Marks marks = new Marks();
   private final World world;
+  private final EngineThreads.Kind threads;
   private final SimCluster cluster;
   private long undecided;
   private long nextSampleNanos;
@@ -58,7 +63,8 @@ public final class Simulation {
     this.plan = plan;
     this.trace = trace;
     this.world = new World(plan.seed());
-    this.cluster = new SimCluster(world, plan, trace, marks, null, threads);
+    this.threads = threads;
+    this.cluster = new SimCluster(world, plan, trace, marks, this::createWorkload);
     if (observer != null) {
       world.observe(event -> observer.accept(world));
     }
@@ -98,6 +104,24 @@ public final class Simulation {
   /** Runs a plan on workflow threads of one kind; the kind makes no difference to what happens. */
   public static RunResult run(SimPlan plan, EngineThreads.Kind threads) {
     return new Simulation(plan, Trace.recent(), threads, null).run();
+  }
+
+  private EngineWorkload createWorkload(
+      WorkflowCluster nodes, ConfState members, boolean leasesHold) {
+    ReferenceState reference = new ReferenceState(world, nodes, marks, members);
+    if (plan.profile() == SimPlan.Profile.OPERATIONS) {
+      return new OperationsWorkload(world, nodes, marks, plan.workload(), reference, threads);
+    }
+    return new RandomWorkflows(
+        world,
+        nodes,
+        marks,
+        reference,
+        leasesHold,
+        plan.workload().retentionMs(),
+        threads,
+        plan.profile(),
+        plan.workload().owners());
   }
 
   private RunResult runBootstrapScenario() {
@@ -145,8 +169,8 @@ public final class Simulation {
   }
 
   private RunResult.Counts counts() {
-    RandomWorkflows workflows = cluster.workflows();
-    OperationsWorkload operations = cluster.operations();
+    EngineWorkload workload = cluster.workload();
+    RandomWorkflows workflows = workload instanceof RandomWorkflows random ? random : null;
     return new RunResult.Counts(
         1,
         world.executed(),
@@ -158,7 +182,7 @@ public final class Simulation {
         cluster.history().completed(),
         cluster.history().pending(),
         cluster.checks().committed(),
-        operations != null ? operations.finished() : workflows == null ? 0 : workflows.finished(),
+        workload == null ? 0 : workload.finished(),
         workflows == null ? 0 : workflows.checkpoints(),
         workflows == null ? 0 : workflows.effects(),
         workflows == null ? 0 : workflows.cutEffects(),
@@ -267,13 +291,9 @@ public final class Simulation {
   }
 
   private boolean audit() {
-    RandomWorkflows workflows = cluster.workflows();
-    OperationsWorkload operations = cluster.operations();
-    if (cluster.canRecover() && workflows != null) {
-      workflows.audit();
-    }
-    if (cluster.canRecover() && operations != null) {
-      operations.audit();
+    EngineWorkload workload = cluster.workload();
+    if (cluster.canRecover() && workload != null) {
+      workload.audit();
     }
     return cluster.checks().violation() == null;
   }

@@ -3,7 +3,7 @@ package io.raftoral.simulation.properties;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.simulation.cluster.ClusterControl;
-import io.raftoral.simulation.plan.PlanJson;
+import io.raftoral.simulation.generator.PlanJson;
 import io.raftoral.simulation.plan.SimPlan;
 import io.raftoral.simulation.run.RunResult;
 import io.raftoral.simulation.run.Simulation;

@@ -2,7 +2,7 @@ package io.raftoral.simulation.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftoral.simulation.plan.PlanGenerator;
+import io.raftoral.simulation.generator.PlanGenerator;
 import io.raftoral.simulation.plan.SimPlan;
 import io.raftoral.simulation.plan.SimPlan.Profile;
 import java.io.BufferedReader;
@@ -26,7 +26,8 @@ class DeterminismTest {
   }
 
   private static SimPlan plan(long seed) {
-    return PlanGenerator.generate(seed, seed % 3 == 0 ? Profile.WORKFLOW : seed % 3 == 1 ? Profile.OWNERS : Profile.SWARM, 0);
+    return PlanGenerator.generate(
+        seed, seed % 3 == 0 ? Profile.WORKFLOW : seed % 3 == 1 ? Profile.OWNERS : Profile.SWARM, 0);
   }
 
   /** Prints the hashes of the seeds; what the test runs in another JVM. */
@@ -38,12 +39,15 @@ class DeterminismTest {
   void sameSeedGivesTheSameRunInOneJvm() {
     for (int i = 0; i < SEEDS.size(); i++) {
       long seed = SEEDS.get(i);
-      assertThat(hash(seed)).as(() -> FailureReport.firstDifference(plan(seed))).isEqualTo(HASHES.get(i));
+      assertThat(hash(seed))
+          .as(() -> FailureReport.firstDifference(plan(seed)))
+          .isEqualTo(HASHES.get(i));
     }
   }
 
   @Test
-  void sameSeedGivesTheSameRunInAnotherJvmWithAnotherCollector() throws IOException, InterruptedException {
+  void sameSeedGivesTheSameRunInAnotherJvmWithAnotherCollector()
+      throws IOException, InterruptedException {
     Process other =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -56,7 +60,8 @@ class DeterminismTest {
             .redirectError(ProcessBuilder.Redirect.DISCARD)
             .start();
     List<String> theirs = new ArrayList<>();
-    try (BufferedReader lines = new BufferedReader(new InputStreamReader(other.getInputStream(), StandardCharsets.UTF_8))) {
+    try (BufferedReader lines =
+        new BufferedReader(new InputStreamReader(other.getInputStream(), StandardCharsets.UTF_8))) {
       lines.lines().forEach(theirs::add);
     }
     assertThat(other.waitFor(60, TimeUnit.SECONDS)).isTrue();

@@ -2,7 +2,7 @@ package io.raftoral.simulation.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftoral.simulation.plan.PlanJson;
+import io.raftoral.simulation.generator.PlanJson;
 import io.raftoral.simulation.plan.SimPlan;
 import io.raftoral.simulation.trace.Trace;
 import java.io.IOException;

@@ -3,8 +3,8 @@ package io.raftoral.simulation.run;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.simulation.check.Marks.Mark;
+import io.raftoral.simulation.generator.PlanGenerator;
 import io.raftoral.simulation.plan.Fault;
-import io.raftoral.simulation.plan.PlanGenerator;
 import io.raftoral.simulation.plan.SimPlan;
 import io.raftoral.simulation.plan.SimPlan.Profile;
 import java.util.List;

@@ -3,9 +3,9 @@ package io.raftoral.simulation.run;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.simulation.check.Marks.Mark;
+import io.raftoral.simulation.generator.PlanGenerator;
 import io.raftoral.simulation.plan.Fault;
 import io.raftoral.simulation.plan.Fault.Target;
-import io.raftoral.simulation.plan.PlanGenerator;
 import io.raftoral.simulation.plan.SimPlan;
 import io.raftoral.simulation.plan.SimPlan.Knobs;
 import io.raftoral.simulation.plan.SimPlan.Profile;

@@ -1,0 +1,260 @@
+package io.raftoral.simulation.cluster;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.raftoral.proto.v1.WorkflowProto;
+import io.raftoral.raft.ProposalResult;
+import io.raftoral.raft.Status;
+import io.raftoral.raft.driver.Group;
+import io.raftoral.raft.membership.ConfChange;
+import io.raftoral.raft.message.Message;
+import io.raftoral.simulation.check.Invariant;
+import io.raftoral.simulation.plan.Fault;
+import io.raftoral.simulation.workflow.EngineWorkload;
+import io.raftoral.workflow.engine.WorkflowEngine;
+import io.raftoral.workflow.engine.state.model.OwnerTable;
+import io.raftoral.workflow.wire.Holder;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * Wraps an engine's Raft group. Checks that commands for one term are appended only in that term,
+ * and that a leader grants no owner lease to a process whose slots it is revoking.
+ */
+final class CheckedGroup implements Group {
+  private final SimCluster cluster;
+  private final int node;
+  private final Group group;
+  private final WorkflowEngine engine;
+
+  /** Pending revocations, by current owner. */
+  private final Map<Holder, Revocation> revocations = new HashMap<>();
+
+  /** The last term in which others have confirmed that it leads. */
+  private long confirmedTerm;
+
+  /**
+   * A revocation of slots.
+   *
+   * @param version the owner table version on which it is based
+   */
+  private record Revocation(long term, long version, BitSet slots) {}
+
+  CheckedGroup(SimCluster cluster, int node, Group group, WorkflowEngine engine) {
+    this.cluster = cluster;
+    this.node = node;
+    this.group = group;
+    this.engine = engine;
+  }
+
+  /** Checks the grant of an owner lease. */
+  void permitted(Holder holder) {
+    Revocation revocation = revocations.get(holder);
+    OwnerTable owners = engine.ownership().owners();
+    if (revocation != null
+        && revocation.term == confirmedTerm
+        && revocation.slots.stream()
+            .anyMatch(
+                slot ->
+                    holder.equals(owners.owner(slot))
+                        && !owners.epoch(slot).isAfterVersion(revocation.version))) {
+      cluster
+          .checks()
+          .violated(
+              Invariant.LEASE,
+              node,
+              "no permit for a process while its workflows are handed to others",
+              holder + " gets one");
+    }
+  }
+
+  /** Returns the slots that these commands reassign, by current owner. */
+  private Map<Holder, BitSet> moved(List<byte[]> commands) {
+    Map<Holder, BitSet> moved = new LinkedHashMap<>();
+    OwnerTable owners = engine.ownership().owners();
+    for (byte[] bytes : owners.isInEffect() ? commands : List.<byte[]>of()) {
+      for (WorkflowProto.Assign.Part part : assign(bytes).getPartsList()) {
+        BitSet.valueOf(part.getSlots().toByteArray()).stream()
+            .forEach(
+                slot -> moved.computeIfAbsent(owners.owner(slot), any -> new BitSet()).set(slot));
+      }
+    }
+    return moved;
+  }
+
+  private static WorkflowProto.Assign assign(byte[] command) {
+    try {
+      return WorkflowProto.Command.parseFrom(command).getAssign();
+    } catch (InvalidProtocolBufferException malformed) {
+      throw new IllegalStateException(
+          "a command that is none: " + malformed.getMessage(), malformed);
+    }
+  }
+
+  @Override
+  public void propose(List<byte[]> commands, long term, ProposalListener listener) {
+    if (cluster.triggers().refuses()) {
+      commands.forEach(_ -> listener.refused(ProposalResult.Reason.OVERLOADED, Message.NOBODY));
+      return;
+    }
+    Map<Holder, BitSet> moved = moved(commands);
+    moved.keySet().stream()
+        .filter(holder -> !holder.equals(Holder.NOBODY))
+        .forEach(
+            holder -> {
+              cluster.triggers().reached(node, Fault.Moment.SLOTS_ASSIGNED);
+              cluster.triggers().reached((int) holder.node(), Fault.Moment.SLOTS_ASSIGNED);
+            });
+    Map<Holder, BitSet> revoked =
+        new HashMap<>(listener.origin() == Message.NOBODY ? moved : Map.of());
+    revoked.remove(engine.ownership().self());
+    EngineChecks checks = cluster.engineChecks();
+    if (checks != null) {
+      revoked.forEach((holder, slots) -> checks.owners.onRevoking(node, term, holder, slots));
+    }
+    revoked.forEach(
+        (holder, slots) ->
+            revocations.put(
+                holder, new Revocation(term, engine.ownership().owners().version(), slots)));
+    group.propose(
+        commands,
+        term,
+        new ProposalListener() {
+          @Override
+          public long origin() {
+            return listener.origin();
+          }
+
+          @Override
+          public void appended(long appendedIn, long index) {
+            if (term != ANY_TERM && appendedIn != term) {
+              cluster
+                  .checks()
+                  .violated(
+                      Invariant.PROPOSALS,
+                      node,
+                      "commands for term " + term + " to be appended in that term or nowhere",
+                      "they are in term " + appendedIn + " at " + index);
+            }
+            EngineWorkload workload = cluster.workload();
+            if (workload != null) {
+              moved.remove(Holder.NOBODY);
+              moved.forEach((holder, slots) -> workload.onHandoff((int) holder.node(), slots));
+              moved.clear();
+            }
+            listener.appended(appendedIn, index);
+          }
+
+          @Override
+          public void refused(ProposalResult.Reason reason, long leader) {
+            revocations.keySet().removeAll(revoked.keySet());
+            cluster.health().onOverload();
+            listener.refused(reason, leader);
+          }
+        });
+  }
+
+  @Override
+  public long id() {
+    return group.id();
+  }
+
+  @Override
+  public void propose(byte[] command, ProposalListener listener) {
+    if (cluster.triggers().refuses()) {
+      listener.refused(ProposalResult.Reason.OVERLOADED, Message.NOBODY);
+      return;
+    }
+    group.propose(
+        command,
+        new ProposalListener() {
+          @Override
+          public long origin() {
+            return listener.origin();
+          }
+
+          @Override
+          public void appended(long term, long index) {
+            listener.appended(term, index);
+          }
+
+          @Override
+          public void refused(ProposalResult.Reason reason, long leader) {
+            cluster.health().onOverload();
+            listener.refused(reason, leader);
+          }
+        });
+  }
+
+  @Override
+  public void proposeChange(ConfChange change, ProposalListener listener) {
+    group.proposeChange(change, listener);
+  }
+
+  @Override
+  public void read(ReadListener listener) {
+    group.read(listener);
+  }
+
+  @Override
+  public void confirmLeadership(long term, ReadListener listener) {
+    long askedNanos = cluster.nowNanos();
+    long askedLocalNanos = cluster.nanoTime(node);
+    group.confirmLeadership(
+        term,
+        new ReadListener() {
+          @Override
+          public void confirmed(long index) {
+            confirmedTerm = term;
+            EngineChecks checks = cluster.engineChecks();
+            if (checks != null) {
+              cluster
+                  .rules(group.id())
+                  .checkConfirmed(node, askedNanos, "a confirmation of leadership");
+              // The leader renews its own lease without a message.
+              checks.owners.onRenewed(engine.ownership().self(), 0, askedLocalNanos);
+            }
+            listener.confirmed(index);
+          }
+
+          @Override
+          public void failed() {
+            listener.failed();
+          }
+        });
+  }
+
+  @Override
+  public void transferLeadership(long successor, long term) {
+    cluster.node(node).onTransferRequested();
+    group.transferLeadership(successor, term);
+  }
+
+  @Override
+  public long leaseUntilNanos(long term) {
+    return group.leaseUntilNanos(term);
+  }
+
+  @Override
+  public void waiveLease() {
+    group.waiveLease();
+  }
+
+  @Override
+  public void requestElectionGrace(long graceMs) {
+    group.requestElectionGrace(graceMs);
+  }
+
+  @Override
+  public void fail(String what, Throwable cause) {
+    group.fail(what, cause);
+  }
+
+  @Override
+  public void status(Consumer<Status> consumer) {
+    group.status(consumer);
+  }
+}

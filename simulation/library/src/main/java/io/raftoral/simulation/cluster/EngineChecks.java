@@ -1,0 +1,73 @@
+package io.raftoral.simulation.cluster;
+
+import io.raftoral.simulation.check.Marks.Mark;
+import io.raftoral.simulation.plan.Fault;
+import io.raftoral.simulation.workflow.ReferenceModel;
+import io.raftoral.workflow.engine.EngineStatus;
+import io.raftoral.workflow.engine.WorkflowEngine;
+import java.util.Objects;
+
+/**
+ * The checks that apply to every workload of the workflow engine. It also decides when deadlines
+ * must be met.
+ */
+final class EngineChecks {
+  /** How late a deadline may be met. */
+  private static final long LATE_MS = 400;
+
+  /** The engine retries a lost or refused command after one second at most. */
+  private static final long RETRY_MS = 1_000;
+
+  final ReferenceModel reference;
+  final OwnerRules owners;
+  private final SimCluster cluster;
+  private final boolean clocksAreRight;
+
+  /** When an engine last had a legitimate reason to delay runs. */
+  private long excusedMs;
+
+  EngineChecks(SimCluster cluster, ReferenceModel reference) {
+    this.cluster = cluster;
+    this.reference = reference;
+    owners = new OwnerRules(cluster);
+    clocksAreRight =
+        cluster.plan().faults().stream()
+            .noneMatch(
+                fault ->
+                    fault instanceof Fault.ClockJump
+                        || fault instanceof Fault.ClockRate
+                        || fault instanceof Fault.Suspend);
+  }
+
+  void sample() {
+    if (!clocksAreRight || cluster.responsiveMs() == 0) {
+      return;
+    }
+    long nowMs = cluster.nowMs();
+    if (!owners.checkOwners(reference.owners()) || isAnyEngineLimited()) {
+      excusedMs = nowMs;
+    }
+    if (Math.min(cluster.responsiveMs(), nowMs - excusedMs) > RETRY_MS + LATE_MS) {
+      cluster.marks().hit(Mark.DEADLINES_CHECKED);
+      reference.checkDeadlines(nowMs - LATE_MS - cluster.health().latencyBoundNanos() / 1_000_000);
+    }
+  }
+
+  private boolean isAnyEngineLimited() {
+    ClusterControl control = new ClusterControl(cluster);
+    for (int node = 1; node <= cluster.nodes(); node++) {
+      WorkflowEngine engine = control.engine(node);
+      if (engine != null) {
+        EngineStatus status = engine.status();
+        // A node that records crashes may hold suspects back.
+        if (status.overloaded()
+            || status.blockedRuns() > 0
+            || status.memory().queuedRuns() > 0
+            || Objects.requireNonNull(cluster.engines()).crashStore(node) != null) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+}

@@ -1,0 +1,764 @@
+package io.raftoral.simulation.junit;
+
+import io.raftoral.raft.driver.GroupConfig;
+import io.raftoral.simulation.check.Invariant;
+import io.raftoral.simulation.check.Invariant.Violation;
+import io.raftoral.simulation.check.Marks;
+import io.raftoral.simulation.check.Marks.Mark;
+import io.raftoral.simulation.cluster.ClusterControl;
+import io.raftoral.simulation.cluster.SimCluster;
+import io.raftoral.simulation.plan.SimPlan;
+import io.raftoral.simulation.plan.SimPlan.Knobs;
+import io.raftoral.simulation.plan.SimPlan.Workload;
+import io.raftoral.simulation.trace.Trace;
+import io.raftoral.simulation.workflow.EngineSetup;
+import io.raftoral.simulation.workflow.EngineThreads;
+import io.raftoral.simulation.workflow.SimRuntime;
+import io.raftoral.simulation.workflow.StateKey;
+import io.raftoral.simulation.world.SimRandom;
+import io.raftoral.simulation.world.World;
+import io.raftoral.simulation.world.World.EventKind;
+import io.raftoral.workflow.NodeListener;
+import io.raftoral.workflow.Owners;
+import io.raftoral.workflow.RunProblem;
+import io.raftoral.workflow.WorkflowInterceptor;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.engine.WorkflowEngine;
+import io.raftoral.workflow.engine.cluster.EngineConfig;
+import io.raftoral.workflow.engine.operation.MutationListener;
+import io.raftoral.workflow.engine.replica.Suspension;
+import io.raftoral.workflow.engine.runtime.EngineRuntime;
+import io.raftoral.workflow.engine.runtime.EngineRuntime.EffectRun;
+import io.raftoral.workflow.engine.state.codec.RecordCodec;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.payload.LargeValues;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Holder;
+import io.raftoral.workflow.wire.Request;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The lifetime of one simulated cluster. Only this class advances its time.
+ *
+ * <p>Idle periods are skipped in <em>leaps</em>, which advance wall clocks and engine timers but
+ * not Raft's time.
+ */
+final class Session {
+  /** The timeout of every wait, in Raft time. Skipped time does not count. */
+  static final Duration PATIENCE = Duration.ofMinutes(10);
+
+  /**
+   * Shorter idle periods are not skipped: the timer may be waiting for Raft, whose time stands
+   * still in a leap.
+   */
+  private static final long MIN_LEAP_NANOS = 500_000_000L;
+
+  /**
+   * The minimum time between leaps if every node owns workflows. A follower's work starts with
+   * messages to its peers, so it does not appear in the log immediately.
+   */
+  private static final long OWNERS_NANOS = 100_000_000L;
+
+  /**
+   * After this many leaps without a commit, time skipping pauses so that waiting runs can be
+   * evicted.
+   */
+  private static final int FIRST_REST_LEAPS = 50_000;
+
+  /** Longer than it takes to evict a waiting run. */
+  private static final long REST_NANOS = 25_000_000_000L;
+
+  /** The time allowed for shadows to catch up, including an election. */
+  private static final Duration LAST = Duration.ofSeconds(3);
+
+  /** The log compaction threshold, unless a test needs snapshots. */
+  static final int SNAPSHOT_ENTRIES = 1_000;
+
+  /** The fraction of an equal share of the slots that each node must own. */
+  private static final double LEAST_SHARE = 0.7;
+
+  /** The downtime of a node that crashes at a side effect. It is long enough for a failover. */
+  private static final long DOWN_NANOS = 2_000_000_000L;
+
+  /** A checkpoint of a workflow, in one of its branches and runs; 0 is a start. */
+  record Step(String workflowId, long position) {}
+
+  private final World world;
+  private final SimCluster cluster;
+  private final ClusterControl control;
+  private final int size;
+  private final Envelopes envelopes;
+  private final Marks marks = new Marks();
+  private final Map<Integer, List<Step>> steps = new TreeMap<>();
+  private final EffectCrashes deaths = new EffectCrashes();
+  private final Callers callers = new Callers();
+
+  private final Setup setup;
+  private final Mistakes mistakes;
+  private final SimulatedWorkers workers;
+
+  /** For each deployment, newest first, the types that its nodes had before. */
+  private final Deque<Map<Integer, List<WorkflowType<?, ?>>>> rollbacks = new ArrayDeque<>();
+
+  // The commit index at which {@code leaps} was last reset.
+
+  private long committed;
+  private int leaps;
+  private int restAfter = FIRST_REST_LEAPS;
+  private long restUntilNanos;
+
+  Session(
+      int size,
+      long seed,
+      int snapshotEntries,
+      List<WorkflowType<?, ?>> types,
+      List<WorkflowInterceptor> interceptors,
+      NodeListener listener,
+      EngineThreads.Kind threads,
+      Owners owners,
+      Envelopes envelopes) {
+    this.size = size;
+    this.envelopes = envelopes;
+    world = new World(seed);
+    Knobs knobs =
+        new Knobs(
+            20,
+            20,
+            4,
+            true,
+            true,
+            true,
+            false,
+            200,
+            300,
+            0,
+            true,
+            20,
+            200,
+            snapshotEntries,
+            64,
+            GroupConfig.MESSAGE_BYTES,
+            20,
+            1);
+    SimPlan plan =
+        SimPlan.calm(seed, size, Long.MAX_VALUE / 2)
+            .withKnobs(knobs)
+            .withWorkload(Workload.DEFAULT);
+    setup =
+        new Setup(
+            types,
+            interceptors,
+            listener,
+            threads,
+            owners.equals(Owners.EVERY_NODE),
+            knobs.electionTimeoutMs(),
+            envelopes);
+    cluster = new SimCluster(world, plan, Trace.recent(), marks, setup);
+    control = new ClusterControl(cluster);
+    mistakes = new Mistakes(control, types);
+    workers = new SimulatedWorkers(this, world, threads, envelopes);
+    cluster.start();
+    await("a leader", () -> control.active() != 0);
+    IntStream.rangeClosed(1, size).forEach(this::announce);
+    await(
+        "a cluster of this release's format",
+        () ->
+            IntStream.rangeClosed(1, size)
+                .allMatch(node -> engine(node).views().format() == Format.NEWEST));
+    if (setup.everyNode && !runFor(PATIENCE, this::isShared)) {
+      throw new AssertionError("the nodes do not share the workflows" + cluster.describeNodes());
+    }
+  }
+
+  /** Announces a node's workflow types, as in production. Later runs get this release's format. */
+  private void announce(int node) {
+    Request.Announce request =
+        new Request.Announce(
+            node, "n" + node, engine(node).views().announcedTypes(), "announcement-" + node);
+    while (true) {
+      await("a leader", () -> control.active() != 0);
+      int leader = control.active();
+      CompletableFuture<?> response = engine(leader).requests().execute(request);
+      await(
+          "the announcement of node " + node,
+          () -> response.isDone() || control.active() != leader);
+      if (response.isDone() && !VirtualCluster.refused(response)) {
+        return;
+      }
+      runFor(Duration.ofMillis(50), () -> false);
+    }
+  }
+
+  /**
+   * Restarts the nodes one at a time, with these types in place of those of the same name and
+   * version.
+   */
+  void deploy(List<Integer> nodes, List<WorkflowType<?, ?>> changed) {
+    Map<Integer, List<WorkflowType<?, ?>>> previous = new TreeMap<>();
+    nodes.forEach(node -> previous.put(node, setup.typesOf(node)));
+    rollbacks.push(previous);
+    if (Set.copyOf(nodes).size() == size) {
+      setup.rollingOut.clear();
+    }
+    List<WorkflowType<?, ?>> build =
+        Setup.forEveryNode(changed).<WorkflowType<?, ?>>map(setup::assignFingerprint).toList();
+    nodes.forEach(node -> restartWith(node, Setup.replace(setup.typesOf(node), build)));
+  }
+
+  /** Undoes the most recent deployment that has not been undone. */
+  void rollBack() {
+    if (rollbacks.isEmpty()) {
+      throw new IllegalStateException(
+          "there is no deployment to roll back; call deploy or deployTo first");
+    }
+    rollbacks.pop().forEach(this::restartWith);
+  }
+
+  private void restartWith(int node, List<WorkflowType<?, ?>> types) {
+    flushState(node);
+    setup.deployed.put(node, types);
+    mistakes.deployed(types);
+    control.kill(node);
+    control.restart(node);
+    announce(node);
+    long end = control.committed();
+    await(
+        "the nodes to catch up",
+        () ->
+            IntStream.rangeClosed(1, size)
+                .allMatch(each -> !isConnected(each) || applied(each) >= end));
+  }
+
+  /**
+   * Keeps the next process from replaying runs that have finished, which its code need not support.
+   * A real node loads no shadows until it has caught up; a simulated one does.
+   */
+  private void flushState(int node) {
+    long end = control.committed();
+    await(
+        "node " + node + " to catch up",
+        () -> control.active() == 0 || !isConnected(node) || applied(node) >= end);
+    if (control.isUp(node)) {
+      engine(node).makeDurable();
+    }
+  }
+
+  /** Whether the node is up and, if there is a leader, not partitioned from it. */
+  private boolean isConnected(int node) {
+    int leader = control.active();
+    return control.isUp(node) && (leader == 0 || leader == node || control.reaches(leader, node));
+  }
+
+  private boolean isShared() {
+    return IntStream.rangeClosed(1, size)
+        .allMatch(node -> engine(node).ownership().share() > LEAST_SHARE / size);
+  }
+
+  private WorkflowEngine engine(int node) {
+    return Objects.requireNonNull(control.engine(node));
+  }
+
+  int size() {
+    return size;
+  }
+
+  SimulatedWorkers workers() {
+    return workers;
+  }
+
+  ClusterControl control() {
+    return control;
+  }
+
+  /** The wall clock of the whole cluster, in milliseconds since the epoch. */
+  long nowMs() {
+    return control.nowMs(1);
+  }
+
+  /** Returns the steps that a node has applied, in order, including reapplied ones. */
+  List<Step> steps(int node) {
+    return steps.getOrDefault(node, List.of());
+  }
+
+  EffectCrashes deaths() {
+    return deaths;
+  }
+
+  /** Returns the number of snapshots that all nodes have installed. */
+  long snapshotsInstalled() {
+    return marks.count(Mark.SNAPSHOT_INSTALLED);
+  }
+
+  /** Up to which index a node has applied the log; 0 if it is down. */
+  long applied(int node) {
+    WorkflowEngine engine = control.engine(node);
+    return engine == null ? 0 : engine.status().appliedIndex();
+  }
+
+  private long highestApplied() {
+    return IntStream.rangeClosed(1, size).mapToLong(this::applied).max().orElse(0);
+  }
+
+  /**
+   * Returns a workflow's owner once it has applied everything that any node had applied before this
+   * call. This stands in for the read barrier of a real node.
+   */
+  int awaitUpToDateOwner(String workflowId) {
+    long end = highestApplied();
+    await(
+        "an up-to-date owner for " + workflowId,
+        () -> {
+          int owner = control.ownerOf(workflowId);
+          return owner != 0 && applied(owner) >= end;
+        });
+    return control.ownerOf(workflowId);
+  }
+
+  /** Advances time until every node reaches the currently highest applied index. */
+  void awaitCatchUp() {
+    long end = highestApplied();
+    await(
+        "all nodes to catch up",
+        () -> IntStream.rangeClosed(1, size).allMatch(node -> applied(node) >= end));
+  }
+
+  /** Advances time until {@code done} holds. On a timeout, explains why the run has not ended. */
+  void awaitEnd(String workflowId, BooleanSupplier done) {
+    await(
+        () -> "workflow " + workflowId + " has not ended",
+        () -> mistakes.unfinished(workflowId),
+        done);
+  }
+
+  /** Runs events, skipping idle time, until the condition holds. */
+  void await(String what, BooleanSupplier done) {
+    await(() -> what + " did not occur in time", () -> "", done);
+  }
+
+  private void await(Supplier<String> what, Supplier<String> why, BooleanSupplier done) {
+    long deadline = world.nowNanos() + PATIENCE.toNanos();
+    pass(Long.MAX_VALUE, () -> done.getAsBoolean() || world.nowNanos() > deadline);
+    if (!done.getAsBoolean()) {
+      throw new AssertionError(
+          what.get()
+              + " within "
+              + PATIENCE.toMinutes()
+              + " simulated minutes"
+              + why.get()
+              + cluster.describeNodes());
+    }
+  }
+
+  /**
+   * Runs events until the condition holds or a wall-clock deadline passes. Returns whether it
+   * holds.
+   */
+  boolean awaitUntil(long untilMs, BooleanSupplier done) {
+    pass(untilMs, () -> done.getAsBoolean() || nowMs() >= untilMs);
+    return done.getAsBoolean();
+  }
+
+  /** Advances wall-clock time. */
+  void advance(Duration duration) {
+    awaitUntil(nowMs() + duration.toMillis(), () -> false);
+  }
+
+  /** Runs events, without skipping time, until the condition holds or the duration has passed. */
+  boolean runFor(Duration duration, BooleanSupplier done) {
+    long until = world.nowNanos() + duration.toNanos();
+    BooleanSupplier over = () -> world.nowNanos() >= until || done.getAsBoolean();
+    if (callers.isCalling()) {
+      callers.await(Long.MAX_VALUE, over);
+    } else {
+      callers.enter(
+          () -> {
+            while (!over.getAsBoolean()) {
+              event(until);
+            }
+          });
+    }
+    return done.getAsBoolean();
+  }
+
+  /** Runs events until the condition holds. Skips idle time, but not past {@code untilMs}. */
+  private void pass(long untilMs, BooleanSupplier over) {
+    if (callers.isCalling()) {
+      callers.await(untilMs, over);
+    } else {
+      callers.enter(
+          () -> {
+            while (!over.getAsBoolean()) {
+              step(Math.min(untilMs, callers.untilMs()));
+            }
+          });
+    }
+  }
+
+  /** Skips idle time up to {@code untilMs} at most, and runs one event. */
+  private void step(long untilMs) {
+    if (control.isIdle()) {
+      long alarm = control.nextAlarmNanos();
+      long most = untilMs == Long.MAX_VALUE ? Long.MAX_VALUE : (untilMs - nowMs()) * 1_000_000;
+      long leap = Math.min(alarm < 0 ? Long.MAX_VALUE : alarm, most);
+      if (leap >= MIN_LEAP_NANOS
+          && leap < Long.MAX_VALUE
+          && !workers.isBusy()
+          && !isSkippingPaused()) {
+        control.skipTime(leap);
+        if (setup.everyNode) {
+          restUntilNanos = Math.max(restUntilNanos, world.nowNanos() + OWNERS_NANOS);
+        }
+      }
+    }
+    event(world.nowNanos() + 1_000_000_000);
+  }
+
+  /**
+   * Whether time skipping is paused. Runs are evicted only after waiting long enough in Raft time.
+   * Until then, their periodic checks hide whether any real timer is pending. So skipping pauses
+   * some time after the last commit, and then at growing intervals.
+   */
+  private boolean isSkippingPaused() {
+    if (control.committed() != committed) {
+      committed = control.committed();
+      leaps = 0;
+      restAfter = FIRST_REST_LEAPS;
+    }
+    if (++leaps == restAfter) {
+      restAfter *= 8;
+      restUntilNanos = world.nowNanos() + REST_NANOS;
+    }
+    return world.nowNanos() < restUntilNanos;
+  }
+
+  private void event(long untilNanos) {
+    try {
+      world.step(untilNanos);
+    } catch (IllegalStateException stopped) {
+      if (world.isIntruded()) {
+        // The code may have been waiting for a thread whose call was rejected.
+        String refused = callers.mistake();
+        throw new AssertionError(refused != null ? refused : mistakes.blocking(), stopped);
+      }
+      throw stopped;
+    }
+    int dying = deaths.next();
+    if (dying != 0) {
+      control.kill(dying);
+      world.after(DOWN_NANOS, dying, EventKind.PROCESS, () -> control.restart(dying));
+    }
+    callers.look();
+    check();
+  }
+
+  /** Lets the shadows catch up. */
+  void awaitShadows() {
+    runFor(LAST, control::isIdle);
+  }
+
+  /**
+   * Ends a test by letting the shadows catch up, which exposes any divergence. It skips no time,
+   * fires no timer and starts no new side effect.
+   */
+  void end() {
+    control.stopTimersAndEffects();
+    awaitShadows();
+    for (int node = 1; node <= control.nodes(); node++) {
+      collectDivergences(node);
+    }
+    check();
+  }
+
+  /**
+   * Also collects divergences that did not block a replica, such as different side effect
+   * arguments.
+   */
+  private void collectDivergences(int node) {
+    WorkflowEngine engine = control.engine(node);
+    if (engine != null) {
+      engine.setDivergenceReporter(
+          report -> mistakes.diverged(node, report.workflowId(), report.divergence().problem()));
+    }
+  }
+
+  /** Fails on an error in the user's code, or if Raftoral has violated an invariant. */
+  void check() {
+    String wrong = callers.mistake() == null ? mistakes.divergence() : callers.mistake();
+    wrong = wrong == null ? mistakes.forbiddenMutation() : wrong;
+    if (wrong != null) {
+      throw new AssertionError(envelopes.showText(wrong));
+    }
+    Violation violation = cluster.checks().violation();
+    if (violation != null) {
+      throw new AssertionError("Raftoral itself has failed (please report this): " + violation);
+    }
+  }
+
+  Mistakes mistakes() {
+    return mistakes;
+  }
+
+  /** The user's workflows on every node. */
+  private final class Setup implements EngineSetup {
+    private final List<WorkflowType<?, ?>> types;
+
+    /** The types of the nodes that were deployed to; the others have {@link #types}. */
+    private final Map<Integer, List<WorkflowType<?, ?>>> deployed = new TreeMap<>();
+
+    /** The types that were deployed since the last deployment to all nodes began. */
+    private final Map<WorkflowType<?, ?>, WorkflowType<?, ?>> rollingOut = new HashMap<>();
+
+    private final IdentityHashMap<WorkflowType<?, ?>, Integer> fingerprints =
+        new IdentityHashMap<>();
+
+    private final List<WorkflowInterceptor> interceptors;
+    private final NodeListener listener;
+    private final EngineThreads.Kind threads;
+    private final boolean everyNode;
+    private final long electionMs;
+
+    private final Envelopes envelopes;
+
+    /** The latest process generation. */
+    private long generations;
+
+    private Setup(
+        List<WorkflowType<?, ?>> types,
+        List<WorkflowInterceptor> interceptors,
+        NodeListener listener,
+        EngineThreads.Kind threads,
+        boolean everyNode,
+        long electionMs,
+        Envelopes envelopes) {
+      this.types = forEveryNode(types).toList();
+      this.interceptors = interceptors;
+      this.listener = listener;
+      this.threads = threads;
+      this.everyNode = everyNode;
+      this.electionMs = electionMs;
+      this.envelopes = envelopes;
+    }
+
+    /** Removes placement restrictions, because all simulated nodes are alike. */
+    private static Stream<WorkflowType<?, ?>> forEveryNode(List<WorkflowType<?, ?>> types) {
+      return types.stream().map(type -> type.withRunsOn(WorkflowType.EVERY_NODE));
+    }
+
+    private static List<WorkflowType<?, ?>> replace(
+        List<WorkflowType<?, ?>> types, List<WorkflowType<?, ?>> changed) {
+      Stream<WorkflowType<?, ?>> kept =
+          types.stream()
+              .filter(
+                  old ->
+                      changed.stream()
+                          .noneMatch(
+                              each ->
+                                  each.name().equals(old.name())
+                                      && each.version() == old.version()));
+      return Stream.concat(kept, changed.stream()).toList();
+    }
+
+    /**
+     * Gives a deployed type a new fingerprint, unless it continues the rollout of an equal type.
+     */
+    private WorkflowType<?, ?> assignFingerprint(WorkflowType<?, ?> type) {
+      WorkflowType<?, ?> known = rollingOut.computeIfAbsent(type, first -> first);
+      fingerprints.putIfAbsent(known, fingerprints.size() + 2);
+      return known;
+    }
+
+    @Override
+    public int fingerprint(int node, WorkflowType<?, ?> type) {
+      return fingerprints.getOrDefault(type, 1);
+    }
+
+    private List<WorkflowType<?, ?>> typesOf(int node) {
+      return deployed.getOrDefault(node, types);
+    }
+
+    @Override
+    public EngineConfig config(int node, SimRandom random) {
+      return EngineConfig.of("simulated", "n" + node, SimCluster.GROUP)
+          .withSharing(
+              new EngineConfig.Sharing(
+                  everyNode, new Holder(node, ++generations), electionMs, Set.of()))
+          .withInterceptors(interceptors)
+          .withEnvelopes(envelopes);
+    }
+
+    @Override
+    public List<WorkflowType<?, ?>> types(int node, SimRuntime runtime) {
+      return typesOf(node);
+    }
+
+    @Override
+    public boolean clocksAreSet() {
+      return false;
+    }
+
+    @Override
+    public EngineThreads.Kind threads() {
+      return threads;
+    }
+
+    @Override
+    public void atEffect(
+        int node, SimRuntime runtime, EngineRuntime.EffectRun effect, boolean over) {
+      deaths.at(node, runtime, effect, over);
+    }
+
+    @Override
+    public void recordWritten(
+        int node, StateKey key, byte @Nullable [] before, byte @Nullable [] value) {
+      deaths.written(node, key, value);
+    }
+
+    @Override
+    public NodeListener listener(int node) {
+      return new MutationListener() {
+        @Override
+        public void changedInPlace(String workflowType, String variable) {
+          mistakes.changedInPlace(workflowType, variable);
+        }
+
+        @Override
+        public void activated(String name, long term) {
+          listener.activated(name, term);
+        }
+
+        @Override
+        public void deactivated(String name, long term) {
+          listener.deactivated(name, term);
+        }
+
+        @Override
+        public void checkpointApplied(String name, String workflowId, long position, long term) {
+          steps.computeIfAbsent(node, any -> new ArrayList<>()).add(new Step(workflowId, position));
+          listener.checkpointApplied(name, workflowId, position, term);
+        }
+
+        @Override
+        public void runBlocked(String name, String workflowId, RunProblem problem) {
+          listener.runBlocked(name, workflowId, problem);
+          blocked(node, workflowId, problem);
+        }
+      };
+    }
+  }
+
+  /** Handles a blocked replica. A divergence is reported as an error in the user's code. */
+  private void blocked(int node, String workflowId, RunProblem problem) {
+    if (problem.kind() == RunProblem.Kind.DIVERGED) {
+      mistakes.diverged(node, workflowId, problem);
+    } else if (!Envelopes.reportsCodecFailure(problem.message())
+        && !LargeValues.reportsFailure(problem.message())
+        && !Suspension.isCauseOf(problem)) {
+      // A replica that waits for the test's codec or for fixed code is no violation.
+      cluster.violated(
+          Invariant.I9_JOURNAL, node, "an unblocked replica of " + workflowId, problem.message());
+    }
+  }
+
+  /** The crashes that a test has scheduled at side effects. */
+  static final class EffectCrashes {
+    /** A scheduled crash. */
+    record Plan(EffectMoment moment, String effect) {
+      @Override
+      public String toString() {
+        return moment + " effect " + effect;
+      }
+    }
+
+    /** An effect whose body has returned, and whose leader dies when the outcome is recorded. */
+    private record Returned(Plan plan, int node, EffectRun effect) {}
+
+    private final List<Plan> plans = new ArrayList<>();
+    private @Nullable Returned returned;
+    private int dying;
+
+    void add(EffectMoment moment, String effect) {
+      plans.add(new Plan(moment, effect));
+    }
+
+    /** Returns the crashes that have not happened yet. */
+    List<Plan> left() {
+      return List.copyOf(plans);
+    }
+
+    /**
+     * A thread is about to run an effect's body, or has run it. Does not return if the node dies
+     * there.
+     */
+    void at(int node, SimRuntime runtime, EffectRun effect, boolean over) {
+      Plan plan =
+          plans.stream()
+              .filter(each -> each.effect().equals(effect.name()))
+              .findFirst()
+              .orElse(null);
+      if (plan == null || over == (plan.moment() == EffectMoment.BEFORE)) {
+        return;
+      }
+      if (plan.moment() == EffectMoment.AFTER) {
+        returned = new Returned(plan, node, effect);
+      } else {
+        die(plan, node);
+        runtime.hold();
+      }
+    }
+
+    /** A node has written a record, which may hold the outcome that is waited for. */
+    void written(int node, StateKey key, byte @Nullable [] value) {
+      Returned waiting = returned;
+      if (waiting != null
+          && node == waiting.node()
+          && key.isJournal()
+          && key.run() == waiting.effect().run()
+          && value != null
+          && hasOutcome(key, value, waiting.effect())) {
+        returned = null;
+        die(waiting.plan(), node);
+      }
+    }
+
+    private static boolean hasOutcome(StateKey key, byte[] record, EffectRun effect) {
+      // The branch is in the key or, in a cooperative run, in the entry.
+      return RecordCodec.decodeJournalEntries(
+              key.position(), record, effect.position(), Long.MAX_VALUE, Integer.MAX_VALUE)
+          .stream()
+          .filter(
+              entry ->
+                  entry.outcome() instanceof Outcome.EffectDone
+                      || entry.outcome() instanceof Outcome.Cancelled)
+          .anyMatch(entry -> effect.branch().equals(key.label() + entry.tag().branch().label()));
+    }
+
+    private void die(Plan plan, int node) {
+      plans.remove(plan);
+      dying = node;
+    }
+
+    /** The node that dies now, between two events; 0 if none does. */
+    int next() {
+      int node = dying;
+      dying = 0;
+      return node;
+    }
+  }
+}

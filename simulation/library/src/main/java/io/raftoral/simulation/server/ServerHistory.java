@@ -1,0 +1,70 @@
+package io.raftoral.simulation.server;
+
+import io.raftoral.server.RaftStateMachine;
+import io.raftoral.simulation.linearizability.LinearizabilityChecker;
+import io.raftoral.simulation.linearizability.Model;
+import io.raftoral.simulation.linearizability.Model.Operation;
+import java.util.List;
+import java.util.function.Supplier;
+
+/** The commands and reads that the clients of a {@link ServerSimulation} observed. */
+public final class ServerHistory {
+  private static final long BUDGET_STEPS = 2_000_000;
+
+  private final Supplier<? extends RaftStateMachine> stateMachines;
+  private final List<Operation<ServerStep, byte[]>> operations;
+  private final long fingerprint;
+
+  ServerHistory(
+      Supplier<? extends RaftStateMachine> stateMachines,
+      List<Operation<ServerStep, byte[]>> operations,
+      long fingerprint) {
+    this.stateMachines = stateMachines;
+    this.operations = List.copyOf(operations);
+    this.fingerprint = fingerprint;
+  }
+
+  /**
+   * Returns the operations in completion order. A command whose outcome is unknown has no output.
+   * Commands that were not applied and reads that failed are omitted.
+   */
+  public List<Operation<ServerStep, byte[]>> operations() {
+    return operations;
+  }
+
+  /** Returns a hash of all events in the run. It is equal for equal seeds and steps. */
+  public long fingerprint() {
+    return fingerprint;
+  }
+
+  /**
+   * Checks that the cluster behaved like a single instance of the state machine that is never
+   * restored from a snapshot. This finds faulty snapshots, nondeterministic commands and queries
+   * that change the state.
+   *
+   * @throws AssertionError with the operations that no order explains, or if the history is too
+   *     complex to decide
+   */
+  public void assertLinearizable() {
+    assertLinearizable(new StateMachineModel(stateMachines));
+  }
+
+  /**
+   * Checks the history against an independent specification, which also finds errors in the state
+   * machine's own logic.
+   */
+  public <S> void assertLinearizable(Model<S, ServerStep, byte[]> model) {
+    LinearizabilityChecker.CheckResult result =
+        new LinearizabilityChecker(BUDGET_STEPS).check(model, operations);
+    switch (result.verdict()) {
+      case LINEARIZABLE -> {}
+      case ILLEGAL ->
+          throw new AssertionError("the history is not linearizable: " + result.explained());
+      case UNKNOWN ->
+          throw new AssertionError(
+              "the history is too complex to check in "
+                  + BUDGET_STEPS
+                  + " steps; use fewer steps, or a Model with partitions");
+    }
+  }
+}

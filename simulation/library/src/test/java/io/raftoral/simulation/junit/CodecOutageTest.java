@@ -1,0 +1,244 @@
+package io.raftoral.simulation.junit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.workflow.AesGcm;
+import io.raftoral.workflow.Delivery;
+import io.raftoral.workflow.EncryptionKeys;
+import io.raftoral.workflow.Owners;
+import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.RunActivity;
+import io.raftoral.workflow.ValueCodec;
+import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.WorkflowType;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Runs outlast a codec that throws, such as one that calls a key service, and do not repeat side
+ * effects.
+ */
+class CodecOutageTest {
+  private static final Duration OUTAGE = Duration.ofSeconds(5);
+
+  /** Fails every call while it is down. Unlike {@link AesGcm}, it has no keys to fall back on. */
+  private static final class RemoteCodec implements ValueCodec {
+    private final ValueCodec delegate =
+        AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32]));
+    private volatile boolean down;
+
+    /** The outage begins when this has counted down to zero. */
+    private final AtomicInteger callsUntilOutage = new AtomicInteger(Integer.MAX_VALUE);
+
+    private ValueCodec service() {
+      down |= callsUntilOutage.decrementAndGet() == 0;
+      if (down) {
+        throw new IllegalStateException("the key service is down");
+      }
+      return delegate;
+    }
+
+    @Override
+    public boolean encodes() {
+      return service().encodes();
+    }
+
+    @Override
+    public Encoded encode(byte[] value) {
+      return service().encode(value);
+    }
+
+    @Override
+    public byte[] decode(Encoded value) {
+      return service().decode(value);
+    }
+  }
+
+  private final RemoteCodec codec = new RemoteCodec();
+  private final List<String> executed = new ArrayList<>();
+
+  private SimulatedCluster cluster(String owners, WorkflowType<?, ?>... types) {
+    return SimulatedCluster.of(3)
+        .register(types)
+        .owners(Owners.of(owners))
+        .valueCodec(codec)
+        .build()
+        .open();
+  }
+
+  private String effect(WorkflowContext context, String name) {
+    return context.<String>sideEffect(name, String.class, effect -> record(name)).call();
+  }
+
+  private String record(String name) {
+    executed.add(name);
+    return name;
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "leader,AT_LEAST_ONCE",
+    "leader,AT_MOST_ONCE",
+    "every-node,AT_LEAST_ONCE",
+    "every-node,AT_MOST_ONCE"
+  })
+  void anOutcomeIsKeptUntilItCanBeEncrypted(String owners, Delivery delivery) {
+    WorkflowType<String, String> type =
+        WorkflowType.of(
+            "pay",
+            1,
+            String.class,
+            String.class,
+            (context, input) -> {
+              context.sleep(Duration.ofSeconds(2));
+              return context
+                  .<String>sideEffect(
+                      "charge",
+                      String.class,
+                      effect -> {
+                        codec.down = executed.isEmpty();
+                        return record("charge");
+                      })
+                  .withDelivery(delivery)
+                  .call();
+            });
+    try (SimulatedCluster cluster = cluster(owners, type)) {
+      SimulatedRun<String> run = cluster.start(type, "p", "Ada");
+      cluster.advance(OUTAGE.plusSeconds(2));
+      RunActivity activity = Objects.requireNonNull(run.describe().summary().activity());
+      assertThat(activity.kind()).isEqualTo("blocked");
+      assertThat(activity.error()).contains("the key service is down");
+
+      codec.down = false;
+      assertThat(run.result()).isEqualTo("charge");
+      assertThat(executed).containsExactly("charge");
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(Delivery.class)
+  void anOutageBeforeAnEffectOnlyDelaysIt(Delivery delivery) {
+    WorkflowType<String, String> type =
+        WorkflowType.of(
+            "pay",
+            1,
+            String.class,
+            String.class,
+            (context, input) -> {
+              context.sleep(Duration.ofSeconds(2));
+              context.replicated("payer", String.class, "").set(input);
+              return context
+                  .<String>sideEffect("charge", String.class, effect -> record("charge"))
+                  .withDelivery(delivery)
+                  .call();
+            });
+    try (SimulatedCluster cluster = cluster("every-node", type)) {
+      SimulatedRun<String> run = cluster.start(type, "p", "Ada");
+      codec.down = true;
+      cluster.advance(OUTAGE);
+      assertThat(executed).isEmpty();
+      codec.down = false;
+      assertThat(run.result()).isEqualTo("charge");
+      assertThat(executed).containsExactly("charge");
+    }
+  }
+
+  @Test
+  void aNewOwnerWithoutKeysResumesWhenTheyReturn() {
+    WorkflowType<String, String> type =
+        WorkflowType.of(
+            "pay",
+            1,
+            String.class,
+            String.class,
+            (context, input) -> {
+              String first = effect(context, "reserve");
+              context.sleep(Duration.ofSeconds(3));
+              return first + effect(context, "charge");
+            });
+    try (SimulatedCluster cluster = cluster("every-node", type)) {
+      SimulatedRun<String> run = cluster.start(type, "p", "Ada");
+      cluster.advance(Duration.ofSeconds(1));
+      codec.down = true;
+      cluster.restartAll();
+      cluster.advance(OUTAGE);
+      codec.down = false;
+      assertThat(run.result()).isEqualTo("reservecharge");
+      assertThat(executed).containsExactly("reserve", "charge");
+    }
+  }
+
+  /**
+   * Owner and shadows share the codec, so this covers each call of either: before, during and after
+   * every effect.
+   */
+  @Test
+  void anOutageMayBeginAtAnyCallOfTheCodec() {
+    WorkflowType<String, String> child =
+        WorkflowType.of(
+            "child", 1, String.class, String.class, (context, input) -> effect(context, "ship"));
+    WorkflowType<String, String> type =
+        WorkflowType.of(
+            "order",
+            1,
+            String.class,
+            String.class,
+            (context, input) -> {
+              context.sleep(Duration.ofMillis(100));
+              String charged =
+                  context
+                      .<String>sideEffect(
+                          "charge",
+                          String.class,
+                          effect -> {
+                            record("charge" + effect.attempt());
+                            effect.progress().report("half");
+                            if (effect.attempt() == 1) {
+                              throw new IllegalStateException("declined");
+                            }
+                            return "paid";
+                          })
+                      .withRetry(RetryPolicy.exponential(2, Duration.ofMillis(100)))
+                      .call();
+              List<String> both =
+                  context.all(
+                      List.of(
+                          () -> effect(context, "pack"),
+                          () -> context.receive("go", String.class)));
+              return charged
+                  + both
+                  + context.startChild(child, context.workflowId() + "-child", input).result();
+            });
+    try (SimulatedCluster cluster = cluster("every-node", type, child)) {
+      int calls = 0;
+      boolean reached = true;
+      while (reached) {
+        executed.clear();
+        SimulatedRun<String> run = cluster.start(type, "o" + ++calls, "Ada");
+        run.signal("go", "now");
+        codec.callsUntilOutage.set(calls);
+        for (int steps = 0; steps < 500 && !codec.down; steps++) {
+          cluster.advance(Duration.ofMillis(2));
+        }
+        cluster.advance(OUTAGE);
+        reached = codec.down;
+        codec.callsUntilOutage.set(Integer.MAX_VALUE);
+        codec.down = false;
+        assertThat(run.result()).as("outage at call %d", calls).isEqualTo("paid[pack, now]ship");
+        assertThat(executed)
+            .as("outage at call %d", calls)
+            .containsExactly("charge1", "charge2", "pack", "ship");
+        // Shadows look for their key every five seconds.
+        cluster.advance(OUTAGE.plusSeconds(1));
+      }
+      assertThat(calls).isGreaterThan(30);
+    }
+  }
+}

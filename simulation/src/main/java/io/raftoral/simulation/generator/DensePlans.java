@@ -1,0 +1,330 @@
+package io.raftoral.simulation.generator;
+
+import io.raftoral.simulation.plan.Fault;
+import io.raftoral.simulation.plan.Fault.Target;
+import io.raftoral.simulation.plan.SimPlan;
+import io.raftoral.simulation.plan.SimPlan.Knobs;
+import io.raftoral.simulation.plan.SimPlan.Profile;
+import io.raftoral.simulation.plan.SimPlan.Workload;
+import io.raftoral.simulation.world.SimRandom;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Generates short plans in which a few kinds of faults occur many times and overlap. Each seed
+ * selects its own kinds, because faults that are all enabled at once mostly cancel each other out
+ * (Groce et al., "Swarm testing", ISSTA 2012).
+ */
+final class DensePlans {
+
+  private final SimRandom random;
+  private final Knobs knobs;
+  private final int voters;
+  private final int spares;
+  private final boolean engine;
+  private final long timeoutMs;
+  private final long fromMs;
+  private final long toMs;
+  private final List<Fault> faults = new ArrayList<>();
+
+  private DensePlans(SimRandom random, Knobs knobs, int voters, int spares, boolean engine) {
+    this.random = random;
+    this.knobs = knobs;
+    this.voters = voters;
+    this.spares = spares;
+    this.engine = engine;
+    timeoutMs = knobs.electionTimeoutMs();
+    fromMs = (engine ? 4 : random.pick(0, 2, 2, 2)) * timeoutMs;
+    toMs = fromMs + (engine ? random.between(5, 12) : random.between(10, 24)) * timeoutMs;
+  }
+
+  /** Returns the plan of a seed; null if the seed has another kind of plan in this profile. */
+  static @Nullable SimPlan generate(long seed, Profile profile, int nodes) {
+    SimRandom random = SimRandom.named(seed, "plan.dense." + profile);
+    return switch (profile) {
+      case OPERATIONS -> workflows(seed, random, profile, nodes);
+      case WORKFLOW ->
+          seed % 3 == 2
+              ? workflows(seed, random, Profile.OPERATIONS, nodes)
+              : seed % 6 == 3 ? workflows(seed, random, profile, nodes) : null;
+      case OWNERS -> seed % 3 == 0 ? workflows(seed, random, profile, nodes) : null;
+      case QUEUES -> seed % 4 == 0 ? workflows(seed, random, Profile.OPERATIONS, nodes) : null;
+      case SWARM, ELECTION, PARTITION, CRASH, DISK, MEMBERSHIP ->
+          profile == Profile.SWARM && seed % 50 == 25
+              ? workflows(seed, random, Profile.OPERATIONS, nodes)
+              : seed % 2 == 1 ? registers(seed, random, profile, nodes) : null;
+      default -> null;
+    };
+  }
+
+  private static SimPlan registers(long seed, SimRandom random, Profile profile, int nodes) {
+    int voters = nodes > 0 ? nodes : random.pick(3, 3, 3, 3, 3, 2, 4, 5, 5);
+    Set<PlanGenerator.Kind> kinds = select(random, PlanGenerator.kinds(random, profile));
+    if (profile == Profile.SWARM && random.chance(0.2)) {
+      kinds.add(PlanGenerator.Kind.MEMBERSHIP);
+    }
+    int spares =
+        kinds.contains(PlanGenerator.Kind.MEMBERSHIP) && voters < SimPlan.MAX_NODES
+            ? random.nextInt(2)
+            : 0;
+    Knobs drawn = PlanGenerator.quick(PlanGenerator.knobs(random, kinds, false));
+    Knobs knobs =
+        (random.chance(0.3) ? fast(drawn) : drawn)
+            .with(drawn.tickMs(), random.pick(4, 8, 20, 60, 1_000));
+    DensePlans plan = new DensePlans(random, knobs, voters, spares, false);
+    plan.addFaults(kinds);
+    if (random.chance(0.75)) {
+      plan.faults.add(
+          new Fault.Load(
+              plan.fromMs, plan.toMs - plan.fromMs, plan.timeoutMs / random.pick(2, 5, 10)));
+    }
+    Workload workload =
+        new Workload(
+                3,
+                2_000,
+                plan.timeoutMs / random.pick(1, 3, 6),
+                random.pick(2, 5, 30),
+                random.pick(10, 40, 70),
+                random.pick(0, 16, 200, 900),
+                0,
+                0)
+            .withQuestions(1);
+    long calmMs = random.between(0, 6) * plan.timeoutMs;
+    if (random.chance(0.2)) {
+      plan.addCompetingTails();
+    }
+    return plan.build(seed, profile, workload, calmMs);
+  }
+
+  private static SimPlan workflows(long seed, SimRandom random, Profile profile, int nodes) {
+    Knobs drawn = fast(PlanGenerator.goodNetwork(random));
+    Knobs knobs = drawn.with(drawn.tickMs(), random.pick(12, 12, 40, 200));
+    DensePlans plan = new DensePlans(random, knobs, nodes > 0 ? nodes : 3, 0, true);
+    plan.addFaults(
+        select(
+            random,
+            EnumSet.of(
+                PlanGenerator.Kind.CRASH,
+                PlanGenerator.Kind.POWER_CUT,
+                PlanGenerator.Kind.PARTITION,
+                PlanGenerator.Kind.LINKS,
+                PlanGenerator.Kind.TRANSFER,
+                PlanGenerator.Kind.PAUSE,
+                PlanGenerator.Kind.SLOW_APPLY,
+                PlanGenerator.Kind.DISK_SLOW)));
+    Workload workload = Workload.DEFAULT.withWorkflows((int) random.between(3, 7)).withQuestions(1);
+    if (profile != Profile.OPERATIONS) {
+      return plan.build(
+          seed,
+          profile,
+          workload.withQueued(profile == Profile.WORKFLOW ? random.pick(0, 0, 5) : 0),
+          0);
+    }
+    return plan.build(seed, profile, workload.withRetentionMs(random.pick(0L, 0L, 800L)), 0);
+  }
+
+  /**
+   * Makes round trips far shorter than a heartbeat interval, so that a request that waits for a
+   * heartbeat is noticed.
+   */
+  private static Knobs fast(Knobs knobs) {
+    return new Knobs(
+        knobs.tickMs(),
+        knobs.electionTicks(),
+        Math.max(1, knobs.electionTicks() / 4),
+        knobs.preVote(),
+        knobs.checkQuorum(),
+        knobs.leaderLease(),
+        knobs.leaseReads(),
+        100,
+        100,
+        0,
+        true,
+        20,
+        200,
+        knobs.snapshotEntries(),
+        knobs.maxInFlightMessages(),
+        knobs.maxBytesPerMessage(),
+        20,
+        knobs.groups());
+  }
+
+  private static Set<PlanGenerator.Kind> select(SimRandom random, Set<PlanGenerator.Kind> from) {
+    List<PlanGenerator.Kind> all = List.copyOf(from);
+    Set<PlanGenerator.Kind> selected = EnumSet.noneOf(PlanGenerator.Kind.class);
+    for (long left = random.between(1, 3); left > 0 && !all.isEmpty(); left--) {
+      selected.add(all.get(random.nextInt(all.size())));
+    }
+    return selected;
+  }
+
+  private SimPlan build(long seed, Profile profile, Workload workload, long calmMs) {
+    return new SimPlan(
+        SimPlan.FORMAT,
+        seed,
+        profile,
+        voters,
+        spares,
+        knobs,
+        workload,
+        faults,
+        toMs + calmMs,
+        PlanGenerator.HEAL_MS);
+  }
+
+  private void addFaults(Set<PlanGenerator.Kind> kinds) {
+    // Durations derive from the election timeout. These are shorter, so that a quorum often works.
+    Knobs brief = knobs.with(Math.max(2, knobs.tickMs() / 3), knobs.snapshotEntries());
+    for (PlanGenerator.Kind kind : kinds) {
+      repeat(
+          () -> {
+            Fault fault = PlanGenerator.fault(random, kind, anyTime(), voters, spares, brief);
+            faults.add(fault);
+            if (fault instanceof Fault.Membership change
+                && change.passage() == Fault.Passage.JOINT_EXPLICIT) {
+              faults.add(
+                  new Fault.Membership(
+                      change.atMs() + timeouts(0, 4), List.of(), Fault.Passage.AUTO));
+            }
+          });
+    }
+    if (random.chance(0.5)) {
+      repeat(this::addLeaderChange);
+    }
+    if (random.chance(0.4)) {
+      repeat(this::addSnapshotCatchUp);
+    }
+    if (random.chance(0.2)) {
+      repeat(() -> faults.add(new Fault.Shutdown(anyTime(), anyNode(), timeouts(0, 2))));
+    }
+    if (random.chance(0.4)) {
+      addFilters();
+    }
+    if (random.chance(0.4)) {
+      faults.add(new Fault.Replay(fromMs, toMs - fromMs, random.pick(0.05, 0.3)));
+    }
+    if (random.chance(0.3)) {
+      faults.add(new Fault.Refusals(fromMs, toMs - fromMs, random.pick(0.05, 0.3)));
+    }
+    for (int left = random.nextInt(4); left > 0; left--) {
+      addTrigger();
+    }
+  }
+
+  private void addLeaderChange() {
+    long atMs = anyTime();
+    faults.add(
+        new Fault.Partition(
+            atMs,
+            timeouts(1, 3),
+            random.pick(Fault.Cut.ISOLATE, Fault.Cut.MUTE, Fault.Cut.HALVES),
+            Target.LEADER,
+            0));
+    if (!engine) {
+      // Separate bursts become separate entries of the conflicting tail.
+      for (int burst = random.nextInt(4); burst >= 0; burst--) {
+        faults.add(new Fault.Rush(atMs + 10L * burst, Target.LEADER, random.pick(1, 3, 12)));
+      }
+      if (random.chance(0.3)) {
+        // The tail reaches beyond the successor's snapshot, and the node dies while it installs
+        // that.
+        faults.add(new Fault.Rush(atMs + 1, Target.LEADER, 60));
+        faults.add(
+            new Fault.CrashAtDisk(atMs, Target.LEADER, 1, Fault.DiskPoint.AFTER_SNAPSHOT, 1));
+      } else if (random.chance(0.3)) {
+        faults.add(new Fault.DiskSlow(atMs, Target.LEADER, timeouts(2, 4), timeouts(0, 3)));
+      }
+    }
+  }
+
+  /** A node misses a part of the log, and becomes the leader right after it has caught up. */
+  private void addSnapshotCatchUp() {
+    Target node = Target.node(1 + random.nextInt(voters));
+    long atMs = anyTime();
+    long awayMs = timeouts(1, 3);
+    faults.add(
+        random.chance(0.6)
+            ? new Fault.Partition(atMs, awayMs, Fault.Cut.ISOLATE, node, 0)
+            : new Fault.Crash(atMs, node, awayMs, random.chance(0.5)));
+    faults.add(new Fault.Transfer(atMs + awayMs + timeouts(0, 1), node));
+  }
+
+  /**
+   * Leaders come and go while no append arrives, so each keeps a tail of its own term. An older
+   * tail may then overwrite a newer one, as in figure 8 of the Raft paper.
+   */
+  private void addCompetingTails() {
+    long beginMs = fromMs + timeouts(1, 2);
+    long atMs = beginMs;
+    for (long leaders = random.between(2, 4); leaders > 0; leaders--) {
+      long downMs = timeouts(2, 3);
+      faults.add(new Fault.Rush(atMs + 1, Target.LEADER, random.pick(1, 3, 12)));
+      faults.add(new Fault.Partition(atMs + 2, downMs, Fault.Cut.ISOLATE, Target.LEADER, 0));
+      atMs += downMs;
+    }
+    for (int node = 1; node <= voters; node++) {
+      faults.add(
+          new Fault.Filter(
+              beginMs, Target.node(node), atMs - beginMs, Fault.Traffic.APPENDS, 1, 0));
+    }
+  }
+
+  private void addFilters() {
+    Fault.Traffic traffic =
+        engine && random.chance(0.6)
+            ? random.pick(Fault.Traffic.REQUESTS, Fault.Traffic.RESPONSES)
+            : random.pick(Fault.Traffic.values());
+    repeat(
+        () ->
+            faults.add(
+                new Fault.Filter(
+                    anyTime(),
+                    anyNode(),
+                    timeouts(1, 4),
+                    traffic,
+                    random.pick(0.3, 1.0),
+                    random.pick(0L, timeoutMs / 2, 3 * timeoutMs))));
+  }
+
+  private void addTrigger() {
+    Fault.Reaction reaction = random.pick(Fault.Reaction.values());
+    if (reaction == Fault.Reaction.PAUSE && knobs.leaseReads()) {
+      // Lease reads assume that processes do not pause.
+      reaction = Fault.Reaction.POWER_CUT;
+    }
+    faults.add(
+        new Fault.Trigger(
+            fromMs,
+            toMs - fromMs,
+            random.pick(Fault.Moment.values()),
+            reaction,
+            (int) random.between(1, engine ? 2 : 6)));
+  }
+
+  private void repeat(Runnable action) {
+    for (long left = engine ? random.between(1, 2) : random.between(2, 5); left > 0; left--) {
+      action.run();
+    }
+  }
+
+  /** Returns a random time, which is often just after an earlier fault begins or ends. */
+  private long anyTime() {
+    if (faults.isEmpty() || random.chance(0.7)) {
+      return random.between(fromMs, toMs - timeoutMs);
+    }
+    Fault earlier = faults.get(random.nextInt(faults.size()));
+    return Math.min(
+        toMs, earlier.atMs() + random.pick(0L, earlier.durationMs()) + random.between(0, 20));
+  }
+
+  private Target anyNode() {
+    return PlanGenerator.target(random, voters + spares);
+  }
+
+  private long timeouts(int from, int to) {
+    return 1 + random.between(from * timeoutMs, to * timeoutMs);
+  }
+}

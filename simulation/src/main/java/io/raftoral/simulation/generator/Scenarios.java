@@ -1,0 +1,399 @@
+package io.raftoral.simulation.generator;
+
+import io.raftoral.simulation.plan.Fault;
+import io.raftoral.simulation.plan.Fault.Target;
+import io.raftoral.simulation.plan.SimPlan.Knobs;
+import io.raftoral.simulation.world.SimRandom;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Short fault sequences that reach the hard cases of consensus. Independent random faults would
+ * rarely occur in these orders within a few election timeouts.
+ */
+final class Scenarios {
+  private Scenarios() {}
+
+  /** Returns a random scenario that starts at {@code atMs}. */
+  static List<Fault> draw(SimRandom random, long atMs, int nodes, Knobs knobs) {
+    return switch (random.nextInt(24)) {
+      case 0, 1 -> partitionedLeader(random, atMs, knobs);
+      case 2 -> successiveLeaderFailures(random, atMs, knobs);
+      case 3, 4 -> straggler(random, atMs, nodes, knobs);
+      case 5 -> crashDuringWrites(random, atMs, knobs);
+      case 6 -> rapidTransfers(random, atMs, nodes, knobs);
+      case 7 -> reelectionDuringApplyStall(random, atMs, nodes, knobs);
+      case 8 -> returningNodeLeads(random, atMs, nodes, knobs);
+      case 9 -> leadsAfterSnapshot(random, atMs, nodes, knobs);
+      case 10 -> duplicatedOverwrites(random, atMs, knobs);
+      case 11 -> lostChange(random, atMs, nodes, knobs);
+      case 12 ->
+          knobs.leaseReads()
+              ? partitionedLeader(random, atMs, knobs)
+              : readOnPausedLeader(random, atMs, knobs);
+      case 15 ->
+          knobs.leaseReads()
+              ? partitionedLeader(random, atMs, knobs)
+              : suspendedLeader(random, atMs, knobs);
+      case 13 -> voterRestartsWithinLease(random, atMs, nodes, knobs);
+      case 14 -> flood(random, atMs, knobs);
+      case 17 -> majorityDiskLoss(random, atMs, nodes, knobs);
+      case 18, 21 -> diskLossWithTwoLeaders(random, atMs, nodes, knobs);
+      case 19, 20 -> staleTail(random, atMs, nodes, knobs);
+      case 22, 23 -> ownerReturnsDuringReassignment(random, atMs, nodes, knobs);
+      default -> failoverDuringMembershipChange(random, atMs, nodes, knobs);
+    };
+  }
+
+  private static long timeouts(SimRandom random, Knobs knobs, int from, int to) {
+    return random.between(from * knobs.electionTimeoutMs(), to * knobs.electionTimeoutMs());
+  }
+
+  /** A partitioned leader keeps accepting writes, which conflict with its successor's log. */
+  private static List<Fault> partitionedLeader(SimRandom random, long atMs, Knobs knobs) {
+    Fault.Cut cut =
+        random.pick(Fault.Cut.ISOLATE, Fault.Cut.MUTE, Fault.Cut.ISOLATE, Fault.Cut.HALVES);
+    return List.of(
+        new Fault.Partition(atMs, timeouts(random, knobs, 2, 6), cut, Target.LEADER, 0),
+        new Fault.Rush(atMs + random.between(0, 3), Target.LEADER, random.pick(1, 3, 10, 60)));
+  }
+
+  /** Successive leaders fail with unreplicated entries, as in figure 8 of the Raft paper. */
+  private static List<Fault> successiveLeaderFailures(SimRandom random, long atMs, Knobs knobs) {
+    List<Fault> faults = new ArrayList<>();
+    long at = atMs;
+    for (int more = (int) random.between(2, 5); more > 0; more--) {
+      if (random.chance(0.5)) {
+        faults.addAll(partitionedLeader(random, at, knobs));
+      } else {
+        faults.add(new Fault.Rush(at, Target.LEADER, random.pick(1, 3, 10)));
+        faults.add(
+            new Fault.Crash(
+                at + random.between(0, 4),
+                Target.LEADER,
+                timeouts(random, knobs, 0, 4),
+                random.chance(0.5)));
+      }
+      at += timeouts(random, knobs, 1, 4);
+    }
+    return faults;
+  }
+
+  /** A node is offline while the log is compacted. It or the leader may crash when it returns. */
+  private static List<Fault> straggler(SimRandom random, long atMs, int nodes, Knobs knobs) {
+    List<Fault> faults = new ArrayList<>();
+    Target away = random.chance(0.5) ? Target.SHORTEST_LOG : Target.node(random.nextInt(nodes) + 1);
+    long awayMs = timeouts(random, knobs, 2, 10);
+    faults.add(
+        random.chance(0.5)
+            ? new Fault.Partition(atMs, awayMs, Fault.Cut.ISOLATE, away, 0)
+            : new Fault.Crash(atMs, away, awayMs, random.chance(0.5)));
+    for (int more = (int) random.between(1, 4); more > 0; more--) {
+      faults.add(
+          new Fault.Rush(
+              atMs + random.between(1, awayMs), Target.LEADER, random.pick(30, 100, 200)));
+    }
+    if (random.chance(0.3)) {
+      // Snapshots that arrive twice, or long after others have followed them.
+      faults.add(
+          new Fault.Links(atMs + awayMs, timeouts(random, knobs, 1, 6), 0.1, 0.5, 0.3, 0.2, 1));
+    }
+    if (random.chance(0.5)) {
+      long back = atMs + awayMs + random.between(0, 100);
+      faults.add(
+          random.chance(0.5)
+              ? new Fault.Crash(
+                  back, Target.LEADER, timeouts(random, knobs, 0, 4), random.chance(0.5))
+              : new Fault.Crash(back, away, timeouts(random, knobs, 0, 2), random.chance(0.5)));
+    }
+    return faults;
+  }
+
+  /** A node that was partitioned, and may need a snapshot, becomes leader as soon as it returns. */
+  private static List<Fault> returningNodeLeads(
+      SimRandom random, long atMs, int nodes, Knobs knobs) {
+    Target away = Target.node(random.nextInt(nodes) + 1);
+    long awayMs = timeouts(random, knobs, 4, 12);
+    List<Fault> faults = new ArrayList<>();
+    faults.add(new Fault.Partition(atMs, awayMs, Fault.Cut.ISOLATE, away, 0));
+    faults.add(new Fault.Rush(atMs + random.between(awayMs / 2, awayMs), Target.LEADER, 200));
+    if (random.chance(0.3)) {
+      // Side effects are interrupted, and the next leader must determine their outcomes.
+      long lostMs = atMs + random.between(awayMs / 2, awayMs);
+      faults.add(new Fault.Crash(lostMs, Target.LEADER, timeouts(random, knobs, 0, 4), false));
+    }
+    long at = atMs + awayMs;
+    for (int more = 4; more > 0; more--) {
+      at += random.between(20, 20 + knobs.electionTimeoutMs() / 2);
+      faults.add(new Fault.Transfer(at, away));
+    }
+    return faults;
+  }
+
+  /** The appends that overwrite a deposed leader's entries are duplicated and reordered. */
+  private static List<Fault> duplicatedOverwrites(SimRandom random, long atMs, Knobs knobs) {
+    long awayMs = timeouts(random, knobs, 2, 5);
+    return List.of(
+        new Fault.Partition(
+            atMs, awayMs, random.pick(Fault.Cut.ISOLATE, Fault.Cut.HALVES), Target.LEADER, 0),
+        new Fault.Rush(atMs + 1, Target.LEADER, random.pick(3, 10, 30)),
+        new Fault.Links(atMs + awayMs - 1, timeouts(random, knobs, 2, 6), 0, 0.7, 0.3, 0.1, 1));
+  }
+
+  /** An isolated leader appends a membership change that is never replicated. */
+  private static List<Fault> lostChange(SimRandom random, long atMs, int nodes, Knobs knobs) {
+    Fault.MemberChange change =
+        new Fault.MemberChange(random.pick(Fault.Change.values()), random.nextInt(nodes) + 1);
+    return List.of(
+        new Fault.Partition(
+            atMs, timeouts(random, knobs, 2, 6), Fault.Cut.ISOLATE, Target.LEADER, 0),
+        new Fault.Membership(
+            atMs + random.between(1, 5),
+            List.of(change),
+            random.pick(Fault.Passage.AUTO, Fault.Passage.JOINT)));
+  }
+
+  /** A leader pauses until it is replaced, and receives a read when it resumes. */
+  private static List<Fault> readOnPausedLeader(SimRandom random, long atMs, Knobs knobs) {
+    long stillMs = timeouts(random, knobs, 2, 5);
+    return List.of(
+        new Fault.Pause(atMs, Target.LEADER, stillMs),
+        new Fault.Rush(atMs + 1, Target.LEADER, 1),
+        new Fault.Rush(atMs + 2, Target.LEADER, 1));
+  }
+
+  /** A busy leader's machine is suspended during its lease, until another leader is elected. */
+  private static List<Fault> suspendedLeader(SimRandom random, long atMs, Knobs knobs) {
+    return List.of(
+        new Fault.Rush(atMs, Target.LEADER, random.pick(3, 10, 30)),
+        new Fault.Suspend(
+            atMs + random.between(1, 100), Target.LEADER, timeouts(random, knobs, 2, 5)));
+  }
+
+  /**
+   * A node that cannot reach the leader keeps requesting the vote of a follower that has confirmed
+   * the leader's lease. That follower restarts repeatedly.
+   */
+  private static List<Fault> voterRestartsWithinLease(
+      SimRandom random, long atMs, int nodes, Knobs knobs) {
+    Target promised = Target.node(random.nextInt(nodes) + 1);
+    List<Fault> faults = new ArrayList<>();
+    faults.add(
+        new Fault.Partition(atMs, timeouts(random, knobs, 6, 10), Fault.Cut.BRIDGE, promised, 0));
+    long at = atMs + timeouts(random, knobs, 1, 2);
+    for (int more = 4; more > 0; more--) {
+      faults.add(
+          new Fault.Crash(
+              at,
+              promised,
+              random.between(1, 1 + knobs.electionTimeoutMs() / 8),
+              random.chance(0.5)));
+      at += timeouts(random, knobs, 1, 2);
+    }
+    return faults;
+  }
+
+  /**
+   * A follower loses its disk, and then reaches only a deposed leader that has not stepped down
+   * yet. The new leader relies on entries that the follower has lost.
+   */
+  private static List<Fault> diskLossWithTwoLeaders(
+      SimRandom random, long atMs, int nodes, Knobs knobs) {
+    long timeoutMs = knobs.electionTimeoutMs();
+    int first = random.nextInt(nodes);
+    Target replaced = Target.node(first + 1);
+    Target lost = Target.node((first + 1) % nodes + 1);
+    Target successor = Target.node((first + 2) % nodes + 1);
+    long cutMs = atMs + timeouts(random, knobs, 1, 2);
+    long backMs = cutMs + timeoutMs + random.between(timeoutMs / 5, timeoutMs);
+    return List.of(
+        new Fault.Transfer(atMs, replaced),
+        new Fault.Partition(cutMs, backMs - cutMs, Fault.Cut.ISOLATE, replaced, 0),
+        new Fault.Rush(
+            backMs - random.between(1, 1 + timeoutMs / 5), Target.LEADER, random.pick(1, 3, 10)),
+        new Fault.Partition(
+            backMs - 1, timeouts(random, knobs, 1, 6), Fault.Cut.ISOLATE, successor, 0),
+        new Fault.NewDisk(backMs - 1, lost, random.between(1, 1 + timeoutMs / 8)));
+  }
+
+  /**
+   * An isolated leader builds a long tail, and later receives a snapshot whose index lies within
+   * that tail. It crashes between installing the snapshot and updating its log.
+   */
+  private static List<Fault> staleTail(SimRandom random, long atMs, int nodes, Knobs knobs) {
+    Target node = Target.node(random.nextInt(nodes) + 1);
+    long cutMs = atMs + timeouts(random, knobs, 1, 2);
+    long backMs = cutMs + timeouts(random, knobs, 3, 8);
+    return List.of(
+        new Fault.Transfer(atMs, node),
+        new Fault.Partition(cutMs, backMs - cutMs, Fault.Cut.ISOLATE, node, 0),
+        new Fault.Rush(cutMs + 1, node, random.pick(200, 400)),
+        new Fault.Rush(backMs - random.between(1, knobs.electionTimeoutMs()), Target.LEADER, 100),
+        new Fault.CrashAtDisk(
+            backMs, node, timeouts(random, knobs, 0, 2), Fault.DiskPoint.AFTER_SNAPSHOT, 1));
+  }
+
+  /**
+   * An owner is muted until its workflows are reassigned, and reconnects while the reassignment is
+   * being committed. It applies entries slowly, so it may still believe that it owns them. In a
+   * variant, leadership moves to a node that it has never contacted.
+   */
+  private static List<Fault> ownerReturnsDuringReassignment(
+      SimRandom random, long atMs, int nodes, Knobs knobs) {
+    int first = random.nextInt(nodes);
+    Target leader = Target.node(first + 1);
+    Target away = Target.node((first + 1) % nodes + 1);
+    Target otherFollower = Target.node((first + 2) % nodes + 1);
+    long timeoutMs = knobs.electionTimeoutMs();
+    long cutMs = atMs + timeouts(random, knobs, 1, 2);
+    long backMs = cutMs + random.between(3 * timeoutMs / 2, 5 * timeoutMs / 2);
+    List<Fault> faults = new ArrayList<>();
+    faults.add(new Fault.Transfer(atMs, leader));
+    faults.add(new Fault.Rush(cutMs - timeoutMs / 2, leader, 100));
+    faults.add(new Fault.Partition(cutMs, backMs - cutMs, Fault.Cut.MUTE, away, 0));
+    if (random.chance(0.3)) {
+      faults.add(new Fault.Transfer(cutMs + 1, otherFollower));
+      return faults;
+    }
+    faults.add(
+        new Fault.SlowApply(
+            backMs - 1, away, 5 * timeoutMs, random.between(timeoutMs / 4, timeoutMs)));
+    long slowMs = random.between(timeoutMs / 4, timeoutMs);
+    faults.add(new Fault.DiskSlow(cutMs + timeoutMs, leader, 2 * timeoutMs, slowMs));
+    faults.add(new Fault.DiskSlow(cutMs + timeoutMs, otherFollower, 2 * timeoutMs, slowMs));
+    return faults;
+  }
+
+  /**
+   * A majority of the disks, or one of two, are lost at once, while a node with data may be
+   * unreachable.
+   */
+  private static List<Fault> majorityDiskLoss(SimRandom random, long atMs, int nodes, Knobs knobs) {
+    Target spared = Target.node(random.nextInt(nodes) + 1);
+    long awayMs = timeouts(random, knobs, 1, 8);
+    int lost = nodes == 2 ? 1 : (int) random.between(nodes / 2 + 1, nodes);
+    Fault unheard =
+        switch (random.nextInt(4)) {
+          case 0 -> new Fault.Partition(atMs, awayMs, Fault.Cut.ISOLATE, spared, 0);
+          case 1 -> new Fault.Crash(atMs, spared, awayMs, random.chance(0.5));
+          case 2 -> new Fault.Partition(atMs, awayMs, Fault.Cut.MUTE, spared, 0);
+          default -> new Fault.Links(atMs, awayMs, 0.3, 0, 0.3, 0, 10);
+        };
+    return List.of(
+        unheard,
+        new Fault.NewDisks(
+            atMs + random.between(0, 20), spared, lost, timeouts(random, knobs, 0, 2)));
+  }
+
+  /** Hundreds of commands are pending on an isolated leader. */
+  private static List<Fault> flood(SimRandom random, long atMs, Knobs knobs) {
+    List<Fault> faults = new ArrayList<>();
+    faults.add(
+        new Fault.Partition(
+            atMs, timeouts(random, knobs, 2, 5), Fault.Cut.ISOLATE, Target.LEADER, 0));
+    for (int more = 1; more <= 6; more++) {
+      faults.add(new Fault.Rush(atMs + 3L * more, Target.LEADER, 100));
+    }
+    return faults;
+  }
+
+  /**
+   * A node learns of recent client requests from a snapshot, and becomes leader before any node has
+   * executed them.
+   */
+  private static List<Fault> leadsAfterSnapshot(
+      SimRandom random, long atMs, int nodes, Knobs knobs) {
+    Target away = Target.node(random.nextInt(nodes) + 1);
+    long awayMs = timeouts(random, knobs, 1, 3);
+    long backMs = atMs + awayMs;
+    List<Fault> faults = new ArrayList<>();
+    faults.add(new Fault.Rush(atMs, Target.LEADER, 30));
+    faults.add(new Fault.Partition(atMs + 50, awayMs - 50, Fault.Cut.ISOLATE, away, 0));
+    faults.add(new Fault.Rush(backMs - random.between(0, 100), Target.LEADER, 200));
+    long at = backMs;
+    for (int more = 6; more > 0; more--) {
+      at += random.between(20, 20 + knobs.electionTimeoutMs() / 4);
+      faults.add(new Fault.Transfer(at, away));
+    }
+    return faults;
+  }
+
+  /** Leadership moves back and forth faster than a slow state machine learns of it. */
+  private static List<Fault> rapidTransfers(SimRandom random, long atMs, int nodes, Knobs knobs) {
+    List<Fault> faults = new ArrayList<>();
+    long lastsMs = timeouts(random, knobs, 1, 4);
+    int node = random.nextInt(nodes) + 1;
+    faults.add(
+        new Fault.SlowApply(atMs, Target.node(node), lastsMs, timeouts(random, knobs, 0, 1)));
+    long at = atMs;
+    for (int more = (int) random.between(2, 6); more > 0; more--) {
+      faults.add(new Fault.Transfer(at, more % 2 == 0 ? Target.node(node) : Target.LONGEST_LOG));
+      at += random.between(5, 1 + knobs.electionTimeoutMs() / 2);
+    }
+    return faults;
+  }
+
+  /** A leader is replaced and reelected while its state machine is stalled in the first term. */
+  private static List<Fault> reelectionDuringApplyStall(
+      SimRandom random, long atMs, int nodes, Knobs knobs) {
+    Target node = Target.node(random.nextInt(nodes) + 1);
+    long awayMs = atMs + timeouts(random, knobs, 1, 3);
+    long backMs = awayMs + random.between(10, 20 + knobs.electionTimeoutMs() / 2);
+    return List.of(
+        new Fault.Transfer(atMs, node),
+        new Fault.SlowApply(
+            awayMs - 1, node, timeouts(random, knobs, 1, 4), timeouts(random, knobs, 1, 3)),
+        new Fault.Transfer(awayMs, Target.LONGEST_LOG),
+        new Fault.Transfer(backMs, node));
+  }
+
+  /**
+   * Leadership changes when a membership change is committed, but not yet applied by the successor.
+   */
+  private static List<Fault> failoverDuringMembershipChange(
+      SimRandom random, long atMs, int nodes, Knobs knobs) {
+    List<Fault> faults = new ArrayList<>();
+    for (int node = 1; node <= nodes; node++) {
+      if (random.chance(0.6)) {
+        faults.add(
+            new Fault.SlowApply(
+                atMs,
+                Target.node(node),
+                timeouts(random, knobs, 3, 8),
+                timeouts(random, knobs, 0, 3)));
+      }
+    }
+    Fault.MemberChange change =
+        new Fault.MemberChange(random.pick(Fault.Change.values()), random.nextInt(nodes) + 1);
+    faults.add(
+        new Fault.Membership(
+            atMs + 1, List.of(change), random.pick(Fault.Passage.AUTO, Fault.Passage.JOINT)));
+    if (random.chance(0.4)) {
+      // The transferee learns of the commit together with the request to campaign.
+      faults.add(new Fault.Transfer(atMs + 1, Target.node(random.nextInt(nodes) + 1)));
+    } else {
+      faults.add(
+          new Fault.Crash(
+              atMs + 1 + random.between(1, 40),
+              Target.LEADER,
+              timeouts(random, knobs, 1, 5),
+              random.chance(0.5)));
+    }
+    return faults;
+  }
+
+  /** Power fails everywhere, or at the leader, while writes are on their way to the disks. */
+  private static List<Fault> crashDuringWrites(SimRandom random, long atMs, Knobs knobs) {
+    long later = atMs + random.between(0, 1 + 3 * knobs.syncMicros() / 1_000);
+    return List.of(
+        new Fault.Rush(atMs, Target.LEADER, random.pick(1, 10, 60)),
+        random.chance(0.5)
+            ? new Fault.PowerCut(later, timeouts(random, knobs, 0, 2))
+            : new Fault.CrashAtDisk(
+                atMs,
+                random.chance(0.7) ? Target.LEADER : Target.LONGEST_LOG,
+                timeouts(random, knobs, 0, 2),
+                random.pick(Fault.DiskPoint.values()),
+                (int) random.between(1, 4)));
+  }
+}

@@ -1,7 +1,0 @@
-/** Event traces, and their rendering as text columns or an HTML timeline. */
-@ApiStatus.Internal
-@NullMarked
-package io.raftoral.simulation.trace;
-
-import org.jetbrains.annotations.ApiStatus;
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,112 @@
+package io.raftoral.simulation.workload;
+
+import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.WorkflowCode;
+import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.WorkflowType;
+import java.util.List;
+
+/**
+ * The two builds that {@link DeploymentWorkload} switches between. The new one adds a marked step
+ * to orders, a second version of orders, and the type of the child that parents start.
+ */
+final class DeployedPrograms {
+  static final String ORDER = "order";
+  static final String PARENT = "parent";
+  static final String PAID = "paid";
+  static final String FEE = "fee";
+  static final String NO_FEE = "no fee";
+  static final String REFUSED = "refused";
+
+  private static final WorkflowType<String, String> CHILD =
+      type("report", 1, (context, input) -> "reported");
+
+  /** Observes the programs, and performs their side effects. */
+  interface Observer {
+    /** Runs a side effect, which takes some time. */
+    void call(String workflowId, String effect) throws InterruptedException;
+
+    /** A replica whose earlier steps are committed has continued without the marked step. */
+    void skippedFee(String workflowId);
+  }
+
+  private DeployedPrograms() {}
+
+  static List<WorkflowType<?, ?>> build(boolean isNew, Observer observer) {
+    WorkflowType<String, String> parent = type(PARENT, 1, DeployedPrograms::parent);
+    return isNew
+        ? List.of(
+            parent,
+            CHILD,
+            type(ORDER, 1, new MarkedOrder(observer)),
+            type(ORDER, 2, new MarkedOrder(observer)))
+        : List.of(parent, type(ORDER, 1, new UnmarkedOrder(observer)));
+  }
+
+  private static WorkflowType<String, String> type(
+      String name, int version, WorkflowCode<String, String> code) {
+    return WorkflowType.of(name, version, String.class, String.class, code);
+  }
+
+  private record UnmarkedOrder(Observer observer) implements WorkflowCode<String, String> {
+    @Override
+    public String run(WorkflowContext context, String steps) {
+      begin(context, steps, observer);
+      return finish(context, steps, observer, false);
+    }
+  }
+
+  private record MarkedOrder(Observer observer) implements WorkflowCode<String, String> {
+    @Override
+    public String run(WorkflowContext context, String steps) {
+      begin(context, steps, observer);
+      return finish(context, steps, observer, context.changed("fee"));
+    }
+  }
+
+  /** The steps before the marker: {@code c} for a side effect. */
+  private static void begin(WorkflowContext context, String steps, Observer observer) {
+    if (steps.contains("c")) {
+      call(context, "charge", observer);
+    }
+  }
+
+  /**
+   * The steps after the marker: {@code s} for a side effect, then a wait that records nothing until
+   * it ends.
+   */
+  private static String finish(
+      WorkflowContext context, String steps, Observer observer, boolean fee) {
+    if (fee) {
+      call(context, FEE, observer);
+    } else {
+      context.commit();
+      observer.skippedFee(context.workflowId());
+    }
+    if (steps.contains("s")) {
+      call(context, "ship", observer);
+    }
+    context.receive(PAID, String.class);
+    return fee ? FEE : NO_FEE;
+  }
+
+  private static void call(WorkflowContext context, String effect, Observer observer) {
+    context
+        .sideEffect(
+            effect,
+            Boolean.class,
+            call -> {
+              observer.call(call.workflowId(), effect);
+              return true;
+            })
+        .call();
+  }
+
+  private static String parent(WorkflowContext context, String input) {
+    try {
+      return context.startChild(CHILD, context.workflowId() + "/child", input).result();
+    } catch (RefusedException missing) {
+      return REFUSED;
+    }
+  }
+}

@@ -1,0 +1,528 @@
+package io.raftoral.simulation.workload;
+
+import io.raftoral.simulation.check.Invariant;
+import io.raftoral.simulation.workflow.WorkflowCluster;
+import io.raftoral.simulation.world.SimRandom;
+import io.raftoral.simulation.world.World;
+import io.raftoral.simulation.world.World.EventKind;
+import io.raftoral.workflow.EffectContext;
+import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.Verified;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * Simulates the external service that side effects call. It records the start and end of every
+ * effect, and checks them against the nodes' disks and elections, independently of what engines
+ * report.
+ */
+final class EffectLedger {
+  /**
+   * A position of a run.
+   *
+   * @param branch its label, empty for the main one
+   */
+  record Place(String branch, long position) {}
+
+  /**
+   * One execution of a side effect.
+   *
+   * @param known the last position of its branch that any node had applied at its start; 0 if
+   *     leases cannot be trusted
+   */
+  record Call(
+      EffectContext context,
+      int node,
+      long run,
+      Place place,
+      long shown,
+      long beganNanos,
+      long known) {
+    @Override
+    public String toString() {
+      return "effect "
+          + context.effect()
+          + " of "
+          + context.workflowId()
+          + ", run "
+          + run
+          + " position "
+          + place.branch()
+          + place.position()
+          + ", on node "
+          + node
+          + " for term "
+          + context.fencingToken()
+          + " since "
+          + beganNanos / 1_000_000
+          + " ms";
+    }
+  }
+
+  /**
+   * How long a resumed process may take to notice that its lease is over, and to interrupt its
+   * effects.
+   */
+  private static final long RESUMED_NANOS = 200_000_000;
+
+  /** The maximum time from an effect's getting its fencing token until it calls the service. */
+  private static final long TOKEN_NANOS = 100_000_000;
+
+  /** How long a thread that was interrupted may take to notice. */
+  private static final long NOTICE_NANOS = 1_000_000;
+
+  /**
+   * A workflow's calls to the service.
+   *
+   * @param calls in order
+   * @param answers what they returned, as {@code run/place/value}
+   */
+  record Seen(List<Call> calls, Set<String> answers, Set<Long> cooperativeRuns) {
+    Seen(Set<Long> cooperativeRuns) {
+      this(new ArrayList<>(), new HashSet<>(), cooperativeRuns);
+    }
+
+    /** Whether the service has returned {@code value} to the effect that began at {@code place}. */
+    boolean answered(long run, Place place, String value) {
+      return answers.contains(answer(run, place.branch() + place.position(), value));
+    }
+
+    private static String answer(long run, String place, Object value) {
+      return run + "/" + place + "/" + value;
+    }
+  }
+
+  private final World world;
+  private final WorkflowCluster cluster;
+  private final JournalChecks journals;
+  private final boolean leasesHold;
+  private final Set<Call> running = new LinkedHashSet<>();
+
+  /** When calls returned or were interrupted. */
+  private final Map<Call, Long> endedNanos = new HashMap<>();
+
+  private final Set<String> atMostOnce = new HashSet<>();
+  private final Map<String, Seen> byWorkflow = new HashMap<>();
+
+  /** The keys of effects that the service rejects, because a verification has ruled them out. */
+  private final Set<String> ruledOut = new HashSet<>();
+
+  /**
+   * The reported progress of multi-step effects, by operation key. {@code found} has the progress
+   * that later attempts read.
+   */
+  private final Map<String, Long> reported = new HashMap<>();
+
+  private final Map<String, Long> found = new HashMap<>();
+  private final Set<Long> values = new HashSet<>();
+
+  /** What at-most-once effects have returned, by their keys. */
+  private final Map<String, Long> outcomes = new HashMap<>();
+
+  /** The prefix of each run's effect keys. */
+  private final Map<Long, String> prefixes = new HashMap<>();
+
+  private final Set<String> clusters = new HashSet<>();
+
+  /** Effects that have begun, by their operation keys. */
+  private final Map<String, Call> operations = new HashMap<>();
+
+  private final Set<Long> handedOver = new HashSet<>();
+  private final OwnerHistory owners;
+
+  /** By node and time: the applied version of the owner table. */
+  private final Map<Integer, TreeMap<Long, Long>> versions = new HashMap<>();
+
+  /** The newest fencing token of each workflow. Without an owner table, all share the empty key. */
+  private final Map<String, Long> newestTokens = new HashMap<>();
+
+  /** The newest run of workflows that a client knows to be terminated. */
+  private final Map<String, Long> terminated = new HashMap<>();
+
+  /** Checks the concurrency of the effects of queued workflows. */
+  private final ServiceLoad service;
+
+  private long newestValue;
+  private long calls;
+  private long cut;
+
+  /**
+   * Creates an empty ledger.
+   *
+   * @param leasesHold whether clock drift is within the tolerance of leases
+   */
+  EffectLedger(
+      World world,
+      WorkflowCluster cluster,
+      JournalChecks journals,
+      OwnerHistory owners,
+      boolean leasesHold) {
+    this.owners = owners;
+    this.world = world;
+    this.cluster = cluster;
+    this.journals = journals;
+    this.leasesHold = leasesHold;
+    this.service = new ServiceLoad(cluster::violated);
+  }
+
+  /** A value that was never seen before. */
+  long fresh() {
+    return ++newestValue;
+  }
+
+  /** Whether clock drift is within the tolerance of leases. */
+  boolean trustsLeases() {
+    return leasesHold;
+  }
+
+  /** From now on these limits hold for the effects of workflows from the queue. */
+  void limits(QueueLimits limits) {
+    service.limits(limits);
+  }
+
+  /** Returns the number of running effects of queued workflows on a node. */
+  long limitedOn(int node) {
+    return running.stream()
+        .filter(call -> call.node() == node && QueuedWork.isQueued(call.context().workflowId()))
+        .count();
+  }
+
+  /** Whether the program that was started last uses the cooperative scheduler. */
+  boolean isNewestProgramCooperative() {
+    return journals.isNewestProgramCooperative();
+  }
+
+  /** How many effects have begun. */
+  long calls() {
+    return calls;
+  }
+
+  /** Returns the number of effects that were interrupted by a crash or a loss of ownership. */
+  long cut() {
+    return cut;
+  }
+
+  /** Returns a workflow's calls to the service. */
+  Seen seen(String workflowId) {
+    return byWorkflow.computeIfAbsent(workflowId, id -> new Seen(journals.cooperativeRuns()));
+  }
+
+  /**
+   * Records and checks the start of an effect.
+   *
+   * @param shown a hash of all values that the workflow has observed so far
+   */
+  Call begin(EffectContext effect, int node, boolean once, long shown) {
+    // The key ends in /run/branch.position; what comes before may hold anything.
+    String[] key = effect.idempotencyKey().split("/", -1);
+    long run = Long.parseLong(key[key.length - 2]);
+    Place place = place(key[key.length - 1]);
+    long last = journals.lastPosition(run, place.branch());
+    Call call = new Call(effect, node, run, place, shown, world.nowNanos(), leasesHold ? last : 0);
+    calls++;
+    boolean named =
+        effect.node().equals("n" + node)
+            && effect.operationKey().equals(effect.idempotencyKey()) == (effect.attempt() == 1);
+    if (!named) {
+      cluster.violated(
+          Invariant.I9_JOURNAL,
+          node,
+          "an effect to say where it runs, and which attempt it is",
+          "" + effect);
+    }
+    Call before = operations.putIfAbsent(effect.operationKey(), call);
+    if (before != null && !effect.mayHaveBegun()) {
+      cluster.violated(
+          Invariant.I9_JOURNAL,
+          node,
+          "an effect to know that it may have begun before",
+          call + ", after " + before);
+    }
+    checkKeyPrefix(effect, node, run);
+    world.note(shown + 31L * node + effect.fencingToken());
+    long owner = owners.owner(effect.fencingToken(), run);
+    long acting = owner == 0 ? cluster.leaderOf(effect.fencingToken()) : owner;
+    if (acting != node) {
+      cluster.violated(
+          Invariant.I9_JOURNAL,
+          node,
+          "effects where "
+              + effect.fencingToken()
+              + " lets the workflow act, which is node "
+              + acting,
+          "" + call);
+    }
+    Map.Entry<Long, Long> version =
+        versions.getOrDefault(node, new TreeMap<>()).floorEntry(world.nowNanos() - TOKEN_NANOS);
+    if (version != null && effect.fencingToken() < version.getValue() && !sharesToken(call)) {
+      cluster.violated(
+          Invariant.I9_JOURNAL,
+          node,
+          "an effect's token to be no older than the table of owners that its node has applied, version "
+              + version.getValue(),
+          "" + call);
+    }
+    if (once && !atMostOnce.add(effect.idempotencyKey())) {
+      cluster.violated(
+          Invariant.I9_JOURNAL,
+          node,
+          "an at-most-once effect to run once",
+          "it runs again: " + call);
+    }
+    if (last < place.position() - 1) {
+      cluster.violated(
+          Invariant.I9_JOURNAL,
+          node,
+          "everything before an effect to be committed when it begins (output commit)",
+          "committed up to position " + last + ", and this begins: " + call);
+    }
+    if (owner == 0 && handedOver.contains(effect.fencingToken())) {
+      cluster.violated(
+          Invariant.I9_JOURNAL,
+          node,
+          "no effect in a term whose leader has asked another node to take over",
+          "" + call);
+    }
+    if (leasesHold) {
+      checkExclusion(call);
+      if (run <= terminated.getOrDefault(effect.workflowId(), 0L)) {
+        cluster.violated(
+            Invariant.I9_JOURNAL,
+            node,
+            "no effect of a run once a client was told that it is terminated",
+            "" + call);
+      }
+    }
+    newestTokens.merge(owner == 0 ? "" : effect.workflowId(), effect.fencingToken(), Math::max);
+    running.add(call);
+    if (leasesHold && QueuedWork.isQueued(effect.workflowId())) {
+      service.begins(call);
+    }
+    seen(effect.workflowId()).calls().add(call);
+    return call;
+  }
+
+  /**
+   * Whether it overlaps with an effect of another branch of its run that has the same token:
+   * overlapping effects share one.
+   */
+  private boolean sharesToken(Call call) {
+    return seen(call.context().workflowId()).calls().stream()
+        .anyMatch(
+            other ->
+                other.run() == call.run()
+                    && other.node() == call.node()
+                    && other.context().fencingToken() == call.context().fencingToken()
+                    && !other.place().branch().equals(call.place().branch())
+                    && overlaps(other, call));
+  }
+
+  /** Whether {@code earlier} may still have been in flight when {@code call} got its token. */
+  private boolean overlaps(Call earlier, Call call) {
+    Long ended = endedNanos.get(earlier);
+    if (ended == null) {
+      return running.contains(earlier);
+    }
+    // A pause may fall between the end of a body and the engine's note of it.
+    long tokenNanos = call.beganNanos() - TOKEN_NANOS;
+    return ended >= tokenNanos || cluster.pausedSince(call.node(), tokenNanos);
+  }
+
+  /**
+   * Checks that a run's effect keys keep their prefix across releases, and that the cluster ID in
+   * them never changes.
+   */
+  private void checkKeyPrefix(EffectContext effect, int node, long run) {
+    String key = effect.operationKey();
+    String prefix = key.substring(0, key.lastIndexOf("/" + run + "/"));
+    String known = prefixes.putIfAbsent(run, prefix);
+    // Two prefixes are valid, because runs of the first format have no cluster ID.
+    boolean another = clusters.add(prefix.substring(0, prefix.indexOf('/'))) && clusters.size() > 2;
+    if (known != null && !known.equals(prefix) || another) {
+      cluster.violated(
+          Invariant.I9_JOURNAL,
+          node,
+          "the effects of a run to keep their names, and a cluster its id",
+          known + " became " + prefix + " among " + clusters);
+    }
+  }
+
+  /** Checks token order and mutual exclusion, which hold only if leases can be trusted. */
+  private void checkExclusion(Call call) {
+    String workflow = call.context().workflowId();
+    long newestToken =
+        Math.max(newestTokens.getOrDefault("", 0L), newestTokens.getOrDefault(workflow, 0L));
+    if (call.context().fencingToken() < newestToken) {
+      cluster.violated(
+          Invariant.I9_JOURNAL,
+          call.node(),
+          "no effect of a term before " + newestToken + ", the newest that has run any",
+          "" + call);
+    }
+    for (Call other : running) {
+      long sinceNanos = Math.max(other.beganNanos(), world.nowNanos() - RESUMED_NANOS);
+      boolean related = !owners.inForce() || workflow.equals(other.context().workflowId());
+      if (related
+          && other.node() != call.node()
+          && !cluster.pausedSince(other.node(), sinceNanos)) {
+        cluster.violated(
+            Invariant.I9_JOURNAL,
+            call.node(),
+            "effects of a workflow on one node at a time",
+            call + " begins beside " + other);
+      }
+    }
+  }
+
+  /** Checks that a leader has interrupted its effects before it transfers leadership. */
+  void onLeadershipTransfer(int node, long term) {
+    if (owners.inForce()) {
+      return;
+    }
+    handedOver.add(term);
+    List<Call> interrupted = running.stream().filter(call -> call.node() == node).toList();
+    if (!interrupted.isEmpty()) {
+      world.after(
+          NOTICE_NANOS,
+          World.NOBODY,
+          EventKind.CLIENT,
+          () -> {
+            for (Call call : interrupted) {
+              if (running.contains(call)
+                  && !cluster.pausedSince(node, world.nowNanos() - NOTICE_NANOS)) {
+                cluster.violated(
+                    Invariant.I9_JOURNAL,
+                    node,
+                    "effects to stop before leadership is handed over",
+                    "it was, and this goes on: " + call);
+              }
+            }
+          });
+    }
+  }
+
+  /** Records the progress of a multi-step effect. */
+  void reports(EffectContext effect, long steps) {
+    reported.merge(effect.operationKey(), steps, Math::max);
+  }
+
+  /** Checks and returns the progress from which an attempt resumes. */
+  long checkResumedProgress(EffectContext effect, int node, long steps) {
+    long known = reported.getOrDefault(effect.operationKey(), 0L);
+    long before = leasesHold ? found.getOrDefault(effect.operationKey(), 0L) : 0;
+    if (steps > known || steps < before) {
+      cluster.violated(
+          Invariant.I9_JOURNAL,
+          node,
+          "an attempt to find what the ones before it have reported, from "
+              + before
+              + " to "
+              + known,
+          "it finds " + steps);
+    }
+    found.merge(effect.operationKey(), steps, Math::max);
+    return steps;
+  }
+
+  /** Checks that an outcome that a shadow replays came from the service. */
+  void takenOver(int node, long value) {
+    if (!values.contains(value)) {
+      cluster.violated(
+          Invariant.I9_JOURNAL, node, "outcomes that the world has answered", "" + value);
+    }
+  }
+
+  /** A client was told that a run is terminated. */
+  void terminated(String workflowId, long run) {
+    terminated.merge(workflowId, run, Math::max);
+  }
+
+  void end(Call call) {
+    running.remove(call);
+    endedNanos.put(call, world.nowNanos());
+    service.ends(call);
+  }
+
+  /** Performs an effect, and returns its unique result. */
+  long happened(EffectContext effect) {
+    long value = fresh();
+    if (ruledOut.contains(effect.idempotencyKey())) {
+      throw new IllegalStateException("the world was told to refuse this");
+    }
+    answered(effect, value);
+    return value;
+  }
+
+  private void answered(EffectContext effect, long value) {
+    String[] key = effect.idempotencyKey().split("/", -1);
+    seen(effect.workflowId())
+        .answers()
+        .add(Seen.answer(Long.parseLong(key[key.length - 2]), key[key.length - 1], value));
+    outcomes.put(effect.idempotencyKey(), value);
+    values.add(value);
+  }
+
+  /** Verifies the outcome of an at-most-once effect. An interrupted one may still have happened. */
+  Verified<Long> verifyOutcome(EffectContext effect, SimRandom random) {
+    Long known = outcomes.get(effect.idempotencyKey());
+    if (known != null) {
+      return Verified.happened(known);
+    }
+    if (ruledOut.contains(effect.idempotencyKey())) {
+      return Verified.ruledOut();
+    }
+    if (random.chance(0.2)) {
+      return Verified.unknown();
+    }
+    boolean begun = !atMostOnce.add(effect.idempotencyKey());
+    if (begun && random.chance(0.5)) {
+      return Verified.happened(happened(effect));
+    }
+    ruledOut.add(effect.idempotencyKey());
+    return Verified.ruledOut();
+  }
+
+  /** An effect's execution was interrupted. */
+  void interrupted(Call call) {
+    timedOut(call);
+    cut++;
+  }
+
+  /** Records that an effect has timed out. */
+  void timedOut(Call call) {
+    running.remove(call);
+    endedNanos.put(call, world.nowNanos());
+    service.onDisconnect(call, world.nowNanos());
+  }
+
+  /** A node has applied the log up to {@code index}. */
+  void applied(int node, long index) {
+    long version = owners.version(index);
+    TreeMap<Long, Long> known = versions.computeIfAbsent(node, any -> new TreeMap<>());
+    if (version > 0 && (known.isEmpty() || known.lastEntry().getValue() < version)) {
+      known.put(world.nowNanos(), version);
+    }
+  }
+
+  /** Ends the effects of a process that has died. */
+  void died(int node) {
+    versions.remove(node);
+    int before = running.size();
+    running.stream()
+        .filter(call -> call.node() == node)
+        .forEach(call -> service.onDisconnect(call, world.nowNanos()));
+    running.removeIf(call -> call.node() == node);
+    cut += before - running.size();
+  }
+
+  private static Place place(String text) {
+    int at = text.lastIndexOf('.') + 1;
+    return new Place(text.substring(0, at), Long.parseLong(text.substring(at)));
+  }
+}

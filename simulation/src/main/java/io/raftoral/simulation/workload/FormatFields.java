@@ -1,0 +1,102 @@
+package io.raftoral.simulation.workload;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
+import io.raftoral.proto.v1.WorkflowProto;
+import io.raftoral.simulation.workflow.StateKey;
+import io.raftoral.workflow.wire.Format;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The protobuf fields that each cluster format allows in commands and records. Older releases
+ * ignore unknown fields, so using one too early would make nodes diverge silently.
+ *
+ * <p>Each format's resource has one line per message, with its name and field numbers.
+ */
+final class FormatFields {
+  private static final List<Map<String, Set<Integer>>> BY_FORMAT =
+      List.of(read(Format.FIRST), read(Format.SECOND), read(Format.THIRD), read(Format.FOURTH));
+
+  private FormatFields() {}
+
+  private static Map<String, Set<Integer>> read(int format) {
+    try (InputStream in = FormatFields.class.getResourceAsStream("/formats/" + format + ".txt")) {
+      if (in == null) {
+        throw new IllegalStateException("the fields of format " + format + " are missing");
+      }
+      return new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8))
+          .lines()
+          .map(line -> line.split(" "))
+          .collect(
+              Collectors.toMap(
+                  words -> words[0],
+                  words ->
+                      Arrays.stream(words)
+                          .skip(1)
+                          .map(Integer::valueOf)
+                          .collect(Collectors.toSet())));
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot read the fields of format " + format, e);
+    }
+  }
+
+  /** Returns a field of the message that this format does not allow, or null. */
+  static @Nullable String tooEarly(int format, Message message) {
+    return format > BY_FORMAT.size() ? null : strange(BY_FORMAT.get(format - 1), message);
+  }
+
+  private static @Nullable String strange(Map<String, Set<Integer>> known, Message message) {
+    String fullName = message.getDescriptorForType().getFullName();
+    String name = fullName.substring(fullName.lastIndexOf(".v1.") + ".v1.".length());
+    for (Map.Entry<FieldDescriptor, Object> set : message.getAllFields().entrySet()) {
+      FieldDescriptor field = set.getKey();
+      if (!known.getOrDefault(name, Set.of()).contains(field.getNumber())) {
+        return name + "." + field.getName();
+      }
+      for (Object value : set.getValue() instanceof List<?> all ? all : List.of(set.getValue())) {
+        Message inner =
+            value instanceof Message nested
+                ? nested
+                : value instanceof ByteString bytes && field.getName().equals("outcomes")
+                    ? parse(WorkflowProto.Outcome.getDefaultInstance(), bytes)
+                    : null;
+        String found = inner == null ? null : strange(known, inner);
+        if (found != null) {
+          return found;
+        }
+      }
+    }
+    return null;
+  }
+
+  /** Returns a field of a stored record that this format does not allow, or null. */
+  static @Nullable String tooEarly(int format, StateKey key, byte[] value) {
+    if (key.isId() && format < Format.THIRD && value.length != Long.BYTES) {
+      return "more than the number of a run";
+    }
+    Message kind = format > BY_FORMAT.size() ? null : key.message();
+    return kind == null ? null : tooEarly(format, parse(kind, ByteString.copyFrom(value)));
+  }
+
+  private static Message parse(Message kind, ByteString bytes) {
+    try {
+      return kind.getParserForType().parseFrom(bytes);
+    } catch (InvalidProtocolBufferException malformed) {
+      throw new IllegalStateException(
+          "no " + kind.getDescriptorForType().getName() + ": " + malformed.getMessage(), malformed);
+    }
+  }
+}

@@ -1,0 +1,219 @@
+package io.raftoral.simulation.workload;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.raftoral.proto.v1.WorkflowProto;
+import io.raftoral.raft.driver.StateMachine.Committed;
+import io.raftoral.simulation.check.Invariant;
+import io.raftoral.simulation.check.Invariant.Report;
+import io.raftoral.simulation.workflow.StateKey;
+import io.raftoral.simulation.world.SimRandom;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks the journal part of I9: journals are equal on all nodes, have no gaps, are never
+ * overwritten, and have only valid authors.
+ *
+ * <p>The Fence and Chain rules of decision 0006 are reimplemented here. Fence: an outcome is
+ * committed in the term in which it was computed or, with an owner table, under its run's current
+ * epoch. Chain: its author has either read all earlier outcomes from the journal, or written the
+ * preceding one.
+ *
+ * <p>The checks decode the log and the state store. Each entry is checked once, on the first node
+ * that applies it.
+ */
+final class JournalChecks {
+  private static final int FORK_BYTES = 2 * Integer.BYTES;
+
+  private record Branch(long run, String label) {}
+
+  private record Proposed(Place place, WorkflowProto.By by) {}
+
+  private record Place(long run, ByteString branch, long position) {}
+
+  private final Report report;
+  private final LogOrder order;
+  private final OwnerHistory owners;
+  private final Map<StateKey, Long> records = new HashMap<>();
+  private final Map<Branch, Long> lastOf = new HashMap<>();
+  private final Map<Place, WorkflowProto.By> authors = new HashMap<>();
+
+  /** All proposed outcomes, including rejected ones. */
+  private final Set<Proposed> proposed = new HashSet<>();
+
+  private final Set<Long> cooperativeRuns = new HashSet<>();
+  private long positions;
+  private long newestProgram;
+
+  /**
+   * Creates the checks for an empty cluster.
+   *
+   * @param order receives the log indexes of requests and outcomes
+   * @param owners the owner table as of the entry that is being checked
+   */
+  JournalChecks(Report report, LogOrder order, OwnerHistory owners) {
+    this.report = report;
+    this.order = order;
+    this.owners = owners;
+  }
+
+  /** How many positions are filled in all journals. */
+  long positions() {
+    return positions;
+  }
+
+  /** The last position of a run's branch, 0 if there is none. */
+  long lastPosition(long run, String branch) {
+    return lastOf.getOrDefault(new Branch(run, cooperativeRuns.contains(run) ? "" : branch), 0L);
+  }
+
+  /** The runs whose branches share one journal. */
+  Set<Long> cooperativeRuns() {
+    return cooperativeRuns;
+  }
+
+  boolean isNewestProgramCooperative() {
+    return cooperativeRuns.contains(newestProgram);
+  }
+
+  /** A node has written the record of a run. */
+  void runWritten(long run, byte[] info) {
+    try {
+      WorkflowProto.RunInfo parsed = WorkflowProto.RunInfo.parseFrom(info);
+      if (parsed.getCooperative()) {
+        cooperativeRuns.add(run);
+      }
+      if (parsed.getType().equals(Program.TYPE) && parsed.getRestartOf() == 0) {
+        newestProgram = Math.max(newestProgram, run);
+      }
+    } catch (InvalidProtocolBufferException malformed) {
+      throw new IllegalStateException("the record of a run cannot be read", malformed);
+    }
+  }
+
+  /** Checks a written journal record, which holds one or more positions. The key names the last. */
+  void written(int node, StateKey key, byte @Nullable [] before, byte[] value) {
+    long run = key.run();
+    long last = key.position();
+    if (before != null) {
+      report.violated(
+          Invariant.I9_JOURNAL,
+          node,
+          "a position of a journal to be written once",
+          "position " + last + " of run " + run + " is written again");
+    }
+    long hash = SimRandom.hash(last, value);
+    Long known = records.putIfAbsent(key, hash);
+    if (known != null) {
+      if (known != hash) {
+        report.violated(
+            Invariant.I9_JOURNAL,
+            node,
+            "position " + last + " of run " + run + " as the first node has written it",
+            "another outcome");
+      }
+      return;
+    }
+    WorkflowProto.JournalRecord written = parse(value);
+    authors.put(new Place(run, ByteString.copyFrom(key.path()), last), written.getBy());
+    long first = last - written.getOutcomeCount() + 1;
+    positions += last - first + 1;
+    long previous = Objects.requireNonNullElse(lastOf.put(new Branch(run, key.label()), last), 0L);
+    if (previous != first - 1) {
+      report.violated(
+          Invariant.I9_JOURNAL,
+          node,
+          "position " + (previous + 1) + " of run " + run + " next",
+          "position " + first);
+    }
+  }
+
+  private static WorkflowProto.JournalRecord parse(byte[] value) {
+    try {
+      return WorkflowProto.JournalRecord.parseFrom(value);
+    } catch (InvalidProtocolBufferException malformed) {
+      throw new IllegalStateException("a record of a journal cannot be read", malformed);
+    }
+  }
+
+  /** Checks a command after its state changes have been written. */
+  void read(int node, Committed entry, WorkflowProto.Command command) {
+    if (command.hasStart()) {
+      order.started(command.getStart().getWorkflowId(), entry.index());
+    } else if (command.hasSignal()) {
+      order.requested(
+          command.getSignal().getWorkflowId(), command.getSignal().getRequestId(), entry.index());
+    } else if (command.hasCancel()) {
+      order.requested(
+          command.getCancel().getWorkflowId(), command.getCancel().getRequestId(), entry.index());
+    }
+    long expected =
+        owners.inForce() ? owners.epoch(command.getCheckpoint().getRun().getRun()) : entry.term();
+    WorkflowProto.Checkpoint outcomes = command.getCheckpoint();
+    WorkflowProto.By by = outcomes.getBy();
+    Place place = new Place(outcomes.getRun().getRun(), outcomes.getBranch(), outcomes.getFirst());
+    if (command.hasCheckpoint() && !proposed.add(new Proposed(place, by))) {
+      // The duplicate would be rejected, which needlessly rebuilds its thread.
+      report.violated(
+          Invariant.PROPOSALS,
+          node,
+          "an outcome to be in the log once",
+          "position " + place.position() + " of run " + place.run() + " is there again, by " + by);
+    }
+    if (!command.hasCheckpoint() || !Objects.equals(by, authors.get(place))) {
+      // Not a checkpoint, or a rejected one.
+      return;
+    }
+    order.filled(
+        place.run(),
+        StateKey.label(place.branch().toByteArray()),
+        place.position(),
+        outcomes.getOutcomesCount(),
+        entry.index());
+    String what =
+        "position "
+            + place.position()
+            + " of run "
+            + place.run()
+            + ", by term "
+            + by.getTerm()
+            + " and thread "
+            + by.getIncarnation();
+    if (by.getTerm() != expected) {
+      report.violated(
+          Invariant.I9_JOURNAL,
+          node,
+          "outcomes to be accepted from those who act for the run at that place of the log, here "
+              + expected,
+          what);
+    }
+    if (outcomes.getBase() != place.position() - 1 && !Objects.equals(by, authorBefore(place))) {
+      report.violated(
+          Invariant.I9_JOURNAL,
+          node,
+          "outcomes to be accepted from threads that know all before them",
+          what + ", who had read up to " + outcomes.getBase());
+    }
+  }
+
+  /**
+   * Returns the author of the preceding outcome, which is the fork for a branch's first position.
+   */
+  private WorkflowProto.@Nullable By authorBefore(Place place) {
+    if (place.position() > 1) {
+      return authors.get(new Place(place.run(), place.branch(), place.position() - 1));
+    }
+    int parentBytes = place.branch().size() - FORK_BYTES;
+    if (parentBytes < 0) {
+      return null;
+    }
+    int forkedAt = ByteBuffer.wrap(place.branch().toByteArray()).getInt(parentBytes);
+    return authors.get(new Place(place.run(), place.branch().substring(0, parentBytes), forkedAt));
+  }
+}

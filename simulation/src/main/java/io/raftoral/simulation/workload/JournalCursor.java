@@ -1,0 +1,339 @@
+package io.raftoral.simulation.workload;
+
+import static io.raftoral.simulation.workload.ProgramCheck.require;
+
+import io.raftoral.workflow.HistoryEntry;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads one branch's journal in step with the reference interpreter, including its waits, handlers
+ * and cancellation. An unexpected entry means that the run was wrong.
+ */
+final class JournalCursor {
+  /** The branch has observed a cancellation. */
+  static final class Cancelled extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    Cancelled() {
+      super("cancelled", null, false, false);
+    }
+  }
+
+  /** The run was terminated or timed out here. */
+  static final class Stopped extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    private final String how;
+
+    Stopped(String how) {
+      super(how, null, false, false);
+      this.how = how;
+    }
+
+    String how() {
+      return how;
+    }
+  }
+
+  private final Journals journals;
+  private final String label;
+  private long seen;
+  private long latestMs;
+  private long updates;
+
+  // The numbers of the last received messages. An earlier run may have received the first ones.
+  private long lastSignal;
+  private long lastNote;
+  private long lastUpdate;
+
+  /**
+   * The last position that was applied when the latest outcome was computed, as far as that is
+   * certain.
+   */
+  private long applied;
+
+  JournalCursor(Journals journals, String label, long seen, long latestMs) {
+    this.journals = journals;
+    this.label = label;
+    this.seen = seen;
+    this.latestMs = latestMs;
+  }
+
+  HistoryEntry next() {
+    HistoryEntry entry = journals.peek(label);
+    if (entry == null) {
+      // A branch's journal may end anywhere when its run ends.
+      throw new Stopped("cut short");
+    }
+    if (Journals.STOPS.contains(entry.kind())) {
+      journals.pass(label);
+      throw new Stopped(entry.kind());
+    }
+    return entry;
+  }
+
+  HistoryEntry take(String kind) {
+    HistoryEntry entry = next();
+    require(
+        entry.kind().equals(kind),
+        "position "
+            + label
+            + entry.position()
+            + " holds \""
+            + entry.kind()
+            + "\", not \""
+            + kind
+            + "\"");
+    journals.pass(label);
+    return entry;
+  }
+
+  /** Returns a reader at the start of a branch of {@code fork}. */
+  JournalCursor branch(HistoryEntry fork, int number) {
+    return new JournalCursor(
+        journals, label + fork.position() + "." + number + ".", seen, latestMs);
+  }
+
+  /** Whether the run is cooperative. */
+  boolean isShared() {
+    return journals.isShared();
+  }
+
+  boolean isAtEnd() {
+    return journals.atEnd(label);
+  }
+
+  @Override
+  public String toString() {
+    return "branch " + label;
+  }
+
+  /** Returns the hash of all values observed so far. */
+  long seen() {
+    return seen;
+  }
+
+  /** Returns the number of accepted updates. */
+  long updates() {
+    return updates;
+  }
+
+  /** How many positions the journal has so far. */
+  long length() {
+    return journals.passed(label);
+  }
+
+  /** Records that an effect starts at the branch's next position, with this hash as its input. */
+  EffectLedger.Place startEffect(long shown) {
+    return journals.startEffect(label, shown);
+  }
+
+  /**
+   * Records that the next position may hold the outcome of the effect that started at {@code
+   * place}. Handlers may have run in between.
+   */
+  void continueEffect(EffectLedger.Place place) {
+    journals.continueEffect(place);
+  }
+
+  /** The end of the branch, which has to be the last thing in its journal. */
+  HistoryEntry end(String kind) {
+    HistoryEntry end = take(kind);
+    require(isAtEnd(), "the journal of \"" + label + "\" goes on after its end");
+    return end;
+  }
+
+  void cancellable() {
+    if (next().kind().equals("cancel")) {
+      journals.pass(label);
+      throw new Cancelled();
+    }
+    journals.assumeNotArrived(label, applied, WorkflowRequests.END);
+  }
+
+  /** Marks all earlier positions as applied, which a wait or an effect requires. */
+  void commits() {
+    applied = length();
+  }
+
+  /** Records that the branch continues without running a handler. */
+  void nothingToHandle() {
+    if (handles()) {
+      journals.assumeNotArrived(label, applied, WorkflowRequests.updateId(lastUpdate + 1));
+      journals.assumeNotArrived(label, applied, WorkflowRequests.noteId(lastNote + 1));
+    }
+  }
+
+  /** Records that the branch waits or polls for a signal, and receives none. */
+  void noSignal() {
+    if (label.isEmpty()) {
+      journals.assumeNotArrived(label, applied, WorkflowRequests.signalId(lastSignal + 1));
+    }
+  }
+
+  HistoryEntry await(String... ends) {
+    return Objects.requireNonNull(await(Long.MAX_VALUE, ends));
+  }
+
+  /**
+   * Replays a wait, handling messages until an entry of a kind in {@code ends}. Returns null if the
+   * update count reaches {@code enough} first.
+   */
+  @Nullable HistoryEntry await(long enough, String... ends) {
+    List<String> awaited = List.of(ends);
+    while (updates < enough) {
+      if (!awaited.contains("child-end")) {
+        // A child's end may be recorded while earlier outcomes are still in flight.
+        commits();
+      }
+      cancellable();
+      String kind = next().kind();
+      if (isReceived(next())) {
+        return received();
+      }
+      if (awaited.contains(kind) && !kind.equals("signal")) {
+        nothingToHandle();
+        if (awaited.contains("signal")) {
+          noSignal();
+        }
+        return take(kind);
+      }
+      handled();
+    }
+    return null;
+  }
+
+  /** Replays a wait that defers cancellation. */
+  HistoryEntry awaitUncancellable(String end) {
+    while (!next().kind().equals(end)) {
+      handled();
+    }
+    if (!isShared()) {
+      commits();
+      nothingToHandle();
+    }
+    return take(end);
+  }
+
+  /** Replays a poll, and returns the signal or null. */
+  @Nullable HistoryEntry poll() {
+    if (isReceived(next())) {
+      return received();
+    }
+    noSignal();
+    take("no-signal");
+    return null;
+  }
+
+  /** Whether the entry is a signal that the program receives explicitly, without a handler. */
+  private static boolean isReceived(HistoryEntry entry) {
+    return entry.kind().equals("signal") && entry.name().equals(Program.SIGNAL);
+  }
+
+  private HistoryEntry received() {
+    HistoryEntry signal = take("signal");
+    lastSignal = Long.parseLong(signal.value());
+    return signal;
+  }
+
+  void handled() {
+    if (next().kind().equals("signal")) {
+      HistoryEntry note = take("signal");
+      lastNote = Long.parseLong(note.value());
+      see(note.value());
+      assigned(take("assign"));
+    } else {
+      updated();
+    }
+  }
+
+  void updated() {
+    HistoryEntry update = take("update");
+    lastUpdate = Long.parseLong(update.value());
+    if (Program.refuses(lastUpdate)) {
+      HistoryEntry refusal = take("answer");
+      require(
+          refusal.value().startsWith(Program.Declined.class.getName()),
+          "an update was not refused: " + refusal.value());
+      journals.answered(Long.parseLong(update.value()), Program.REFUSED);
+      return;
+    }
+    updates++;
+    see(update.value());
+    assigned(take("assign"));
+    HistoryEntry answer = take("answer");
+    require(
+        answer.value().equals("" + seen),
+        "an update was answered " + answer.value() + ", not " + seen);
+    journals.answered(Long.parseLong(update.value()), answer.value());
+  }
+
+  /** Whether this branch runs handlers. */
+  boolean handles() {
+    return label.isEmpty();
+  }
+
+  void assigned(HistoryEntry assigned) {
+    require(
+        assigned.value().equals("" + seen),
+        "position " + label + assigned.position() + " assigns what was not seen; that was " + seen);
+  }
+
+  void assigned(String value) {
+    HistoryEntry assigned = take("assign");
+    require(
+        assigned.value().equals(value),
+        "position " + label + assigned.position() + " assigns not " + value);
+  }
+
+  void see(Object value) {
+    seen = Program.see(seen, "" + value);
+  }
+
+  long timeAt(HistoryEntry entry) {
+    long ms = Instant.parse(entry.value()).toEpochMilli();
+    require(ms >= latestMs, "time goes back at position " + label + entry.position());
+    return ms;
+  }
+
+  /** Replays the start of a timer, and returns its deadline. */
+  long timer(Duration duration) {
+    HistoryEntry set = take("timer-set");
+    long deadlineMs = timeAt(set);
+    require(
+        deadlineMs >= latestMs + duration.toMillis(),
+        "the timer of "
+            + duration
+            + " at position "
+            + label
+            + set.position()
+            + " is too short: time was "
+            + Instant.ofEpochMilli(latestMs));
+    return deadlineMs;
+  }
+
+  void sleep(Duration duration) {
+    long deadlineMs = timer(duration);
+    fired(await("timer-fired"), deadlineMs);
+  }
+
+  /** Returns whether the entry is a fired timer, and checks that it is not early. */
+  boolean fired(HistoryEntry came, long deadlineMs) {
+    if (!came.kind().equals("timer-fired")) {
+      return false;
+    }
+    latestMs = timeAt(came);
+    require(latestMs >= deadlineMs, "a timer fired early, at position " + label + came.position());
+    return true;
+  }
+
+  HistoryEntry now() {
+    HistoryEntry read = take("now");
+    latestMs = timeAt(read);
+    return read;
+  }
+}

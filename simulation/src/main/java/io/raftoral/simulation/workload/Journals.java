@@ -1,0 +1,165 @@
+package io.raftoral.simulation.workload;
+
+import io.raftoral.workflow.HistoryEntry;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The journals of a run's branches, with a read cursor for each, and the facts collected while
+ * replaying them.
+ */
+final class Journals {
+  /** The entry kinds that end a run externally. */
+  static final Set<String> STOPS = Set.of("terminated", "timed-out");
+
+  private final Map<String, List<HistoryEntry>> entries = new HashMap<>();
+
+  /** Whether the run is cooperative, so that its branches share one sequence of positions. */
+  private final boolean shared;
+
+  private final Map<String, Integer> next = new HashMap<>();
+  private final Map<EffectLedger.Place, Long> shown = new HashMap<>();
+  private final Map<EffectLedger.Place, EffectLedger.Place> begun = new HashMap<>();
+  private final Map<EffectLedger.Place, EffectLedger.Place> done = new HashMap<>();
+  private final Map<Long, String> answers = new HashMap<>();
+  private final List<PassedOver> passedOver = new ArrayList<>();
+
+  /**
+   * A branch continued at a position as if a request had not arrived.
+   *
+   * @param known the last position of the branch that was applied when it did; 0 if that is not
+   *     known
+   */
+  record PassedOver(String branch, long position, long known, String requestId) {}
+
+  Journals(List<HistoryEntry> all, boolean shared) {
+    this.shared = shared;
+    long count = 0;
+    for (HistoryEntry entry : all) {
+      count++;
+      List<HistoryEntry> branch =
+          entries.computeIfAbsent(entry.branch(), label -> new ArrayList<>());
+      ProgramCheck.require(
+          entry.position() == (shared ? count : branch.size() + 1L),
+          "position "
+              + entry.position()
+              + " of branch \""
+              + entry.branch()
+              + "\" follows "
+              + branch.size());
+      branch.add(entry);
+    }
+  }
+
+  /** What comes next in a branch, null at its end. */
+  @Nullable HistoryEntry peek(String branch) {
+    List<HistoryEntry> journal = entries.getOrDefault(branch, List.of());
+    int at = next.getOrDefault(branch, 0);
+    return at < journal.size() ? journal.get(at) : null;
+  }
+
+  /** Whether the run was ended from outside at this place. */
+  boolean isStopAt(EffectLedger.Place place) {
+    List<HistoryEntry> journal = entries.getOrDefault(place.branch(), List.of());
+    return journal.stream()
+        .anyMatch(entry -> entry.position() == place.position() && STOPS.contains(entry.kind()));
+  }
+
+  boolean isShared() {
+    return shared;
+  }
+
+  /** The branch under which a branch's entries are stored. */
+  String storedIn(String branch) {
+    return shared ? "" : branch;
+  }
+
+  /**
+   * In a shared journal, the position at which a branch starts depends on the others. It counts as
+   * 1.
+   */
+  EffectLedger.Place normalize(EffectLedger.Place place) {
+    List<HistoryEntry> journal = entries.getOrDefault(place.branch(), List.of());
+    boolean first = journal.isEmpty() || place.position() <= journal.getFirst().position();
+    return shared && first ? new EffectLedger.Place(place.branch(), 1) : place;
+  }
+
+  void pass(String branch) {
+    next.merge(branch, 1, Integer::sum);
+  }
+
+  /** Returns the last position of a branch that was read, or 0. */
+  long passed(String branch) {
+    int count = next.getOrDefault(branch, 0);
+    return count == 0 ? 0 : entries.getOrDefault(branch, List.of()).get(count - 1).position();
+  }
+
+  boolean atEnd(String branch) {
+    return peek(branch) == null;
+  }
+
+  /** Records that an effect starts at the branch's next position, with this hash as its input. */
+  EffectLedger.Place startEffect(String branch, long seen) {
+    EffectLedger.Place place = new EffectLedger.Place(branch, passed(branch) + 1);
+    shown.put(place, seen);
+    continueEffect(place);
+    return place;
+  }
+
+  private EffectLedger.Place next(String branch) {
+    HistoryEntry entry = peek(branch);
+    return new EffectLedger.Place(
+        branch, entry != null ? entry.position() : shared ? Long.MAX_VALUE : passed(branch) + 1);
+  }
+
+  /**
+   * Records that the next position may hold the outcome of the effect that started at {@code
+   * place}. Handlers may have run in between.
+   */
+  void continueEffect(EffectLedger.Place place) {
+    EffectLedger.Place here = next(place.branch());
+    begun.put(here, place);
+    done.put(place, here);
+  }
+
+  /** Where the effect began whose outcome is at {@code place}. */
+  EffectLedger.Place begun(EffectLedger.Place place) {
+    return begun.getOrDefault(place, place);
+  }
+
+  /** Where an effect that began at {@code place} has its outcome, or what came instead. */
+  EffectLedger.Place done(EffectLedger.Place place) {
+    return done.getOrDefault(place, place);
+  }
+
+  /** Returns the expected input of each effect, by position. */
+  Map<EffectLedger.Place, Long> shown() {
+    return shown;
+  }
+
+  /** Records that the branch's next position is valid only if this request had not arrived. */
+  void assumeNotArrived(String branch, long known, String requestId) {
+    if (known > 0) {
+      passedOver.add(new PassedOver(branch, next(branch).position(), known, requestId));
+    }
+  }
+
+  /** Where requests were passed over, if they had come by then. */
+  List<PassedOver> passedOver() {
+    return passedOver;
+  }
+
+  void answered(long update, String answer) {
+    ProgramCheck.require(
+        answers.put(update, answer) == null, "update " + update + " was taken twice");
+  }
+
+  /** Returns the results of updates, by argument. */
+  Map<Long, String> answers() {
+    return answers;
+  }
+}

@@ -1,0 +1,62 @@
+package io.raftoral.simulation.workload;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.TreeSet;
+
+/**
+ * Records the log indexes of requests and journal positions. A thread that has seen a position
+ * applied must also observe every request before it in the log, regardless of failovers and
+ * snapshots.
+ */
+final class LogOrder {
+  /** Stands for what did not happen. */
+  static final long NEVER = Long.MAX_VALUE;
+
+  private record Request(String workflowId, String requestId) {}
+
+  private record Position(long run, String branch, long position) {}
+
+  private final Map<String, TreeSet<Long>> starts = new HashMap<>();
+  private final Map<Request, TreeSet<Long>> requests = new HashMap<>();
+  private final Map<Position, Long> positions = new HashMap<>();
+
+  /** Records a start request. */
+  void started(String workflowId, long index) {
+    starts.computeIfAbsent(workflowId, any -> new TreeSet<>()).add(index);
+  }
+
+  /**
+   * Returns the index of the last start request before {@code index}. Earlier requests belong to a
+   * previous use of the ID.
+   */
+  long begun(String workflowId, long index) {
+    TreeSet<Long> known = starts.get(workflowId);
+    Long last = known == null ? null : known.lower(index);
+    return last == null ? 0 : last;
+  }
+
+  /** Records a signal, update or cancellation. */
+  void requested(String workflowId, String requestId, long index) {
+    requests.computeIfAbsent(new Request(workflowId, requestId), any -> new TreeSet<>()).add(index);
+  }
+
+  /** Positions of a branch were filled by an entry. */
+  void filled(long run, String branch, long first, int count, long index) {
+    for (long position = first; position < first + count; position++) {
+      positions.putIfAbsent(new Position(run, branch, position), index);
+    }
+  }
+
+  /** Returns a request's first index above {@code after}, or {@link #NEVER}. */
+  long request(String workflowId, String requestId, long after) {
+    TreeSet<Long> known = requests.get(new Request(workflowId, requestId));
+    Long first = known == null ? null : known.higher(after);
+    return first == null ? NEVER : first;
+  }
+
+  /** Returns the log index that wrote a position, or 0 if unknown. */
+  long position(long run, String branch, long position) {
+    return positions.getOrDefault(new Position(run, branch, position), 0L);
+  }
+}

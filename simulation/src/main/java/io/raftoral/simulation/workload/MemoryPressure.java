@@ -1,0 +1,62 @@
+package io.raftoral.simulation.workload;
+
+import io.raftoral.simulation.check.Invariant;
+import io.raftoral.simulation.check.Marks;
+import io.raftoral.simulation.check.Marks.Mark;
+import io.raftoral.simulation.world.World;
+import io.raftoral.workflow.engine.WorkflowEngine;
+import io.raftoral.workflow.engine.replica.RunMemory;
+
+/**
+ * Gives the nodes of some plans a memory budget for only a few runs, and checks that they keep it.
+ */
+final class MemoryPressure {
+  /** Never reached, and independent of the simulator's own heap. */
+  private static final long AMPLE_BYTES = 1L << 30;
+
+  /** No loaded run is smaller. */
+  private static final long MIN_RUN_BYTES = 4 << 10;
+
+  /** One owned run of a type is always loaded, and may become a shadow before it is evicted. */
+  private static final int EXTRA_RUNS = 2;
+
+  private final World world;
+  private final Marks marks;
+  private final Invariant.Report report;
+  private final boolean scarce;
+
+  /** Memory is scarce in a third of the plans for which that is {@code allowed}. */
+  MemoryPressure(World world, Marks marks, Invariant.Report report, boolean allowed) {
+    this.world = world;
+    this.marks = marks;
+    this.report = report;
+    scarce = allowed && world.random("memory").chance(1.0 / 3);
+  }
+
+  /** Returns the budget of the process with this number. */
+  long budgetBytes(long process) {
+    return scarce ? world.random("memory." + process).pick(20_000L, 30_000L, 60_000L) : AMPLE_BYTES;
+  }
+
+  /** Checks an engine that has applied entries. */
+  void check(int node, WorkflowEngine engine) {
+    if (!scarce) {
+      return;
+    }
+    RunMemory.Usage usage = engine.status().memory();
+    long mostRuns = usage.budgetBytes() / MIN_RUN_BYTES + EXTRA_RUNS;
+    if (usage.loadedRuns() > mostRuns) {
+      report.violated(
+          Invariant.I12_BOUNDS, node, "at most " + mostRuns + " loaded runs", usage.toString());
+    }
+    hitIf(usage.evictedShadows() > 0, Mark.SHADOW_EVICTED);
+    hitIf(usage.suspendedRuns() > 0, Mark.RUN_SUSPENDED_FOR_MEMORY);
+    hitIf(usage.queuedRuns() > 0, Mark.RUN_QUEUED_FOR_MEMORY);
+  }
+
+  private void hitIf(boolean taken, Mark mark) {
+    if (taken) {
+      marks.hit(mark);
+    }
+  }
+}

@@ -1,0 +1,269 @@
+package io.raftoral.simulation.workload;
+
+import static io.raftoral.simulation.workload.QueuedWork.EFFECT_QUEUE;
+import static io.raftoral.simulation.workload.QueuedWork.QUEUE;
+
+import io.raftoral.simulation.workload.RandomWorkflows.WorkloadContext;
+import io.raftoral.simulation.world.SimRandom;
+import io.raftoral.workflow.OverlapPolicy;
+import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.ScheduleTiming;
+import io.raftoral.workflow.wire.Request;
+import io.raftoral.workflow.wire.Request.ChangeQueue.Kind;
+import io.raftoral.workflow.wire.Schedule;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the queues of the {@code queues} profile busy until the cluster is healed. Then every
+ * workflow must end and every permit must be released. {@link QueueObserver} and {@link
+ * ServiceLoad} check the steps in between.
+ *
+ * <p>In half of the seeds, runs are queued: they sleep, start children and continue as new, a
+ * schedule starts some, and an operator restarts and cancels them. In the other half, parallel side
+ * effects are queued, with keys and priorities, so that every node has waiters when one fails.
+ */
+final class MixedQueueClient implements QueueWorkload {
+  private static final double THINK_NANOS = 40_000_000;
+  private static final Duration SECOND = Duration.ofSeconds(1);
+
+  /** The minimum, so that a dead node's permits expire before the recovery deadline. */
+  private static final Duration KEPT_FOR = Duration.ofSeconds(QueueLimits.MIN_KEPT_SECONDS);
+
+  /**
+   * Sleeps for less than a second and for more, continues as a new run, and leaves children behind
+   * under each policy.
+   */
+  private static final List<String> PROGRAMS =
+      List.of("l", "ml", "aaaaatl", "lT", "l~l", "~l~m", "*l;l", "l*m;*l;", "a*l;*l;l");
+
+  /**
+   * The number of recent workflows that an operator may restart or cancel. They include queued,
+   * running and finished ones.
+   */
+  private static final int RECENT = 12;
+
+  private final SimRandom random;
+  private final EffectLedger ledger;
+  private final QueueObserver watch;
+  private final QueueRequests requests;
+  private final int open;
+  private final boolean crowds;
+
+  /** Whether side effects have keys and priorities. Without them, permits are cached for longer. */
+  private final boolean lines;
+
+  private final QueueLimits ofRuns;
+  private final QueueLimits ofEffects;
+  private final @Nullable Schedule schedule;
+  private final List<String> ids = new ArrayList<>();
+  private boolean there;
+  private boolean healed;
+  private boolean freed;
+
+  /** Creates a client that keeps {@code open} workflows open. */
+  MixedQueueClient(WorkloadContext shared, int open, QueueObserver watch) {
+    this.random = shared.world().random("queue.mixed");
+    this.ledger = shared.ledger();
+    this.watch = watch;
+    this.requests = new QueueRequests(shared, random, watch.model(QUEUE), true);
+    this.open = open;
+    this.crowds = random.chance(0.5);
+    this.lines = random.chance(0.7);
+    this.ofRuns = crowds ? QueueLimits.NONE : drawLimitsOfRuns(random);
+    this.ofEffects = drawLimitsOfEffects(random, crowds);
+    this.schedule = crowds ? null : drawSchedule(random);
+  }
+
+  private static QueueLimits drawLimitsOfRuns(SimRandom random) {
+    return QueueLimits.atMost(random.pick(2, 3))
+        .withRunningPerKey(1)
+        .withWaiting(random.pick(2L, 3L, QueueLimits.DEFAULT_WAITING))
+        .withLongSleep(random.pick(Duration.ZERO, SECOND, SECOND));
+  }
+
+  private static QueueLimits drawLimitsOfEffects(SimRandom random, boolean crowds) {
+    QueueLimits limits =
+        QueueLimits.atMost(crowds ? random.pick(2, 3, 4) : random.pick(1, 2, 2, 3))
+            .withRunningPerKey(1)
+            .withKeptFor(KEPT_FOR);
+    if (crowds && random.chance(0.3)) {
+      limits = limits.withRate(random.pick(7, 15), SECOND).withBurst(random.pick(1, 3));
+    }
+    return crowds && random.chance(0.15) ? limits.withWaiting(6) : limits;
+  }
+
+  private static Schedule drawSchedule(SimRandom random) {
+    OverlapPolicy overlap =
+        random.chance(0.4) ? OverlapPolicy.ALLOW : random.pick(OverlapPolicy.values());
+    // No due time falls outside the catch-up window.
+    long catchUpMs = Duration.ofHours(1).toMillis();
+    return new Schedule(
+            "qs",
+            Program.TYPE,
+            QueueRequests.json("l"),
+            ScheduleTiming.every(SECOND),
+            overlap,
+            catchUpMs,
+            Map.of(),
+            0,
+            Schedule.Progress.NONE)
+        .withQueue(QueueEntry.in(QUEUE).withKey(random.pick("", "a")));
+  }
+
+  void start() {
+    ledger.limits(ofEffects);
+    requests.put(
+        EFFECT_QUEUE,
+        ofEffects,
+        () ->
+            requests.put(
+                QUEUE,
+                ofRuns,
+                () -> {
+                  there = true;
+                  createSchedule(this::next);
+                }));
+  }
+
+  private void createSchedule(Runnable next) {
+    if (schedule == null) {
+      next.run();
+    } else {
+      requests.ask(new Request.CreateSchedule(schedule, "create"), next);
+    }
+  }
+
+  private void next() {
+    step(
+        () -> {
+          // Interfere less often with queued side effects, so that there is a backlog when a node
+          // fails.
+          if (random.chance(crowds ? 0.015 : 0.06)) {
+            interfere(
+                crowds ? EFFECT_QUEUE : QUEUE, random.pick(Kind.PAUSE, Kind.DRAIN, Kind.PURGE));
+          } else {
+            next();
+          }
+        });
+  }
+
+  private void interfere(String queue, Kind kind) {
+    requests.change(
+        queue, kind, () -> step(() -> step(() -> requests.change(queue, Kind.RESUME, this::next))));
+  }
+
+  private void step(Runnable next) {
+    requests.later(
+        THINK_NANOS,
+        () -> {
+          if (healed) {
+            return;
+          }
+          if (!crowds && !ids.isEmpty() && random.chance(0.15)) {
+            String id = ids.get(ids.size() - 1 - random.nextInt(Math.min(RECENT, ids.size())));
+            String request = requests.nextId();
+            requests.tell(
+                random.chance(0.7)
+                    ? new Request.Restart(id, 0, 0, request)
+                    : new Request.Cancel(id, request, "not needed", random.chance(0.5)));
+          }
+          if (watch.model(QUEUE).open() < open) {
+            enter(next);
+          } else {
+            next.run();
+          }
+        });
+  }
+
+  private void enter(Runnable next) {
+    String id =
+        (lines ? random.pick("q", "q", "qk") : "q")
+            + (ids.size() + 1)
+            + (lines ? random.pick("", "", QueuedWork.FIRST, QueuedWork.LAST) : "");
+    QueueEntry entry =
+        QueueEntry.in(QUEUE)
+            .withKey(random.pick("", "", "a", "b"))
+            .withPriority(
+                random.pick(
+                    QueueEntry.FIRST, QueueEntry.DEFAULT_PRIORITY, QueueEntry.DEFAULT_PRIORITY))
+            .withDeduplicationKey(random.pick("", "", "", "x"));
+    requests.start(
+        QueueRequests.startOf(id, program(), entry),
+        started -> {
+          if (started != null) {
+            ids.add(id);
+          }
+          next.run();
+        });
+  }
+
+  private String program() {
+    if (crowds) {
+      return "("
+          + Program.drawBusy(random, 2, 5)
+          + "|"
+          + Program.drawBusy(random, 2, 5)
+          + "|"
+          + Program.drawBusy(random, 2, 5)
+          + ")";
+    }
+    // Parents that hold permits while awaiting their children would soon deadlock the queue.
+    return !ofRuns.longSleep().isZero() && random.chance(0.1)
+        ? "+l;l"
+        : PROGRAMS.get(random.nextInt(PROGRAMS.size()));
+  }
+
+  @Override
+  public void heal() {
+    healed = true;
+    requests.giveUp();
+    if (there) {
+      ledger.limits(QueueLimits.NONE);
+      requests.put(
+          EFFECT_QUEUE,
+          QueueLimits.NONE.withKeptFor(KEPT_FOR),
+          () -> requests.put(QUEUE, QueueLimits.NONE.withRunningPerKey(1), this::deleteSchedule));
+    }
+  }
+
+  private void deleteSchedule() {
+    if (schedule == null) {
+      resume();
+    } else {
+      Request.Command delete =
+          new Request.ChangeSchedule(schedule.id(), Request.ChangeSchedule.Kind.DELETE, "delete");
+      // Its creation may still be in flight.
+      createSchedule(() -> requests.ask(delete, this::resume));
+    }
+  }
+
+  /** Resumes the queues repeatedly, because a delayed pause may be applied after a resume. */
+  private void resume() {
+    freed = true;
+    for (String queue : List.of(QUEUE, EFFECT_QUEUE)) {
+      if (watch.model(queue).isPausedOrDraining()) {
+        requests.change(queue, Kind.RESUME, this::resume);
+        return;
+      }
+    }
+    if (waitsFor() != null) {
+      requests.later(QueueRequests.ATTEMPT_NANOS, this::resume);
+    }
+  }
+
+  @Override
+  public @Nullable String waitsFor() {
+    if (!there || freed && watch.model(QUEUE).open() + watch.model(EFFECT_QUEUE).open() == 0) {
+      return null;
+    }
+    return "the queues: of workflows "
+        + watch.model(QUEUE)
+        + "; of side effects "
+        + watch.model(EFFECT_QUEUE);
+  }
+}

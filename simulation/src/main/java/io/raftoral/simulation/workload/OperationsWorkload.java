@@ -1,0 +1,385 @@
+package io.raftoral.simulation.workload;
+
+import io.raftoral.raft.driver.StateMachine.Committed;
+import io.raftoral.simulation.check.Invariant;
+import io.raftoral.simulation.check.Marks;
+import io.raftoral.simulation.plan.SimPlan.OwnerPolicy;
+import io.raftoral.simulation.plan.SimPlan.Workload;
+import io.raftoral.simulation.workflow.EngineThreads;
+import io.raftoral.simulation.workflow.EngineWorkload;
+import io.raftoral.simulation.workflow.SimRuntime;
+import io.raftoral.simulation.workflow.StateKey;
+import io.raftoral.simulation.workflow.WorkflowCluster;
+import io.raftoral.simulation.world.SimRandom;
+import io.raftoral.simulation.world.World;
+import io.raftoral.simulation.world.World.EventKind;
+import io.raftoral.workflow.HistoryExporter;
+import io.raftoral.workflow.IdReuse;
+import io.raftoral.workflow.NodeListener;
+import io.raftoral.workflow.RunLimits;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.engine.WorkflowEngine;
+import io.raftoral.workflow.engine.cluster.EngineConfig;
+import io.raftoral.workflow.engine.request.EngineRequests;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Holder;
+import io.raftoral.workflow.wire.Request;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends concurrent, repeated and conflicting requests of every kind for a few workflows, one
+ * schedule and two queues. It predicts no results, so any request may follow any other: {@link
+ * ReferenceState} checks each command in log order, and {@link ResponseCheck} the responses.
+ */
+public final class OperationsWorkload implements EngineWorkload {
+  private static final long NANOS_PER_MS = 1_000_000;
+  private static final long CALM_MS = 3_000;
+  private static final String PLAIN_ID = "plain";
+  private static final long POLL_NANOS = 100 * NANOS_PER_MS;
+
+  private final World world;
+  private final WorkflowCluster cluster;
+  private final ReferenceState reference;
+  private final EngineThreads.Kind threads;
+  private final SimRandom random;
+  private final RunRules runs;
+  private final OperationGenerator generator;
+  private final ResponseCheck responses;
+  private final MemoryPressure memory;
+  private final @Nullable ExportDestination destination;
+  private final boolean everyNode;
+  private final long retentionMs;
+  private double thinkNanos;
+  private final Set<String> ranOnce = new HashSet<>();
+  private long processes;
+  private long requests;
+  private boolean cleaningUp;
+  private boolean ready;
+  private boolean silent;
+  private @Nullable String remaining = "the cleanup has not begun";
+
+  /** Plans the workload, which begins once the cluster has the newest format. */
+  public OperationsWorkload(
+      World world,
+      WorkflowCluster cluster,
+      Marks marks,
+      Workload workload,
+      ReferenceState reference,
+      EngineThreads.Kind threads) {
+    this.world = world;
+    this.cluster = cluster;
+    this.reference = reference;
+    this.threads = threads;
+    random = world.random("operations");
+    runs = reference.runs();
+    generator = new OperationGenerator(random, runs, Math.max(1, workload.workflows()));
+    responses = new ResponseCheck(cluster, runs);
+    memory = new MemoryPressure(world, marks, cluster::violated, true);
+    SimRandom exports = world.random("export");
+    destination = exports.chance(0.3) ? new ExportDestination(cluster, exports, runs) : null;
+    boolean drawn = random.chance(0.5);
+    everyNode = workload.owners() == null ? drawn : workload.owners() == OwnerPolicy.EVERY_NODE;
+    retentionMs = workload.retentionMs();
+    thinkNanos = random.pick(60, 100, 200) * 1e6;
+    later(POLL_NANOS, this::poll);
+    later(POLL_NANOS, this::sendBurst);
+    if (retentionMs > 0) {
+      later(POLL_NANOS, this::reusePlainRunId);
+    }
+  }
+
+  /**
+   * Replaces a run that received no request, shortly before it expires. Random requests rarely
+   * leave a run untouched for that long.
+   */
+  private void reusePlainRunId() {
+    if (cleaningUp || silent) {
+      return;
+    }
+    Request.Start start =
+        new Request.Start(
+            OperatedWorkflow.TYPE,
+            0,
+            PLAIN_ID,
+            OperationGenerator.json(OperatedWorkflow.Action.COMPLETE),
+            Request.Start.NO_TIMEOUT,
+            Map.of("id", PLAIN_ID),
+            0);
+    RunRules.Run run = runs.newest(PLAIN_ID);
+    if (ready && run == null) {
+      send(start);
+    } else if (run != null && run.requests.isEmpty()) {
+      send(new Request.StartAgain(start, nextId(), IdReuse.IF_ENDED, "", new byte[0], false, null));
+    }
+    later(retentionMs / 2 * NANOS_PER_MS, this::reusePlainRunId);
+  }
+
+  private void later(long nanos, Runnable action) {
+    world.after(nanos, World.NOBODY, EventKind.CLIENT, action);
+  }
+
+  private void poll() {
+    responses.check(random);
+    for (int id = 1; id <= cluster.nodes(); id++) {
+      int node = id;
+      cluster.onNode(
+          node,
+          engine -> {
+            if (!ready) {
+              announce(node, engine);
+            }
+            if (cleaningUp && remaining != null && engine.status().active()) {
+              remaining = cleanUp(engine);
+            }
+          });
+    }
+    later(POLL_NANOS, this::poll);
+  }
+
+  private void announce(int node, WorkflowEngine engine) {
+    ready = engine.views().format() == Format.NEWEST;
+    if (!cleaningUp && engine.views().nodes().stream().noneMatch(known -> known.node() == node)) {
+      send(new Request.Announce(node, "n" + node, engine.views().announcedTypes(), nextId()));
+    }
+  }
+
+  private void sendBurst() {
+    if (cleaningUp || silent) {
+      return;
+    }
+    // Requests of one burst tend to share a log entry.
+    for (int left = ready ? random.pick(1, 1, 1, 2, 5) : 0; left > 0; left--) {
+      int node = 1 + random.nextInt(cluster.nodes());
+      cluster.onNode(
+          node,
+          engine -> {
+            if (!cleaningUp) {
+              sendNext(node, engine);
+            }
+          });
+    }
+    later(random.exponential(thinkNanos), this::sendBurst);
+  }
+
+  private void sendNext(int node, WorkflowEngine engine) {
+    Request.Command request = generator.next(engine);
+    send(request);
+    RunRules.Run run = runs.newest(request.workflowId());
+    if (request instanceof Request.Signal signal && signal.update()) {
+      responses.await(
+          node, engine, new Request.AwaitUpdate(signal.workflowId(), signal.requestId()));
+    } else if (run != null && random.chance(0.2)) {
+      responses.await(node, engine, new Request.AwaitEnd(request.workflowId(), run.info.run()));
+    }
+  }
+
+  /** Sends a request to every node that considers itself responsible, including outdated ones. */
+  private void send(Request.Command request) {
+    for (int id = 1; id <= cluster.nodes(); id++) {
+      int node = id;
+      cluster.onNode(
+          node,
+          engine -> {
+            EngineRequests target = engine.requests();
+            if (target.isForOwner(request)
+                ? engine.ownership().owns(target.ownerSlot(request))
+                : engine.status().active()) {
+              responses.execute(node, engine, request);
+            }
+          });
+    }
+  }
+
+  private String nextId() {
+    return "own" + ++requests;
+  }
+
+  /**
+   * Leaves the healed cluster time to miss a deadline, and then starts the cleanup. Requests become
+   * rare, because each may wake a run that the engine has forgotten.
+   */
+  @Override
+  public void heal() {
+    if (destination != null) {
+      destination.heal();
+    }
+    thinkNanos *= random.pick(2, 10);
+    if (random.chance(0.4)) {
+      // The new leader must find all deadlines in the state, without a request to remind it.
+      silent = true;
+      for (int id = 1; id <= cluster.nodes(); id++) {
+        int successor = id % cluster.nodes() + 1;
+        cluster.onNode(
+            id,
+            engine -> {
+              if (engine.status().active()) {
+                engine.transferLeadership(successor);
+              }
+            });
+      }
+    }
+    later((2 * cluster.electionTimeoutMs() + CALM_MS) * NANOS_PER_MS, () -> cleaningUp = true);
+  }
+
+  /** Takes the next step towards an empty state. Returns what is left, or null. */
+  private @Nullable String cleanUp(WorkflowEngine leader) {
+    Request request = responses.unanswered();
+    if (request != null) {
+      return request + " has no response";
+    }
+    if (leader.views().schedule(OperationGenerator.SCHEDULE) != null) {
+      send(
+          new Request.ChangeSchedule(
+              OperationGenerator.SCHEDULE, Request.ChangeSchedule.Kind.DELETE, nextId()));
+      return "the schedule is not deleted";
+    }
+    if (!runs.open().isEmpty()) {
+      // Cancelled runs end by their own code, which shows that each still has a working replica.
+      for (RunRules.Run run : runs.open()) {
+        if (run.head.requests().cancelReason() == null) {
+          send(new Request.Cancel(run.info.workflowId(), nextId(), "cleanup", false));
+        }
+      }
+      return "a cancelled run is open: " + runs.open().iterator().next();
+    }
+    if (!runs.stored().isEmpty()) {
+      if (retentionMs == 0) {
+        // A later run may keep an earlier one from being deleted.
+        List.copyOf(runs.stored())
+            .reversed()
+            .forEach(
+                run -> send(new Request.Delete(run.info.workflowId(), run.info.run(), nextId())));
+      }
+      return "a finished run is not deleted: " + runs.stored().iterator().next();
+    }
+    return leader.views().queues().stream()
+        .filter(queue -> queue.running() != 0 || queue.waiting() != 0)
+        .map(queue -> "permits have leaked: " + queue)
+        .findFirst()
+        .orElse(null);
+  }
+
+  @Override
+  public @Nullable String waitsFor() {
+    return remaining;
+  }
+
+  @Override
+  public long finished() {
+    return runs.finished();
+  }
+
+  /** Checks that the deleted runs have left nothing behind on the nodes that are up. */
+  @Override
+  public void audit() {
+    EngineAudit audit = new EngineAudit(cluster, Map.of());
+    for (int id = 1; id <= cluster.nodes(); id++) {
+      int node = id;
+      cluster.onNode(
+          node,
+          engine -> {
+            audit.look(node, engine);
+            List<StateKey> left = cluster.keysOfWork(node);
+            if (runs.stored().isEmpty()
+                && (left.stream().anyMatch(StateKey::isOfRun) || engine.status().awakeRuns() > 0)) {
+              cluster.violated(
+                  Invariant.I5_SAME_STATE,
+                  node,
+                  "deleted runs to leave nothing behind",
+                  left + ", " + engine.status());
+            }
+          });
+    }
+  }
+
+  @Override
+  public ReferenceState reference() {
+    return reference;
+  }
+
+  @Override
+  public EngineConfig config(int node, SimRandom nodeRandom) {
+    long process = ++processes;
+    return EngineConfig.of("sim", "n" + node, 1)
+        .withSharing(
+            new EngineConfig.Sharing(
+                everyNode, new Holder(node, process), cluster.electionTimeoutMs(), Set.of()))
+        .withLimits(RunLimits.DEFAULT.withMaxRunMemoryBytes(memory.budgetBytes(process)))
+        .withSleep(
+            new EngineConfig.Sleep(nodeRandom.pick(0L, 100L, 10_000L), nodeRandom.pick(100L, 400L)))
+        .withFlushBytes(nodeRandom.pick(500L, 1L << 20))
+        .withRetentionMs(retentionMs > 0 ? retentionMs : EngineConfig.KEEP_FOREVER)
+        .withShadowLagMs(nodeRandom.pick(0, 50, 1_000))
+        .withPermitCacheThreshold(nodeRandom.pick(1, 1_000));
+  }
+
+  @Override
+  public List<WorkflowType<?, ?>> types(int node, SimRuntime runtime) {
+    return List.of(
+        OperatedWorkflow.type(
+            effect -> {
+              if (effect.effect().equals(OperatedWorkflow.Action.EFFECT_ONCE.name())
+                  && !ranOnce.add(effect.idempotencyKey())) {
+                cluster.violated(
+                    Invariant.I9_JOURNAL,
+                    node,
+                    "an at-most-once effect to run once",
+                    "it runs again: " + effect);
+              }
+              runtime.sleep(
+                  random.between(0, random.pick(10L, OperatedWorkflow.MAX_EFFECT_MS))
+                      * NANOS_PER_MS);
+              return "done";
+            }));
+  }
+
+  @Override
+  public Map<String, HistoryExporter> exporters(SimRuntime runtime) {
+    return destination == null ? Map.of() : Map.of("archive", destination.exporter(runtime));
+  }
+
+  @Override
+  public NodeListener listener(int node) {
+    return new NodeListener() {
+      @Override
+      public void runBlocked(String name, String workflowId, String problem) {
+        if (!problem.contains("simulated disk")) {
+          cluster.violated(
+              Invariant.I9_JOURNAL,
+              node,
+              "no replica of " + workflowId + " to be blocked",
+              problem);
+        }
+      }
+    };
+  }
+
+  @Override
+  public EngineThreads.Kind threads() {
+    return threads;
+  }
+
+  @Override
+  public double preemptionChance(SimRandom nodeRandom) {
+    return nodeRandom.pick(0.0, 0.05, 0.4);
+  }
+
+  @Override
+  public boolean watchesWrites(List<Committed> entries) {
+    return false;
+  }
+
+  @Override
+  public void applied(int node, List<Committed> entries, WorkflowEngine engine) {
+    memory.check(node, engine);
+  }
+
+  @Override
+  public void died(int node) {
+    responses.onDied(node);
+  }
+}

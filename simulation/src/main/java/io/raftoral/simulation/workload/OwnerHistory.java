@@ -1,0 +1,164 @@
+package io.raftoral.simulation.workload;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.raftoral.proto.v1.WorkflowProto;
+import io.raftoral.raft.driver.StateMachine.Committed;
+import io.raftoral.workflow.engine.state.codec.KeyLayout;
+import io.raftoral.workflow.engine.state.model.OwnerTable;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** All versions of the owner table, derived independently from the commands in log order. */
+final class OwnerHistory {
+  private static final Table NONE =
+      new Table(
+          new long[OwnerTable.SLOTS],
+          new long[OwnerTable.SLOTS],
+          new long[OwnerTable.SLOTS],
+          List.of());
+
+  /** By version. */
+  private final TreeMap<Long, Table> tables = new TreeMap<>();
+
+  /** The table version after each change, by log index. */
+  private final TreeMap<Long, Long> versions = new TreeMap<>();
+
+  /** The slots of runs, as the state has them. */
+  private final Map<Long, Integer> slots = new HashMap<>();
+
+  /**
+   * One version of the table.
+   *
+   * @param nodes by slot
+   * @param epochs by slot
+   * @param types the types with dedicated slots, which follow the shared ones
+   */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  private record Table(
+      long[] nodes, long[] lives, long[] epochs, List<WorkflowProto.TypeVersion> types) {}
+
+  /** Records a new run's slot. */
+  void begins(long run, byte[] info) {
+    try {
+      WorkflowProto.RunInfo known = WorkflowProto.RunInfo.parseFrom(info);
+      slots.put(
+          run,
+          known.getOwnerSlot() == 0 ? KeyLayout.slot(known.getWorkflowId()) : known.getOwnerSlot());
+    } catch (InvalidProtocolBufferException malformed) {
+      throw new IllegalStateException("a run's record cannot be read", malformed);
+    }
+  }
+
+  /** A command was applied for the first time. Returns whether it has changed the table. */
+  boolean read(Committed entry, WorkflowProto.Command command) {
+    int before = tables.size();
+    if (command.hasAssign()) {
+      assign(entry.term(), command.getAssign());
+      if (inForce()) {
+        addTypes(entry.term(), command.getAssign().getTypesList());
+      }
+    }
+    if (tables.size() == before) {
+      return false;
+    }
+    versions.put(entry.index(), tables.lastKey());
+    return true;
+  }
+
+  private Table present() {
+    return inForce() ? tables.lastEntry().getValue() : NONE;
+  }
+
+  private long next(long term) {
+    return Math.max(inForce() ? tables.lastKey() + 1 : 1, term);
+  }
+
+  private void assign(long term, WorkflowProto.Assign assign) {
+    Table before = present();
+    long version = next(term);
+    Table after =
+        new Table(before.nodes.clone(), before.lives.clone(), before.epochs.clone(), before.types);
+    boolean changed = false;
+    for (WorkflowProto.Assign.Part part : assign.getPartsList()) {
+      BitSet given = BitSet.valueOf(part.getSlots().toByteArray());
+      for (int slot = 0; slot < before.nodes.length; slot++) {
+        boolean meant = given.isEmpty() || given.get(slot);
+        boolean same =
+            after.nodes[slot] == part.getTo().getNode()
+                && after.lives[slot] == part.getTo().getLife();
+        if (meant && after.epochs[slot] <= assign.getFrom() && !same) {
+          after.nodes[slot] = part.getTo().getNode();
+          after.lives[slot] = part.getTo().getLife();
+          after.epochs[slot] = version;
+          changed = true;
+        }
+      }
+    }
+    if (changed) {
+      tables.put(version, after);
+    }
+  }
+
+  /** Adds the slots of new types, initially without an owner. */
+  private void addTypes(long term, List<WorkflowProto.TypeVersion> more) {
+    Table before = present();
+    List<WorkflowProto.TypeVersion> types = new ArrayList<>(before.types);
+    more.stream().filter(type -> !types.contains(type)).forEach(types::add);
+    if (types.size() > before.types.size()) {
+      long version = next(term);
+      int length = OwnerTable.SLOTS + types.size() * OwnerTable.SLOTS_PER_TYPE;
+      long[] epochs = Arrays.copyOf(before.epochs, length);
+      Arrays.fill(epochs, before.epochs.length, length, version);
+      tables.put(
+          version,
+          new Table(
+              Arrays.copyOf(before.nodes, length),
+              Arrays.copyOf(before.lives, length),
+              epochs,
+              types));
+    }
+  }
+
+  /** The newest version, and how many slots each node has. */
+  @Override
+  public String toString() {
+    Map<Long, Integer> shares = new TreeMap<>();
+    for (long node : present().nodes) {
+      shares.merge(node, 1, Integer::sum);
+    }
+    return "version " + tables.lastKey() + ", " + shares;
+  }
+
+  /** Whether workflows have owners. */
+  boolean inForce() {
+    return !tables.isEmpty();
+  }
+
+  /**
+   * The version that a node has that has applied the log up to {@code index}; 0 if there is no
+   * table.
+   */
+  long version(long index) {
+    Map.Entry<Long, Long> last = versions.floorEntry(index);
+    return last == null ? 0 : last.getValue();
+  }
+
+  /** Returns the epoch that a run's outcomes must currently have. */
+  long epoch(long run) {
+    return present().epochs[slots.getOrDefault(run, 0)];
+  }
+
+  /** Who owned a run in a version of the table; 0 if there is no such version, -1 if nobody did. */
+  long owner(long version, long run) {
+    Table table = tables.get(version);
+    int slot = slots.getOrDefault(run, 0);
+    return table == null
+        ? 0
+        : slot >= table.nodes.length || table.nodes[slot] == 0 ? -1 : table.nodes[slot];
+  }
+}

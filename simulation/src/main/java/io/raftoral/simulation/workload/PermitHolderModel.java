@@ -1,0 +1,140 @@
+package io.raftoral.simulation.workload;
+
+import io.raftoral.simulation.check.Invariant;
+import io.raftoral.simulation.check.Invariant.Report;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An independent model of when an unresponsive process loses its permits and queue positions, as
+ * specified in {@code docs/queues.md}.
+ *
+ * <p>A permit is <i>late</i> if it was granted more than 100 ms after the process's last heartbeat.
+ * Two seconds after the first late permit, the process loses its late permits and all queue
+ * positions. It keeps the other permits until it has sent no heartbeat for 1.5 times {@code
+ * keptFor}.
+ */
+final class PermitHolderModel {
+  private static final long PROMPT_MS = 100;
+  private static final long UNUSED_MS = 2_000;
+
+  /**
+   * How late a leader may act on a deadline. It is longer than an isolated leader takes to step
+   * down.
+   */
+  private static final long PATIENCE_MS = 1_500;
+
+  /**
+   * The time of an event.
+   *
+   * @param groupMs the cluster time, which determines what is allowed
+   * @param appliedMs the true time at which a node first applied it; no leader can react earlier
+   */
+  record Moment(long groupMs, long appliedMs) {}
+
+  private final Report report;
+  private final String name;
+
+  /** The grant time of each request, by number; null while it waits. */
+  private final Map<Long, @Nullable Moment> asked = new LinkedHashMap<>();
+
+  private Moment heard = new Moment(0, 0);
+
+  PermitHolderModel(Report report, String name) {
+    this.report = report;
+    this.name = name;
+  }
+
+  /** Returns the number of permits that side effects may use, which excludes late ones. */
+  long usable() {
+    return asked.values().stream().filter(this::mayBeInUse).count();
+  }
+
+  void onHeartbeat(Moment when) {
+    if (when.groupMs() > heard.groupMs()) {
+      heard = when;
+    }
+  }
+
+  void onRequested(long number) {
+    asked.put(number, null);
+  }
+
+  void onGranted(long number, Moment when) {
+    asked.put(number, when);
+  }
+
+  /** Removes a request that was released, purged or moved to a suspended run. */
+  void onReleased(long number) {
+    asked.remove(number);
+  }
+
+  /** Checks a revocation of permits and queue positions. */
+  void onRevoked(List<Long> numbers, long nowMs, long keptForMs) {
+    Moment late = firstLate();
+    boolean absent = late != null && nowMs - late.groupMs() >= UNUSED_MS;
+    boolean silent = nowMs - heard.groupMs() >= silenceMs(keptForMs);
+    for (long number : numbers) {
+      if (!silent && !absent) {
+        violated(
+            "a process to lose nothing until two seconds after a late place",
+            number + " is lost at " + nowMs);
+      } else if (!silent && mayBeInUse(asked.get(number))) {
+        violated("a place that may be in use to be kept", number + " is lost at " + nowMs);
+      }
+      asked.remove(number);
+    }
+    if (absent && !asked.values().stream().allMatch(this::mayBeInUse)) {
+      violated(
+          "a process that does not answer to lose its late places and its turns",
+          "it loses " + numbers + " at " + nowMs);
+    }
+  }
+
+  /**
+   * Checks that no revocation is overdue under a leader that has led since {@code ledMs}. Valid
+   * only without clock faults and pauses.
+   */
+  void checkOverdue(long nowMs, long ledMs, long keptForMs) {
+    Moment late = firstLate();
+    long silenceMs = silenceMs(keptForMs);
+    if (late != null && nowMs > Math.max(late.appliedMs(), ledMs) + UNUSED_MS + PATIENCE_MS) {
+      violated("a late place to be free after two seconds", "it is taken at " + nowMs);
+    } else if (!asked.isEmpty()
+        && nowMs > Math.max(heard.appliedMs() + silenceMs, ledMs + silenceMs / 2) + PATIENCE_MS) {
+      violated(
+          "the places of a silent process to be free after " + silenceMs + " ms",
+          "they are taken at " + nowMs);
+    }
+  }
+
+  private static long silenceMs(long keptForMs) {
+    return keptForMs * 3 / 2;
+  }
+
+  private boolean mayBeInUse(@Nullable Moment given) {
+    return given != null && given.groupMs() - heard.groupMs() <= PROMPT_MS;
+  }
+
+  private @Nullable Moment firstLate() {
+    Moment first = null;
+    for (Moment given : asked.values()) {
+      if (given != null
+          && !mayBeInUse(given)
+          && (first == null || given.groupMs() < first.groupMs())) {
+        first = given;
+      }
+    }
+    return first;
+  }
+
+  private void violated(String expected, String actual) {
+    report.violated(
+        Invariant.QUEUES,
+        0,
+        expected,
+        actual + "; " + name + " was heard at " + heard.groupMs() + " and has " + asked);
+  }
+}

@@ -1,0 +1,332 @@
+package io.raftoral.simulation.workload;
+
+import io.raftoral.workflow.HistoryEntry;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.RunSummary;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Validates a finished run of a {@link Program}. Its journal must match the reference interpreter,
+ * timers must not fire early, and signals must arrive once and in order. Clients must have received
+ * the recorded update results, and each effect's input must follow from the journal.
+ */
+final class ProgramCheck {
+  /** Aborts a check with a description of the violation. */
+  static final class Wrong extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    Wrong(String what) {
+      super(what, null, false, false);
+    }
+  }
+
+  /**
+   * The external influences on a run.
+   *
+   * @param stopped whether it may have been terminated or timed out
+   * @param cancelled whether it may have been cancelled
+   * @param answers the update results that clients received, by argument
+   * @param origin the journal prefix that it copied in a restart
+   * @param sent its requests in the log
+   */
+  record ExternalInputs(
+      boolean stopped, boolean cancelled, Map<Long, String> answers, Origin origin, Sent sent) {}
+
+  /** Requests to a workflow, as the log has them. */
+  record Sent(LogOrder order, String workflowId) {
+    /** Nothing was sent. */
+    static final Sent NOTHING = new Sent(new LogOrder(), "");
+  }
+
+  /**
+   * The journal prefix that a restarted run has copied.
+   *
+   * @param run the source run, or 0
+   * @param position the last copied position of the main branch
+   */
+  record Origin(long run, long position) {
+    static final Origin NONE = new Origin(0, 0);
+
+    boolean exists() {
+      return run != 0;
+    }
+
+    /**
+     * Whether a position was copied, either in the main branch or in a branch that the prefix
+     * forks.
+     */
+    boolean has(String branch, long at) {
+      long main = branch.isEmpty() ? at : Long.parseLong(branch.substring(0, branch.indexOf('.')));
+      return exists() && main <= position;
+    }
+  }
+
+  private final Finished run;
+  private final String program;
+  private final ExternalInputs asked;
+  private final Journals journals;
+
+  private ProgramCheck(Finished run, String program, ExternalInputs asked, boolean cooperative) {
+    this.run = run;
+    this.program = program;
+    this.asked = asked;
+    this.journals = new Journals(run.journal(), cooperative);
+  }
+
+  /**
+   * A finished run, as read from one replica.
+   *
+   * @param input the program, or its remainder after continue-as-new
+   * @param journal the entries of all branches
+   */
+  record Finished(RunSummary summary, String input, List<HistoryEntry> journal) {}
+
+  /** What is wrong with a run that has ended, null if nothing is. */
+  static @Nullable String check(
+      Finished run, String program, ExternalInputs asked, EffectLedger.Seen seen) {
+    ProgramCheck check =
+        new ProgramCheck(run, program, asked, seen.cooperativeRuns().contains(run.summary().run()));
+    try {
+      require(
+          run.input().equals(program) || program.endsWith("~" + run.input()),
+          "its input is " + run.input());
+      check.replay();
+      check.signals();
+      check.checkRequestsObserved();
+      check.checkEffects(seen);
+      return null;
+    } catch (Wrong wrong) {
+      return wrong.getMessage() + "\nprogram " + program + "\njournal " + check.shown();
+    }
+  }
+
+  private String shown() {
+    StringBuilder text = new StringBuilder();
+    run.journal().forEach(c -> text.append("\n  ").append(c.text()));
+    return text.toString();
+  }
+
+  private void replay() {
+    JournalCursor main =
+        new JournalCursor(journals, "", Program.initialHash(run.summary().version()), 0);
+    RunStatus status = run.summary().status();
+    String kind;
+    try {
+      // A cooperative run that starts with pending messages records when it handles them.
+      HistoryEntry first = journals.peek("");
+      if (main.isShared() && first != null && first.name().equals("handle messages first")) {
+        main.take("compute");
+      }
+      kind = end(main);
+    } catch (JournalCursor.Stopped stopped) {
+      // Perhaps after the program had come to its end, and before that was committed.
+      kind = stopped.how();
+      require(asked.stopped(), "a run is " + kind + ", and nobody asked for it");
+    }
+    require(
+        status.name().equalsIgnoreCase(kind.replace('-', '_')),
+        "the run is " + status + ", its journal " + kind);
+    require(main.isAtEnd(), "the journal goes on after the end");
+    long positions = run.summary().checkpoints();
+    require(
+        positions == run.journal().size(),
+        "its journal is said to have " + positions + " positions");
+    journals
+        .answers()
+        .forEach(
+            (value, answer) -> {
+              String told = asked.answers().get(value);
+              require(
+                  told == null || told.equals(answer),
+                  "update " + value + " was answered " + answer + ", not " + told);
+            });
+  }
+
+  /** Interprets the program, and returns the kind of its final entry. */
+  private String end(JournalCursor main) {
+    try {
+      long result = new BranchReplay(main).run(run.input());
+      HistoryEntry end = main.end("completed");
+      require(
+          end.value().equals("" + result),
+          "the run returns " + end.value() + ", and has seen " + result);
+      return "completed";
+    } catch (Program.Declined declined) {
+      main.end("failed");
+      return "failed";
+    } catch (JournalCursor.Cancelled cancelled) {
+      main.end("cancelled");
+      require(asked.cancelled(), "a run is cancelled, and nobody asked for it");
+      return "cancelled";
+    }
+  }
+
+  static void require(boolean holds, String otherwise) {
+    if (!holds) {
+      throw new Wrong(otherwise);
+    }
+  }
+
+  /** Checks the order of signals. Clients number them from 1, and send them sequentially. */
+  private void signals() {
+    List<Long> received = new ArrayList<>();
+    for (HistoryEntry entry : run.journal()) {
+      if (entry.kind().equals("signal") && entry.name().equals(Program.SIGNAL)) {
+        received.add(Long.parseLong(entry.value()));
+      }
+    }
+    require(
+        new HashSet<>(received).size() == received.size(),
+        "a signal was received twice: " + received);
+    if (Program.receivesInOrder(run.input())) {
+      for (int i = 1; i < received.size(); i++) {
+        require(
+            received.get(i) == received.get(i - 1) + 1,
+            "signals were received out of order, or lost: " + received);
+      }
+      boolean first =
+          received.isEmpty()
+              || received.getFirst() == 1
+              || !run.input().equals(program)
+              || wentToAnotherRun(received.getFirst() - 1);
+      require(first, "the first signal was lost: " + received);
+    }
+  }
+
+  /** Whether a signal occurs in the log only before this run's start. */
+  private boolean wentToAnotherRun(long signal) {
+    LogOrder order = asked.sent().order();
+    String workflowId = asked.sent().workflowId();
+    String requestId = WorkflowRequests.signalId(signal);
+    long begun = order.begun(workflowId, order.position(run.summary().run(), "", 1));
+    return order.request(workflowId, requestId, 0) < begun
+        && order.request(workflowId, requestId, begun) == LogOrder.NEVER;
+  }
+
+  /**
+   * Checks that each wait observed every request that precedes it in the log. Restarted and
+   * continued runs are skipped, because their requests are split between two runs.
+   */
+  private void checkRequestsObserved() {
+    Sent sent = asked.sent();
+    long number = run.summary().run();
+    if (asked.origin().exists() || !run.input().equals(program) || program.indexOf('~') >= 0) {
+      return;
+    }
+    LogOrder order = sent.order();
+    long begun = order.begun(sent.workflowId(), order.position(number, "", 1));
+    if (begun == 0) {
+      return;
+    }
+    boolean inOrder = Program.receivesInOrder(program);
+    for (Journals.PassedOver passed : journals.passedOver()) {
+      boolean signal = passed.requestId().startsWith("s");
+      boolean end = passed.requestId().equals(WorkflowRequests.END);
+      if (signal && !inOrder || end && asked.stopped()) {
+        continue;
+      }
+      long known = order.position(number, journals.storedIn(passed.branch()), passed.known());
+      long accepted = order.request(sent.workflowId(), passed.requestId(), begun);
+      require(
+          known == 0 || accepted >= known,
+          "request "
+              + passed.requestId()
+              + " was accepted at index "
+              + accepted
+              + " and not heard at position "
+              + passed.branch()
+              + passed.position()
+              + ", after index "
+              + known);
+    }
+    long stopped =
+        asked.stopped() && !asked.cancelled()
+            ? order.request(sent.workflowId(), WorkflowRequests.END, begun)
+            : LogOrder.NEVER;
+    for (HistoryEntry entry : run.journal()) {
+      require(
+          order.position(number, journals.storedIn(entry.branch()), entry.position()) <= stopped,
+          "position "
+              + entry.branch()
+              + entry.position()
+              + " was filled after the run was terminated at "
+              + stopped);
+    }
+  }
+
+  /**
+   * Compares the journal with the external service's calls: their inputs, occurrence and results.
+   */
+  private void checkEffects(EffectLedger.Seen seen) {
+    long number = run.summary().run();
+    Map<EffectLedger.Place, EffectLedger.Place> ran = new HashMap<>();
+    for (EffectLedger.Call call : seen.calls()) {
+      if (call.run() != number) {
+        continue;
+      }
+      EffectLedger.Place place = journals.normalize(call.place());
+      EffectLedger.Place before = ran.put(place, call.place());
+      require(
+          before == null || before.equals(call.place()), "an effect ran under two keys: " + call);
+      Long shown = journals.shown().get(place);
+      require(shown != null, "an effect ran where the program has none: " + call);
+      require(
+          shown == null || call.shown() == shown,
+          "the world was shown what the journal does not say: " + call);
+      // A terminated run has its end at that position, which its owner may apply later than other
+      // nodes.
+      EffectLedger.Place done = journals.done(place);
+      require(
+          !asked.origin().has(journals.storedIn(done.branch()), done.position()),
+          "what was taken over ran again: " + call);
+      require(
+          call.known() < done.position() || journals.isStopAt(done),
+          "an effect began when its outcome was committed: " + call);
+    }
+    for (HistoryEntry entry : run.journal()) {
+      boolean known = entry.kind().equals("effect") && !entry.value().equals(Program.UNKNOWN);
+      EffectLedger.Place begun =
+          journals.begun(new EffectLedger.Place(entry.branch(), entry.position()));
+      boolean takenOver = asked.origin().has(journals.storedIn(entry.branch()), entry.position());
+      boolean happened = takenOver || ran.containsKey(begun);
+      require(
+          !known || happened || cutBefore(entry),
+          "an effect has an outcome and was never run: position "
+              + entry.branch()
+              + entry.position());
+      require(
+          !entry.kind().equals("effect")
+              || !isNumber(entry.value())
+              || wasAnswered(seen, takenOver ? asked.origin().run() : number, begun, entry.value()),
+          "the world has not answered what the journal says: position "
+              + entry.branch()
+              + entry.position());
+    }
+  }
+
+  private boolean wasAnswered(
+      EffectLedger.Seen seen, long number, EffectLedger.Place begun, String value) {
+    return seen.answered(number, begun, value)
+        || seen.calls().stream()
+            .anyMatch(
+                call ->
+                    journals.normalize(call.place()).equals(begun)
+                        && seen.answered(number, call.place(), value));
+  }
+
+  static boolean isNumber(String value) {
+    return value.chars().allMatch(Character::isDigit);
+  }
+
+  /** Whether a timeout or crash may have stopped the effect before it reached the service. */
+  private static boolean cutBefore(HistoryEntry entry) {
+    return entry.value().startsWith(TimeoutException.class.getName())
+        || entry.value().startsWith(Program.RULED_OUT);
+  }
+}

@@ -1,0 +1,331 @@
+package io.raftoral.simulation.workload;
+
+import static io.raftoral.simulation.workload.QueuedWork.EFFECT_QUEUE;
+import static io.raftoral.simulation.workload.QueuedWork.QUEUE;
+
+import io.raftoral.simulation.check.Invariant;
+import io.raftoral.simulation.check.Marks;
+import io.raftoral.simulation.check.Marks.Mark;
+import io.raftoral.simulation.workflow.WorkflowCluster;
+import io.raftoral.simulation.workload.RandomWorkflows.WorkloadContext;
+import io.raftoral.simulation.world.SimRandom;
+import io.raftoral.simulation.world.World;
+import io.raftoral.simulation.world.World.EventKind;
+import io.raftoral.workflow.OverlapPolicy;
+import io.raftoral.workflow.QueueDescription;
+import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.engine.WorkflowEngine;
+import io.raftoral.workflow.wire.Request;
+import io.raftoral.workflow.wire.Request.ChangeQueue.Kind;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Starts workflows in a queue, while an operator changes its limits, pauses and resumes it. {@link
+ * QueueModel} checks each step. After healing, all queued workflows must finish, and {@link
+ * QueueCheck} checks their side effects.
+ *
+ * <p>Some seeds have a <i>rush</i>: many short workflows, with priorities and deduplication keys,
+ * arrive faster than they can run, even while the queue is paused or draining. The operator then
+ * also purges it and changes its rate.
+ */
+final class QueueClient implements QueueWorkload {
+  private static final double THINK_NANOS = 300_000_000;
+  private static final int MAX_OPERATIONS = 3;
+  private static final double RUSH_NANOS = 10_000_000;
+
+  /** The additional workflows of a rush: enough that a tenth permit is granted during a backlog. */
+  private static final int MORE_IN_A_RUSH = 12;
+
+  private final World world;
+  private final WorkflowCluster cluster;
+  private final Marks marks;
+  private final EffectLedger ledger;
+  private final ScheduleClient.Runs runs;
+  private final SimRandom random;
+  private final QueueModel model;
+  private final QueueRequests requests;
+
+  /** Decides whether there is a rush, and what happens in it. */
+  private final SimRandom rush;
+
+  private final boolean rushed;
+  private final boolean purges;
+  private final int count;
+  private final QueueLimits limits;
+  private final int places;
+
+  /** Whether workflows have several branches, so that many side effects wait at a time. */
+  private final boolean crowded;
+
+  /** Whether some workflows {@linkplain QueuedWork#hasKeys give their side effects keys}. */
+  private final boolean keyed;
+
+  private final List<QueueCheck.Entry> entries = new ArrayList<>();
+  private int starts;
+  private boolean there;
+  private boolean healed;
+  private boolean freed;
+  private boolean over;
+  private long freedNanos = Long.MAX_VALUE;
+
+  /** Creates a client that will create the queue and start {@code count} workflows in it. */
+  QueueClient(WorkloadContext shared, int count, QueueModel model, ScheduleClient.Runs runs) {
+    this.world = shared.world();
+    this.cluster = shared.cluster();
+    this.marks = shared.marks();
+    this.ledger = shared.ledger();
+    this.runs = runs;
+    this.random = world.random("queue");
+    this.model = model;
+    QueueLimits some = QueueLimits.atMost(random.pick(1, 2, 3, 3)).withRunningPerKey(1);
+    SimRandom effects = world.random("queue.effects");
+    this.crowded = effects.chance(0.4);
+    this.keyed = crowded && effects.chance(0.4);
+    this.places = random.pick(1, 2) + (keyed ? 1 : 0);
+    this.limits = random.chance(0.3) ? some.withRate(10, Duration.ofSeconds(1)).withBurst(1) : some;
+    this.rush = world.random("queue.rush");
+    this.rushed = !crowded && rush.chance(0.8);
+    this.purges = rushed && rush.chance(0.5);
+    this.count = count + (rushed ? MORE_IN_A_RUSH : 0);
+    this.requests = new QueueRequests(shared, random, model, rushed);
+  }
+
+  void start(long withinNanos) {
+    QueueLimits ofEffects = QueueLimits.atMost(places).withRunningPerKey(1);
+    world.after(
+        random.between(0, withinNanos),
+        World.NOBODY,
+        EventKind.CLIENT,
+        () ->
+            requests.put(
+                EFFECT_QUEUE,
+                ofEffects,
+                () -> {
+                  ledger.limits(ofEffects);
+                  put(
+                      limits,
+                      () -> {
+                        there = true;
+                        next();
+                      });
+                }));
+  }
+
+  @Override
+  public void heal() {
+    healed = true;
+    requests.giveUp();
+    if (there) {
+      free();
+    }
+  }
+
+  private void free() {
+    change(
+        Kind.RESUME,
+        () -> {
+          freedNanos = Math.min(freedNanos, world.nowNanos());
+          ledger.limits(QueueLimits.NONE);
+          // Lift the limit, because the permits of dead nodes stay taken for a minute.
+          requests.put(
+              EFFECT_QUEUE,
+              QueueLimits.NONE,
+              () ->
+                  put(
+                      QueueLimits.NONE.withRunningPerKey(1),
+                      () -> {
+                        freed = true;
+                        look();
+                      }));
+        });
+  }
+
+  @Override
+  public @Nullable String waitsFor() {
+    return there && !over
+        ? "the queue, into which " + entries.size() + " workflows were started"
+        : null;
+  }
+
+  private void put(QueueLimits wanted, Runnable next) {
+    requests.put(QUEUE, wanted, next);
+  }
+
+  private void change(Kind kind, Runnable next) {
+    requests.change(QUEUE, kind, next);
+  }
+
+  private void next() {
+    requests.later(
+        rushed ? RUSH_NANOS : THINK_NANOS,
+        () -> {
+          if (healed || starts >= count) {
+            return;
+          }
+          if (rushed) {
+            nextInRush();
+            return;
+          }
+          switch (random.nextInt(6)) {
+            case 0 -> put(limits.withRunning(1), this::next);
+            case 1 -> put(limits, this::next);
+            case 2 ->
+                change(
+                    Kind.PAUSE,
+                    () ->
+                        requests.later(
+                            THINK_NANOS,
+                            () -> {
+                              if (!healed) {
+                                change(Kind.RESUME, this::next);
+                              }
+                            }));
+            default -> enter(this::next);
+          }
+        });
+  }
+
+  private void nextInRush() {
+    switch (rush.nextInt(14)) {
+      case 0 -> put(limits.withRunning(1), this::next);
+      case 1 -> put(limits, this::next);
+      case 2 ->
+          put(
+              limits
+                  .withRate(rush.pick(3, 7, 20), Duration.ofSeconds(1))
+                  .withBurst(rush.pick(1, 1, 3)),
+              this::next);
+      case 3, 4 -> enterDuring(Kind.PAUSE, (int) rush.between(3, 10));
+      case 5 -> enterDuring(Kind.DRAIN, 1);
+      case 6 -> change(purges ? Kind.PURGE : Kind.RESUME, this::next);
+      default -> enter(this::next);
+    }
+  }
+
+  private void enterDuring(Kind kind, int workflows) {
+    change(kind, () -> enterAndResume(workflows));
+  }
+
+  private void enterAndResume(int workflows) {
+    if (workflows > 0) {
+      enter(() -> enterAndResume(workflows - 1));
+    } else if (purges && rush.chance(0.5)) {
+      // Purge now, while there is a backlog.
+      change(Kind.PURGE, () -> change(Kind.RESUME, this::next));
+    } else {
+      change(Kind.RESUME, this::next);
+    }
+  }
+
+  private void enter(Runnable next) {
+    String id = (keyed && starts % 3 < 2 ? "qk" : "q") + (starts + 1);
+    starts++;
+    QueueEntry entry = entry();
+    String program = program();
+    Request.StartAgain request = QueueRequests.startOf(id, program, entry);
+    if (rushed && rush.chance(0.1)) {
+      // Send the request twice, like a client that lost its connection. Only the second response
+      // counts.
+      requests.ask(request, () -> {});
+    }
+    requests.start(
+        request,
+        started -> {
+          if (started != null) {
+            entries.add(new QueueCheck.Entry(id, started.run(), entry.key(), entry.priority()));
+            // A purge terminates it as a schedule would.
+            runs.found(id, program, purges ? OverlapPolicy.TERMINATE_OTHER : OverlapPolicy.ALLOW);
+          }
+          next.run();
+        });
+  }
+
+  private QueueEntry entry() {
+    QueueEntry entry = QueueEntry.in(QUEUE).withKey(random.pick("", "a", "a", "b"));
+    if (!rushed) {
+      return entry;
+    }
+    return entry
+        .withKey(rush.pick(entry.key(), entry.key(), ""))
+        .withPriority(
+            rush.pick(
+                QueueEntry.FIRST,
+                QueueEntry.DEFAULT_PRIORITY,
+                QueueEntry.DEFAULT_PRIORITY,
+                QueueEntry.LAST))
+        .withDeduplicationKey(rush.pick("", "", "", "", "x", "y"));
+  }
+
+  private String program() {
+    if (rushed) {
+      return Program.drawBusy(rush, 1, 2);
+    }
+    // Overlaps are observable only between workflows with several side effects.
+    if (crowded) {
+      return Program.drawParallel(random);
+    }
+    return random.chance(0.3)
+        ? Program.drawPlain(random, MAX_OPERATIONS)
+        : Program.drawBusy(random, 2, 4);
+  }
+
+  /** Polls the queue until it is empty. */
+  private void look() {
+    int node = 1 + random.nextInt(cluster.nodes());
+    cluster.onNode(
+        node,
+        engine -> {
+          QueueDescription queue = queue(engine);
+          if (over || !freed || queue == null) {
+            return;
+          }
+          if (queue.waiting() + queue.running() == 0
+              && model.counts().equals(new QueueModel.Counts(0, 0, queue.begun()))) {
+            judge(node, queue);
+          } else if (queue.paused()) {
+            // A delayed pause may have been applied after the last resume.
+            change(Kind.RESUME, () -> {});
+          }
+        });
+    world.after(
+        QueueRequests.ATTEMPT_NANOS,
+        World.NOBODY,
+        EventKind.CLIENT,
+        () -> {
+          if (!over) {
+            look();
+          }
+        });
+  }
+
+  private static @Nullable QueueDescription queue(WorkflowEngine engine) {
+    return engine.views().queues().stream()
+        .filter(queue -> queue.name().equals(QUEUE))
+        .findFirst()
+        .orElse(null);
+  }
+
+  private void judge(int node, QueueDescription queue) {
+    over = true;
+    marks.hit(Mark.QUEUE_FINISHED);
+    world.note(queue.begun());
+    // A start may have succeeded although its client gave up, or another attempt was rejected.
+    if (queue.begun() > starts) {
+      cluster.violated(
+          Invariant.QUEUES,
+          node,
+          "each workflow to begin once, of " + starts,
+          queue.begun() + " have begun");
+    }
+    String wrong =
+        QueueCheck.check(entries, limits.running(), freedNanos, id -> ledger.seen(id).calls());
+    if (wrong != null && ledger.trustsLeases()) {
+      cluster.violated(
+          Invariant.QUEUES, node, "a queue for " + limits + " to keep order and number", wrong);
+    }
+  }
+}

@@ -1,0 +1,267 @@
+package io.raftoral.simulation.workload;
+
+import io.raftoral.proto.v1.WorkflowProto;
+import io.raftoral.raft.driver.StateMachine.Committed;
+import io.raftoral.simulation.check.Invariant;
+import io.raftoral.simulation.check.Marks;
+import io.raftoral.simulation.check.Marks.Mark;
+import io.raftoral.simulation.workflow.StateKey;
+import io.raftoral.simulation.workflow.WorkflowCluster;
+import io.raftoral.simulation.world.SimRandom;
+import io.raftoral.simulation.world.World;
+import io.raftoral.simulation.world.World.EventKind;
+import io.raftoral.workflow.engine.WorkflowEngine;
+import io.raftoral.workflow.engine.state.model.Command.NodeTypes;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Request;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks each node's release and announces it to the cluster. In an upgrade plan, all nodes start
+ * with an older release and are restarted with the current one. While an old node runs, the log and
+ * state must contain nothing that it would misread (decision 0023). Once all have announced the
+ * newest format, the group must adopt it automatically.
+ */
+final class RollingUpgrade {
+  /**
+   * A release that nodes are upgraded from.
+   *
+   * @param format the newest that it knows
+   * @param commands the newest version of commands that it understands; it stops at newer ones
+   */
+  private record Release(String name, int format, int commands) {}
+
+  private static final List<Release> OLDER =
+      List.of(
+          new Release("0.1.0", Format.FIRST, 2),
+          new Release("0.2.0", Format.SECOND, 3),
+          new Release("0.3.0", Format.THIRD, 4),
+          new Release("0.4.0", Format.FOURTH, 5));
+
+  private static final double AGAIN_NANOS = 100_000_000;
+  private static final double CHECK_NANOS = 1_000_000_000;
+
+  /** Lets the engine choose the newest version that every node has. */
+  private static final int NEWEST = 0;
+
+  private final World world;
+  private final WorkflowCluster cluster;
+  private final Marks marks;
+  private final Map<Integer, Long> upgradedNanos = new HashMap<>();
+
+  /** The initial release of an upgrade plan. */
+  private final Release older;
+
+  /** The nodes whose current process runs the older release. */
+  private final Set<Integer> old = new HashSet<>();
+
+  /** The first entry that the older release does not understand. */
+  private long firstNewCommandIndex = Long.MAX_VALUE;
+
+  /** The format upgrades, by log index. */
+  private final TreeMap<Long, Integer> raises = new TreeMap<>();
+
+  /** The last index that was scanned for format upgrades. */
+  private long scannedIndex;
+
+  /** The last entry that each node has applied, or is applying. */
+  private final Map<Integer, Long> applying = new HashMap<>();
+
+  private final SimRandom random;
+
+  /** The nodes that have announced their types at least once. */
+  private final Set<Integer> known = new TreeSet<>();
+
+  /** The nodes whose announcement was current at the last poll. */
+  private final Set<Integer> settled = new TreeSet<>();
+
+  private int requests;
+
+  RollingUpgrade(World world, WorkflowCluster cluster, Marks marks) {
+    this.world = world;
+    this.cluster = cluster;
+    this.marks = marks;
+    this.random = world.random("announcements");
+    this.older = OLDER.get((int) world.random("older release").between(0, OLDER.size() - 1));
+  }
+
+  /** Restarts each node with the next release at a time of its own. */
+  void plan(long withinMs) {
+    SimRandom times = world.random("upgrade");
+    for (int node = 1; node <= cluster.nodes(); node++) {
+      int upgraded = node;
+      long at = times.between(withinMs * 2 / 10, withinMs * 6 / 10) * 1_000_000;
+      upgradedNanos.put(node, at);
+      world.at(
+          at,
+          node,
+          EventKind.PROCESS,
+          () -> cluster.restartNode(upgraded, times.between(1, 3_000)));
+    }
+  }
+
+  /** Whether nodes are upgraded at all. */
+  boolean isPlanned() {
+    return !upgradedNanos.isEmpty();
+  }
+
+  /** Whether a process that starts on this node now has the new release. */
+  boolean hasNext(int node) {
+    return isPlanned() && world.nowNanos() >= upgradedNanos.getOrDefault(node, Long.MAX_VALUE);
+  }
+
+  /** A process begins; returns the newest format that its release knows. */
+  int begins(int node) {
+    boolean before = isPlanned() && !hasNext(node);
+    if (before) {
+      old.add(node);
+    } else {
+      old.remove(node);
+    }
+    return before ? older.format() : Format.NEWEST;
+  }
+
+  /** A node is about to apply these entries. */
+  void applying(int node, List<Committed> entries) {
+    applying.put(node, entries.getLast().index());
+    for (Committed entry : entries) {
+      if (entry.index() > scannedIndex
+          && format(entry.index()) != Format.NEWEST
+          && entry instanceof Committed.Commands commands) {
+        for (byte[] bytes : commands.commands()) {
+          WorkflowProto.Command command = RandomWorkflows.command(bytes);
+          if (command.hasRaise() && command.getRaise().getFormat() > format(entry.index())) {
+            raises.put(entry.index(), command.getRaise().getFormat());
+          }
+        }
+      }
+    }
+    scannedIndex = Math.max(scannedIndex, entries.getLast().index());
+  }
+
+  /** The group's format once everything up to {@code index} is applied. */
+  private int format(long index) {
+    Map.Entry<Long, Integer> raise = raises.floorEntry(index);
+    return raise == null ? Format.FIRST : raise.getValue();
+  }
+
+  /** A node has written a record while it applies entries. */
+  void written(int node, StateKey key, byte @Nullable [] value) {
+    if (value != null) {
+      inTime(
+          node,
+          "a stored record",
+          applying.getOrDefault(node, 0L),
+          format -> FormatFields.tooEarly(format, key, value));
+    }
+  }
+
+  private void inTime(int node, String what, long index, IntFunction<@Nullable String> tooEarly) {
+    int format = format(index);
+    String field = tooEarly.apply(format);
+    if (field != null) {
+      cluster.violated(
+          Invariant.NO_CRASH,
+          node,
+          "nothing in format " + format + " that its release does not know",
+          what + " with " + field + " at index " + index);
+    }
+  }
+
+  /** A command was applied for the first time. */
+  void read(int node, Committed entry, WorkflowProto.Command command) {
+    inTime(node, "a command", entry.index(), format -> FormatFields.tooEarly(format, command));
+    if (command.getVersion() > older.commands()) {
+      firstNewCommandIndex = Math.min(firstNewCommandIndex, entry.index());
+    }
+    if (command.hasRaise()) {
+      marks.hit(Mark.FORMAT_RAISED);
+    }
+  }
+
+  /** A node has applied the log up to {@code index}. */
+  void applied(int node, long index, WorkflowEngine engine) {
+    if (old.contains(node)
+        && (index >= firstNewCommandIndex || engine.views().format() > older.format())) {
+      cluster.violated(
+          Invariant.NO_CRASH,
+          node,
+          "nothing in log and state that release "
+              + older.name()
+              + " does not understand, which node "
+              + node
+              + " runs",
+          "format "
+              + engine.views().format()
+              + " at index "
+              + index
+              + ", the first such command at "
+              + firstNewCommandIndex);
+    }
+  }
+
+  /** Whether all nodes have announced the newest format, but the group has not adopted it. */
+  boolean isOverdue(WorkflowEngine engine) {
+    long newest =
+        engine.views().nodes().stream()
+            .map(NodeTypes::format)
+            .filter(format -> format == Format.NEWEST)
+            .count();
+    return newest == cluster.nodes() && engine.views().format() != Format.NEWEST;
+  }
+
+  /**
+   * Returns the version for new starts. It is 1 until all nodes have announced, because the engine
+   * ignores those that have not.
+   */
+  int version() {
+    return isPlanned() && isKnown() ? NEWEST : 1;
+  }
+
+  /** Whether every node has announced its types. */
+  boolean isKnown() {
+    return known.size() == cluster.nodes();
+  }
+
+  /**
+   * Periodically announces a node's types through a random node, whenever the stored announcement
+   * is outdated.
+   */
+  void announce(int node) {
+    world.after(
+        random.exponential(settled.contains(node) ? CHECK_NANOS : AGAIN_NANOS),
+        World.NOBODY,
+        EventKind.CLIENT,
+        () -> {
+          cluster.onNode(node, engine -> look(node, engine));
+          announce(node);
+        });
+  }
+
+  private void look(int node, WorkflowEngine engine) {
+    NodeTypes own = new NodeTypes(node, "n" + node, engine.views().announcedTypes());
+    if (engine.views().nodes().contains(own)) {
+      known.add(node);
+      settled.add(node);
+      return;
+    }
+    settled.remove(node);
+    String request = "announcement-" + ++requests;
+    cluster.onNode(
+        1 + random.nextInt(cluster.nodes()),
+        asked -> {
+          var _ =
+              asked
+                  .requests()
+                  .execute(new Request.Announce(node, own.name(), own.types(), request));
+        });
+  }
+}

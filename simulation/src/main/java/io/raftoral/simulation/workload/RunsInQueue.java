@@ -1,0 +1,187 @@
+package io.raftoral.simulation.workload;
+
+import io.raftoral.proto.v1.WorkflowProto;
+import io.raftoral.simulation.check.Invariant;
+import io.raftoral.simulation.check.Invariant.Report;
+import io.raftoral.workflow.OverlapPolicy;
+import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.engine.state.model.Applied;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.wire.QueueCodec;
+import io.raftoral.workflow.wire.Schedule;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Feeds the events of queued workflows, including children and scheduled runs, to a {@link
+ * QueueModel}. Queue entries are taken from the requests, and not from the applier's state.
+ */
+final class RunsInQueue {
+  private final QueueModel model;
+  private final Report report;
+
+  /** The IDs of suspended workflows, whether queued or dispatched. */
+  private final Set<String> asleep = new HashSet<>();
+
+  /** The requested queue entries of children, by ID. */
+  private final Map<String, QueueEntry> children = new HashMap<>();
+
+  /** Ids of the workflows that the present command has ended. */
+  private final Set<String> ended = new HashSet<>();
+
+  /** The schedule whose runs are queued, or null. {@code scheduled} is the ID of its latest run. */
+  private @Nullable Schedule schedule;
+
+  private String scheduled = "";
+
+  RunsInQueue(QueueModel model, Report report) {
+    this.model = model;
+    this.report = report;
+  }
+
+  /** Processes a command and its events, at this cluster time. */
+  void read(WorkflowProto.Command command, List<Applied> events, long nowMs) {
+    if (command.hasCreateSchedule() && command.getCreateSchedule().getSchedule().hasQueue()) {
+      schedule = Schedule.decode(command.getCreateSchedule().getSchedule());
+    } else if (command.hasScheduleDue() && isSkipped(command.getScheduleDue().getId(), events)) {
+      model.refuses("the run of " + command.getScheduleDue().getDueMs());
+    }
+    ended.clear();
+    for (Applied event : events) {
+      switch (event) {
+        case Applied.Advanced advanced ->
+            advanced.entries().forEach(entry -> advanced(entry.outcome()));
+        case Applied.Started started when started.created() -> started(command, started);
+        case Applied.FellAsleep rested -> rested(command, rested, nowMs);
+        case Applied.Woken woken -> woken(command, woken.info(), nowMs);
+        case Applied.Ended end -> ended(command, end);
+        case Applied.RequestHandled request
+            when command.getStartAgain().getQueue().getQueue().equals(QueuedWork.QUEUE) ->
+            answered(request, QueueCodec.decode(command.getStartAgain().getQueue()));
+        default -> {}
+      }
+    }
+  }
+
+  /** Whether a schedule skipped a due time that only the queue can have rejected. */
+  private boolean isSkipped(String id, List<Applied> events) {
+    return schedule != null
+        && schedule.id().equals(id)
+        && (schedule.overlap() == OverlapPolicy.ALLOW || !model.isOpen(scheduled))
+        && events.stream().anyMatch(Applied.ScheduleChanged.class::isInstance)
+        && events.stream().noneMatch(Applied.Started.class::isInstance);
+  }
+
+  private void advanced(Outcome outcome) {
+    if (outcome instanceof Outcome.ChildStarted child) {
+      QueueEntry entry = child.start().queue();
+      if (entry != null) {
+        children.put(child.start().workflowId(), entry);
+      }
+    }
+  }
+
+  private void started(WorkflowProto.Command command, Applied.Started started) {
+    String id = started.info().workflowId();
+    if (started.info().origin().previous() != RunInfo.Origin.NO_RUN) {
+      if (started.queued()) {
+        model.requeue(id);
+      }
+      return;
+    }
+    QueueEntry entry = entry(command, started.info());
+    if (entry == null) {
+      return;
+    }
+    if (!started.queued()) {
+      report.violated(
+          Invariant.QUEUES,
+          0,
+          "a workflow to go through its queue",
+          id + " begins without " + entry);
+    } else if (children.remove(id) != null) {
+      model.enqueueChild(id, entry);
+    } else {
+      model.enqueue(id, entry);
+    }
+    if (schedule != null && !started.info().origin().schedule().isEmpty()) {
+      if (schedule.overlap() != OverlapPolicy.ALLOW && model.isOpen(scheduled)) {
+        report.violated(
+            Invariant.QUEUES,
+            0,
+            "a schedule's run that waits to count as open",
+            id + " is taken beside " + scheduled);
+      }
+      scheduled = id;
+    }
+  }
+
+  /** Returns a new workflow's requested queue entry, or null. */
+  private @Nullable QueueEntry entry(WorkflowProto.Command command, RunInfo run) {
+    if (command.getStartAgain().hasQueue()) {
+      return QueueCodec.decode(command.getStartAgain().getQueue());
+    }
+    return schedule != null && schedule.id().equals(run.origin().schedule())
+        ? schedule.queue()
+        : children.get(run.workflowId());
+  }
+
+  private void rested(WorkflowProto.Command command, Applied.FellAsleep rested, long nowMs) {
+    String id = rested.info().workflowId();
+    asleep.add(id);
+    if (command.hasRest()) {
+      WorkflowProto.Rest rest = command.getRest();
+      long sinceMs =
+          rest.getActivitiesList().stream()
+              .mapToLong(activity -> activity.getSinceMs())
+              .max()
+              .orElse(nowMs);
+      model.sleeps(id, rested.wakeMs() - sinceMs, rest.getPlacesCount() > 0);
+    }
+  }
+
+  private void woken(WorkflowProto.Command command, RunInfo run, long nowMs) {
+    String id = run.workflowId();
+    boolean slept = asleep.remove(id);
+    if (!model.hasTaken(id)) {
+      return;
+    }
+    if (!slept && command.hasRestart()) {
+      model.restartWithoutQueueing(id);
+    } else if (model.isWaiting(id) || !slept) {
+      model.dispatch(id, nowMs);
+    }
+  }
+
+  private void ended(WorkflowProto.Command command, Applied.Ended end) {
+    String id = end.info().workflowId();
+    asleep.remove(id);
+    if (!model.hasTaken(id) || end.status() == RunStatus.CONTINUED_AS_NEW) {
+      return;
+    }
+    boolean withItsParent =
+        id.contains("/") && ended.contains(id.substring(0, id.lastIndexOf('/')));
+    boolean givesWay = command.hasScheduleDue() && id.equals(scheduled);
+    if (withItsParent || givesWay || command.getCancel().getWorkflowId().equals(id)) {
+      model.stops(id);
+    } else {
+      model.ends(id, end.status() == RunStatus.TERMINATED);
+    }
+    ended.add(id);
+  }
+
+  private void answered(Applied.RequestHandled request, QueueEntry entry) {
+    switch (request.status()) {
+      case QUEUE_DRAINS -> model.refusesAsDraining(request.workflowId());
+      case QUEUE_FULL -> model.refusesAsFull(request.workflowId());
+      case DUPLICATE -> model.refusesAsDuplicate(request.workflowId(), entry);
+      default -> {}
+    }
+  }
+}

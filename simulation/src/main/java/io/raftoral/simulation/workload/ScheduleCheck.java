@@ -1,0 +1,156 @@
+package io.raftoral.simulation.workload;
+
+import io.raftoral.workflow.OverlapPolicy;
+import io.raftoral.workflow.RunSummary;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks a schedule's runs: at most one per due time, none early, no overlap unless the policy
+ * allows it, and no due time skipped without a reason, even after an outage.
+ */
+final class ScheduleCheck {
+  private final Expectations expectations;
+  private final Set<Long> begun = new HashSet<>();
+  private final List<RunSummary> runs;
+
+  /**
+   * The schedule's definition and history.
+   *
+   * @param periodMs the interval, whose multiples are the due times
+   * @param catchUpMs the catch-up window
+   * @param extra the times that were triggered or backfilled
+   * @param watchedFromMs the start of a period with a healthy cluster and an active schedule
+   * @param watchedToMs the end of that period
+   * @param decisions the schedule's decisions in the log
+   */
+  record Expectations(
+      String id,
+      long periodMs,
+      OverlapPolicy overlap,
+      long catchUpMs,
+      long createdMs,
+      SortedSet<Long> extra,
+      long watchedFromMs,
+      long watchedToMs,
+      ScheduleModel.Decisions decisions) {}
+
+  private ScheduleCheck(Expectations expectations, List<RunSummary> started) {
+    this.expectations = expectations;
+    this.runs = started.stream().sorted(Comparator.comparingLong(RunSummary::run)).toList();
+  }
+
+  /**
+   * What is wrong with the runs that a schedule has started, null if nothing is.
+   *
+   * @param started all its runs, which must have ended
+   */
+  static @Nullable String check(Expectations expectations, List<RunSummary> started) {
+    ScheduleCheck check = new ScheduleCheck(expectations, started);
+    try {
+      long newest = check.times();
+      if (expectations.overlap() != OverlapPolicy.ALLOW) {
+        check.oneAtATime();
+      }
+      check.nothingLeftOut(newest);
+      return null;
+    } catch (ProgramCheck.Wrong wrong) {
+      StringBuilder text = new StringBuilder(wrong.getMessage()).append('\n').append(expectations);
+      check.runs.forEach(run -> text.append("\n  ").append(run));
+      return text.toString();
+    }
+  }
+
+  /**
+   * Checks that each run has a distinct due time and started on time. Returns the last due time.
+   */
+  private long times() {
+    long last = 0;
+    for (RunSummary run : runs) {
+      long timeMs =
+          Instant.parse(run.workflowId().substring(expectations.id().length() + 1)).toEpochMilli();
+      boolean first = begun.add(timeMs);
+      if (expectations.extra().contains(timeMs)) {
+        // A request that is repeated after its run was deleted starts another.
+        continue;
+      }
+      ProgramCheck.require(first, "a time has started two runs: " + run);
+      ProgramCheck.require(
+          timeMs % expectations.periodMs() == 0 && timeMs > expectations.createdMs(),
+          "no such time: " + run);
+      ProgramCheck.require(timeMs > last, "a later time came first: " + run);
+      last = timeMs;
+      long lateMs = run.startedAt().toEpochMilli() - timeMs;
+      boolean mayWait =
+          expectations.overlap().name().startsWith("BUFFER")
+              || expectations.overlap() == OverlapPolicy.CANCEL_OTHER;
+      ProgramCheck.require(lateMs >= 0, "it began before its time: " + run);
+      ProgramCheck.require(
+          lateMs <= expectations.catchUpMs() || mayWait,
+          "it began " + lateMs + " ms too late: " + run);
+    }
+    return last;
+  }
+
+  private void oneAtATime() {
+    for (int i = 1; i < runs.size(); i++) {
+      RunSummary before = runs.get(i - 1);
+      RunSummary run = runs.get(i);
+      ProgramCheck.require(
+          endMs(before) <= run.startedAt().toEpochMilli(),
+          "a run began beside another one: " + run + ", " + before);
+    }
+  }
+
+  private void nothingLeftOut(long newest) {
+    ScheduleModel.Decisions decisions = expectations.decisions();
+    for (long timeMs = expectations.watchedFromMs();
+        timeMs < expectations.watchedToMs();
+        timeMs += expectations.periodMs()) {
+      ProgramCheck.require(
+          decisions.decidedMs().containsKey(timeMs),
+          "nobody has looked at " + Instant.ofEpochMilli(timeMs));
+    }
+    decisions
+        .decidedMs()
+        .forEach(
+            (timeMs, atMs) -> {
+              boolean missed = atMs - timeMs > expectations.catchUpMs();
+              boolean started = begun.contains(timeMs);
+              ProgramCheck.require(
+                  !started || !missed || expectations.extra().contains(timeMs),
+                  "a run for " + Instant.ofEpochMilli(timeMs) + ", which was missed for too long");
+              ProgramCheck.require(
+                  started || missed || hadReason(timeMs, atMs, newest),
+                  "no run for "
+                      + Instant.ofEpochMilli(timeMs)
+                      + ", and no reason for that at "
+                      + Instant.ofEpochMilli(atMs));
+            });
+  }
+
+  /** Whether the overlap policy explains why a due time has no run. */
+  private boolean hadReason(long timeMs, long decidedMs, long newest) {
+    return switch (expectations.overlap()) {
+      case ALLOW, TERMINATE_OTHER -> false;
+      // It was still buffered when the schedule was deleted.
+      case BUFFER_ALL -> timeMs > newest && wasOpen(expectations.decisions().deletedMs());
+      case SKIP, BUFFER_ONE, CANCEL_OTHER -> wasOpen(decidedMs);
+    };
+  }
+
+  private boolean wasOpen(long atMs) {
+    return runs.stream()
+        .anyMatch(run -> run.startedAt().toEpochMilli() <= atMs && endMs(run) >= atMs);
+  }
+
+  private static long endMs(RunSummary run) {
+    Instant end = run.endedAt();
+    return end == null ? Long.MAX_VALUE : end.toEpochMilli();
+  }
+}

@@ -1,0 +1,565 @@
+package io.raftoral.simulation.workload;
+
+import io.raftoral.simulation.check.Invariant;
+import io.raftoral.simulation.check.Marks;
+import io.raftoral.simulation.check.Marks.Mark;
+import io.raftoral.simulation.workflow.WorkflowCluster;
+import io.raftoral.simulation.workload.ProgramCheck.ExternalInputs;
+import io.raftoral.simulation.workload.ProgramCheck.Finished;
+import io.raftoral.simulation.workload.ProgramCheck.Sent;
+import io.raftoral.simulation.workload.RandomWorkflows.WorkloadContext;
+import io.raftoral.simulation.world.SimRandom;
+import io.raftoral.simulation.world.World;
+import io.raftoral.simulation.world.World.EventKind;
+import io.raftoral.workflow.HistoryEntry;
+import io.raftoral.workflow.OverlapPolicy;
+import io.raftoral.workflow.RunDescription;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.engine.WorkflowEngine;
+import io.raftoral.workflow.engine.read.RunEnd;
+import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Request;
+import java.nio.charset.StandardCharsets;
+import java.util.BitSet;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.IntSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Starts one workflow, retrying on random nodes, awaits its end and validates the run. It sometimes
+ * repeats a request, which must give the same response. For a child, it only waits and validates.
+ */
+final class WorkflowClient {
+  private static final long ATTEMPT_NANOS = 500_000_000L;
+  private static final double RETRY_NANOS = 40_000_000;
+  private static final double ASK_AGAIN_NANOS = 2_000_000_000;
+  private static final int MAX_ASKED_AGAIN = 3;
+  private static final double RESTART_CHANCE = 0.15;
+
+  /** Receives the children that a finished workflow has started. */
+  interface Children {
+    void found(String id, String program);
+  }
+
+  private final WorkloadContext shared;
+  private final World world;
+  private final WorkflowCluster cluster;
+  private final Marks marks;
+  private final FinishedRunLedger finishedRuns;
+  private final SimRandom random;
+  private final String id;
+  private final String program;
+  private final IntSupplier version;
+
+  /** Whether its parent or schedule may terminate the workflow. */
+  private final boolean stoppable;
+
+  private final boolean cancellable;
+  private final long timeoutMs;
+  private final Children children;
+  private @Nullable WorkflowRequests requests;
+  private int attempt;
+  private int askedAgain;
+  private boolean begun;
+  private boolean healed;
+  private final IdGenerations generations = new IdGenerations();
+  private boolean restarting;
+  private boolean endsAtHandoff;
+  private Answer.@Nullable Started started;
+  private @Nullable RunEnd ended;
+
+  /**
+   * Whether a finished workflow is being started again, which either finds the old run or reuses
+   * its ID.
+   */
+  private boolean reviving;
+
+  private WorkflowClient(
+      WorkloadContext shared,
+      String id,
+      @Nullable String child,
+      IntSupplier version,
+      boolean stoppable,
+      boolean cancellable,
+      Children children) {
+    this.shared = shared;
+    this.world = shared.world();
+    this.cluster = shared.cluster();
+    this.marks = shared.marks();
+    this.finishedRuns = shared.finishedRuns();
+    this.version = version;
+    this.id = id;
+    this.children = children;
+    this.stoppable = stoppable;
+    this.cancellable = cancellable;
+    this.random = world.random("workflow." + id);
+    if (child == null) {
+      program = shared.busy() ? Program.drawBusy(random) : Program.draw(random);
+      timeoutMs = random.chance(0.06) ? random.between(100, 10_000) : 0;
+      requests = requests("");
+    } else {
+      program = child;
+      timeoutMs = 0;
+      requests = null;
+    }
+  }
+
+  private WorkflowRequests requests(String generation) {
+    return new WorkflowRequests(shared, world.random("requests." + id + generation), id, program);
+  }
+
+  /** Creates a client that starts its own workflow. */
+  static WorkflowClient of(
+      WorkloadContext shared, int number, IntSupplier version, Children children) {
+    return new WorkflowClient(shared, "w" + number, null, version, false, false, children);
+  }
+
+  /** Creates a client that awaits another workflow's child. */
+  static WorkflowClient ofChild(
+      WorkloadContext shared, String id, String program, Children children) {
+    return ofOthers(shared, id, program, id.endsWith("T"), id.endsWith("C"), children);
+  }
+
+  /** Creates a client that awaits a scheduled run. */
+  static WorkflowClient ofSchedule(
+      WorkloadContext shared, String id, String program, OverlapPolicy overlap, Children children) {
+    boolean stoppable = overlap == OverlapPolicy.TERMINATE_OTHER;
+    boolean cancellable = overlap == OverlapPolicy.CANCEL_OTHER;
+    return ofOthers(shared, id, program, stoppable, cancellable, children);
+  }
+
+  private static WorkflowClient ofOthers(
+      WorkloadContext shared,
+      String id,
+      String program,
+      boolean stoppable,
+      boolean cancellable,
+      Children children) {
+    WorkflowClient client =
+        new WorkflowClient(shared, id, program, () -> 0, stoppable, cancellable, children);
+    client.begun = true;
+    client.sendNext();
+    return client;
+  }
+
+  void start(long withinNanos) {
+    world.after(
+        random.between(0, withinNanos),
+        World.NOBODY,
+        EventKind.CLIENT,
+        () -> {
+          if (!healed && !begun) {
+            begin();
+          }
+        });
+  }
+
+  private void begin() {
+    begun = true;
+    sendNext();
+  }
+
+  void heal() {
+    healed = true;
+  }
+
+  /**
+   * Starts the workflow now, or ends it if it is running. In busy plans, the first call defers the
+   * end until a handoff.
+   */
+  void actNow() {
+    if (!begun && !healed) {
+      begin();
+    } else if (endsAtHandoff || !shared.busy()) {
+      ifItRuns(WorkflowRequests::end);
+    }
+    endsAtHandoff = shared.busy();
+  }
+
+  /**
+   * Sends the end request to a node that is handing off the workflow, and may still believe that it
+   * owns it.
+   */
+  void onHandoff(int node, BitSet slots) {
+    if (endsAtHandoff && !healed) {
+      later(
+          () ->
+              cluster.onNode(
+                  node,
+                  engine -> {
+                    if (slots.get(engine.requests().ownerSlot(id))) {
+                      ifItRuns(asking -> asking.end(node));
+                    }
+                  }));
+    }
+  }
+
+  private void ifItRuns(Consumer<WorkflowRequests> action) {
+    if (requests != null
+        && started != null
+        && ended == null
+        && !restarting
+        && !generations.origin().exists()) {
+      action.accept(requests);
+    }
+  }
+
+  String id() {
+    return id;
+  }
+
+  /** How the workflow ended, null if it has not. */
+  @Nullable RunStatus end() {
+    return ended == null ? null : ended.status();
+  }
+
+  /** Describes the unfinished work, or returns null. */
+  @Nullable String waitsFor() {
+    if (!begun || ended != null && !reviving) {
+      return null;
+    }
+    boolean waits = started != null || requests == null;
+    return id
+        + (waits ? " was started and has not ended" : " was not started")
+        + "; program "
+        + program;
+  }
+
+  /** Sends the next request. */
+  private void sendNext() {
+    int attemptNumber = ++attempt;
+    int node = 1 + random.nextInt(cluster.nodes());
+    world.after(
+        ATTEMPT_NANOS,
+        World.NOBODY,
+        EventKind.CLIENT,
+        () -> {
+          if (attemptNumber == attempt) {
+            sendNext();
+          }
+        });
+    boolean starting =
+        requests != null && (started == null || reviving || ended != null && startsAgain());
+    cluster.onNode(
+        node,
+        engine -> {
+          if (restarting) {
+            restart(engine, attemptNumber);
+          } else if (starting) {
+            sendStart(engine, node, attemptNumber);
+          } else {
+            await(engine, node, attemptNumber);
+          }
+        });
+  }
+
+  /** Decides whether to send another start for the finished workflow. */
+  private boolean startsAgain() {
+    // A new generation's children would collide with the IDs of the old ones.
+    boolean may =
+        !finishedRuns.hasRetention()
+            || !healed && program.chars().noneMatch(c -> c == '+' || c == '*');
+    if (!random.chance(0.3) || !may) {
+      return false;
+    }
+    reviving = finishedRuns.hasRetention();
+    return true;
+  }
+
+  private void sendStart(WorkflowEngine engine, int node, int attemptNumber) {
+    if (finishedRuns.hasRetention() && attemptNumber != attempt) {
+      // With ID reuse, a start that is delayed this long could create an unexpected run.
+      return;
+    }
+    byte[] input = ("\"" + program + "\"").getBytes(StandardCharsets.UTF_8);
+    Request.Start start =
+        new Request.Start(
+            Program.TYPE,
+            version.getAsInt(),
+            id,
+            input,
+            timeoutMs == 0 ? Request.Start.NO_TIMEOUT : timeoutMs,
+            Map.of(Program.HEADER, id));
+    var _ =
+        engine
+            .requests()
+            .execute(start)
+            .whenComplete(
+                (answer, refused) ->
+                    later(
+                        () -> {
+                          if (answer instanceof Answer.Started run) {
+                            accepted(run, node);
+                          } else {
+                            marks.hit(Mark.COMMAND_REFUSED);
+                          }
+                          next(attemptNumber);
+                        }));
+  }
+
+  /**
+   * Decides whether to restart the workflow, at most once. Workflows that have children, continue
+   * as new or are ended by request are excluded.
+   */
+  private boolean mayRestart(WorkflowRequests asked, double chance) {
+    boolean plain =
+        program.chars().noneMatch(c -> "+*~".indexOf(c) >= 0)
+            && !asked.cancels()
+            && !asked.terminates();
+    return plain
+        && !healed
+        && !generations.origin().exists()
+        && timeoutMs == 0
+        && random.chance(chance);
+  }
+
+  /** Schedules a restart of a running workflow from its beginning. */
+  private void restartSoon(Answer.Started run) {
+    world.after(
+        random.exponential(RETRY_NANOS),
+        World.NOBODY,
+        EventKind.CLIENT,
+        () -> {
+          if (ended == null && !healed && !generations.origin().exists()) {
+            generations.restart(run.run(), 0);
+            restarting = true;
+          }
+        });
+  }
+
+  /**
+   * Sometimes plans a restart of a finished run from a random position, and returns whether it did.
+   */
+  private boolean isRestarted(Finished run, WorkflowRequests asked) {
+    boolean cooperative = shared.ledger().seen(id).cooperativeRuns().contains(run.summary().run());
+    long last =
+        run.journal().stream().filter(entry -> cooperative || entry.branch().isEmpty()).count() - 1;
+    long position = random.between(0, last);
+    String lastOfBranches =
+        run.journal().stream()
+            .filter(entry -> entry.branch().isEmpty() && entry.position() <= position)
+            .map(HistoryEntry::kind)
+            .filter(kind -> kind.startsWith("fork") || kind.equals("join"))
+            .reduce("join", (before, after) -> after);
+    // Few runs outlive a change of scheduler, so all of those are restarted.
+    double chance =
+        cooperative == shared.ledger().isNewestProgramCooperative() ? RESTART_CHANCE : 1;
+    if (!cooperative && lastOfBranches.startsWith("fork") || !mayRestart(asked, chance)) {
+      return false;
+    }
+    generations.restart(run.summary().run(), position);
+    return true;
+  }
+
+  private void restart(WorkflowEngine engine, int attemptNumber) {
+    var _ =
+        engine
+            .requests()
+            .execute(new Request.Restart(id, generations.origin().position(), 0, "restart"))
+            .whenComplete(
+                (taken, refused) ->
+                    later(
+                        () -> {
+                          if (refused != null) {
+                            marks.hit(Mark.COMMAND_REFUSED);
+                          }
+                          boolean removed =
+                              refused != null && finishedRuns.isRemoved(generations.origin().run());
+                          if (restarting
+                              && (refused == null
+                                  || removed
+                                      && generations.wasRestarted(finishedRuns.newestBegun(id)))) {
+                            marks.hit(Mark.WORKFLOW_RESTARTED);
+                            cluster.traceWorkflow(
+                                0,
+                                id
+                                    + " was restarted from position "
+                                    + generations.origin().position());
+                            Objects.requireNonNull(requests).resume();
+                          }
+                          restarting &= refused != null && !removed;
+                          next(attemptNumber);
+                        }));
+  }
+
+  private void await(WorkflowEngine engine, int node, int attemptNumber) {
+    FinishedRunLedger.Ending gone = finishedRuns.newest(id);
+    if (gone != null && finishedRuns.isRemoved(gone.end().run())) {
+      later(
+          () -> {
+            onEnded(gone.end(), gone.run(), node);
+            next(attemptNumber);
+          });
+      return;
+    }
+    var _ =
+        engine
+            .waits()
+            .awaitEnd(id)
+            .whenComplete(
+                (end, refused) -> {
+                  Finished run = end == null || ended != null ? null : finished(engine, node);
+                  later(
+                      () -> {
+                        if (end != null) {
+                          onEnded(end, run, node);
+                        }
+                        next(attemptNumber);
+                      });
+                });
+  }
+
+  /**
+   * Reads a run when the node learns of its end, and checks that its children were terminated with
+   * it.
+   */
+  private Finished finished(WorkflowEngine engine, int node) {
+    Finished run = FinishedRunLedger.finished(engine, id);
+    for (HistoryEntry entry : run.journal()) {
+      if (entry.kind().equals("child-start") && entry.name().endsWith("T")) {
+        RunDescription child = engine.views().describe(entry.name());
+        if (child == null ? !finishedRuns.hasRetention() : !child.summary().status().ended()) {
+          cluster.violated(
+              Invariant.I9_JOURNAL,
+              node,
+              "child " + entry.name() + " to end with its parent " + id,
+              child == null ? "no such run" : "it goes on");
+        }
+      }
+    }
+    return run;
+  }
+
+  /** Runs an action after the latency of a response. */
+  private void later(Runnable action) {
+    world.after(100_000 + random.exponential(300_000), World.NOBODY, EventKind.CLIENT, action);
+  }
+
+  private void next(int attemptNumber) {
+    if (attemptNumber != attempt) {
+      return;
+    }
+    attempt++;
+    if (ended == null || reviving) {
+      world.after(random.exponential(RETRY_NANOS), World.NOBODY, EventKind.CLIENT, this::sendNext);
+    } else if (!healed && askedAgain++ < MAX_ASKED_AGAIN) {
+      world.after(
+          random.exponential(ASK_AGAIN_NANOS), World.NOBODY, EventKind.CLIENT, this::sendNext);
+    }
+  }
+
+  private void accepted(Answer.Started run, int node) {
+    if (generations.isPast(run.run())) {
+      return;
+    }
+    Answer.Started known = started;
+    RunEnd last = ended;
+    world.note(run.run());
+    boolean revived = finishedRuns.hasRetention() && last != null && run.run() > last.run();
+    reviving = false;
+    if (revived) {
+      marks.hit(Mark.ID_USED_AGAIN);
+      generations.next(Objects.requireNonNull(last).run());
+      ended = null;
+      // Request IDs are reused too, so the deleted run's IDs must have been forgotten.
+      requests = requests(".life" + generations.number());
+      // The response may be so late that the client has stopped polling.
+      sendNext();
+    }
+    if (known == null || revived) {
+      started = run;
+      WorkflowRequests asked = requests;
+      if (asked != null) {
+        asked.start(run.run());
+        if (mayRestart(asked, RESTART_CHANCE)) {
+          restartSoon(run);
+        }
+      }
+    } else if (run.run() != known.run()
+        && program.indexOf('~') < 0
+        && !generations.origin().exists()) {
+      cluster.violated(
+          Invariant.I11_NO_LOST_WORKFLOW,
+          node,
+          "one run for workflow id " + id + ", number " + known.run(),
+          "run " + run.run());
+    }
+  }
+
+  private void onEnded(RunEnd end, @Nullable Finished run, int node) {
+    RunEnd known = ended;
+    if (generations.isPast(end.run())) {
+      // A newer run has started, which this node has not applied yet.
+      return;
+    }
+    if (known == null && run != null) {
+      ended = end;
+      if (requests != null) {
+        requests.stop();
+      }
+      marks.hit(requests == null ? Mark.CHILD_FINISHED : Mark.WORKFLOW_FINISHED);
+      cluster.traceWorkflow(
+          0,
+          id
+              + " of version "
+              + run.summary().version()
+              + " has ended: "
+              + end.status()
+              + " "
+              + end.result());
+      if (finishedRuns.isRemoved(generations.origin().run())
+          && finishedRuns.wasStarted(id, end.run())) {
+        // The run expired before the restart, and a delayed start reused its ID. No journal was
+        // copied.
+        generations.restart(generations.origin().run(), 0);
+      }
+      String wrong = wrong(run);
+      if (wrong != null) {
+        cluster.violated(
+            Invariant.I9_JOURNAL, node, "a run of " + id + " that its program can have", wrong);
+      }
+      for (HistoryEntry entry : run.journal()) {
+        if (entry.kind().equals("child-start")) {
+          children.found(entry.name(), entry.value().substring(1, entry.value().length() - 1));
+        }
+      }
+      if (requests != null && isRestarted(run, requests)) {
+        restarting = true;
+        ended = null;
+      }
+    } else if (known != null && finishedRuns.hasRetention() && end.run() > known.run()) {
+      // A delayed start has reused the ID, and no response has reported that run yet.
+      marks.hit(Mark.ID_USED_AGAIN);
+    } else if (known != null && !known.equals(end)) {
+      cluster.violated(
+          Invariant.I9_JOURNAL, node, "the end of " + id + " to stay " + known, "" + end);
+    }
+  }
+
+  private @Nullable String wrong(Finished run) {
+    WorkflowRequests asked = requests;
+    ExternalInputs circumstances =
+        asked == null
+            ? new ExternalInputs(
+                stoppable, cancellable, Map.of(), generations.origin(), Sent.NOTHING)
+            : new ExternalInputs(
+                asked.terminates() || timeoutMs > 0,
+                asked.cancels(),
+                // Updates after the restart position get new results.
+                !generations.origin().exists() ? asked.answers() : Map.of(),
+                generations.origin(),
+                new Sent(shared.order(), id));
+    if (run.summary().status() == RunStatus.TIMED_OUT) {
+      long tookMs =
+          Objects.requireNonNull(run.summary().endedAt()).toEpochMilli()
+              - run.summary().startedAt().toEpochMilli();
+      // A continued run has only the remainder of the timeout.
+      if (timeoutMs == 0 || tookMs < timeoutMs && run.input().equals(program)) {
+        return "it timed out after " + tookMs + " ms, and had " + timeoutMs;
+      }
+    }
+    return ProgramCheck.check(run, program, circumstances, shared.ledger().seen(id));
+  }
+}

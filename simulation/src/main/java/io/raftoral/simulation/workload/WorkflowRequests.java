@@ -1,0 +1,327 @@
+package io.raftoral.simulation.workload;
+
+import io.raftoral.simulation.check.Invariant;
+import io.raftoral.simulation.check.Marks;
+import io.raftoral.simulation.check.Marks.Mark;
+import io.raftoral.simulation.workflow.WorkflowCluster;
+import io.raftoral.simulation.workload.RandomWorkflows.WorkloadContext;
+import io.raftoral.simulation.world.SimRandom;
+import io.raftoral.simulation.world.World;
+import io.raftoral.simulation.world.World.EventKind;
+import io.raftoral.workflow.RunDescription;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.engine.WorkflowEngine;
+import io.raftoral.workflow.wire.Request;
+import io.raftoral.workflow.wire.Result;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends numbered signals and updates to a running workflow, one at a time. Each is retried on
+ * random nodes, with the same request ID, until it is accepted. Sometimes it also cancels or
+ * terminates the workflow.
+ */
+final class WorkflowRequests {
+  private static final long ATTEMPT_NANOS = 400_000_000L;
+  private static final double RETRY_NANOS = 30_000_000;
+  private static final double THINK_NANOS = 250_000_000;
+
+  private final World world;
+  private final WorkflowCluster cluster;
+  private final Marks marks;
+  private final SimRandom random;
+  private final String id;
+  private final EffectLedger ledger;
+  private final Map<Long, String> answers = new HashMap<>();
+  private int signals;
+  private int updates;
+  private int notes;
+  private long noted;
+  private final boolean busy;
+  private final boolean endless;
+  private boolean ends;
+  private boolean terminates;
+  private boolean ended;
+  private long run;
+  private long signalled;
+  private long updated;
+  private int attempt;
+
+  /** The request ID of the cancellation or termination. */
+  static final String END = "end";
+
+  static String signalId(long number) {
+    return "s" + number;
+  }
+
+  static String updateId(long number) {
+    return "u" + number;
+  }
+
+  static String noteId(long number) {
+    return "n" + number;
+  }
+
+  private enum Step {
+    SIGNAL,
+    NOTE,
+    UPDATE,
+    ANSWER,
+    END
+  }
+
+  WorkflowRequests(WorkloadContext shared, SimRandom random, String id, String program) {
+    this.world = shared.world();
+    this.cluster = shared.cluster();
+    this.marks = shared.marks();
+    this.ledger = shared.ledger();
+    this.busy = shared.busy();
+    this.random = random;
+    this.id = id;
+    this.signals = Program.signals(program);
+    this.updates = Program.updates(program) + (random.chance(0.2) ? 3 : 0);
+    this.notes = random.chance(0.2) ? (int) random.between(1, 3) : 0;
+    this.endless = Program.needsUpdates(program);
+    this.ends = random.chance(0.12);
+    this.terminates = random.chance(0.4);
+  }
+
+  /** Whether the workflow may have been cancelled. */
+  boolean cancels() {
+    return ends && !terminates;
+  }
+
+  /** Whether the workflow may have been terminated. */
+  boolean terminates() {
+    return ends && terminates;
+  }
+
+  /** Returns the results of updates, by argument. */
+  Map<Long, String> answers() {
+    return answers;
+  }
+
+  /** The workflow runs: requests may be sent. */
+  void start(long number) {
+    run = number;
+    later(THINK_NANOS, this::next);
+  }
+
+  /** The workflow has ended: no more requests are sent. */
+  void stop() {
+    ended = true;
+  }
+
+  /** Resumes sending after a restart, because the new run may need more messages. */
+  void resume() {
+    if (ended) {
+      ended = false;
+      // Ignore late responses, which may report that the old run has ended.
+      attempt++;
+      start(run);
+    }
+  }
+
+  private void later(double meanNanos, Runnable action) {
+    world.after(random.exponential(meanNanos), World.NOBODY, EventKind.CLIENT, action);
+  }
+
+  /** Cancels or terminates the workflow now. */
+  void end() {
+    end(1 + random.nextInt(cluster.nodes()));
+  }
+
+  /** Cancels or terminates the workflow, trying this node first. */
+  void end(int node) {
+    if (!ends) {
+      ends = true;
+      terminates = random.chance(busy ? 0.8 : 0.2);
+    }
+    attempt(Step.END, node);
+  }
+
+  private void next() {
+    int left = signals + notes + updates;
+    if (ended || left == 0 && !ends) {
+      return;
+    }
+    if (ends && random.chance(1.0 / (left + 1))) {
+      attempt(Step.END);
+    } else if (left > 0) {
+      int any = random.nextInt(left);
+      attempt(any < signals ? Step.SIGNAL : any < signals + notes ? Step.NOTE : Step.UPDATE);
+    } else {
+      later(THINK_NANOS, this::next);
+    }
+  }
+
+  /** Sends a request to a random node, and retries after a timeout. */
+  private void attempt(Step step) {
+    attempt(step, 1 + random.nextInt(cluster.nodes()));
+  }
+
+  private void attempt(Step step, int node) {
+    if (ended) {
+      return;
+    }
+    int mine = ++attempt;
+    world.after(
+        ATTEMPT_NANOS,
+        World.NOBODY,
+        EventKind.CLIENT,
+        () -> {
+          if (mine == attempt) {
+            // An update may wait for a branch that waits for the next signal.
+            if (step == Step.ANSWER && random.chance(0.3)) {
+              next();
+            } else {
+              attempt(step);
+            }
+          }
+        });
+    cluster.onNode(node, engine -> ask(engine, step, mine));
+  }
+
+  private void ask(WorkflowEngine engine, Step step, int mine) {
+    if (ended) {
+      // The node was paused for so long that another run may have the ID.
+      return;
+    }
+    var _ =
+        switch (step) {
+          case SIGNAL ->
+              engine
+                  .requests()
+                  .execute(
+                      new Request.Signal(
+                          id, signalId(signalled + 1), Program.SIGNAL, json(signalled + 1), false))
+                  .whenComplete((taken, refused) -> answered(step, mine, refused, null));
+          case NOTE ->
+              engine
+                  .requests()
+                  .execute(
+                      new Request.Signal(
+                          id, noteId(noted + 1), Program.NOTE, json(noted + 1), false))
+                  .whenComplete((taken, refused) -> answered(step, mine, refused, null));
+          case UPDATE ->
+              engine
+                  .requests()
+                  .execute(
+                      new Request.Signal(
+                          id, updateId(updated + 1), Program.UPDATE, json(updated + 1), true))
+                  .whenComplete((taken, refused) -> answered(step, mine, refused, null));
+          case ANSWER ->
+              (knowsTheRun(engine)
+                      ? engine.waits().awaitUpdate(id, updateId(updated))
+                      : nothingYet())
+                  .whenComplete((answer, refused) -> answered(step, mine, refused, answer));
+          case END ->
+              engine
+                  .requests()
+                  .execute(new Request.Cancel(id, END, "the client wants it", terminates))
+                  .whenComplete(
+                      (taken, refused) -> {
+                        if (refused == null && terminates) {
+                          terminated(engine);
+                        }
+                        answered(step, mine, refused, null);
+                      });
+        };
+  }
+
+  /** A node has said that the workflow is terminated; it may have been restarted since. */
+  private void terminated(WorkflowEngine engine) {
+    RunDescription known = engine.views().describe(id);
+    if (known != null && known.summary().status() == RunStatus.TERMINATED) {
+      ledger.terminated(id, known.summary().run());
+      cluster.traceWorkflow(0, "a client knows that " + id + " is terminated");
+    }
+  }
+
+  /**
+   * Whether a node has the current run. A lagging one may have an earlier run with the same request
+   * IDs.
+   */
+  private boolean knowsTheRun(WorkflowEngine engine) {
+    RunDescription known = engine.views().describe(id);
+    return known != null && known.summary().run() >= run;
+  }
+
+  private static CompletableFuture<Result> nothingYet() {
+    return new CompletableFuture<>();
+  }
+
+  private static String told(@Nullable Result answer) {
+    if (answer instanceof Result.Value value) {
+      return new String(value.json(), StandardCharsets.UTF_8);
+    }
+    return answer instanceof Result.Failure failure
+            && failure.type().equals(Program.Declined.class.getName())
+        ? Program.REFUSED
+        : "" + answer;
+  }
+
+  private static byte[] json(long value) {
+    return Long.toString(value).getBytes(StandardCharsets.UTF_8);
+  }
+
+  private void answered(Step step, int mine, @Nullable Throwable refused, @Nullable Result answer) {
+    later(
+        300_000,
+        () -> {
+          if (mine != attempt) {
+            return;
+          }
+          attempt++;
+          if (refused != null) {
+            // Retry even if the run has reportedly ended: a lagging node may not know of its
+            // restart.
+            marks.hit(Mark.COMMAND_REFUSED);
+            later(RETRY_NANOS, () -> attempt(step));
+          } else {
+            taken(step, answer);
+          }
+        });
+  }
+
+  private void taken(Step step, @Nullable Result answer) {
+    switch (step) {
+      case SIGNAL -> {
+        signals--;
+        signalled++;
+      }
+      case NOTE -> {
+        notes--;
+        noted++;
+      }
+      case UPDATE -> {
+        // Keep sending if the workflow needs an update, because it may have rejected this one.
+        updates -= endless ? 0 : 1;
+        updated++;
+        // Most clients await the result. The others continue, so that several updates are pending.
+        if (random.chance(0.7)) {
+          attempt(Step.ANSWER);
+          return;
+        }
+      }
+      case ANSWER -> {
+        marks.hit(Mark.UPDATE_ANSWERED);
+        String told = told(answer);
+        String before = answers.putIfAbsent(updated, told);
+        if (before != null && !before.equals(told)) {
+          cluster.violated(
+              Invariant.I9_JOURNAL,
+              0,
+              "update " + updated + " of " + id + " to stay " + before,
+              told);
+        }
+      }
+      // The client keeps sending until it learns that the workflow has ended.
+      case END -> marks.hit(Mark.WORKFLOW_ASKED_TO_END);
+    }
+    later(THINK_NANOS, this::next);
+  }
+}

@@ -1,0 +1,166 @@
+package io.raftoral.simulation.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.simulation.generator.PlanGenerator;
+import io.raftoral.simulation.generator.PlanJson;
+import io.raftoral.simulation.plan.SimPlan;
+import io.raftoral.simulation.plan.SimPlan.OwnerPolicy;
+import io.raftoral.simulation.plan.SimPlan.Profile;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
+
+class SimulateCommandTest {
+  private static final String HISTORIES =
+      Path.of(System.getProperty("raftoral.root", ".."), "simulation/src/test/resources/histories")
+          + "/";
+
+  private final ByteArrayOutputStream printed = new ByteArrayOutputStream();
+
+  private int run(String... arguments) {
+    PrintStream out = new PrintStream(printed, true, StandardCharsets.UTF_8);
+    return new CommandLine(new SimulateCommand(out), factory(out))
+        .setErr(new PrintWriter(new StringWriter(), true))
+        .execute(arguments);
+  }
+
+  private static CommandLine.IFactory factory(PrintStream out) {
+    return new CommandLine.IFactory() {
+      @Override
+      public <K> K create(Class<K> type) throws Exception {
+        return type == CheckHistoryCommand.class
+            ? type.cast(new CheckHistoryCommand(out))
+            : CommandLine.defaultFactory().create(type);
+      }
+    };
+  }
+
+  private String printed() {
+    return printed.toString(StandardCharsets.UTF_8);
+  }
+
+  @Test
+  void passingSeedsReportOk() {
+    assertThat(
+            run(
+                "--seeds",
+                "1..3",
+                "--nodes",
+                "3",
+                "--profile",
+                "election",
+                "--jobs",
+                "2",
+                "--stats"))
+        .isZero();
+    assertThat(printed())
+        .contains("simulate: ok (3 of 3 seeds")
+        .contains("events/s")
+        .contains("LEADER_ELECTED");
+  }
+
+  @Test
+  void deterministicSeedsPassWhenRunTwice() {
+    assertThat(run("--seeds", "1..2", "--nodes", "3", "--twice")).isZero();
+  }
+
+  @Test
+  void planFileIsReplayed(@TempDir Path directory) {
+    Path file = directory.resolve("plan.json");
+    PlanJson.write(file, SimPlan.calm(9, 3, 2_000));
+    assertThat(run("--plan", file.toString())).isZero();
+    assertThat(printed()).contains("seed 9:").contains("simulate: ok");
+  }
+
+  /** By default, every node owns workflows with seed 4, and only the leader does with seed 1. */
+  @Test
+  void ownersOptionOverridesTheSeed() {
+    assertThat(logOfWorkflows("--seeds", "4")).contains("owners change");
+    assertThat(logOfWorkflows("--seeds", "4", "--owners", "leader"))
+        .doesNotContain("owners change");
+    assertThat(logOfWorkflows("--seeds", "1")).doesNotContain("owners change");
+    assertThat(logOfWorkflows("--seeds", "1", "--owners", "every-node")).contains("owners change");
+  }
+
+  @Test
+  void planFileKeepsThePolicyOfItsSeed(@TempDir Path directory) {
+    SimPlan drawn = PlanGenerator.generate(1, Profile.WORKFLOW, 0);
+    Path file = directory.resolve("plan.json");
+    PlanJson.write(file, drawn.withWorkload(drawn.workload().withOwners(OwnerPolicy.EVERY_NODE)));
+    assertThat(logOfWorkflows("--plan", file.toString()))
+        .isEqualTo(logOfWorkflows("--seeds", "1", "--owners", "every-node"));
+  }
+
+  private String logOfWorkflows(String... arguments) {
+    printed.reset();
+    String[] all =
+        Stream.concat(Stream.of("--profile", "workflow", "--log", "full"), Stream.of(arguments))
+            .toArray(String[]::new);
+    assertThat(run(all)).isZero();
+    return printed();
+  }
+
+  @Test
+  void fullLogShowsTheElection() {
+    assertThat(run("--seeds", "1", "--nodes", "3", "--profile", "crash", "--log", "full")).isZero();
+    assertThat(printed()).contains("leads term");
+  }
+
+  @Test
+  void wrongUsageIsOneLineAndExitCodeFive(@TempDir Path directory) {
+    assertThat(run("--seeds", "ten")).isEqualTo(5);
+    assertThat(run("--seeds", "5..1")).isEqualTo(5);
+    assertThat(run("--profile", "chaos")).isEqualTo(5);
+    assertThat(run("--profile", "workflow", "--owners", "some")).isEqualTo(5);
+    assertThat(run("--profile", "owners", "--owners", "leader")).isEqualTo(5);
+    assertThat(run("--nodes", "99")).isEqualTo(5);
+    assertThat(run("--jobs", "0")).isEqualTo(5);
+    assertThat(run("--time-limit", "soon")).isEqualTo(5);
+    assertThat(run("--log", "some")).isEqualTo(5);
+    assertThat(run("--seeds", "1..2", "--log", "full")).isEqualTo(5);
+    assertThat(run("--plan", directory.resolve("none.json").toString())).isEqualTo(5);
+    assertThat(run("--no-such-option")).isEqualTo(5);
+    assertThat(printed()).contains("unknown profile: chaos").doesNotContain("\tat ");
+  }
+
+  @Test
+  void exitCodeReflectsTheHistoryVerdict() {
+    assertThat(
+            run("check-history", HISTORIES + "linearizable.edn", HISTORIES + "lines-of-a-log.log"))
+        .isZero();
+    assertThat(run("check-history", HISTORIES + "linearizable.edn", HISTORIES + "stale-read.edn"))
+        .isEqualTo(1);
+    assertThat(run("check-history", "--budget", "2", HISTORIES + "linearizable.edn")).isEqualTo(2);
+    assertThat(run("check-history", HISTORIES + "none.edn")).isEqualTo(5);
+  }
+
+  @Test
+  void invalidFileDoesNotHideOtherVerdicts() {
+    assertThat(
+            run(
+                "check-history",
+                HISTORIES + "stale-read.edn",
+                "pom.xml",
+                HISTORIES + "linearizable.edn"))
+        .isEqualTo(1);
+    assertThat(printed())
+        .contains("stale-read.edn: ILLEGAL")
+        .contains("pom.xml is not a valid history")
+        .contains("linearizable.edn: LINEARIZABLE");
+    assertThat(run("check-history", HISTORIES + "none.edn", HISTORIES + "linearizable.edn"))
+        .isEqualTo(5);
+  }
+
+  @Test
+  void timeLimitEndsTheRun() {
+    assertThat(run("--seeds", "1..1000000", "--nodes", "3", "--time-limit", "1s")).isZero();
+  }
+}

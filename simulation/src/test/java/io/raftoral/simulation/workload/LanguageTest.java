@@ -1,0 +1,157 @@
+package io.raftoral.simulation.workload;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.workflow.ChildWorkflow;
+import io.raftoral.workflow.Completion;
+import io.raftoral.workflow.Effect;
+import io.raftoral.workflow.EffectContext;
+import io.raftoral.workflow.EffectProgress;
+import io.raftoral.workflow.ReplicatedList;
+import io.raftoral.workflow.ReplicatedMap;
+import io.raftoral.workflow.ReplicatedVar;
+import io.raftoral.workflow.Saga;
+import io.raftoral.workflow.TypeRef;
+import io.raftoral.workflow.WorkflowContext;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.constantpool.MemberRefEntry;
+import java.lang.classfile.constantpool.PoolEntry;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+/** Checks that random programs cover the workflow API. */
+class LanguageTest {
+  /** What workflow code is given. */
+  private static final List<Class<?>> API =
+      List.of(
+          WorkflowContext.class,
+          Effect.class,
+          EffectContext.class,
+          EffectProgress.class,
+          ReplicatedVar.class,
+          ReplicatedList.class,
+          ReplicatedMap.class,
+          ChildWorkflow.class,
+          Completion.class,
+          Saga.class);
+
+  /** Those that call the API on behalf of programs. */
+  private static final List<Class<?>> SPEAKERS =
+      List.of(
+          TaskProgram.class,
+          LongTaskProgram.class,
+          ProgramRun.class,
+          SharedStateProgram.class,
+          CompletionWorkload.class,
+          FamilyWorkload.class,
+          RandomWorkflows.class,
+          EffectLedger.class);
+
+  /** What programs do not do, and why not. */
+  private static final Map<String, String> LEFT_OUT =
+      Map.ofEntries(
+          Map.entry("WorkflowContext.onUpdate/4", "its default calls the one with a validator"),
+          Map.entry(
+              "WorkflowContext.sleepUntil/1", "its default sleeps for what is left until then"),
+          Map.entry("Effect.name/0", "what was asked for"),
+          Map.entry(
+              "Effect.withPlatformThread/0",
+              "the simulator has one kind of thread, and effects in branches already take the same path: see PlatformThreadEffectsTest"),
+          Map.entry(
+              "EffectContext.counts/0",
+              "of no influence on the run: EffectCountsTest shows what becomes of them"),
+          Map.entry("ReplicatedVar.name/0", "what was asked for"),
+          Map.entry("ReplicatedVar.get/0", "the program remembers what it has assigned"),
+          Map.entry(
+              "ReplicatedList", "one kind of change stands for all: each assigns the whole list"),
+          Map.entry("ReplicatedMap", "likewise"),
+          Map.entry(
+              "WorkflowContext.nextEffectIs/1",
+              "needs journals of two builds: see UnmarkedStepTest"));
+
+  private static String name(String type, String method, int parameters) {
+    return type.substring(type.lastIndexOf('/') + 1).replaceAll(".*\\.", "")
+        + "."
+        + method
+        + "/"
+        + parameters;
+  }
+
+  private static Set<String> spoken() {
+    Set<String> spoken = new TreeSet<>();
+    for (Class<?> speaker : SPEAKERS) {
+      spoken.addAll(calls(speaker));
+      Arrays.stream(speaker.getDeclaredClasses()).forEach(inner -> spoken.addAll(calls(inner)));
+    }
+    return spoken;
+  }
+
+  /** Every method that a class refers to, by a call or as a method reference. */
+  private static Set<String> calls(Class<?> type) {
+    String file = type.getName().replaceAll(".*\\.", "") + ".class";
+    try (InputStream in = type.getResourceAsStream(file)) {
+      Set<String> calls = new TreeSet<>();
+      for (PoolEntry entry : ClassFile.of().parse(in.readAllBytes()).constantPool()) {
+        if (entry instanceof MemberRefEntry member && member.type().stringValue().startsWith("(")) {
+          int parameters =
+              java.lang.constant.MethodTypeDesc.ofDescriptor(member.type().stringValue())
+                  .parameterCount();
+          calls.add(name(member.owner().asInternalName(), member.name().stringValue(), parameters));
+        }
+      }
+      return calls;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static Set<String> api() {
+    return API.stream()
+        .flatMap(type -> Arrays.stream(type.getDeclaredMethods()))
+        .filter(method -> Modifier.isPublic(method.getModifiers()) && !method.isSynthetic())
+        .filter(method -> !Set.of("equals", "hashCode", "toString").contains(method.getName()))
+        // The same for types that have arguments.
+        .filter(method -> !List.of(method.getParameterTypes()).contains(TypeRef.class))
+        .map(LanguageTest::name)
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  private static String name(Method method) {
+    return name(method.getDeclaringClass().getName(), method.getName(), method.getParameterCount());
+  }
+
+  @Test
+  void randomProgramsCoverTheWorkflowApi() {
+    Set<String> missing = api();
+    missing.removeAll(spoken());
+    missing.removeIf(
+        method ->
+            LEFT_OUT.containsKey(method)
+                || LEFT_OUT.containsKey(method.substring(0, method.indexOf('.'))));
+    assertThat(missing).as("add them to Program and ProgramRun, or say why not").isEmpty();
+  }
+
+  @Test
+  void excludedMethodsExistAndAreUnused() {
+    Set<String> api = api();
+    api.removeAll(spoken());
+    assertThat(
+            api.stream()
+                .map(
+                    method ->
+                        LEFT_OUT.containsKey(method)
+                            ? method
+                            : method.substring(0, method.indexOf('.'))))
+        .containsAll(LEFT_OUT.keySet());
+  }
+}

@@ -1,0 +1,79 @@
+package io.raftoral.simulation.workload;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.simulation.workload.PermitHolderModel.Moment;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class PermitHolderModelTest {
+  private static final long KEPT_FOR_MS = 10_000;
+  private static final long PROMPT = 1;
+  private static final long LATE = 2;
+  private static final long WAITING = 3;
+
+  private final List<String> broken = new ArrayList<>();
+  private final PermitHolderModel model =
+      new PermitHolderModel((invariant, node, expected, actual) -> broken.add(expected), "process");
+
+  @BeforeEach
+  void getsTwoOfThreePlaces() {
+    model.onHeartbeat(at(1_000));
+    List.of(PROMPT, LATE, WAITING).forEach(model::onRequested);
+    model.onGranted(PROMPT, at(1_100));
+    model.onGranted(LATE, at(1_101));
+  }
+
+  private static Moment at(long ms) {
+    return new Moment(ms, ms);
+  }
+
+  /** All was right so far, and the step breaks one rule. */
+  private void breaks(String rule, Runnable step) {
+    assertThat(broken).isEmpty();
+    step.run();
+    assertThat(broken).hasSize(1);
+    assertThat(broken.removeFirst()).contains(rule);
+  }
+
+  @Test
+  void aLatePermitBecomesUsableAndIsRetainedAfterAHeartbeat() {
+    assertThat(model.usable()).isEqualTo(1);
+    model.onHeartbeat(at(1_200));
+    assertThat(model.usable()).isEqualTo(2);
+    breaks("to lose nothing", () -> model.onRevoked(List.of(LATE), 5_000, KEPT_FOR_MS));
+  }
+
+  @Test
+  void aLatePermitIsRetainedForTwoSeconds() {
+    breaks("to lose nothing", () -> model.onRevoked(List.of(LATE), 3_100, KEPT_FOR_MS));
+  }
+
+  @Test
+  void queuePositionsAreRevokedWithLatePermits() {
+    breaks("its turns", () -> model.onRevoked(List.of(LATE), 3_101, KEPT_FOR_MS));
+  }
+
+  @Test
+  void aPromptPermitIsNotRevokedWithLateOnes() {
+    breaks(
+        "to be kept", () -> model.onRevoked(List.of(PROMPT, LATE, WAITING), 15_999, KEPT_FOR_MS));
+  }
+
+  @Test
+  void aPromptPermitIsRevokedAfterOneAndAHalfTimeouts() {
+    model.onRevoked(List.of(LATE, WAITING), 3_101, KEPT_FOR_MS);
+    model.checkOverdue(16_000, 0, KEPT_FOR_MS);
+    breaks("silent process", () -> model.checkOverdue(18_000, 0, KEPT_FOR_MS));
+    model.onRevoked(List.of(PROMPT), 16_000, KEPT_FOR_MS);
+    assertThat(broken).isEmpty();
+  }
+
+  @Test
+  void aNewLeaderGetsTwoMoreSecondsToRevokeALatePermit() {
+    model.checkOverdue(5_000, 3_000, KEPT_FOR_MS);
+    breaks("free after two seconds", () -> model.checkOverdue(5_000, 0, KEPT_FOR_MS));
+  }
+}
