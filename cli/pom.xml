@@ -74,7 +74,7 @@
 
   <profiles>
     <profile>
-      <!-- target/raftoral-VERSION.tar.gz: the command for machines without Maven and a checkout. -->
+      <!-- Builds target/raftoral-VERSION.tar.gz and raftoral-operator-VERSION.tar.gz, for machines without a checkout. -->
       <id>distribution</id>
       <build>
         <plugins>
@@ -82,15 +82,30 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-assembly-plugin</artifactId>
             <version>3.8.0</version>
+            <configuration>
+              <appendAssemblyId>false</appendAssemblyId>
+              <attach>false</attach>
+            </configuration>
             <executions>
               <execution>
+                <id>full</id>
                 <phase>package</phase>
                 <goals><goal>single</goal></goals>
                 <configuration>
-                  <descriptors><descriptor>src/main/distribution/assembly.xml</descriptor></descriptors>
+                  <descriptors><descriptor>src/main/distribution/full.xml</descriptor></descriptors>
                   <finalName>raftoral-${project.version}</finalName>
-                  <appendAssemblyId>false</appendAssemblyId>
-                  <attach>false</attach>
+                </configuration>
+              </execution>
+              <execution>
+                <id>operator</id>
+                <phase>package</phase>
+                <goals><goal>single</goal></goals>
+                <configuration>
+                  <descriptors>
+                    <descriptor>src/main/distribution/operator-jar.xml</descriptor>
+                    <descriptor>src/main/distribution/operator.xml</descriptor>
+                  </descriptors>
+                  <finalName>raftoral-operator-${project.version}</finalName>
                 </configuration>
               </execution>
             </executions>

@@ -1,4 +1,7 @@
 # docker build -t raftoral .        in the unpacked distribution
+# docker run --network host raftoral cluster status --peers 127.0.0.1:7101
+#
+# The full distribution can also run a node:
 # docker run --network host -v raftoral-n1:/data raftoral node --id n1 --listen 127.0.0.1:7101 --peers n1=127.0.0.1:7101 --data /data
 #
 # With an image on Alpine, add: RUN apk add --no-cache libstdc++

@@ -1,6 +1,9 @@
 package io.raftoral.cli;
 
-import io.raftoral.benchmarks.command.BenchCommand;
+import io.raftoral.cli.command.ExitCode;
+import java.util.Set;
+import java.util.ServiceLoader;
+import java.util.List;
 import io.raftoral.cli.command.BackupCommand;
 import io.raftoral.cli.command.CertsCommand;
 import io.raftoral.cli.command.ClientCommands;
@@ -9,15 +12,9 @@ import io.raftoral.cli.command.ConsoleCommand;
 import io.raftoral.cli.command.DurationArgument;
 import io.raftoral.cli.command.InspectCommand;
 import io.raftoral.cli.command.Logging;
-import io.raftoral.cli.command.NodeCommand;
 import io.raftoral.cli.command.PathArgument;
-import io.raftoral.cli.command.RawNodeCommand;
 import io.raftoral.cli.command.RestoreCommand;
-import io.raftoral.cli.demo.DemoCommand;
-import io.raftoral.cli.storm.SaleCommand;
-import io.raftoral.cli.storm.StormCommand;
 import io.raftoral.cli.text.Screen;
-import io.raftoral.simulation.cli.SimulateCommand;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -26,13 +23,21 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.ParseResult;
 
-/** The whole command line, from arguments to exit code. */
+/** Parses the arguments, runs the selected command and returns its exit code. */
 public final class RaftoralCli {
   /** The minimum width at which picocli can format its help. */
   private static final int MIN_HELP_WIDTH = 55;
 
+  /** The commands that the operator distribution omits. */
+  private static final List<String> DEVELOPMENT_COMMANDS = List.of("demo", "node", "storm", "sale", "raw-node", "simulate", "bench");
+
+  private static final Set<String> NOISY_COMMANDS = Set.of("simulate", "bench");
+
+  private static final String EXIT_CODES = "Exit codes: 0 success, 1 failure, 2 invalid usage or input, 3 rejected, 4 outcome unknown.";
+
   private final Screen screen;
   private final Map<String, String> environment;
+  private final Iterable<CommandProvider> providers;
 
   /**
    * Creates the command line.
@@ -40,23 +45,31 @@ public final class RaftoralCli {
    * @param environment the environment variables
    */
   public RaftoralCli(Screen screen, Map<String, String> environment) {
-    this.screen = screen;
-    this.environment = environment;
+    this(screen, environment, ServiceLoader.load(CommandProvider.class, RaftoralCli.class.getClassLoader()));
   }
 
-  /** Runs one command, and returns its {@link io.raftoral.cli.command.ExitCode}. */
+  RaftoralCli(Screen screen, Map<String, String> environment, Iterable<CommandProvider> providers) {
+    this.screen = screen;
+    this.environment = environment;
+    this.providers = providers;
+  }
+
+  /** Runs one command, and returns its {@link ExitCode}. */
   public int run(String... args) {
-    return commandLine().execute(args);
+    CommandLine root = commandLine();
+    if (args.length > 0 && omittedCommands(root).contains(args[0])) {
+      screen.err().printf("raftoral: %s is not in the operator distribution; run it from the full distribution"
+         + " (raftoral-%s.tar.gz), or with ./raftoral in a checkout%n", args[0], Version.number());
+      screen.err().flush();
+      return ExitCode.USAGE;
+    }
+    return root.execute(args);
   }
 
   /** Builds the command tree and its shared settings. */
   CommandLine commandLine() {
     CommandFailures failures = new CommandFailures(screen);
-    return new CommandLine(new Root())
-        .addSubcommand(new DemoCommand(screen))
-        .addSubcommand(new NodeCommand(screen))
-        .addSubcommand(new StormCommand(screen))
-        .addSubcommand(new SaleCommand(screen))
+    CommandLine root = new CommandLine(new Root())
         .addSubcommand(ClientCommands.workflow(screen, environment))
         .addSubcommand(ClientCommands.schedule(screen, environment))
         .addSubcommand(ClientCommands.queue(screen, environment))
@@ -66,10 +79,13 @@ public final class RaftoralCli {
         .addSubcommand(new CertsCommand(screen))
         .addSubcommand(new InspectCommand(screen))
         .addSubcommand(new BackupCommand(screen, environment))
-        .addSubcommand(new RestoreCommand(screen))
-        .addSubcommand(new RawNodeCommand(screen))
-        .addSubcommand(new SimulateCommand())
-        .addSubcommand(new BenchCommand())
+        .addSubcommand(new RestoreCommand(screen));
+    for (CommandProvider provider : providers) {
+      provider.commands(screen).forEach(root::addSubcommand);
+    }
+    root.getCommandSpec().usageMessage().footer("", EXIT_CODES, hints(omittedCommands(root)));
+    // These settings apply only to the subcommands that have already been added.
+    return root
         .registerConverter(Path.class, new PathArgument())
         .registerConverter(Duration.class, new DurationArgument())
         .setExecutionStrategy(RaftoralCli::execute)
@@ -82,16 +98,22 @@ public final class RaftoralCli {
         .setExecutionExceptionHandler(failures::onExecution);
   }
 
+  private static List<String> omittedCommands(CommandLine root) {
+    return DEVELOPMENT_COMMANDS.stream().filter(name -> !root.getSubcommands().containsKey(name)).toList();
+  }
+
+  private static String hints(List<String> omittedCommands) {
+    return omittedCommands.isEmpty()
+        ? "The simulate command has its own exit codes: see simulate --help.%n" + "To get started, run: raftoral demo"
+        : "The full distribution adds: " + String.join(", ", omittedCommands);
+  }
+
   /** Runs a command, and suppresses the expected log noise of simulated and killed nodes. */
   private static int execute(ParseResult parsed) {
-    if (parsed.hasSubcommand() && isLoud(parsed.subcommand().commandSpec().userObject())) {
+    if (parsed.hasSubcommand() && NOISY_COMMANDS.contains(parsed.subcommand().commandSpec().name())) {
       Logging.quiet();
     }
     return new CommandLine.RunLast().execute(parsed);
-  }
-
-  private static boolean isLoud(Object command) {
-    return command instanceof SimulateCommand || command instanceof BenchCommand;
   }
 
   @Command(
@@ -99,27 +121,24 @@ public final class RaftoralCli {
       description = "Durable workflows for Java, replicated with Raft.",
       mixinStandardHelpOptions = true,
       versionProvider = Version.class,
-      synopsisSubcommandLabel = "COMMAND",
-      footer = {
-        "",
-        "Exit codes: 0 success, 1 failure, 2 invalid usage or input, 3 rejected, 4 outcome unknown.",
-        "The simulate command has its own exit codes: see simulate --help.",
-        "To get started, run: raftoral demo"
-      })
+      synopsisSubcommandLabel = "COMMAND")
   private static final class Root extends ClientCommands.Group {}
 
   /**
-   * Where the version comes from: the jar's manifest, or the build's own number for classes in a
-   * directory.
+   * Reads the version from the jar's manifest, or uses a constant if there is none.
    */
   static final class Version implements CommandLine.IVersionProvider {
     private static final String UNPACKAGED = "0.5.0-SNAPSHOT";
 
+    static String number() {
+      String packaged = RaftoralCli.class.getPackage().getImplementationVersion();
+      return packaged == null ? UNPACKAGED : packaged;
+    }
+
     @Override
     public String[] getVersion() {
-      String packaged = RaftoralCli.class.getPackage().getImplementationVersion();
       return new String[] {
-        "raftoral " + (packaged == null ? UNPACKAGED : packaged) + " on Java " + Runtime.version()
+        "raftoral " + number() + " on Java " + Runtime.version()
       };
     }
   }

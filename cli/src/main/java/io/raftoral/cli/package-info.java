@@ -1,8 +1,4 @@
-/**
- * The {@code raftoral} command: {@link io.raftoral.cli.Main} starts it, {@code command} has what operators use, {@code demo}
- * and {@code storm} show and try the library, {@code text} writes to terminals. Uses the public API where an application
- * would; the tools for operators look further inside. Nothing may depend on this module.
- */
+/** The {@code raftoral} command, which {@link io.raftoral.cli.Main} starts. This package, {@code command} and {@code text} form the operator distribution. The other packages are only in the full distribution, and are loaded through a {@link io.raftoral.cli.CommandProvider}. Nothing may depend on this module. */
 @NullMarked
 package io.raftoral.cli;
 

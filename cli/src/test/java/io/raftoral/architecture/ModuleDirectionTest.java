@@ -1,5 +1,7 @@
 package io.raftoral.architecture;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
@@ -165,7 +167,16 @@ class ModuleDirectionTest {
         .check(production);
   }
 
-  /** Each can be read after those that it needs. Two words of public interfaces point back. */
+  /** The descriptors in {@code cli/src/main/distribution} select these packages and libraries. */
+  @Test
+  void operatorCommandsNeedOnlyTheOperatorDistribution() {
+    var operatorPackages = resideInAnyPackage("io.raftoral.cli", "io.raftoral.cli.command", "io.raftoral.cli.text");
+    var libraries = resideInAnyPackage("io.raftoral.(raft|proto|transport|storage|server|workflow|console)..",
+        "java..", "javax..", "com.google.protobuf..", "org.bouncycastle..", "org.jspecify..", "org.slf4j..", "picocli..", "tools.jackson..");
+    classes().that(operatorPackages).should().onlyDependOnClassesThat(operatorPackages.or(libraries)).check(production);
+  }
+
+  /** The two exceptions are references that the released API fixes. */
   @Test
   void packagesHaveNoDependencyCycles() {
     slices()

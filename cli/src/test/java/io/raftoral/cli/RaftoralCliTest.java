@@ -1,5 +1,7 @@
 package io.raftoral.cli;
 
+import io.raftoral.cli.development.DevelopmentCommands;
+import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.cli.text.Screen;
@@ -19,8 +21,28 @@ class RaftoralCliTest {
   @Test
   void helpNamesTheCommands() {
     assertThat(run("--help")).isZero();
-    assertThat(out.toString()).contains("demo", "node", "workflow", "cluster");
+    assertThat(out.toString()).contains("demo", "node", "workflow", "cluster", "\nTo get started").doesNotContain("full distribution");
     assertThat(err.toString()).isEmpty();
+  }
+
+  @Test
+  void theOperatorDistributionSaysWhereToFindEachOmittedCommand() {
+    Screen screen = Screen.plain(new PrintWriter(out), new PrintWriter(err));
+    RaftoralCli operator = new RaftoralCli(screen, Map.of(), List.of());
+
+    assertThat(new DevelopmentCommands().commands(screen))
+        .map(command -> command.getClass().getAnnotation(CommandLine.Command.class).name())
+        .contains("node")
+        .allSatisfy(name -> {
+          assertThat(operator.run(name, "--help")).isEqualTo(2);
+          assertThat(err.toString().lines()).last().asString()
+              .startsWith("raftoral: " + name + " is not in the operator distribution")
+              .contains("full distribution", ".tar.gz");
+        });
+    assertThat(out.toString()).isEmpty();
+
+    assertThat(operator.run("--help")).isZero();
+    assertThat(out.toString()).contains("restore", "The full distribution adds: demo, node").doesNotContain("raftoral demo");
   }
 
   @Test

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The console and access control options of {@code node} and {@code console}. */
-final class ConsoleFlags {
+public final class ConsoleFlags {
   /** The base name of the files that {@code certs --console} writes. */
   static final String CERTIFICATE = "console";
 
@@ -61,11 +61,13 @@ final class ConsoleFlags {
               + " see docs/access.md.")
   private @Nullable Path accessFile;
 
-  @Nullable Path accessFile() {
+  /** Returns the value of {@code --access-file}. */
+  public @Nullable Path accessFile() {
     return accessFile;
   }
 
-  ConsoleOptions options(String listen) {
+  /** Returns the options of a console that listens on the given address. */
+  public ConsoleOptions options(String listen) {
     return new ConsoleOptions(
         listen,
         tls == null ? null : Tls.in(tls, CERTIFICATE),

@@ -1,7 +1,4 @@
-/**
- * The {@code raftoral} command: its subcommands, their options, what they print for people and as JSON, and their exit
- * codes. Each subcommand is a class of its own; {@code io.raftoral.cli.RaftoralCli} puts them together.
- */
+/** The operator commands, with their options, text and JSON output, and exit codes. {@code io.raftoral.cli.RaftoralCli} assembles them. They must not depend on the examples, the simulator or the benchmarks. */
 @NullMarked
 package io.raftoral.cli.command;
 

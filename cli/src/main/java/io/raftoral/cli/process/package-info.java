@@ -1,7 +1,4 @@
-/**
- * Nodes as processes of their own: child JVMs with sockets and disks, to be killed with {@code kill -9} and started again.
- * For the storm, and for tests of the command. Knows nothing of what runs on the nodes.
- */
+/** Runs clusters on this machine: nodes as child JVMs that can be killed and restarted, the links between them, and their data directories. Independent of the workflows that the nodes run. */
 @NullMarked
 package io.raftoral.cli.process;
 

@@ -3,7 +3,7 @@ package io.raftoral.cli.storm;
 import io.raftoral.cli.command.ExitCode;
 import io.raftoral.cli.command.Logging;
 import io.raftoral.cli.command.UsageException;
-import io.raftoral.cli.command.Workspace;
+import io.raftoral.cli.process.Workspace;
 import io.raftoral.cli.text.EventLog;
 import io.raftoral.cli.text.Screen;
 import io.raftoral.cli.text.Tone;

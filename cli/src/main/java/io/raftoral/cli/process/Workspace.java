@@ -1,5 +1,6 @@
-package io.raftoral.cli.command;
+package io.raftoral.cli.process;
 
+import io.raftoral.cli.command.UsageException;
 import io.raftoral.benchmarks.load.ScratchDirectories;
 import io.raftoral.cli.text.Screen;
 import java.io.IOException;

@@ -1,5 +1,6 @@
-package io.raftoral.cli.command;
+package io.raftoral.cli.development;
 
+import io.raftoral.cli.command.UsageException;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
 import io.micrometer.core.instrument.binder.system.ProcessorMetrics;

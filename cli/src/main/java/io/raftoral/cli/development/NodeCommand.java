@@ -1,5 +1,8 @@
-package io.raftoral.cli.command;
+package io.raftoral.cli.development;
 
+import io.raftoral.cli.command.UsageException;
+import io.raftoral.cli.command.ExitCode;
+import io.raftoral.cli.command.ConsoleFlags;
 import io.raftoral.cli.text.Screen;
 import io.raftoral.examples.samples.SampleWorkflows;
 import io.raftoral.examples.service.FileLedger;
@@ -35,7 +38,7 @@ import picocli.CommandLine.TypeConversionException;
     name = "node",
     description = "Run one node of a cluster, with the sample workflows, until SIGTERM or Ctrl-C.",
     mixinStandardHelpOptions = true)
-public final class NodeCommand implements Callable<Integer> {
+final class NodeCommand implements Callable<Integer> {
   private static final Duration SERVICE_LATENCY = Duration.ofMillis(2);
 
   private final Screen screen;
@@ -194,8 +197,7 @@ public final class NodeCommand implements Callable<Integer> {
           "Without --effects-url: append the side effects to this file (default: DIR/ledger.jsonl).")
   private @Nullable Path ledgerFile;
 
-  /** The command, writing to {@code screen}. */
-  public NodeCommand(Screen screen) {
+  NodeCommand(Screen screen) {
     this.screen = screen;
   }
 

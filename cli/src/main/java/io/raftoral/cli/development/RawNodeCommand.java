@@ -1,5 +1,6 @@
-package io.raftoral.cli.command;
+package io.raftoral.cli.development;
 
+import io.raftoral.cli.command.ExitCode;
 import io.raftoral.cli.text.Screen;
 import io.raftoral.examples.rawnode.MemoryNode;
 import io.raftoral.examples.rawnode.ThreeNodes;
@@ -15,11 +16,10 @@ import picocli.CommandLine.Command;
           + " source is examples/src/main/java/io/raftoral/examples/rawnode/MemoryNode.java."
     },
     mixinStandardHelpOptions = true)
-public final class RawNodeCommand implements Callable<Integer> {
+final class RawNodeCommand implements Callable<Integer> {
   private final Screen screen;
 
-  /** The command, writing to {@code screen}. */
-  public RawNodeCommand(Screen screen) {
+  RawNodeCommand(Screen screen) {
     this.screen = screen;
   }
 

@@ -1,4 +1,4 @@
-package io.raftoral.cli.command;
+package io.raftoral.cli.development;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
