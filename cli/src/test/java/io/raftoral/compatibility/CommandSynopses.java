@@ -16,6 +16,9 @@ final class CommandSynopses {
 
   private static final String USAGE = "Usage: ";
 
+  /** Computed once, because it takes seconds. */
+  private static final List<String> ALL = collectAll();
+
   private CommandSynopses() {}
 
   /** Prints them, of whatever release is on the class path. */
@@ -23,11 +26,15 @@ final class CommandSynopses {
     all().forEach(System.out::println);
   }
 
-  /** Asks every command of the class path for help, from the outside in. */
   static List<String> all() {
+    return ALL;
+  }
+
+  /** Asks every command of the class path for help, from the outside in. */
+  private static List<String> collectAll() {
     List<String> synopses = new ArrayList<>();
     collect(List.of(), synopses);
-    return synopses;
+    return List.copyOf(synopses);
   }
 
   private static void collect(List<String> path, List<String> synopses) {
