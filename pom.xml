@@ -316,7 +316,7 @@
     <surefire.extra/>
     <invoker.skip>true</invoker.skip>
     <surefire.patience>1200</surefire.patience>
-    <!-- How many test classes run at a time, in one process: most wait for clusters, and there are two cores. -->
+    <!-- The number of test classes that run concurrently in one JVM. Most of them mainly wait for clusters. -->
     <tests.at-once>2</tests.at-once>
     <!-- Coverage is slow, so it is opt-in: -Djacoco.skip=false writes target/site/jacoco. -->
     <jacoco.skip>true</jacoco.skip>
@@ -582,7 +582,7 @@
                     <exclude>net.jqwik:*:(1.9.3,)</exclude>
                     <exclude>io.netty:netty-all</exclude>
                     <exclude>log4j:log4j</exclude>
-                    <!-- Spring brings a later one, which writes to SLF4J. -->
+                    <!-- Spring needs 1.3 or later, which logs through SLF4J. -->
                     <exclude>commons-logging:commons-logging:(,1.3)</exclude>
                   </excludes>
                 </bannedDependencies>

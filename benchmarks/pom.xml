@@ -10,7 +10,7 @@
   </parent>
   <artifactId>raftoral-benchmarks</artifactId>
   <name>Raftoral :: benchmarks</name>
-  <description>JMH, whole-cluster benchmarks, and the load that other systems are compared with.</description>
+  <description>JMH benchmarks, cluster benchmarks, and the load generator for comparisons with other systems.</description>
   <properties>
     <module.name>io.raftoral.benchmarks</module.name>
     <maven.javadoc.skip>true</maven.javadoc.skip>
@@ -18,7 +18,7 @@
   <dependencies>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-workflow</artifactId></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-simulation-command</artifactId></dependency>
-    <!-- Found as a service. -->
+    <!-- Loaded through ServiceLoader. -->
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-console</artifactId><scope>runtime</scope></dependency>
     <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>

@@ -9,7 +9,7 @@
   <version>0.5.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Raftoral :: bom</name>
-  <description>The versions of Raftoral's artifacts that belong together.</description>
+  <description>Bill of materials that aligns the versions of Raftoral's artifacts.</description>
   <url>https://raftoral.io</url>
   <licenses>
     <license>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>raftoral-examples</artifactId>
   <name>Raftoral :: examples</name>
-  <description>Workflows, a service and the Raft core alone, to learn from.</description>
+  <description>Example workflows, an embedded node, and direct use of the Raft core.</description>
   <properties>
     <module.name>io.raftoral.examples</module.name>
     <maven.javadoc.skip>true</maven.javadoc.skip>
@@ -27,7 +27,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- Workflow classes are checked when they are compiled, as those of any application can be: docs/annotations.md. -->
+        <!-- Runs the determinism lint at compile time, as applications can; see docs/annotations.md. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>

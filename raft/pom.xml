@@ -46,7 +46,7 @@
                 <param>io.raftoral.raft.membership.*Properties</param>
               </targetTests>
               <excludedTestClasses>
-                <!-- Finds mutants too, but takes seconds for each. -->
+                <!-- Excluded because it takes seconds per mutant. -->
                 <param>io.raftoral.raft.RandomFaultsTest</param>
                 <param>io.raftoral.raft.PurityTest</param>
                 <param>io.raftoral.raft.ScenarioListTest</param>

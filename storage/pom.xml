@@ -10,7 +10,7 @@
   </parent>
   <artifactId>raftoral-storage</artifactId>
   <name>Raftoral :: storage</name>
-  <description>RocksDB log and state stores, and their in-memory twins.</description>
+  <description>RocksDB log and state stores, and their in-memory equivalents.</description>
   <properties>
     <java.release>${java.release.clients}</java.release>
     <module.name>io.raftoral.storage</module.name>

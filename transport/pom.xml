@@ -36,7 +36,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- io.raftoral.transport.testing serves the tests of other modules too. -->
+        <!-- The tests of other modules reuse io.raftoral.transport.testing. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
@@ -50,7 +50,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <systemPropertyVariables combine.children="append">
-            <!-- Every buffer is tracked; LeakWatch fails a test class that lost one. -->
+            <!-- Every buffer is tracked; LeakWatch fails a test class that leaks one. -->
             <io.netty.leakDetection.level>paranoid</io.netty.leakDetection.level>
             <io.netty.customResourceLeakDetector>io.raftoral.transport.LeakWatch$Detector</io.netty.customResourceLeakDetector>
             <org.slf4j.simpleLogger.showThreadName>false</org.slf4j.simpleLogger.showThreadName>

@@ -12,7 +12,7 @@
   <artifactId>raftoral-peers</artifactId>
   <packaging>pom</packaging>
   <name>Raftoral :: peers</name>
-  <description>Other systems under the load of our benchmarks. Built with the profile "peers" alone; nothing depends on it.</description>
+  <description>Runs the comparison benchmarks on other systems. Built only with the profile "peers".</description>
 
   <modules>
     <module>aeron</module>

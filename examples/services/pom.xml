@@ -12,17 +12,17 @@
   <artifactId>raftoral-services</artifactId>
   <packaging>pom</packaging>
   <name>Raftoral :: services</name>
-  <description>Projects that know Raftoral's artifacts alone, as those of its users do. They are built and tested at the end.</description>
+  <description>Builds and tests standalone example projects against the packaged artifacts.</description>
 
   <properties>
-    <!-- Has no class path: the modules that it lists were checked. -->
+    <!-- This module has no code, and its dependencies are checked in their own modules. -->
     <enforcer.skip>true</enforcer.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <!-- Whether the shop is also restarted under load, as in .ci/nightly. -->
     <rolling>false</rolling>
   </properties>
 
-  <!-- What the projects depend on: installed for them in a repository of their own. -->
+  <!-- The example projects' dependencies, which are installed into a separate local repository. -->
   <dependencies>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-bom</artifactId><version>${project.version}</version><type>pom</type></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-server</artifactId></dependency>
@@ -46,7 +46,7 @@
           <!-- A separate repository, so that previously installed artifacts cannot replace this build's. -->
           <localRepositoryPath>${project.build.directory}/repository</localRepositoryPath>
           <properties>
-            <!-- The first goal of each project selects it, as an older JDK may be the default. -->
+            <!-- The first goal of each project selects the JDK toolchain, because an older JDK may be the default. -->
             <toolchain.jdk.version>[25,)</toolchain.jdk.version>
             <maven.repo.local.tail>${settings.localRepository}</maven.repo.local.tail>
             <rolling>${rolling}</rolling>

@@ -11,7 +11,7 @@
   </parent>
   <artifactId>raftoral-agents</artifactId>
   <name>Raftoral :: agents</name>
-  <description>Calls of language models and tools as steps of workflows, for whichever library makes them, and a scripted model for tests.</description>
+  <description>Library-independent support for model and tool calls as workflow steps, and a scripted model for tests.</description>
   <properties>
     <java.release>${java.release.clients}</java.release>
     <module.name>io.raftoral.agents</module.name>

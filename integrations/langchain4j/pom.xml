@@ -11,7 +11,7 @@
   </parent>
   <artifactId>raftoral-langchain4j</artifactId>
   <name>Raftoral :: langchain4j</name>
-  <description>Agents with LangChain4j whose conversations survive the machines they run on.</description>
+  <description>Durable LangChain4j agents, whose conversations survive node failures.</description>
   <properties>
     <java.release>${java.release.clients}</java.release>
     <module.name>io.raftoral.langchain4j</module.name>
@@ -22,7 +22,7 @@
   </properties>
   <dependencyManagement>
     <dependencies>
-      <!-- Jackson 2 and 3 share it. -->
+      <!-- Jackson 2 and 3 share this artifact. -->
       <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-annotations</artifactId><version>2.23</version></dependency>
       <!-- For tests: the AWS SDK brings a version that the build bans. -->
       <dependency><groupId>commons-logging</groupId><artifactId>commons-logging</artifactId><version>1.3.6</version></dependency>
@@ -38,7 +38,7 @@
     <dependency><groupId>dev.langchain4j</groupId><artifactId>langchain4j-ollama</artifactId><version>${version.langchain4j}</version><scope>test</scope></dependency>
     <dependency><groupId>dev.langchain4j</groupId><artifactId>langchain4j-google-ai-gemini</artifactId><version>${version.langchain4j}</version><scope>test</scope></dependency>
     <dependency><groupId>dev.langchain4j</groupId><artifactId>langchain4j-bedrock</artifactId><version>1.16.3</version><scope>test</scope></dependency>
-    <!-- Beta, and of an older release than the others. -->
+    <!-- This beta module is from an older LangChain4j release than the others. -->
     <dependency><groupId>dev.langchain4j</groupId><artifactId>langchain4j-agentic</artifactId><version>1.19.0-beta29</version><scope>test</scope></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>test</scope></dependency>
   </dependencies>

@@ -11,11 +11,11 @@
   </parent>
   <artifactId>raftoral-spring-ai</artifactId>
   <name>Raftoral :: spring-ai</name>
-  <description>Agents with Spring AI whose conversations survive the machines they run on.</description>
+  <description>Durable Spring AI agents, whose conversations survive node failures.</description>
   <properties>
     <java.release>${java.release.clients}</java.release>
     <module.name>io.raftoral.spring.ai</module.name>
-    <!-- Spring has one set of loggers for all applications in a process. -->
+    <!-- Test classes run sequentially, because Spring's logging configuration is global to the JVM. -->
     <tests.at-once>1</tests.at-once>
     <!-- Lets the simulator schedule workflow threads directly. Without these flags it uses a slower fallback. -->
     <surefire.extra>--add-opens java.base/java.lang=ALL-UNNAMED -Djdk.trackAllThreads=false</surefire.extra>

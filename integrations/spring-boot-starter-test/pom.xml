@@ -11,10 +11,10 @@
   </parent>
   <artifactId>raftoral-spring-boot-starter-test</artifactId>
   <name>Raftoral :: spring-boot-starter-test</name>
-  <description>Tests of Spring Boot services with workflows: a node of their own, a slice, a simulated cluster.</description>
+  <description>Test support for Spring Boot services: a temporary node, a test slice and a simulated cluster.</description>
   <properties>
     <module.name>io.raftoral.spring.boot.test</module.name>
-    <!-- Spring has one set of loggers for all applications in a process. -->
+    <!-- Test classes run sequentially, because Spring's logging configuration is global to the JVM. -->
     <tests.at-once>1</tests.at-once>
     <version.spring-boot>4.0.10</version.spring-boot>
     <version.jackson>3.1.8</version.jackson>

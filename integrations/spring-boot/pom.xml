@@ -15,7 +15,7 @@
   <properties>
     <java.release>${java.release.clients}</java.release>
     <module.name>io.raftoral.spring.boot</module.name>
-    <!-- Spring has one set of loggers for all applications in a process. -->
+    <!-- Test classes run sequentially, because Spring's logging configuration is global to the JVM. -->
     <tests.at-once>1</tests.at-once>
     <!-- The oldest supported release line, with its managed versions. examples/services also tests the newest. -->
     <version.spring-boot>4.0.10</version.spring-boot>
@@ -40,7 +40,7 @@
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-autoconfigure</artifactId></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-health</artifactId><optional>true</optional></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-console</artifactId><scope>test</scope></dependency>
-    <!-- The authority that issues certificates to tests. -->
+    <!-- The certificate authority for tests. -->
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-transport</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.netty</groupId><artifactId>netty-pkitesting</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-test</artifactId><scope>test</scope></dependency>

@@ -11,7 +11,7 @@
   </parent>
   <artifactId>raftoral-client</artifactId>
   <name>Raftoral :: client</name>
-  <description>Durable workflows as applications see them: the API, annotated classes and their lint, and a client of clusters.</description>
+  <description>The workflow API, annotation support, the determinism lint and the cluster client.</description>
   <properties>
     <module.name>io.raftoral.client</module.name>
   </properties>

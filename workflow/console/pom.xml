@@ -11,7 +11,7 @@
   </parent>
   <artifactId>raftoral-console</artifactId>
   <name>Raftoral :: console</name>
-  <description>See workflows and put them right in a browser, and from any language by HTTP and JSON.</description>
+  <description>A web console and an HTTP API for inspecting and managing workflows.</description>
   <properties>
     <module.name>io.raftoral.console</module.name>
     <maven.javadoc.skip>true</maven.javadoc.skip>
@@ -22,7 +22,7 @@
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-workflow</artifactId><scope>test</scope></dependency>
-    <!-- The authority that issues certificates to tests. -->
+    <!-- The certificate authority for tests. -->
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-transport</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.netty</groupId><artifactId>netty-pkitesting</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>

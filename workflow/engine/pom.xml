@@ -11,7 +11,7 @@
   </parent>
   <artifactId>raftoral-workflow</artifactId>
   <name>Raftoral :: workflow</name>
-  <description>Durable workflows on the nodes of a cluster: state machine, execution, and the node as a whole.</description>
+  <description>The workflow engine: the replicated state machine, workflow execution and the embeddable node.</description>
   <properties>
     <module.name>io.raftoral.workflow</module.name>
     <!-- Most tests wait for disks or other nodes. -->
@@ -24,7 +24,7 @@
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><optional>true</optional></dependency>
     <dependency><groupId>com.google.errorprone</groupId><artifactId>error_prone_annotations</artifactId><scope>provided</scope></dependency>
-    <!-- Ports for tests, and the authority that issues certificates to them. -->
+    <!-- Free ports and a certificate authority for tests. -->
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-transport</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.netty</groupId><artifactId>netty-pkitesting</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>

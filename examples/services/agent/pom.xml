@@ -39,7 +39,7 @@
     <finalName>agent</finalName>
     <plugins>
       <plugin>
-        <!-- RocksDB is native. -->
+        <!-- RocksDB loads a native library. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration><archive><manifestEntries><Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access></manifestEntries></archive></configuration>

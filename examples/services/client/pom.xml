@@ -22,9 +22,9 @@
 
   <dependencies>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter</artifactId></dependency>
-    <!-- Without "-starter": neither RocksDB nor the engine. -->
+    <!-- Unlike the starter, this artifact depends on neither RocksDB nor the engine. -->
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-spring-boot</artifactId><version>${version.raftoral}</version></dependency>
-    <!-- The nodes of the tests, on a newer Java. -->
+    <!-- For the nodes that the tests start on a newer Java. -->
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-simulation</artifactId><version>${version.raftoral}</version><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-test</artifactId><scope>test</scope></dependency>
   </dependencies>
@@ -33,7 +33,7 @@
     <finalName>client</finalName>
     <plugins>
       <plugin>
-        <!-- target/lib, and target/test-lib with what only nodes need -->
+        <!-- Copies the client's dependencies to target/lib, and the nodes' to target/test-lib. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>

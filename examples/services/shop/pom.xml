@@ -31,7 +31,7 @@
     <finalName>shop</finalName>
     <plugins>
       <plugin>
-        <!-- RocksDB is native. -->
+        <!-- RocksDB loads a native library. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration><archive><manifestEntries><Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access></manifestEntries></archive></configuration>

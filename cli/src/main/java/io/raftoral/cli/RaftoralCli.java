@@ -1,15 +1,12 @@
 package io.raftoral.cli;
 
-import io.raftoral.cli.command.ExitCode;
-import java.util.Set;
-import java.util.ServiceLoader;
-import java.util.List;
 import io.raftoral.cli.command.BackupCommand;
 import io.raftoral.cli.command.CertsCommand;
 import io.raftoral.cli.command.ClientCommands;
 import io.raftoral.cli.command.CommandFailures;
 import io.raftoral.cli.command.ConsoleCommand;
 import io.raftoral.cli.command.DurationArgument;
+import io.raftoral.cli.command.ExitCode;
 import io.raftoral.cli.command.InspectCommand;
 import io.raftoral.cli.command.Logging;
 import io.raftoral.cli.command.PathArgument;
@@ -17,7 +14,10 @@ import io.raftoral.cli.command.RestoreCommand;
 import io.raftoral.cli.text.Screen;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.ServiceLoader;
+import java.util.Set;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Help.Ansi;
@@ -29,11 +29,13 @@ public final class RaftoralCli {
   private static final int MIN_HELP_WIDTH = 55;
 
   /** The commands that the operator distribution omits. */
-  private static final List<String> DEVELOPMENT_COMMANDS = List.of("demo", "node", "storm", "sale", "raw-node", "simulate", "bench");
+  private static final List<String> DEVELOPMENT_COMMANDS =
+      List.of("demo", "node", "storm", "sale", "raw-node", "simulate", "bench");
 
   private static final Set<String> NOISY_COMMANDS = Set.of("simulate", "bench");
 
-  private static final String EXIT_CODES = "Exit codes: 0 success, 1 failure, 2 invalid usage or input, 3 rejected, 4 outcome unknown.";
+  private static final String EXIT_CODES =
+      "Exit codes: 0 success, 1 failure, 2 invalid usage or input, 3 rejected, 4 outcome unknown.";
 
   private final Screen screen;
   private final Map<String, String> environment;
@@ -45,7 +47,10 @@ public final class RaftoralCli {
    * @param environment the environment variables
    */
   public RaftoralCli(Screen screen, Map<String, String> environment) {
-    this(screen, environment, ServiceLoader.load(CommandProvider.class, RaftoralCli.class.getClassLoader()));
+    this(
+        screen,
+        environment,
+        ServiceLoader.load(CommandProvider.class, RaftoralCli.class.getClassLoader()));
   }
 
   RaftoralCli(Screen screen, Map<String, String> environment, Iterable<CommandProvider> providers) {
@@ -58,8 +63,12 @@ public final class RaftoralCli {
   public int run(String... args) {
     CommandLine root = commandLine();
     if (args.length > 0 && omittedCommands(root).contains(args[0])) {
-      screen.err().printf("raftoral: %s is not in the operator distribution; run it from the full distribution"
-         + " (raftoral-%s.tar.gz), or with ./raftoral in a checkout%n", args[0], Version.number());
+      screen
+          .err()
+          .printf(
+              "raftoral: %s is not in the operator distribution; run it from the full distribution"
+                  + " (raftoral-%s.tar.gz), or with ./raftoral in a checkout%n",
+              args[0], Version.number());
       screen.err().flush();
       return ExitCode.USAGE;
     }
@@ -69,24 +78,24 @@ public final class RaftoralCli {
   /** Builds the command tree and its shared settings. */
   CommandLine commandLine() {
     CommandFailures failures = new CommandFailures(screen);
-    CommandLine root = new CommandLine(new Root())
-        .addSubcommand(ClientCommands.workflow(screen, environment))
-        .addSubcommand(ClientCommands.schedule(screen, environment))
-        .addSubcommand(ClientCommands.queue(screen, environment))
-        .addSubcommand(ClientCommands.task(screen, environment))
-        .addSubcommand(ClientCommands.cluster(screen, environment))
-        .addSubcommand(new ConsoleCommand(screen, environment))
-        .addSubcommand(new CertsCommand(screen))
-        .addSubcommand(new InspectCommand(screen))
-        .addSubcommand(new BackupCommand(screen, environment))
-        .addSubcommand(new RestoreCommand(screen));
+    CommandLine root =
+        new CommandLine(new Root())
+            .addSubcommand(ClientCommands.workflow(screen, environment))
+            .addSubcommand(ClientCommands.schedule(screen, environment))
+            .addSubcommand(ClientCommands.queue(screen, environment))
+            .addSubcommand(ClientCommands.task(screen, environment))
+            .addSubcommand(ClientCommands.cluster(screen, environment))
+            .addSubcommand(new ConsoleCommand(screen, environment))
+            .addSubcommand(new CertsCommand(screen))
+            .addSubcommand(new InspectCommand(screen))
+            .addSubcommand(new BackupCommand(screen, environment))
+            .addSubcommand(new RestoreCommand(screen));
     for (CommandProvider provider : providers) {
       provider.commands(screen).forEach(root::addSubcommand);
     }
     root.getCommandSpec().usageMessage().footer("", EXIT_CODES, hints(omittedCommands(root)));
     // These settings apply only to the subcommands that have already been added.
-    return root
-        .registerConverter(Path.class, new PathArgument())
+    return root.registerConverter(Path.class, new PathArgument())
         .registerConverter(Duration.class, new DurationArgument())
         .setExecutionStrategy(RaftoralCli::execute)
         .setOut(screen.out())
@@ -99,18 +108,22 @@ public final class RaftoralCli {
   }
 
   private static List<String> omittedCommands(CommandLine root) {
-    return DEVELOPMENT_COMMANDS.stream().filter(name -> !root.getSubcommands().containsKey(name)).toList();
+    return DEVELOPMENT_COMMANDS.stream()
+        .filter(name -> !root.getSubcommands().containsKey(name))
+        .toList();
   }
 
   private static String hints(List<String> omittedCommands) {
     return omittedCommands.isEmpty()
-        ? "The simulate command has its own exit codes: see simulate --help.%n" + "To get started, run: raftoral demo"
+        ? "The simulate command has its own exit codes: see simulate --help.%n"
+            + "To get started, run: raftoral demo"
         : "The full distribution adds: " + String.join(", ", omittedCommands);
   }
 
   /** Runs a command, and suppresses the expected log noise of simulated and killed nodes. */
   private static int execute(ParseResult parsed) {
-    if (parsed.hasSubcommand() && NOISY_COMMANDS.contains(parsed.subcommand().commandSpec().name())) {
+    if (parsed.hasSubcommand()
+        && NOISY_COMMANDS.contains(parsed.subcommand().commandSpec().name())) {
       Logging.quiet();
     }
     return new CommandLine.RunLast().execute(parsed);
@@ -124,9 +137,7 @@ public final class RaftoralCli {
       synopsisSubcommandLabel = "COMMAND")
   private static final class Root extends ClientCommands.Group {}
 
-  /**
-   * Reads the version from the jar's manifest, or uses a constant if there is none.
-   */
+  /** Reads the version from the jar's manifest, or uses a constant if there is none. */
   static final class Version implements CommandLine.IVersionProvider {
     private static final String UNPACKAGED = "0.5.0-SNAPSHOT";
 
@@ -137,9 +148,7 @@ public final class RaftoralCli {
 
     @Override
     public String[] getVersion() {
-      return new String[] {
-        "raftoral " + number() + " on Java " + Runtime.version()
-      };
+      return new String[] {"raftoral " + number() + " on Java " + Runtime.version()};
     }
   }
 }

@@ -101,7 +101,9 @@ class DocumentationTest {
         && (hash < 0 || anchors(PAGES.getOrDefault(target, "")).contains(link.substring(hash + 1)));
   }
 
-  /** As GitHub makes them of headings: what is repeated is numbered. */
+  /**
+   * Returns the anchors that GitHub generates for the headings. Duplicates get a numeric suffix.
+   */
   private static Set<String> anchors(String text) {
     Map<String, Integer> seen = new HashMap<>();
     Set<String> anchors = new HashSet<>();

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
  * with other digits would change file names.
  */
 class MachineDefaultsTest {
-  /** A call with one of these does not depend on the machine. */
+  /** A call with a parameter of one of these types does not use a platform default. */
   private static final Set<String> GIVEN =
       Set.of(
           Locale.class.getName(),
@@ -31,7 +31,7 @@ class MachineDefaultsTest {
           Clock.class.getName(),
           Charset.class.getName());
 
-  /** What asks for a default unless it is given the value: class, and its methods. */
+  /** Class and method name patterns of calls that can use a platform default. */
   private record Asking(String owner, String methods) {
     boolean matches(CodeUnitAccessTarget target) {
       return target.getOwner().getFullName().matches(owner) && target.getName().matches(methods);
@@ -65,7 +65,7 @@ class MachineDefaultsTest {
         }
       };
 
-  /** {@code new String(bytes)}: that of characters never does. */
+  /** Whether the target is a {@code String} constructor that decodes bytes. */
   private static boolean decodes(CodeUnitAccessTarget target) {
     List<JavaClass> parameters = target.getRawParameterTypes();
     return target.getOwner().isEquivalentTo(String.class)
@@ -95,7 +95,7 @@ class MachineDefaultsTest {
                 "io.raftoral.workflow"));
   }
 
-  /** What the rule is for. */
+  /** Violates the rule by formatting with the default locale. */
   static final class Careless {
     String fileName(int number) {
       return String.format("%06d", number);

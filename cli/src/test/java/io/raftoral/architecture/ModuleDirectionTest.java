@@ -1,9 +1,9 @@
 package io.raftoral.architecture;
 
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
-import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -170,10 +170,24 @@ class ModuleDirectionTest {
   /** The descriptors in {@code cli/src/main/distribution} select these packages and libraries. */
   @Test
   void operatorCommandsNeedOnlyTheOperatorDistribution() {
-    var operatorPackages = resideInAnyPackage("io.raftoral.cli", "io.raftoral.cli.command", "io.raftoral.cli.text");
-    var libraries = resideInAnyPackage("io.raftoral.(raft|proto|transport|storage|server|workflow|console)..",
-        "java..", "javax..", "com.google.protobuf..", "org.bouncycastle..", "org.jspecify..", "org.slf4j..", "picocli..", "tools.jackson..");
-    classes().that(operatorPackages).should().onlyDependOnClassesThat(operatorPackages.or(libraries)).check(production);
+    var operatorPackages =
+        resideInAnyPackage("io.raftoral.cli", "io.raftoral.cli.command", "io.raftoral.cli.text");
+    var libraries =
+        resideInAnyPackage(
+            "io.raftoral.(raft|proto|transport|storage|server|workflow|console)..",
+            "java..",
+            "javax..",
+            "com.google.protobuf..",
+            "org.bouncycastle..",
+            "org.jspecify..",
+            "org.slf4j..",
+            "picocli..",
+            "tools.jackson..");
+    classes()
+        .that(operatorPackages)
+        .should()
+        .onlyDependOnClassesThat(operatorPackages.or(libraries))
+        .check(production);
   }
 
   /** The two exceptions are references that the released API fixes. */
@@ -207,9 +221,8 @@ class ModuleDirectionTest {
   }
 
   /**
-   * Whoever writes a line of a log may wait for ever, and a node must not. Registration runs on the
-   * thread that starts the node, and what a workflow or a user of the console does is logged on the
-   * thread that does it.
+   * A logger can block indefinitely, which a node's threads must not. Registration, workflow code
+   * and console requests are exempt, because they block only their own threads.
    */
   @Test
   void nodesLogWithoutBlocking() {
@@ -284,7 +297,7 @@ class ModuleDirectionTest {
         .check(production);
   }
 
-  /** One word, one meaning. These four are the words of two fields each. */
+  /** Each of the four exceptions is an established term in two different areas. */
   @Test
   void noTwoClassesShareAName() {
     Map<String, List<String>> places =

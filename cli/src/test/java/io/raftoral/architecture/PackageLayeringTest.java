@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 /** Checks the package layering of the workflow modules, as defined in docs/architecture.md. */
 class PackageLayeringTest {
 
-  /** Lowest first. */
+  /** The engine's packages, from the lowest layer to the highest. */
   private static final List<String> ENGINE_LAYERS =
       Stream.of(
               ".runtime",
@@ -60,8 +60,7 @@ class PackageLayeringTest {
         .matching("io.raftoral.(**)")
         .should()
         .beFreeOfCycles()
-        // Both names are older than this rule: the policy's parser reports a wrong setting as the
-        // API does.
+        // The released LintPolicy parser throws the API's ConfigurationException.
         .ignoreDependency(LintPolicy.class, ConfigurationException.class)
         .check(workflow);
   }

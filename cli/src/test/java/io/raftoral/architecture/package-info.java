@@ -1,4 +1,4 @@
-/** Rules that hold across modules; here because this module sees all of them. */
+/** Tests of project-wide rules. They are in this module because it depends on all the others. */
 @NullMarked
 package io.raftoral.architecture;
 

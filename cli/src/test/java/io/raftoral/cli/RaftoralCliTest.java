@@ -1,14 +1,14 @@
 package io.raftoral.cli;
 
-import io.raftoral.cli.development.DevelopmentCommands;
-import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.cli.development.DevelopmentCommands;
 import io.raftoral.cli.text.Screen;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,7 +21,9 @@ class RaftoralCliTest {
   @Test
   void helpNamesTheCommands() {
     assertThat(run("--help")).isZero();
-    assertThat(out.toString()).contains("demo", "node", "workflow", "cluster", "\nTo get started").doesNotContain("full distribution");
+    assertThat(out.toString())
+        .contains("demo", "node", "workflow", "cluster", "\nTo get started")
+        .doesNotContain("full distribution");
     assertThat(err.toString()).isEmpty();
   }
 
@@ -33,16 +35,21 @@ class RaftoralCliTest {
     assertThat(new DevelopmentCommands().commands(screen))
         .map(command -> command.getClass().getAnnotation(CommandLine.Command.class).name())
         .contains("node")
-        .allSatisfy(name -> {
-          assertThat(operator.run(name, "--help")).isEqualTo(2);
-          assertThat(err.toString().lines()).last().asString()
-              .startsWith("raftoral: " + name + " is not in the operator distribution")
-              .contains("full distribution", ".tar.gz");
-        });
+        .allSatisfy(
+            name -> {
+              assertThat(operator.run(name, "--help")).isEqualTo(2);
+              assertThat(err.toString().lines())
+                  .last()
+                  .asString()
+                  .startsWith("raftoral: " + name + " is not in the operator distribution")
+                  .contains("full distribution", ".tar.gz");
+            });
     assertThat(out.toString()).isEmpty();
 
     assertThat(operator.run("--help")).isZero();
-    assertThat(out.toString()).contains("restore", "The full distribution adds: demo, node").doesNotContain("raftoral demo");
+    assertThat(out.toString())
+        .contains("restore", "The full distribution adds: demo, node")
+        .doesNotContain("raftoral demo");
   }
 
   @Test

@@ -24,11 +24,9 @@ final class Api {
           "io/raftoral/server/",
           "io/raftoral/raft/");
 
-  /** Of the artifacts for Spring Boot. */
   private static final List<String> SPRING_PACKAGES =
       List.of("io/raftoral/spring/boot/", "io/raftoral/spring/boot/test/");
 
-  /** Of the artifacts for transactions and agents. */
   private static final List<String> INTEGRATION_PACKAGES =
       List.of(
           "io/raftoral/transactions/",
@@ -39,8 +37,8 @@ final class Api {
           "io/raftoral/langchain4j/");
 
   /**
-   * How the library's own artifacts find each other, and what they pass: not for applications. With
-   * nested classes.
+   * Classes that are public only for Raftoral's other modules. Their nested classes are excluded
+   * too.
    */
   private static final List<String> INTERNAL =
       List.of(
@@ -52,7 +50,7 @@ final class Api {
           "io/raftoral/workflow/NodeProvider",
           "io/raftoral/workflow/NodeSettings");
 
-  /** Named by class files that were woven at build time, by command lines and by build files. */
+  /** Internal classes that users' woven class files, command lines and build files refer to. */
   private static final List<String> BUILT_IN =
       List.of(
           "io/raftoral/workflow/weave/Bootstraps",
@@ -65,17 +63,17 @@ final class Api {
 
   private Api() {}
 
-  /** The API of a release, from its jars. */
+  /** Returns a jar of stubs of a release's core API. */
   static byte[] of(List<Path> jars) {
     return of(jars, BUILT_IN, PACKAGES);
   }
 
-  /** What it has for Spring Boot; empty in releases that have nothing. */
+  /** Returns stubs of a release's Spring Boot API, which may be empty. */
   static byte[] forSpring(List<Path> jars) {
     return of(jars, List.of(), SPRING_PACKAGES);
   }
 
-  /** Its API for transactions and agents; empty in releases that have none. */
+  /** Returns stubs of a release's other integration APIs, which may be empty. */
   static byte[] forIntegrations(List<Path> jars) {
     return of(jars, List.of(), INTEGRATION_PACKAGES);
   }
@@ -108,7 +106,7 @@ final class Api {
     }
   }
 
-  /** What there is today of an older API. */
+  /** Returns stubs of the current versions of the classes in an older stub jar. */
   static byte[] today(byte[] older) {
     return ApiStubs.jar(Api.class.getClassLoader(), StubJar.names(older));
   }

@@ -32,7 +32,7 @@ final class ApiDifferences {
   /**
    * Compares two jars of {@link ApiStubs}.
    *
-   * @return one line each: what kind of change, and of what
+   * @return one line per incompatibility, with its kind and the affected element
    */
   static SortedSet<String> between(byte[] before, byte[] after) {
     ApiDifferences differences = new ApiDifferences();
@@ -46,7 +46,7 @@ final class ApiDifferences {
             .toList();
     options.setOldClassPath(thirdParty);
     options.setNewClassPath(thirdParty);
-    // Spring Boot itself is not there.
+    // Spring Boot is not on the class path.
     options.getIgnoreMissingClasses().setIgnoreAllMissingClasses(true);
     new JarArchiveComparator(options)
         .compare(
@@ -62,7 +62,7 @@ final class ApiDifferences {
     add(name, type);
     add(name, type.getSuperclass());
     if (type.getFinalModifier().getOldModifier().equals(Optional.of(FinalModifier.FINAL))) {
-      // Nobody has a subclass that would lack the method.
+      // A final class has no subclass that could lack the method.
       found.remove("METHOD_ABSTRACT_ADDED_IN_IMPLEMENTED_INTERFACE " + name);
     }
     type.getInterfaces()
@@ -106,7 +106,7 @@ final class ApiDifferences {
           if (now == null) {
             return; // removed, which japicmp reports
           }
-          // japicmp does not know defaults.
+          // japicmp reports a new annotation element even if it has a default value.
           now.optional()
               .forEach(
                   each ->

@@ -53,7 +53,7 @@ final class ApiStubs {
       ClassFile.of(ClassFile.ConstantPoolSharingOption.NEW_POOL);
   private static final Pattern OWN_CLASS = Pattern.compile("L(io/raftoral/[\\w/$]+)");
 
-  /** The time of all entries: the same content gives the same archive. */
+  /** A fixed timestamp for ZIP entries, which makes archives reproducible. */
   static final LocalDateTime ANY_TIME = LocalDateTime.of(1980, 1, 1, 0, 0);
 
   private final ClassLoader classes;
@@ -65,8 +65,8 @@ final class ApiStubs {
   }
 
   /**
-   * The API around {@code names} (internal names, with slashes) as a jar. The same classes give the
-   * same bytes. A name that does not exist, or that no program can see, is left out.
+   * Returns a reproducible jar with stubs of the named classes and the types that they expose.
+   * Names are JVM internal names. Missing and inaccessible classes are omitted.
    */
   static byte[] jar(ClassLoader classes, Collection<String> names) {
     ApiStubs api = new ApiStubs(classes);
@@ -88,7 +88,7 @@ final class ApiStubs {
     ClassModel model = found.get();
     byte[] stub = stub(model);
     stubs.put(name, stub);
-    // Supertypes have members that programs see, even where they cannot name the type.
+    // Inherited members are accessible even if the supertype is not.
     model
         .superclass()
         .map(ClassEntry::asInternalName)

@@ -9,9 +9,12 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 
-/** All commands as their help shows them, a line each: {@code raftoral cluster remove [-hV] [--json] NAME}. */
+/**
+ * Lists the usage line of every command, such as {@code raftoral cluster remove [-hV] [--json]
+ * NAME}.
+ */
 final class CommandSynopses {
-  /** Nothing is that long, so that each synopsis stays on its line. */
+  /** A screen width at which no usage line wraps. */
   private static final int COLUMNS = 100_000;
 
   private static final String USAGE = "Usage: ";
@@ -21,7 +24,7 @@ final class CommandSynopses {
 
   private CommandSynopses() {}
 
-  /** Prints them, of whatever release is on the class path. */
+  /** Prints the usage lines of the release on the class path. */
   public static void main(String[] args) {
     all().forEach(System.out::println);
   }
@@ -30,7 +33,7 @@ final class CommandSynopses {
     return ALL;
   }
 
-  /** Asks every command of the class path for help, from the outside in. */
+  /** Runs {@code --help} for each command, and then for its subcommands. */
   private static List<String> collectAll() {
     List<String> synopses = new ArrayList<>();
     collect(List.of(), synopses);
@@ -49,7 +52,7 @@ final class CommandSynopses {
         break;
       }
       List<String> subcommand = new ArrayList<>(path);
-      // Other names follow after a comma.
+      // Aliases follow the name after a comma.
       subcommand.add(line.strip().split("[ ,]", 2)[0]);
       collect(subcommand, synopses);
     }
@@ -64,7 +67,8 @@ final class CommandSynopses {
     new RaftoralCli(screen, Map.of()).run(arguments.toArray(String[]::new));
     List<String> lines = out.toString().lines().toList();
     if (lines.isEmpty() || !lines.getFirst().startsWith(USAGE)) {
-      throw new IllegalStateException("raftoral " + String.join(" ", arguments) + " shows no usage: " + out + err);
+      throw new IllegalStateException(
+          "raftoral " + String.join(" ", arguments) + " shows no usage: " + out + err);
     }
     return lines;
   }

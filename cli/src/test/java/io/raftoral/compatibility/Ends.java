@@ -8,17 +8,17 @@ import java.util.TreeMap;
 
 /** The outcomes of the fixture program's runs. */
 final class Ends {
-  /** The prefix of the runs that the release left open at last. */
+  /** The ID prefix of the last batch of runs that the release left open. */
   private static final String KEPT = "late ";
 
   private Ends() {}
 
-  /** How the release itself let the runs end that it had left open, in lines. */
+  /** Returns the outcomes that the release itself produced for its open runs, one per line. */
   static List<String> kept(Release release) throws IOException {
     return Files.readAllLines(release.kept("ends.txt"));
   }
 
-  /** How runs of the program end, by id, if their ids have a prefix. */
+  /** Returns the expected final status of each run, for runs started with this ID prefix. */
   static Map<String, String> statuses(Release release, String prefix) throws IOException {
     Map<String, String> statuses = new TreeMap<>();
     for (String line : kept(release)) {
@@ -30,7 +30,9 @@ final class Ends {
     return statuses;
   }
 
-  /** Likewise, of runs that ended just now: the rest has times and random numbers in it. */
+  /**
+   * Reduces outcomes to their statuses, because the rest contains timestamps and random numbers.
+   */
   static Map<String, String> statuses(Map<String, String> ends) {
     Map<String, String> statuses = new TreeMap<>();
     ends.forEach((id, end) -> statuses.put(id, status(end)));

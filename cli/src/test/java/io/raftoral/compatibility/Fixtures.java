@@ -22,20 +22,20 @@ final class Fixtures {
   private final Release release;
   private final Path directory;
 
-  /** Works in an empty directory. */
+  /** Creates a generator that uses an empty scratch directory. */
   Fixtures(Release release, Path directory) {
     this.release = release;
     this.directory = directory;
   }
 
-  /** Writes down what programs and scripts can use of it. */
+  /** Writes the fixtures of the release's Java API, commands, meters, HTTP API and properties. */
   void writeApi() throws IOException, InterruptedException {
     Files.write(release.kept("api.jar"), Api.of(release.jars()));
     Path here = Jvm.testClasses();
     String synopses =
         Jvm.run(
             directory, Jvm.command(Jvm.classPath(release), here, CommandSynopses.class.getName()));
-    // The others are for work on Raftoral itself.
+    // bench and simulate are development tools without a compatibility guarantee.
     Files.write(
         release.kept("commands.txt"),
         synopses.lines().filter(line -> !line.matches("raftoral (bench|simulate).*")).toList());
@@ -73,7 +73,7 @@ final class Fixtures {
     }
   }
 
-  /** Compiles the program; one package of it is woven, as some do when they build. */
+  /** Compiles the program, and weaves one of its packages to cover build-time weaving. */
   void writeProgram() throws IOException, InterruptedException {
     Path classes = Files.createDirectories(directory.resolve("classes"));
     Path woven = Files.createDirectories(directory.resolve("woven"));
@@ -121,7 +121,7 @@ final class Fixtures {
     }
   }
 
-  /** Leaves open runs behind, and writes down how the release itself lets them end. */
+  /** Archives data with open runs, and records the outcomes that the release produces for them. */
   void writeData() throws IOException, InterruptedException {
     Path left = Files.createDirectory(directory.resolve("left"));
     String jars = Jvm.classPath(release);

@@ -19,7 +19,7 @@ import tools.jackson.dataformat.yaml.YAMLMapper;
  * releases may add elements, but no new requirements.
  */
 final class HttpInterface {
-  /** The description that a console serves, among its resources. */
+  /** The class path resource with the console's OpenAPI document. */
   static final String FILE = "io/raftoral/console/openapi.yaml";
 
   private static final Set<String> METHODS = Set.of("get", "put", "post", "delete", "patch");
@@ -31,7 +31,7 @@ final class HttpInterface {
     this.document = document;
   }
 
-  /** The lines of a description in OpenAPI's YAML. */
+  /** Lists the elements of an OpenAPI document in YAML. */
   static Collection<String> lines(byte[] openApi) {
     HttpInterface all = new HttpInterface(new YAMLMapper().readTree(openApi));
     for (Map.Entry<String, JsonNode> path : all.document.path("paths").properties()) {
@@ -45,7 +45,7 @@ final class HttpInterface {
     return all.lines;
   }
 
-  /** What of {@code before} is gone, or is needed now and was not before. */
+  /** Returns the breaking changes: removed elements and new requirements. */
   static List<String> breaks(Collection<String> before, Collection<String> now) {
     List<String> breaks = new ArrayList<>();
     before.stream()
@@ -70,8 +70,8 @@ final class HttpInterface {
   }
 
   /**
-   * What takes the part that is needed: it does not count in one that is new itself, and may be
-   * left out.
+   * Returns the line prefix of a required element's parent. A requirement inside a new, optional
+   * parent breaks no client.
    */
   private static String holder(String need) {
     String part = need.substring(need.lastIndexOf(' ') + 1);
@@ -124,7 +124,7 @@ final class HttpInterface {
       lines.add(operation + " takes " + name + " = " + value.asString());
     }
     if (!reference.isEmpty() && !above.add(reference)) {
-      return; // holds itself
+      return; // a recursive schema
     }
     for (Map.Entry<String, JsonNode> property : schema.path("properties").properties()) {
       boolean needed =
@@ -145,7 +145,7 @@ final class HttpInterface {
     JsonNode schema = resolved(declared);
     lines.add((answers + " " + name + " " + type(schema)).replace("  ", " "));
     if (!reference.isEmpty() && !above.add(reference)) {
-      return; // holds itself
+      return; // a recursive schema
     }
     for (Map.Entry<String, JsonNode> property : schema.path("properties").properties()) {
       addGiven(

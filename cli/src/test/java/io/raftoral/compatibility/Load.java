@@ -23,7 +23,7 @@ final class Load implements AutoCloseable {
     thread.start();
   }
 
-  /** Holds the load while something is looked at. */
+  /** Pauses the workload while an action runs. */
   void pausedWhile(Runnable look) {
     turn.acquireUninterruptibly();
     try {
@@ -33,12 +33,12 @@ final class Load implements AutoCloseable {
     }
   }
 
-  /** How many have ended well. */
+  /** Returns the number of successful workflows. */
   int done() {
     return done.get();
   }
 
-  /** Waits until so many more have ended well. */
+  /** Waits until {@code count} more workflows have succeeded. */
   void awaitMore(int count) {
     int enough = done() + count;
     Awaitility.await("the load to go on")
@@ -67,7 +67,7 @@ final class Load implements AutoCloseable {
     }
   }
 
-  /** Ends the load; returns what went wrong. */
+  /** Stops the workload, and returns the unexpected outcomes. */
   List<String> end() throws InterruptedException {
     over = true;
     thread.join();

@@ -25,12 +25,14 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Order(1)
 @Execution(ExecutionMode.CONCURRENT)
 class MixedClusterTest {
-  /** Timers and back-offs are due while the nodes are upgraded. */
+  /** The duration of timers and retry backoffs, chosen so that they expire during the upgrade. */
   private static final int PAUSE_SECONDS = 5;
 
   private static final Release FIRST = new Release("0.1.0");
 
-  /** So many runs of the load, whose ids are spread over the nodes, end under each policy. */
+  /**
+   * How many runs must finish under each ownership policy. Their IDs spread them over the nodes.
+   */
   private static final int RUNS_UNDER_A_POLICY = 10;
 
   @TempDir private Path directory;
@@ -39,7 +41,7 @@ class MixedClusterTest {
     return Release.withJars();
   }
 
-  /** Those whose leaders take a node in again that has lost its data. */
+  /** Returns the releases whose leaders let a node rejoin after it lost its data. */
   static List<Release> releasesThatKnowLostData() {
     return releases().stream().filter(release -> !release.equals(FIRST)).toList();
   }
@@ -49,8 +51,8 @@ class MixedClusterTest {
   }
 
   /**
-   * Along the way an old leader has a new follower, and a new leader an old one. The newest
-   * release's cluster then has owners switched on and off, with the runs that are still open.
+   * Covers an old leader with a new follower, and the reverse. After an upgrade from the previous
+   * release, it also enables and disables {@code EVERY_NODE} ownership while runs are open.
    */
   @ParameterizedTest
   @MethodSource("releases")
@@ -136,7 +138,7 @@ class MixedClusterTest {
     assertThatAllGoesOn(cluster, load);
   }
 
-  /** One member that does not ask for owners is enough. */
+  /** One member without {@code EVERY_NODE} makes the leader own all runs again. */
   private static void switchOwnersOff(MixedCluster cluster, Load load) throws Exception {
     cluster.process("n1").terminate();
     cluster.startToday("n1");
@@ -173,7 +175,7 @@ class MixedClusterTest {
     cluster.assertNothingIsBlocked();
   }
 
-  /** As long as a member is old, nothing is written that it cannot read. */
+  /** Rolls a node back and upgrades it again, which must work while any member is still old. */
   private static void goBackAndForth(MixedCluster cluster, Load load, String name)
       throws Exception {
     cluster.process(name).terminate();
@@ -240,8 +242,7 @@ class MixedClusterTest {
   }
 
   /**
-   * As long as no other node leads, the first release takes the node for the one that it knew, and
-   * that one has to wait.
+   * A 0.1.0 leader assumes that the node still has its log, so the node must wait for an election.
    */
   @ParameterizedTest(allowZeroInvocations = true)
   @MethodSource("firstRelease")
@@ -279,8 +280,7 @@ class MixedClusterTest {
   }
 
   /**
-   * Stops a node, and has the others do so much that their logs no longer reach back to where it
-   * was.
+   * Stops a node, and writes until the leader has compacted the entries that the node needs next.
    */
   private static void leaveBehind(MixedCluster cluster, String name) throws Exception {
     cluster.process(name).terminate();

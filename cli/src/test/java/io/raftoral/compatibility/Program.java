@@ -43,7 +43,7 @@ final class Program implements AutoCloseable {
     return release.kept("program.jar");
   }
 
-  /** A node that is alone in its cluster. */
+  /** Returns a builder for a single-node cluster. */
   NodeBuilder node(Path directory) {
     return (NodeBuilder) call(shop, "node", "n1", "127.0.0.1:0", "n1=127.0.0.1:0", directory);
   }
@@ -57,24 +57,24 @@ final class Program implements AutoCloseable {
     }
   }
 
-  /** Starts runs of every kind, whose timers and back-offs take so long. */
+  /** Starts runs of every kind, with timers and retry backoffs of {@code pauseSeconds}. */
   void open(RaftoralClient client, String prefix, int pauseSeconds) {
     call(shop, "open", client, prefix, pauseSeconds);
   }
 
-  /** Lets all runs end that the release left open; says what became of each, in a line. */
+  /** Finishes all runs that the release left open, and returns one outcome per line. */
   @SuppressWarnings("unchecked")
   List<String> ends(RaftoralClient client) {
     return (List<String>) call(fixture, "ends", client);
   }
 
-  /** Lets open runs end; returns what became of each. */
+  /** Finishes the open runs with this ID prefix, and returns their outcomes by ID. */
   @SuppressWarnings("unchecked")
   Map<String, String> finish(RaftoralClient client, String prefix) {
     return (Map<String, String>) call(shop, "finish", client, prefix);
   }
 
-  /** What clients can see, in lines. */
+  /** Returns the state that clients can read, in the format of {@code picture.txt}. */
   @SuppressWarnings("unchecked")
   List<String> picture(RaftoralClient client) {
     return (List<String>) call(shop, "picture", client);

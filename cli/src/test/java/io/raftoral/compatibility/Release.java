@@ -10,7 +10,7 @@ import java.util.Locale;
 import java.util.stream.Stream;
 
 /**
- * A release that people run, as far as tests need it.
+ * Locates the fixtures and jars of a published release.
  *
  * @param name its version
  */
@@ -19,7 +19,7 @@ record Release(String name) {
       Path.of(System.getProperty("raftoral.root", ".")).toAbsolutePath();
   private static final Path KEPT = ROOT.resolve("cli/src/test/resources/compatibility");
 
-  /** Where the jars of releases are looked for: a folder each. */
+  /** The directory of release jars, with one subdirectory per version. */
   private static final Path JARS =
       Path.of(
           System.getProperty(
@@ -27,7 +27,7 @@ record Release(String name) {
               System.getenv()
                   .getOrDefault("RAFTORAL_RELEASES", ROOT.resolve("target/releases").toString())));
 
-  /** All that this repository keeps something of, in order. */
+  /** Returns all releases that have fixtures, oldest first. */
   static List<Release> all() {
     return names(KEPT).map(Release::new).toList();
   }
@@ -45,7 +45,7 @@ record Release(String name) {
     return Boolean.getBoolean("raftoral.releases.all") ? all() : List.of(previous());
   }
 
-  /** What is in a folder, in order. */
+  /** Returns the sorted file names in a directory. */
   private static Stream<String> names(Path folder) {
     try (Stream<Path> files = Files.list(folder)) {
       return files.map(file -> file.getFileName().toString()).sorted().toList().stream();
@@ -54,15 +54,12 @@ record Release(String name) {
     }
   }
 
-  /** What the repository keeps of it. */
+  /** Returns the path of one of this release's fixtures. */
   Path kept(String file) {
     return KEPT.resolve(name).resolve(file);
   }
 
-  /**
-   * The archives of data directories among what is kept: the same runs, one for each way to keep a
-   * log.
-   */
+  /** Returns the names of the archived data directories: one per log store, with the same runs. */
   List<String> directories() {
     return names(KEPT.resolve(name))
         .filter(file -> file.startsWith("data") && file.endsWith(".zip"))
@@ -79,7 +76,7 @@ record Release(String name) {
     return kept("server-" + store.name().toLowerCase(Locale.ROOT) + ".zip");
   }
 
-  /** Its own jars. They are built from the git history if they were not provided. */
+  /** Returns the release's jars, and builds them from the git history if they were not provided. */
   List<Path> jars() {
     Path folder = Files.isDirectory(JARS.resolve(name)) ? JARS.resolve(name) : buildFromGit(name);
     return names(folder).filter(file -> file.endsWith(".jar")).map(folder::resolve).toList();

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 final class ShopWithOwners {
   private ShopWithOwners() {}
 
-  /** A node: {@code NAME LISTEN PEERS DIRECTORY}. Runs until the process is told to end. */
+  /** Runs a node until the process is stopped. Arguments: {@code NAME LISTEN PEERS DIRECTORY}. */
   public static void main(String[] args) throws ReflectiveOperationException, InterruptedException {
     NodeBuilder builder =
         (NodeBuilder)

@@ -16,7 +16,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /** Checks that the Spring Boot properties and classes of earlier releases still exist. */
 class SpringTest {
-  /** What Spring Boot's own processor writes about properties. */
+  /** The property metadata that Spring Boot's annotation processor generates. */
   static final String PROPERTIES = "META-INF/spring-configuration-metadata.json";
 
   static List<Release> releases() {
@@ -25,7 +25,7 @@ class SpringTest {
         .toList();
   }
 
-  /** A property a line, with its type. */
+  /** Returns one line per property, with its name and type. */
   static List<String> properties(byte[] metadata) {
     return new JsonMapper()
         .readTree(metadata)

@@ -18,14 +18,18 @@ final class StubJar {
   private StubJar() {}
 
   /**
-   * What an exhaustive switch, a constructor call or an annotation rests on.
+   * The parts of a type that exhaustive switches, constructor calls and annotation uses depend on.
    *
-   * @param constants of an enum
-   * @param permitted subclasses of a sealed type
-   * @param components of a record, in order
-   * @param optional elements of an annotation that have a default
+   * @param constants an enum's constants
+   * @param permitted a sealed type's subclasses
+   * @param components a record's components, in order
+   * @param optional an annotation's elements that have a default
    */
-  record Shape(List<String> constants, List<String> permitted, List<String> components, List<String> optional) {}
+  record Shape(
+      List<String> constants,
+      List<String> permitted,
+      List<String> components,
+      List<String> optional) {}
 
   /** Internal names of all classes. */
   static List<String> names(byte[] jar) {

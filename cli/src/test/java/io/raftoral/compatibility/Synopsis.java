@@ -6,14 +6,18 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * A command as its help shows it: {@code raftoral cluster remove [-hV] [--json] NAME}.
+ * A parsed usage line, such as {@code raftoral cluster remove [-hV] [--json] NAME}.
  *
- * @param command with its subcommands
- * @param options by name; true for those that take a value
- * @param required options that have to be given, each by itself
- * @param parameters what follows, in order
+ * @param command the full command name
+ * @param options for each option, whether it takes a value
+ * @param required the required options, except those in groups of alternatives
+ * @param parameters the positional parameters, in order
  */
-record Synopsis(String command, SortedMap<String, Boolean> options, List<String> required, List<String> parameters) {
+record Synopsis(
+    String command,
+    SortedMap<String, Boolean> options,
+    List<String> required,
+    List<String> parameters) {
 
   static Synopsis parse(String line) {
     List<String> command = new ArrayList<>();
@@ -29,7 +33,9 @@ record Synopsis(String command, SortedMap<String, Boolean> options, List<String>
           required.add(name);
         }
       } else if (bare.startsWith("-")) {
-        bare.chars().filter(Character::isLetter).forEach(letter -> options.put("-" + (char) letter, false));
+        bare.chars()
+            .filter(Character::isLetter)
+            .forEach(letter -> options.put("-" + (char) letter, false));
       } else if (token.matches("[a-z-]+")) {
         command.add(token);
       } else if (!token.equals("|")) {
@@ -39,7 +45,7 @@ record Synopsis(String command, SortedMap<String, Boolean> options, List<String>
     return new Synopsis(String.join(" ", command), options, required, parameters);
   }
 
-  /** What would no longer work that worked with {@code before}; empty if all does. */
+  /** Returns the changes that would break a script written for {@code before}. */
   List<String> breaks(Synopsis before) {
     List<String> problems = new ArrayList<>();
     before.options.forEach(
@@ -54,7 +60,10 @@ record Synopsis(String command, SortedMap<String, Boolean> options, List<String>
     boolean sameBeginning =
         parameters.size() >= before.parameters.size()
             && parameters.subList(0, before.parameters.size()).equals(before.parameters);
-    if (!sameBeginning || parameters.stream().skip(before.parameters.size()).anyMatch(each -> !each.startsWith("["))) {
+    if (!sameBeginning
+        || parameters.stream()
+            .skip(before.parameters.size())
+            .anyMatch(each -> !each.startsWith("["))) {
       problems.add(command + " took " + before.parameters + " and now takes " + parameters);
     }
     return problems;

@@ -16,10 +16,7 @@ import java.util.zip.ZipOutputStream;
 final class Zip {
   private Zip() {}
 
-  /**
-   * Writes all files below a directory to an archive, but for the logs in which RocksDB tells
-   * people what it does.
-   */
+  /** Archives a directory tree, except RocksDB's diagnostic logs. */
   static void pack(Path directory, Path archive) throws IOException {
     try (OutputStream file = Files.newOutputStream(archive);
         ZipOutputStream out = new ZipOutputStream(file);
@@ -41,7 +38,7 @@ final class Zip {
     return file.getFileName().toString().matches("LOG(\\.old.*)?");
   }
 
-  /** Writes all files of an archive below a directory. */
+  /** Extracts an archive into a directory. */
   static void extract(Path archive, Path directory) throws IOException {
     try (InputStream file = Files.newInputStream(archive);
         ZipInputStream in = new ZipInputStream(file)) {

@@ -1,7 +1,7 @@
 /**
- * Today's release beside those that people run: programs compiled against their API, data that they
- * wrote, their nodes and clients in one cluster with today's. {@code docs/compatibility.md} says
- * what is promised, and {@code CONTRIBUTING.md} how the fixtures are made.
+ * Tests the current code against earlier releases: their programs, data, nodes and clients. {@code
+ * docs/compatibility.md} states the guarantees, and {@code CONTRIBUTING.md} explains how to
+ * generate fixtures.
  */
 @NullMarked
 package io.raftoral.compatibility;

@@ -12,7 +12,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import tools.jackson.databind.node.ObjectNode;
 
-/** {@code backup}. */
+/** The {@code backup} command. */
 @Command(
     name = "backup",
     description = {
@@ -44,7 +44,7 @@ public final class BackupCommand implements Callable<Integer> {
       })
   private boolean stale;
 
-  /** Prints to {@code screen}; {@code environment} has the defaults of the options. */
+  /** Creates the command. The environment variables supply defaults for its options. */
   public BackupCommand(Screen screen, Map<String, String> environment) {
     this.screen = screen;
     options = new ConnectionOptions(environment);

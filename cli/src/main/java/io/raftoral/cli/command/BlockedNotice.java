@@ -16,10 +16,7 @@ import tools.jackson.databind.node.ObjectNode;
  * @param problem why no node executes the run; null if one does
  */
 record BlockedNotice(String id, @Nullable RunProblem problem) {
-  /**
-   * Asks the nodes. The command has already succeeded, so a failure to ask is not reported as its
-   * failure.
-   */
+  /** Queries the run's replicas. Errors are ignored, because the command has already succeeded. */
   static BlockedNotice of(RaftoralClient cluster, String id) {
     try {
       return of(id, cluster.replicas(id));
@@ -66,7 +63,7 @@ record BlockedNotice(String id, @Nullable RunProblem problem) {
     }
   }
 
-  /** Prints what it means for the command, and the remedies, if the run is blocked. */
+  /** Prints the consequence and the remedies, if the run is blocked. */
   void printRemedies(Screen screen, String consequence) {
     if (problem == null) {
       return;

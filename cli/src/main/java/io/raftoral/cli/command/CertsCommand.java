@@ -67,7 +67,7 @@ public final class CertsCommand implements Callable<Integer> {
           "Certificate validity in days (default: ${DEFAULT-VALUE}). The CA is valid ten times as long.")
   private int days = 365;
 
-  /** The command, writing to {@code screen}. */
+  /** Creates the command, which prints to {@code screen}. */
   public CertsCommand(Screen screen) {
     this.screen = screen;
   }

@@ -10,7 +10,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** The commands that talk to a cluster, in their groups. */
+/** Builds the groups of commands that connect to a cluster. */
 public final class ClientCommands {
   private ClientCommands() {}
 

@@ -25,8 +25,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Turns what went wrong into one line, an exit code and, if asked for, JSON. No stack traces are
- * shown.
+ * Reports a failure as a one-line message and an exit code, and also as JSON with {@code --json}.
  */
 public final class CommandFailures {
   private final Screen screen;

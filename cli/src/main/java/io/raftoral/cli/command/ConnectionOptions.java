@@ -14,7 +14,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** What all commands that talk to a cluster have in common. */
+/** The options shared by all commands that connect to a cluster. */
 final class ConnectionOptions {
   /** The environment variable with the default for {@code --peers}. */
   static final String PEERS_VARIABLE = "RAFTORAL_PEERS";
@@ -25,7 +25,7 @@ final class ConnectionOptions {
   /** The environment variable with the default for {@code --keys}. */
   static final String KEYS_VARIABLE = "RAFTORAL_KEYS";
 
-  /** The client's certificate that {@code certs} makes unless told otherwise. */
+  /** The name of the client certificate that {@code certs} generates by default. */
   static final String DEFAULT_CERTIFICATE = "client";
 
   private static final String DEFAULT_PEERS = "127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103";
@@ -138,7 +138,7 @@ final class ConnectionOptions {
     return json;
   }
 
-  /** The addresses of a list of peers, with or without the names of the nodes. */
+  /** Parses the addresses in a peer list. Node names are optional. */
   static List<String> addresses(String peers) {
     List<String> addresses = new ArrayList<>();
     for (String peer : Texts.items(peers)) {

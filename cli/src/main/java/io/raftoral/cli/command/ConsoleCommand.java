@@ -41,7 +41,7 @@ public final class ConsoleCommand implements Callable<Integer> {
               + " (default: not stored).")
   private @Nullable Path data;
 
-  /** The command, writing to {@code screen}. */
+  /** Creates the command, which prints to {@code screen}. */
   public ConsoleCommand(Screen screen, Map<String, String> environment) {
     this.screen = screen;
     client = new ConnectionOptions(environment);
@@ -64,7 +64,7 @@ public final class ConsoleCommand implements Callable<Integer> {
                     flags.accessFile(),
                     cluster)) {
       screen.line("The console is at " + console.url());
-      // Until the process ends.
+      // Block until the process is stopped.
       new CountDownLatch(1).await();
       return ExitCode.OK;
     }

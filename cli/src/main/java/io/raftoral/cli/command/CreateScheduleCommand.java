@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.TypeConversionException;
 
-/** {@code schedule create}. */
+/** The {@code schedule create} command. */
 @Command(
     name = "create",
     description = {
@@ -111,7 +111,7 @@ final class CreateScheduleCommand implements Callable<Integer> {
 
   @Mixin private final RevisionOption seen = new RevisionOption();
 
-  /** Reads {@code buffer-one}, and {@code BUFFER_ONE} as the JSON has it. */
+  /** Parses an overlap policy, written as {@code buffer-one} or {@code BUFFER_ONE}. */
   static final class Policies implements ITypeConverter<OverlapPolicy> {
     @Override
     public OverlapPolicy convert(String text) {

@@ -10,10 +10,13 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code workflow delete}. */
+/** The {@code workflow delete} command. */
 @Command(
     name = "delete",
-    description = {"Delete one finished run with its history. This cannot be undone.", "Other runs of the same ID are kept."},
+    description = {
+      "Delete one finished run with its history. This cannot be undone.",
+      "Other runs of the same ID are kept."
+    },
     mixinStandardHelpOptions = true)
 final class DeleteRunCommand implements Callable<Integer> {
   private final Screen screen;
@@ -22,7 +25,10 @@ final class DeleteRunCommand implements Callable<Integer> {
   @Parameters(index = "0", paramLabel = "ID", description = "The workflow ID.")
   private String id = "";
 
-  @Option(names = "--run", paramLabel = "N", description = "The run's number, as describe and list show it (default: the latest run).")
+  @Option(
+      names = "--run",
+      paramLabel = "N",
+      description = "The run's number, as describe and list show it (default: the latest run).")
   private @Nullable Long run;
 
   DeleteRunCommand(Screen screen, ConnectionOptions client) {
@@ -37,10 +43,17 @@ final class DeleteRunCommand implements Callable<Integer> {
       if (!(run == null ? cluster.delete(id) : cluster.delete(id, run))) {
         throw new RefusedException(
             RefusedException.Code.UNKNOWN_WORKFLOW,
-            "nothing was deleted: workflow \"" + id + "\" has no run" + (run == null ? "" : " " + run) + "; it may be deleted already");
+            "nothing was deleted: workflow \""
+                + id
+                + "\" has no run"
+                + (run == null ? "" : " " + run)
+                + "; it may be deleted already");
       }
     }
-    screen.line(client.json() ? Json.text(Json.object().put("workflow", id).put("accepted", true)) : what + " is deleted");
+    screen.line(
+        client.json()
+            ? Json.text(Json.object().put("workflow", id).put("accepted", true))
+            : what + " is deleted");
     return ExitCode.OK;
   }
 }

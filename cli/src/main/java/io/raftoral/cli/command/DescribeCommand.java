@@ -21,7 +21,7 @@ import picocli.CommandLine.Parameters;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** {@code workflow describe}. */
+/** The {@code workflow describe} command. */
 @Command(
     name = "describe",
     description =

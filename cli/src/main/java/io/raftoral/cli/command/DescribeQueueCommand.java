@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** {@code queue describe}. */
+/** The {@code queue describe} command. */
 @Command(
     name = "describe",
     description = "Show a queue: its limits, queued runs and permit holders.",

@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** {@code schedule describe}. */
+/** The {@code schedule describe} command. */
 @Command(
     name = "describe",
     description = "Show a schedule: its workflow type, upcoming occurrences and recent runs.",
@@ -79,7 +79,7 @@ final class DescribeScheduleCommand implements Callable<Integer> {
     return ExitCode.OK;
   }
 
-  /** The run that it has started last; null if there is none, or it is not kept any more. */
+  /** Returns the schedule's latest run, or null if there is none or it was deleted. */
   private static @Nullable RunDescription last(RaftoralClient cluster, String workflow) {
     try {
       return workflow.isEmpty() ? null : cluster.describe(workflow);

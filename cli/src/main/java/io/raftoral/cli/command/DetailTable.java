@@ -23,7 +23,7 @@ final class DetailTable {
   }
 
   void print(Screen screen) {
-    // Without the titles, which are empty.
+    // Skip the empty header row.
     table.render(screen.width(), screen.colour()).stream().skip(1).forEach(screen::line);
   }
 }

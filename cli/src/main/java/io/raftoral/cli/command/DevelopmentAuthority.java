@@ -76,10 +76,10 @@ final class DevelopmentAuthority {
   }
 
   /**
-   * Makes an authority in a directory, which is created if it is missing.
+   * Creates a CA, and its directory if necessary.
    *
-   * @param commonName the CA's common name
-   * @throws CertificateProblemException if there is one already, or the directory cannot be written
+   * @throws CertificateProblemException if a CA already exists there, or the directory is not
+   *     writable
    */
   static DevelopmentAuthority create(Path directory, String commonName, Duration lifetime)
       throws CertificateProblemException {
@@ -142,7 +142,7 @@ final class DevelopmentAuthority {
     return certificate.getNotAfter().toInstant();
   }
 
-  /** Issues a certificate to a node or a client, in files of its name. */
+  /** Issues a node or client certificate, as {@code NAME.pem} and {@code NAME.key}. */
   TlsFiles issue(CertificateIdentity identity, Duration lifetime)
       throws CertificateProblemException {
     if (identity.name().equals(NAME)) {

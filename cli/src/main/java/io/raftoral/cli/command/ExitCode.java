@@ -1,8 +1,8 @@
 package io.raftoral.cli.command;
 
-/** What the exit codes of all commands mean. Scripts rely on them. */
+/** The exit codes of the commands. Scripts rely on them. */
 public final class ExitCode {
-  /** The command did what it was asked to. */
+  /** The command succeeded. */
   public static final int OK = 0;
 
   /**
@@ -11,7 +11,7 @@ public final class ExitCode {
    */
   public static final int FAILED = 1;
 
-  /** Wrong usage or input: repeating it will not help. */
+  /** The usage or input is invalid, so a retry will not help. */
   public static final int USAGE = 2;
 
   /** The request was rejected and definitely not executed. */

@@ -11,7 +11,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code workflow export}. */
+/** The {@code workflow export} command. */
 @Command(
     name = "export",
     description = {

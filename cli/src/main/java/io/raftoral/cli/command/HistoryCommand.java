@@ -12,7 +12,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.node.ObjectNode;
 
-/** {@code workflow history}. */
+/** The {@code workflow history} command. */
 @Command(
     name = "history",
     description = {

@@ -27,7 +27,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import tools.jackson.databind.node.ObjectNode;
 
-/** {@code inspect}. */
+/** The {@code inspect} command. */
 @Command(
     name = "inspect",
     description = {
@@ -70,7 +70,7 @@ public final class InspectCommand implements Callable<Integer> {
   @Option(names = "--json", description = "Print one JSON object.")
   private boolean json;
 
-  /** Prints to {@code screen}. */
+  /** Creates the command, which prints to {@code screen}. */
   public InspectCommand(Screen screen) {
     this.screen = screen;
   }

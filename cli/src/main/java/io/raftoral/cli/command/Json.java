@@ -11,7 +11,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
-/** JSON as the commands take and print it. */
+/** Parses JSON arguments and formats JSON output. */
 final class Json {
   /** The help text for options that {@link #argument} parses. */
   static final String SOURCES = "@FILE reads a file, and - reads standard input.";
@@ -22,7 +22,7 @@ final class Json {
     return JsonMapper.shared().createObjectNode();
   }
 
-  /** {@code node} in one line. */
+  /** Serializes {@code node} on one line. */
   static String text(JsonNode node) {
     return JsonMapper.shared().writeValueAsString(node);
   }
@@ -41,7 +41,7 @@ final class Json {
     }
   }
 
-  /** {@code value} as it is, or as a JSON string if it is no JSON. */
+  /** Returns {@code value} if it is valid JSON, and otherwise quotes it as a JSON string. */
   static String orText(String value) {
     JsonNode node = payload(value);
     return node.isMissingNode() || node.isString() && !value.strip().startsWith("\"")
@@ -50,7 +50,8 @@ final class Json {
   }
 
   /**
-   * The JSON value that an option names: itself, {@code @FILE} or {@code -} for standard input.
+   * Reads an option's JSON value, given inline, as {@code @FILE}, or as {@code -} for standard
+   * input.
    *
    * @throws UsageException if it cannot be read, or is not one JSON value
    */

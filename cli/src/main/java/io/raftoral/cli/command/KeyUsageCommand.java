@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** {@code cluster keys}. */
+/** The {@code cluster keys} command. */
 @Command(
     name = "keys",
     description = {

@@ -33,7 +33,7 @@ import picocli.CommandLine.Option;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** {@code workflow list}. */
+/** The {@code workflow list} command. */
 @Command(name = "list", description = "List runs.", mixinStandardHelpOptions = true)
 final class ListCommand implements Callable<Integer> {
   private static final int MAX_PAGE = 1000;

@@ -14,7 +14,7 @@ import picocli.CommandLine.Mixin;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** {@code queue list}. */
+/** The {@code queue list} command. */
 @Command(name = "list", description = "List all queues, by name.", mixinStandardHelpOptions = true)
 final class ListQueuesCommand implements Callable<Integer> {
   private final Screen screen;

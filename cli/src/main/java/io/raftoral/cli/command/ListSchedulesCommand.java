@@ -14,7 +14,7 @@ import picocli.CommandLine.Mixin;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** {@code schedule list}. */
+/** The {@code schedule list} command. */
 @Command(name = "list", description = "List all schedules, by ID.", mixinStandardHelpOptions = true)
 final class ListSchedulesCommand implements Callable<Integer> {
   private final Screen screen;

@@ -11,7 +11,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code cluster add}, {@code move}, {@code promote}, {@code remove} and {@code accept-build}. */
+/** The {@code cluster} subcommands that change members, accept builds and manage exporters. */
 abstract class MemberCommand implements Callable<Integer> {
   private final Screen screen;
   @Mixin private final ConnectionOptions client;

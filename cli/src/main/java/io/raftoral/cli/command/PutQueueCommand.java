@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.TypeConversionException;
 
-/** {@code queue put}. */
+/** The {@code queue put} command. */
 @Command(
     name = "put",
     description = {

@@ -8,7 +8,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code workflow query}. */
+/** The {@code workflow query} command. */
 @Command(
     name = "query",
     description = {

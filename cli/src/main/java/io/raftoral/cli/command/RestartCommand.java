@@ -10,7 +10,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code workflow restart}. */
+/** The {@code workflow restart} command. */
 @Command(
     name = "restart",
     description = {

@@ -10,7 +10,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code restore}. */
+/** The {@code restore} command. */
 @Command(
     name = "restore",
     description = {
@@ -73,7 +73,7 @@ public final class RestoreCommand implements Callable<Integer> {
   @Option(names = "--json", description = "Print one JSON object.")
   private boolean json;
 
-  /** Prints to {@code screen}. */
+  /** Creates the command, which prints to {@code screen}. */
   public RestoreCommand(Screen screen) {
     this.screen = screen;
   }

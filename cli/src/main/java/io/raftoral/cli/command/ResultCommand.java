@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code workflow result}. */
+/** The {@code workflow result} command. */
 @Command(
     name = "result",
     description = "Wait for a run to finish, and print its result. Exit code 1 if the run failed.",

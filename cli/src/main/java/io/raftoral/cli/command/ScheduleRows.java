@@ -47,7 +47,7 @@ final class ScheduleRows {
     return time == null ? null : time.toString();
   }
 
-  /** How the last run has ended; empty if none has. */
+  /** Returns the status of the latest finished run, or an empty string if there is none. */
   static String lastEnd(ScheduleDescription schedule) {
     return schedule.ended().isEmpty() ? "" : RunRows.status(schedule.ended().getFirst().status());
   }

@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.TypeConversionException;
 
-/** {@code workflow start}. */
+/** The {@code workflow start} command. */
 @Command(
     name = "start",
     description =

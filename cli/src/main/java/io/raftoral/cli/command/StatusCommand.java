@@ -21,7 +21,7 @@ import picocli.CommandLine.Mixin;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** {@code cluster status}. */
+/** The {@code cluster status} command. */
 @Command(
     name = "status",
     description = {

@@ -6,7 +6,7 @@ import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Points in time as the commands take and print them. */
+/** Parses and formats timestamps. */
 final class Times {
   /** The help text for options that {@link #argument} parses. */
   static final String SYNTAX = "2026-01-31T08:00:00Z, or 10m for ten minutes ago";
@@ -14,9 +14,9 @@ final class Times {
   private Times() {}
 
   /**
-   * The time that an option names.
+   * Parses an option's value as an instant, or as a duration before now.
    *
-   * @throws UsageException if it names none
+   * @throws UsageException if it is neither
    */
   static Instant argument(String option, String text) {
     try {
@@ -31,12 +31,12 @@ final class Times {
     }
   }
 
-  /** The time that an option names; null if it was not given. */
+  /** Parses a value like {@link #argument}, or returns null if the option is absent. */
   static @Nullable Instant optional(String option, @Nullable String text) {
     return text == null ? null : argument(option, text);
   }
 
-  /** {@code time} for display, without fractions of a second. */
+  /** Formats {@code time} without fractions of a second. */
   static String seconds(Instant time) {
     return time.truncatedTo(ChronoUnit.SECONDS).toString();
   }

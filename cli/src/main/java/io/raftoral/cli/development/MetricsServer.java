@@ -1,11 +1,11 @@
 package io.raftoral.cli.development;
 
-import io.raftoral.cli.command.UsageException;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
 import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.raftoral.cli.command.UsageException;
 import io.raftoral.transport.TransportException;
 import io.raftoral.transport.http.HttpAnswer;
 import io.raftoral.transport.http.HttpRequest;
@@ -43,7 +43,7 @@ final class MetricsServer implements AutoCloseable {
     }
   }
 
-  /** The port that was really bound. */
+  /** Returns the bound port. */
   int port() {
     return server.port();
   }

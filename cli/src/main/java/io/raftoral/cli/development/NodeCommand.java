@@ -1,8 +1,8 @@
 package io.raftoral.cli.development;
 
-import io.raftoral.cli.command.UsageException;
-import io.raftoral.cli.command.ExitCode;
 import io.raftoral.cli.command.ConsoleFlags;
+import io.raftoral.cli.command.ExitCode;
+import io.raftoral.cli.command.UsageException;
 import io.raftoral.cli.text.Screen;
 import io.raftoral.examples.samples.SampleWorkflows;
 import io.raftoral.examples.service.FileLedger;
@@ -33,7 +33,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
-/** {@code node}: one node of a cluster, with the sample workflows, until it is told to stop. */
+/** The {@code node} command, which runs a node with the sample workflows until it is stopped. */
 @Command(
     name = "node",
     description = "Run one node of a cluster, with the sample workflows, until SIGTERM or Ctrl-C.",
@@ -361,7 +361,7 @@ final class NodeCommand implements Callable<Integer> {
     }
   }
 
-  /** Reads a mode in either case, as the Spring property does. */
+  /** Parses a replay check mode, ignoring case as the Spring property does. */
   static final class ReplayCheckArgument implements ITypeConverter<ReplayCheck> {
     @Override
     public ReplayCheck convert(String text) {
@@ -373,7 +373,7 @@ final class NodeCommand implements Callable<Integer> {
     }
   }
 
-  /** Reads a policy in either case. */
+  /** Parses a bootstrap policy, ignoring case. */
   static final class BootstrapArgument implements ITypeConverter<BootstrapPolicy> {
     @Override
     public BootstrapPolicy convert(String text) {

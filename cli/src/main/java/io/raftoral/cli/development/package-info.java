@@ -1,4 +1,7 @@
-/** The service that adds the commands of the full distribution, and two of those commands: {@code node} and {@code raw-node}. Nothing may depend on this package. */
+/**
+ * The service that adds the commands of the full distribution, and two of those commands: {@code
+ * node} and {@code raw-node}. Nothing may depend on this package.
+ */
 @NullMarked
 package io.raftoral.cli.development;
 

@@ -8,13 +8,13 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Which nodes are cut off, and how. The relays of a cluster share it: what a node sends passes the
- * relays of the others.
+ * The current network partitions of a cluster. All relays share one instance, because a node's
+ * outgoing connections pass through the other nodes' relays.
  */
 final class CutNodes {
   private final Map<String, LinkCut> cuts = new HashMap<>();
 
-  /** Pairs of nodes between which nothing passes, as {@code [from, to]}. */
+  /** The blocked links, as {@code [from, to]} pairs. */
   private final Set<List<String>> separated = new HashSet<>();
 
   /** Cuts the links between two nodes, until either is healed. Both still reach all others. */
@@ -35,9 +35,9 @@ final class CutNodes {
   }
 
   /**
-   * Waits until bytes get from one node to another.
+   * Waits until no partition blocks traffic from one node to another.
    *
-   * @param fromCaller whether {@code from} has made the connection
+   * @param fromCaller whether {@code from} opened the connection
    */
   synchronized void awaitWay(String from, String to, boolean fromCaller)
       throws InterruptedIOException {

@@ -1,19 +1,22 @@
 package io.raftoral.cli.process;
 
-/** How a node is cut off from the others. Clients that ask it directly still reach it. */
+/** A way to partition a node from its peers. Clients that connect directly still reach it. */
 public enum LinkCut {
-  /** It hears nothing, whichever side has made the connection. What it sends arrives. */
+  /** The node receives nothing on any connection, but can still send. */
   DEAF,
-  /** It is not heard, whichever side has made the connection. What others send arrives. */
+  /** The node cannot send on any connection, but still receives. */
   MUTE,
-  /** Connections to it are accepted and then carry nothing. Those that it makes work both ways. */
+  /**
+   * Incoming connections are accepted but carry no data. Outgoing connections work in both
+   * directions.
+   */
   UNREACHABLE;
 
   /**
-   * Whether this cut of a node holds back bytes of one of its connections.
+   * Whether this partition blocks one direction of a node's connection.
    *
-   * @param sends whether the node sends them, rather than receives them
-   * @param called whether the other side has made the connection
+   * @param sends true for data that the node sends, false for data that it receives
+   * @param called whether the peer opened the connection
    */
   boolean holds(boolean sends, boolean called) {
     return switch (this) {

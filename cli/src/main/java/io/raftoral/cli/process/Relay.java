@@ -10,9 +10,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Stands in front of a node's port, and learns from each connection's greeting who calls. While either side is {@linkplain LinkCut
- * cut off}, it holds bytes back without an error, and an orderly end of the connection; they arrive when the cut is healed, as on a network
- * that was away.
+ * A TCP proxy in front of a node, which simulates network partitions. It identifies the connecting
+ * node from the handshake. While a {@link LinkCut} applies, it delays data and an orderly close
+ * without an error, and delivers them when the partition heals.
  */
 final class Relay implements AutoCloseable {
   private static final int BUFFER_BYTES = 64 * 1024;
@@ -23,7 +23,7 @@ final class Relay implements AutoCloseable {
   private final CutNodes cuts;
   private final Set<Socket> open = ConcurrentHashMap.newKeySet();
 
-  /** A relay to the port of the node {@code name} on this machine, on a port of its own. */
+  /** Listens on a free loopback port, and forwards to the given port of the node {@code name}. */
   Relay(String name, int port, CutNodes cuts) {
     this.name = name;
     this.port = port;
@@ -60,11 +60,13 @@ final class Relay implements AutoCloseable {
       open.add(node);
       caller.setTcpNoDelay(true);
       node.setTcpNoDelay(true);
-      Thread.ofVirtual().name("relay").start(() -> pass(node, caller, () -> cuts.awaitWay(name, greeting.caller(), false)));
+      Thread.ofVirtual()
+          .name("relay")
+          .start(() -> pass(node, caller, () -> cuts.awaitWay(name, greeting.caller(), false)));
       greeting.writeTo(node.getOutputStream());
       pass(caller, node, () -> cuts.awaitWay(greeting.caller(), name, true));
     } catch (IOException e) {
-      // The node is down: its caller learns it as it would without us.
+      // The node is down, so fail the caller's connection too.
       close(caller);
     }
   }
@@ -75,7 +77,7 @@ final class Relay implements AutoCloseable {
     void awaitWhole() throws IOException;
   }
 
-  /** Until either side is gone, which the other one learns by the end of its connection. */
+  /** Copies data until either socket closes, and then closes both. */
   private void pass(Socket from, Socket to, Way way) {
     byte[] buffer = new byte[BUFFER_BYTES];
     try {
@@ -88,7 +90,7 @@ final class Relay implements AutoCloseable {
         to.getOutputStream().write(buffer, 0, count);
       }
     } catch (IOException e) {
-      // One side is gone.
+      // One side has disconnected.
     } finally {
       close(from);
       close(to);
@@ -100,7 +102,7 @@ final class Relay implements AutoCloseable {
     try {
       socket.close();
     } catch (IOException e) {
-      // It is gone either way.
+      // The socket is unusable even if closing it failed.
     }
   }
 

@@ -1,7 +1,7 @@
 package io.raftoral.cli.process;
 
-import io.raftoral.cli.command.UsageException;
 import io.raftoral.benchmarks.load.ScratchDirectories;
+import io.raftoral.cli.command.UsageException;
 import io.raftoral.cli.text.Screen;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,7 +31,7 @@ public final class Workspace implements AutoCloseable {
   }
 
   /**
-   * The directory that the user gave, or a temporary one.
+   * Opens the given directory, or creates a temporary one if it is null.
    *
    * @param command the name of the command that uses it
    */
@@ -49,7 +49,7 @@ public final class Workspace implements AutoCloseable {
     }
   }
 
-  /** Where to put data and logs. */
+  /** Returns the directory for data and logs. */
   public Path directory() {
     return directory;
   }

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The clients' view of one accepted workflow.
  *
- * @param failure how it ended if not with a result, null if it completed
- * @param journal of its only run, in the order of positions
+ * @param failure the workflow's failure, or null if it completed
+ * @param journal the journal of its only run, ordered by position
  */
 record ClientReport(
     String workflow,

@@ -34,12 +34,12 @@ final class Killer {
   private int strikes;
   private boolean over;
 
-  /** Which node a strike hits. */
+  /** The target of a strike. */
   private enum Target {
     LEADER,
     FOLLOWER,
     ALL,
-    /** A leader or a follower, whose data is gone when it comes back. */
+    /** Any node, whose data is deleted before it restarts. */
     DISK,
     /**
      * Any node, which is paused until others have taken over its workflows, and is then resumed.
@@ -65,9 +65,9 @@ final class Killer {
   /**
    * Creates a killer.
    *
-   * @param planned how many strikes there will be
-   * @param pause between them, when all nodes are back
-   * @param rough whether nodes lose their data, too
+   * @param planned the number of strikes
+   * @param pause the delay before each strike, once all nodes are running
+   * @param rough whether nodes are also paused and lose their data
    */
   Killer(
       NodeProcesses nodes,
@@ -86,7 +86,7 @@ final class Killer {
     turns = rough ? ROUGH_TURNS : TURNS;
   }
 
-  /** Strikes as often as planned. All nodes run afterwards. */
+  /** Executes all planned strikes. Every node is running when this returns. */
   void run() throws IOException, InterruptedException {
     try {
       for (int i = 0; i < planned; i++) {
@@ -159,7 +159,7 @@ final class Killer {
     }
   }
 
-  /** The active node of the newest term, as soon as there is one. */
+  /** Waits for an active node, and returns the one with the highest term. */
   private String leader() throws InterruptedException {
     while (true) {
       try {
@@ -193,7 +193,7 @@ final class Killer {
     return over;
   }
 
-  /** How many strikes there were. */
+  /** Returns the number of strikes so far. */
   synchronized int strikes() {
     return strikes;
   }

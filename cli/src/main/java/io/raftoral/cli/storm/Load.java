@@ -34,7 +34,7 @@ final class Load {
   /**
    * Creates the workload.
    *
-   * @param strikes how many {@code killer} plans
+   * @param strikes the number of planned strikes
    */
   Load(RaftoralClient client, Errand.Request request, int workflows, Killer killer, int strikes) {
     this.client = client;

@@ -10,8 +10,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Replaces one member after the other while nodes are killed, as {@code docs/members.md} says. One
- * thread runs it.
+ * Replaces members one at a time while nodes are killed, following {@code docs/members.md}. Runs on
+ * one thread.
  */
 final class Operator {
   /** How long a step is retried. Every step is idempotent and resumable. */
@@ -24,9 +24,9 @@ final class Operator {
   private final EventLog timeline;
 
   /**
-   * Creates an operator.
+   * Creates the task.
    *
-   * @param strikes how many {@code killer} plans; the changes are spread over them
+   * @param strikes the number of planned strikes, over which the replacements are spread
    */
   Operator(
       NodeProcesses nodes, RaftoralClient client, Killer killer, int strikes, EventLog timeline) {
@@ -37,7 +37,7 @@ final class Operator {
     this.timeline = timeline;
   }
 
-  /** Replaces as many as there are spare nodes. */
+  /** Replaces one member with each spare node. */
   void run() throws IOException, InterruptedException {
     for (int i = 0; i < NodeProcesses.SPARES.size(); i++) {
       killer.awaitStrikes(1 + strikes * i / NodeProcesses.SPARES.size());

@@ -30,11 +30,11 @@ final class PaymentService implements AutoCloseable {
   private final Map<String, CompletableFuture<Void>> calls = new ConcurrentHashMap<>();
 
   /**
-   * A call that has ended.
+   * A finished call.
    *
-   * @param workflow who has called
+   * @param workflow the ID of the calling workflow
    * @param token the call's fencing token
-   * @param beganNanos as {@link System#nanoTime} has it
+   * @param beganNanos a {@link System#nanoTime} value
    */
   record Payment(String workflow, long token, long beganNanos, long endedNanos) {}
 
@@ -80,17 +80,17 @@ final class PaymentService implements AutoCloseable {
     payments.add(new Payment(call.workflow(), call.term(), began, System.nanoTime()));
   }
 
-  /** What to give to nodes as {@code --effects-url}. */
+  /** Returns the value for the nodes' {@code --effects-url}. */
   String url() {
     return "http://127.0.0.1:" + server.getAddress().getPort() + "/payments";
   }
 
-  /** All calls that have ended, in any order. */
+  /** Returns all finished calls, in no particular order. */
   List<Payment> payments() {
     return List.copyOf(payments);
   }
 
-  /** How many have ended. */
+  /** Returns the number of calls received, including those in flight. */
   int count() {
     return calls.size();
   }

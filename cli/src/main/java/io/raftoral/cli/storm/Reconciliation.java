@@ -193,7 +193,7 @@ record Reconciliation(
       unknown += known ? 0 : 1;
     }
 
-    /** Each checkpoint is there exactly once, without a gap. */
+    /** Checks that the journal has no gap, and records each side effect exactly once. */
     private void journal(ClientReport report) {
       long next = 1;
       Map<String, Integer> effects = new HashMap<>();

@@ -24,8 +24,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A flash sale on three node processes that are killed one after the other, and a payment service
- * that must not be overrun.
+ * Runs a flash sale on three node processes while killing them, to test that queues protect a
+ * payment service from overload.
  */
 final class Sale {
   /** The queue in which orders wait. */
@@ -36,10 +36,7 @@ final class Sale {
 
   private static final int NODE_HEAP_MB = 768;
 
-  /**
-   * Customers who order at the same time: half of the requests that a node takes from one
-   * connection.
-   */
+  /** The number of concurrent customers: half of a node's request limit per connection. */
   private static final int CLIENTS = 512;
 
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);

@@ -39,13 +39,13 @@ record SaleAudit(
    * @param fromNanos a {@link System#nanoTime} value
    */
   record Lowered(int running, long fromNanos, long toNanos) {
-    /** Whether a payment began in this time. */
+    /** Whether a payment started in this interval. */
     boolean covers(Payment payment) {
       return payment.beganNanos() >= fromNanos && payment.beganNanos() < toNanos;
     }
   }
 
-  /** The id of a customer's order; numbers rise from 0. */
+  /** Returns the workflow ID of a customer's order. Order numbers start at 0. */
   static String id(int customer, int number) {
     return "sale-" + customer + "-" + number;
   }
@@ -180,7 +180,10 @@ record SaleAudit(
     }
   }
 
-  /** A payment may be made again when its node has died, but none after the customer's next one. */
+  /**
+   * Checks that every order is paid, in sequence for each customer. A payment may be repeated after
+   * a node failure, but not after the customer's next payment.
+   */
   private static void order(int customers, int each, List<Payment> payments, List<String> faults) {
     Map<String, Integer> last = new HashMap<>();
     Set<String> paid = new HashSet<>();

@@ -11,7 +11,7 @@ import java.util.Locale;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code sale}. */
+/** The {@code sale} command. */
 @Command(
     name = "sale",
     description = {
@@ -73,7 +73,7 @@ public final class SaleCommand extends TrialCommand<Sale.Outcome> {
           "Interval between kills; extended if a node takes longer to restart (default: 10s).")
   private Duration pause = Duration.ofSeconds(10);
 
-  /** The command, writing to {@code screen}. */
+  /** Creates the command, which prints to {@code screen}. */
   public SaleCommand(Screen screen) {
     super(screen, "sale");
   }

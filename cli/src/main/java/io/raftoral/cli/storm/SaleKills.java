@@ -6,7 +6,7 @@ import java.util.LongSummaryStatistics;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How nodes were killed during a sale. The intervals are 0 with fewer than two kills.
+ * Statistics of the node kills during a sale. The intervals are 0 with fewer than two kills.
  *
  * @param late the kills that were delayed because the previous node was still down
  */
@@ -18,7 +18,7 @@ record SaleKills(int count, int late, long meanIntervalMs, long longestIntervalM
     /** Waits until the given time, and returns false if the sale has ended by then. */
     boolean lastsUntil(long nanos) throws InterruptedException;
 
-    /** Returns when the node is back. */
+    /** Kills a node, and returns when it has restarted. */
     void killAndRestart() throws IOException, InterruptedException;
   }
 

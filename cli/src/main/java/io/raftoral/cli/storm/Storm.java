@@ -23,8 +23,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Three node processes, clients, a ledger, and a thread that kills nodes: from the first start to
- * the reconciliation.
+ * Runs a chaos test: starts three node processes, injects faults while clients run workflows, and
+ * reconciles the results with an external ledger.
  */
 final class Storm {
   private static final int NODE_HEAP_MB = 768;

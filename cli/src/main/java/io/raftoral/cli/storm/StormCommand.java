@@ -12,7 +12,7 @@ import java.util.Locale;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code storm}. */
+/** The {@code storm} command. */
 @Command(
     name = "storm",
     description = {
@@ -64,7 +64,7 @@ public final class StormCommand extends TrialCommand<Reconciliation> {
           "Which nodes own and execute workflows: every-node or leader (default: ${DEFAULT-VALUE}).")
   private String owners = "every-node";
 
-  /** The command, writing to {@code screen}. */
+  /** Creates the command, which prints to {@code screen}. */
   public StormCommand(Screen screen) {
     super(screen, "storm");
   }

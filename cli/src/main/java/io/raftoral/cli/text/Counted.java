@@ -5,9 +5,9 @@ public final class Counted {
   private Counted() {}
 
   /**
-   * A number and its noun: {@code 1 checkpoint}, {@code 2 checkpoints}.
+   * Formats a count, as in {@code 1 checkpoint} or {@code 2 checkpoints}.
    *
-   * @param noun in the singular; its plural ends in s
+   * @param noun a singular noun whose plural adds an s
    */
   public static String of(long number, String noun) {
     return number + " " + noun + (number == 1 ? "" : "s");

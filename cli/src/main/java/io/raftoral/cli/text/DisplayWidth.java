@@ -4,10 +4,9 @@ import java.text.BreakIterator;
 import java.util.Locale;
 
 /**
- * How many columns of a terminal a text takes. Chinese, Japanese and Korean characters and most
- * emoji take two, marks that combine with the character before them none. The ranges are those of
- * Unicode's East Asian Width (UAX 11), in blocks rather than character by character: enough for
- * names in a table.
+ * Measures a string's width in terminal columns. CJK characters and most emoji take two columns,
+ * and combining marks none. The ranges approximate Unicode's East Asian Width (UAX 11) by whole
+ * blocks.
  */
 final class DisplayWidth {
   private static final int[][] WIDE = {
@@ -32,7 +31,7 @@ final class DisplayWidth {
 
   private DisplayWidth() {}
 
-  /** The columns that {@code text} takes. */
+  /** Returns the width of {@code text} in columns. */
   static int of(String text) {
     int width = 0;
     boolean joined = false;
@@ -46,10 +45,7 @@ final class DisplayWidth {
     return width;
   }
 
-  /**
-   * {@code text}, cut to {@code columns} with an ellipsis if it is longer; never cut inside of a
-   * character.
-   */
+  /** Truncates {@code text} to {@code columns} with an ellipsis, at a character boundary. */
   static String truncate(String text, int columns) {
     if (of(text) <= columns) {
       return text;

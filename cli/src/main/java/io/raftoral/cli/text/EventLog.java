@@ -21,7 +21,7 @@ public final class EventLog {
   private long lastShown = start;
   private String shown = "";
 
-  /** A timeline whose clock starts now. */
+  /** Creates a log whose timestamps are relative to now. */
   public EventLog(Screen screen) {
     this.screen = screen;
   }
@@ -31,7 +31,7 @@ public final class EventLog {
     event(text, Tone.PLAIN);
   }
 
-  /** Prints a timestamped event in a tone. */
+  /** Prints a timestamped event in the given style. */
   public synchronized void event(String text, Tone tone) {
     clear();
     screen.line(stamp() + tone.paint(text, screen.colour()));

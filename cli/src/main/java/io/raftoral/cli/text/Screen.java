@@ -21,12 +21,11 @@ public record Screen(
   private static final int MAX_WIDTH = 160;
 
   /**
-   * The screen of this process.
+   * Detects the terminal capabilities of this process.
    *
-   * @param columns of the terminal as the launcher found them, empty if output does not go to a
-   *     terminal
-   * @param environment {@code NO_COLOR} and {@code TERM=dumb} switch colours off; {@code COLUMNS}
-   *     is the width where there is no terminal
+   * @param columns the terminal's width from the launcher, or empty if the output is not a terminal
+   * @param environment the environment variables: {@code NO_COLOR} and {@code TERM=dumb} disable
+   *     colours, and {@code COLUMNS} sets the width if there is no terminal
    */
   public static Screen of(
       PrintWriter out, PrintWriter err, String columns, Map<String, String> environment) {
@@ -37,7 +36,7 @@ public record Screen(
     return new Screen(out, err, terminal && !dumb, colour, width);
   }
 
-  /** Without colours and progress; for tests. */
+  /** Returns a screen without colours or progress lines, for tests. */
   public static Screen plain(PrintWriter out, PrintWriter err) {
     return new Screen(out, err, false, false, DEFAULT_WIDTH);
   }
@@ -48,7 +47,7 @@ public record Screen(
     out.flush();
   }
 
-  /** Writes a line of one tone. */
+  /** Writes a line in the given style. */
   public void line(String text, Tone tone) {
     line(tone.paint(text, colour));
   }

@@ -18,11 +18,11 @@ public final class ScreenTable {
   public enum Fit {
     /** Always shown in full. */
     FIXED,
-    /** Shown, but may be cut. */
+    /** Always shown, but may be truncated. */
     ELASTIC,
-    /** May be cut, or left out. */
+    /** May be truncated or omitted. */
     OPTIONAL,
-    /** Shown in full, or left out: for what would mislead if it were cut. */
+    /** Shown in full or omitted, because a truncated value would be misleading. */
     WHOLE
   }
 
@@ -41,13 +41,13 @@ public final class ScreenTable {
 
   /** A table cell. */
   public record Cell(String text, Tone tone) {
-    /** A cell in the ordinary tone. */
+    /** Returns an unstyled cell. */
     public static Cell of(Object value) {
       return new Cell(String.valueOf(value), Tone.PLAIN);
     }
   }
 
-  /** A table without rows. */
+  /** Creates an empty table. */
   public ScreenTable(List<Column> columns) {
     this.columns = List.copyOf(columns);
   }

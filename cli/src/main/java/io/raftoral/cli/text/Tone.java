@@ -16,7 +16,7 @@ public enum Tone {
     this.sequence = sequence;
   }
 
-  /** {@code text} in this tone, or as it is where there are no colours. */
+  /** Returns {@code text} in this style, or unchanged if colours are disabled. */
   public String paint(String text, boolean colour) {
     return colour && !sequence.isEmpty() && !text.isEmpty() ? sequence + text + RESET : text;
   }

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What an operator sees of an incompatible canary, and can do about it, on real nodes. */
+/** Tests how an operator diagnoses and accepts an incompatible canary build, on real nodes. */
 @Timeout(120)
 class DeploymentCommandsIT {
   private static final WorkflowType<String, String> OLD = order(new Old());

@@ -68,7 +68,7 @@ class InspectCommandTest {
       wal =
           files.filter(file -> file.toString().endsWith(".log")).max(Path::compareTo).orElseThrow();
     }
-    // In the first record of the write-ahead log.
+    // Flip a bit in the first record of the write-ahead log.
     try (RandomAccessFile file = new RandomAccessFile(wal.toFile(), "rw")) {
       file.seek(20);
       int there = file.read();

@@ -49,7 +49,7 @@ class MonitoringTest {
   private static final Pattern MATCHER = Pattern.compile("(\\w+) *(?:=~|!~|!=|=) *\"([^\"]*)\"");
   private static final Pattern GROUPING = Pattern.compile("\\bby *\\(([^)]*)\\)");
 
-  /** What a value is replaced with in Grafana. */
+  /** The Grafana variable that stands for a label value. */
   private static final String VARIABLE = "$cluster";
 
   private static final WorkflowType<String, String> ORDER =
@@ -74,7 +74,7 @@ class MonitoringTest {
 
   @TempDir private Path directory;
 
-  /** Series by name: their labels, each with the values that it has. */
+  /** Parses a scrape into a map from metric name to label name to label values. */
   private static Map<String, Map<String, Set<String>>> series(String scrape) {
     Map<String, Map<String, Set<String>>> series = new HashMap<>();
     for (MatchResult line :
@@ -87,7 +87,7 @@ class MonitoringTest {
     return series;
   }
 
-  /** Values that a node has when something happens that does not in this test. */
+  /** Returns valid label values for events that this test does not trigger. */
   private static Set<String> possible() {
     return Stream.concat(
             Measurements.refusalCauses().stream(),
@@ -98,7 +98,7 @@ class MonitoringTest {
         .collect(Collectors.toSet());
   }
 
-  /** What an expression speaks of and a node does not have. */
+  /** Returns the metrics and labels that an expression uses but the node does not export. */
   private static List<String> unknown(
       String expression, Map<String, Map<String, Set<String>>> series) {
     List<String> unknown = new ArrayList<>();
@@ -157,7 +157,7 @@ class MonitoringTest {
             .register(INVOICE)
             .start()) {
       new RaftoralMetrics(node).bindTo(registry);
-      // As when the node had been opened again.
+      // Bind twice, as happens when a node is reopened.
       new RaftoralMetrics(node).bindTo(registry);
       node.client().queues().put("mail", QueueLimits.NONE);
       // Without a worker the task stays on the node, which then has its meters.
@@ -175,7 +175,9 @@ class MonitoringTest {
     }
   }
 
-  /** With Prometheus's own tool, where it is installed: Debian has it in the package prometheus. */
+  /**
+   * Runs the rule tests with promtool, from Debian's prometheus package. Skipped if it is missing.
+   */
   @Test
   void alertsFireOnlyInAnUnhealthyCluster() throws IOException, InterruptedException {
     Path output = directory.resolve("promtool");

@@ -60,7 +60,7 @@ class TlsCommandsTest {
         .isDirectoryContaining("glob:**/ca.{pem,key}")
         .isDirectoryContaining("glob:**/client.pem");
     try (RaftoralNode node = node().start()) {
-      // There is no leader for a moment.
+      // The node may not have become the leader yet.
       CommandResult status = status(node, certs);
       assertThat(status.exitCode()).as(status.toString()).isIn(ExitCode.OK, ExitCode.FAILED);
       assertThat(status.out()).contains("n1");
@@ -140,8 +140,7 @@ class TlsCommandsTest {
   void renewedCertificatesAreReloadedWhileTheNodeRuns() throws Exception {
     try (RaftoralNode node = node().start()) {
       assertThat(status(node, certs).exitCode()).isIn(ExitCode.OK, ExitCode.FAILED);
-      // Another authority altogether: the old client is a stranger as soon as the node has taken it
-      // up.
+      // Replace the CA too, so that the node rejects the old client certificate after reloading.
       Path old = temporary.resolve("old");
       Files.createDirectories(old);
       for (String file : new String[] {"ca.pem", "client.pem", "client.key"}) {

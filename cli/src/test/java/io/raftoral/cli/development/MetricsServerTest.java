@@ -39,7 +39,7 @@ class MetricsServerTest {
     }
   }
 
-  /** The value of the one line that begins so. */
+  /** Returns the value of the first series with this name and these tags. */
   private static double value(String scrape, String name, String... tags) {
     return scrape
         .lines()
@@ -97,9 +97,8 @@ class MetricsServerTest {
           .isInstanceOf(RefusedException.class);
       var _ = node.client().start("sleeper", "long", "{\"millis\": 600000}");
 
-      // Values are cached for half a second, and the cache can be refreshed during a scrape. So
-      // only
-      // the scrape after the first that shows the last event is current in every line.
+      // Values are cached for half a second, and can be refreshed during a scrape. So the
+      // first scrape that shows the last event may have stale lines, but the next one cannot.
       var _ =
           await()
               .until(

@@ -261,7 +261,7 @@ class ClientCommandsTest {
         "{\"item\": \"desk\", \"amountCents\": 9, \"days\": 3}");
 
     String[] describe = {"workflow", "describe", "desk", "--json", "--stack"};
-    // It has a few steps to do before it waits.
+    // The run executes a few steps before it waits.
     await()
         .until(
             () -> run(describe).json().path("activity").path("kind").asString().equals("signal"));
@@ -409,7 +409,7 @@ class ClientCommandsTest {
     }
   }
 
-  /** The last one: afterwards a node is gone. */
+  /** Runs last, because it stops a node of the shared cluster. */
   @Test
   @Order(Integer.MAX_VALUE)
   void aNodeShutsDownCleanlyOnRequest() throws Exception {
@@ -420,7 +420,7 @@ class ClientCommandsTest {
     assertThat(exitCode).as("128 + SIGTERM").isEqualTo(143);
     String output = cluster.nodes().process(leader).output();
     assertThat(output).contains("stopping", "stopped");
-    // Before that are the lines where workflows of other tests have failed.
+    // Earlier output contains stack traces from the failed workflows of other tests.
     assertThat(output.substring(output.indexOf("stopping"))).doesNotContain("\tat ");
     run("workflow", "start", "sleeper", "after-" + leader, "--input", "{\"millis\": 1}");
     run("workflow", "result", "after-" + leader);

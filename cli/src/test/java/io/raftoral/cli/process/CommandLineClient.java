@@ -8,7 +8,7 @@ import java.util.Map;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Client commands, run in this process: parsing, protocol and output are those of the launcher. */
+/** Runs the CLI's client commands in this process, against the given peers. */
 final class CommandLineClient {
   private final String peers;
 
@@ -16,7 +16,7 @@ final class CommandLineClient {
     this.peers = peers;
   }
 
-  /** What a command left behind. */
+  /** A command's exit code and output. */
   record Result(int exitCode, String out, String err) {
     JsonNode json() {
       return JsonMapper.shared().readTree(out);
@@ -27,7 +27,9 @@ final class CommandLineClient {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
     Map<String, String> environment = Map.of("RAFTORAL_PEERS", peers);
-    int exitCode = new RaftoralCli(Screen.plain(new PrintWriter(out), new PrintWriter(err)), environment).run(args);
+    int exitCode =
+        new RaftoralCli(Screen.plain(new PrintWriter(out), new PrintWriter(err)), environment)
+            .run(args);
     return new Result(exitCode, out.toString(), err.toString());
   }
 }

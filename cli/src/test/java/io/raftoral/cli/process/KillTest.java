@@ -32,14 +32,14 @@ import tools.jackson.databind.JsonNode;
 @Order(2)
 @Execution(ExecutionMode.CONCURRENT)
 class KillTest {
-  // Four checkpoints a step: a description shows the newest two hundred.
+  // Each step records four checkpoints, and describe shows only the latest 200.
   private static final int STEPS = 45;
   private static final String INPUT = "{\"steps\": " + STEPS + ", \"pauseMs\": 60}";
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   private final List<String> acknowledged = new ArrayList<>();
 
-  /** How nodes end, all of those at once. */
+  /** A fault that stops the named nodes simultaneously. */
   @FunctionalInterface
   private interface Disaster {
     void strike(ProcessCluster cluster, List<String> names) throws Exception;
@@ -50,7 +50,7 @@ class KillTest {
     survives(ProcessCluster::kill, directory);
   }
 
-  /** Skipped where there can be no {@link LoopDisk}. */
+  /** Skipped if the machine cannot create a {@link LoopDisk}. */
   @Test
   void nothingAcknowledgedIsLostWhenNodesLosePower(@TempDir Path directory) throws Exception {
     try (PowerSupply power = PowerSupply.of(directory)) {

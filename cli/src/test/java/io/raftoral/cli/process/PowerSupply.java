@@ -7,18 +7,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Three machines, each with a disk of its own that loses what was not synced when the power is cut. */
+/** Simulates power failures. Each node has its own loop device, which loses its unsynced writes. */
 final class PowerSupply implements AutoCloseable {
   private final Map<String, LoopDisk> disks = new TreeMap<>();
 
   private PowerSupply() {}
 
-  /** Puts disks where the nodes' data will be. */
+  /** Mounts a disk at each node's data directory. */
   static PowerSupply of(Path directory) throws IOException, InterruptedException {
     PowerSupply power = new PowerSupply();
     try {
       for (String name : NodeProcesses.NAMES) {
-        power.disks.put(name, LoopDisk.create(directory.resolve(name + ".disk"), directory.resolve(name)));
+        power.disks.put(
+            name, LoopDisk.create(directory.resolve(name + ".disk"), directory.resolve(name)));
       }
       return power;
     } catch (Throwable unusable) {
@@ -27,7 +28,7 @@ final class PowerSupply implements AutoCloseable {
     }
   }
 
-  /** Cuts it for some nodes at once. When this returns they can be started again. */
+  /** Cuts the power of the named nodes simultaneously. They can be restarted when this returns. */
   void cut(ProcessCluster cluster, List<String> names) throws IOException, InterruptedException {
     for (String name : names) {
       long pid = cluster.nodes().process(name).pid();

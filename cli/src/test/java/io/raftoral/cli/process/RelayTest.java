@@ -24,7 +24,8 @@ class RelayTest {
   private static final int PATIENCE_MS = 30_000;
 
   /**
-   * For how long nothing has to arrive. A slow machine can hide a leak, but cannot fail the test.
+   * How long to wait for data that must not arrive. A slow machine can hide a leak, but cannot fail
+   * the test.
    */
   private static final int SILENCE_MS = 50;
 
@@ -48,7 +49,7 @@ class RelayTest {
 
   @ParameterizedTest(name = "{0} is {1}")
   @CsvSource({
-    // who is cut, how, whether n1 hears its caller n2, whether n2 hears n1
+    // partitioned node, kind, whether n2's data reaches n1, whether n1's data reaches n2
     "n1, DEAF,        false, true",
     "n1, MUTE,        true,  false",
     "n1, UNREACHABLE, false, false",
@@ -104,7 +105,7 @@ class RelayTest {
     accept(request);
   }
 
-  /** As transport/README.md has it, but for the check sum, which a relay does not read. */
+  /** Builds the handshake in transport/README.md, without the checksum, which a relay ignores. */
   private static byte[] greeting(String node) {
     byte[] hello = Hello.newBuilder().setNodeName(node).build().toByteArray();
     return ByteBuffer.allocate(17 + hello.length)

@@ -20,10 +20,10 @@ class SaleAuditTest {
       QueueLimits.atMost(2).withRate(10, Duration.ofSeconds(1)).withBurst(1);
   private static final Lowered LOWERED = new Lowered(1, 1_000 * MS, 2_000 * MS);
 
-  /** Made while the limit is lowered. */
+  /** A payment under the lowered limit. */
   private static final Payment LAST = payment(0, 1, 1_500, 1_600);
 
-  /** Of a third customer and a fourth, which show that it was lifted. */
+  /** Concurrent payments of two more customers, which show that the limit was restored. */
   private static final List<Payment> AFTERWARDS =
       List.of(
           payment(2, 0, 3_000, 3_100),
@@ -35,7 +35,7 @@ class SaleAuditTest {
     return new Payment(SaleAudit.id(customer, number), 1, fromMs * MS, toMs * MS);
   }
 
-  /** By the node that has taken the order over. */
+  /** Returns a payment that the order's new owner repeats with a higher fencing token. */
   private static Payment repeated(int customer, int number, long fromMs, long toMs) {
     return new Payment(SaleAudit.id(customer, number), 2, fromMs * MS, toMs * MS);
   }

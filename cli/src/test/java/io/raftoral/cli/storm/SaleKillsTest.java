@@ -14,7 +14,7 @@ class SaleKillsTest {
 
   private final List<Long> killedAtSeconds = new ArrayList<>();
 
-  /** A sale with a kill every ten seconds, whose nodes take so long to come back. */
+  /** Simulates a sale with a kill every ten seconds, and the given downtime after each kill. */
   private SaleKills sale(long lastsSeconds, long... downSeconds)
       throws IOException, InterruptedException {
     return SaleKills.onABeat(
