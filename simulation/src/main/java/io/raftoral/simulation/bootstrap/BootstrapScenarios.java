@@ -12,7 +12,7 @@ import java.util.List;
 /** Operations that could create a second cluster, with random sizes, victims and timing. */
 record BootstrapScenarios(BootstrapCluster cluster, SimRandom random) {
 
-  /** Runs one scenario; consecutive seeds take turns. */
+  /** Runs one scenario. Consecutive seeds cycle through them. */
   void run(long seed) {
     List<Runnable> scenarios =
         List.of(
@@ -95,7 +95,7 @@ record BootstrapScenarios(BootstrapCluster cluster, SimRandom random) {
     initial.forEach(BootstrapHost::crash);
   }
 
-  /** A strict policy needs no evidence. */
+  /** A strict policy prevents a bootstrap even if no survivor is reachable. */
   private void unreachableSurvivors(BootstrapPolicy policy) {
     List<BootstrapHost> lost =
         majority(grow(policy == BootstrapPolicy.ALL ? 3 : random.pick(1, 3), BootstrapPolicy.ALL));

@@ -32,9 +32,9 @@ public final class PlanShrinker {
   }
 
   /**
-   * The smallest plan that was found to fail still.
+   * Returns the smallest plan found that still fails.
    *
-   * @param failedAtMs when the violation was seen; nothing after it matters
+   * @param failedAtMs the time of the violation; later faults are irrelevant
    */
   public SimPlan shrink(SimPlan plan, long failedAtMs) {
     SimPlan best = accept(plan, cut(plan, failedAtMs));

@@ -94,7 +94,7 @@ final class Scenarios {
               atMs + random.between(1, awayMs), Target.LEADER, random.pick(30, 100, 200)));
     }
     if (random.chance(0.3)) {
-      // Snapshots that arrive twice, or long after others have followed them.
+      // Duplicate snapshots, and stale ones that arrive after newer ones.
       faults.add(
           new Fault.Links(atMs + awayMs, timeouts(random, knobs, 1, 6), 0.1, 0.5, 0.3, 0.2, 1));
     }

@@ -84,7 +84,7 @@ final class Edn {
         case '(' -> sequence(')');
         case '"' -> string();
         case '#' -> tagged();
-        case '}', ']', ')' -> throw wrong("'" + c + "' closes nothing");
+        case '}', ']', ')' -> throw wrong("'" + c + "' has no opening bracket");
         default -> token();
       };
     } finally {
@@ -147,7 +147,7 @@ final class Edn {
         found.append(c);
       }
     }
-    throw wrong("a string does not end");
+    throw wrong("unterminated string");
   }
 
   private String tokenText() {

@@ -66,7 +66,7 @@ public final class JepsenHistory {
     List<Event> events = events(text);
     if (events.isEmpty()) {
       throw new IllegalArgumentException(
-          "there is no operation in it: neither EDN maps with :process nor lines of a log");
+          "no operations found: expected EDN maps with :process, or log lines");
     }
     boolean keyed =
         events.stream().anyMatch(event -> event.kind() != Kind.CAS && isPair(event.value()));

@@ -22,13 +22,13 @@ record Mutant(
     ALWAYS_JUMPS,
     /** Less than becomes less or equal, and so on. */
     MOVES_BOUNDARY,
-    /** A sum becomes a difference, or the other way round. */
+    /** Swaps addition and subtraction. */
     SWAPS_SIGN,
-    /** The greater of two numbers becomes the smaller one, or the other way round. */
+    /** Swaps {@code min} and {@code max}. */
     SWAPS_BOUND,
     /** A call whose result is not used is left out. */
     SKIPS_CALL,
-    /** A field keeps its value. */
+    /** Removes an assignment to a field. */
     SKIPS_ASSIGNMENT,
     /** A boolean method without branches returns true. */
     ANSWERS_TRUE,

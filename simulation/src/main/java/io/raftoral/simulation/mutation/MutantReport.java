@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Tries a sample of the mutants of some classes, and reports which ones no test noticed. */
+/** Tests a sample of the mutants of some classes, and reports the survivors. */
 public final class MutantReport {
   private static final int EVERY = 20;
 

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * common protocol bugs: a skipped assignment and a skipped call.
  */
 final class Mutations {
-  /** Calls that change nothing a simulation could see. */
+  /** Calls whose effects a simulation cannot observe. */
   private static final List<String> SILENT =
       List.of("org/slf4j/", "Counters", "java/util/Objects", "Listener", "Metrics");
 

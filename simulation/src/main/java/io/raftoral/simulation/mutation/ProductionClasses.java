@@ -15,8 +15,8 @@ import java.util.jar.JarEntry;
 import java.util.stream.Stream;
 
 /**
- * Finds classes by the names that people type: {@code raft.log}, {@code raft.Leader}, {@code
- * workflow.engine.replica}.
+ * Finds classes by abbreviated class or package names, such as {@code raft.log} or {@code
+ * raft.Leader}.
  */
 final class ProductionClasses {
   private static final String OWN = "io.raftoral.";

@@ -50,7 +50,7 @@ public final class SearchProcess {
     for (String profile : profiles) {
       String found = search(Profile.parse(profile), 1, WARM_UP_SEEDS);
       if (!found.equals(UNNOTICED)) {
-        throw new IllegalStateException("the code fails as it is, on seed " + found);
+        throw new IllegalStateException("the unmodified code fails on seed " + found);
       }
     }
     answers.println(READY);

@@ -146,7 +146,7 @@ public final class FailureReport {
               }
             });
     if (different[0] < 0) {
-      return "but not when both are looked at";
+      return "the difference disappears when both runs are traced";
     }
     return "first different event is number "
         + different[0]

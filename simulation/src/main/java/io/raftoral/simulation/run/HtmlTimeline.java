@@ -10,9 +10,8 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * A trace as one page without scripts or references: nodes are columns, time runs down, a message
- * is an arrow from where it left to where it arrived, faults are bars across, and the violation is
- * marked.
+ * Renders a trace as a self-contained HTML page. Nodes are columns, time runs downwards, messages
+ * are arrows, and faults are horizontal bars.
  */
 public final class HtmlTimeline {
   private static final int ROW = 18;
@@ -77,7 +76,7 @@ public final class HtmlTimeline {
     page.append(
             "<p>Columns are nodes, time runs down (rows are events, not to scale). Arrows are messages that arrived; ")
         .append(
-            "a message without an arrow was lost or is still under way; heartbeats are left out. A green bar is a leader's time. ")
+            "a message without an arrow was lost or is still in flight; heartbeats are omitted. A green bar marks a leader. ")
         .append("The violation is at the end.</p>");
     page.append("<h2>What happened</h2><ol>").append(events()).append("</ol><h2>Time line</h2>");
     page.append("<div class=\"line\"><div class=\"names\">");

@@ -101,7 +101,7 @@ public final class Simulation {
     return simulation.run();
   }
 
-  /** Runs a plan on workflow threads of one kind; the kind makes no difference to what happens. */
+  /** Runs a plan with the given thread implementation, which does not affect the result. */
   public static RunResult run(SimPlan plan, EngineThreads.Kind threads) {
     return new Simulation(plan, Trace.recent(), threads, null).run();
   }
@@ -189,7 +189,7 @@ public final class Simulation {
         undecided);
   }
 
-  /** Runs events up to a time; false as soon as something is wrong. */
+  /** Runs events up to a time. Returns false at a violation or a second bootstrap. */
   private boolean runUntil(long untilNanos) {
     while (cluster.checks().violation() == null
         && (awaitsNewGroup || !cluster.checks().wasBootstrappedAgain())) {
@@ -263,7 +263,7 @@ public final class Simulation {
           .violated(
               Invariant.PROGRESS,
               0,
-              "a healthy cluster to keep its leader and be quiet",
+              "a healthy cluster to keep its leader and stay idle",
               unexpectedActivity);
       return false;
     }
@@ -312,7 +312,7 @@ public final class Simulation {
             .violated(
                 promise,
                 0,
-                "a healed cluster to come to rest within "
+                "a healed cluster to converge within "
                     + (deadline / 1_000_000 - plan.faultMs())
                     + " ms",
                 last);
@@ -336,7 +336,7 @@ public final class Simulation {
           .violated(
               Invariant.I8_LINEARIZABLE,
               0,
-              "an order of the operations that explains all answers",
+              "an order of the operations that explains all responses",
               problem);
     }
   }

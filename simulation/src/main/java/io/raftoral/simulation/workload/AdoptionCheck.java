@@ -109,7 +109,7 @@ final class AdoptionCheck {
               || !runs.containsKey(id),
           0,
           "a permit to belong to one process or one record",
-          "that of " + id + " was passed on");
+          "the permit of " + id + " was reused");
       passes.merge(permit, pass.getPasses(), Math::max);
     }
   }
@@ -153,7 +153,11 @@ final class AdoptionCheck {
         node,
         "no node to deny a recorded execution",
         String.valueOf(receipt));
-    require(!deposed, node, "only the owner to judge reports", "a deposed owner has judged " + id);
+    require(
+        !deposed,
+        node,
+        "only the owner to accept or reject reports",
+        "a deposed owner has decided on " + id);
     require(
         !(report.result() instanceof Result.Value)
             || receipt != null && receipt.verdict() == Tasks.Verdict.GONE,

@@ -93,7 +93,7 @@ final class BranchReplay {
         // The rest belongs to the next run, so this one can only have been ended externally.
         case '~' ->
             throw new ProgramCheck.Wrong(
-                "a run that goes on as another one ends as \"" + walk.next().kind() + '"');
+                "a run that continues as new ends as \"" + walk.next().kind() + '"');
         default -> i = block(program, i);
       }
     }
@@ -110,8 +110,7 @@ final class BranchReplay {
     walk.commits();
     while (true) {
       walk.continueEffect(place);
-      // An effect that is interrupted takes a while to end, and something may be handled until
-      // then.
+      // An interrupted effect takes time to end, and handlers may run meanwhile.
       if (cancellable && List.of("cancel", "effect").contains(walk.next().kind())) {
         walk.cancellable();
       }
@@ -199,7 +198,8 @@ final class BranchReplay {
     if (thrown != null) {
       throw thrown;
     }
-    require(failed == !outcome.chars().allMatch(Character::isDigit), child + " came to " + outcome);
+    require(
+        failed == !outcome.chars().allMatch(Character::isDigit), child + " resulted in " + outcome);
     return outcome;
   }
 
@@ -285,11 +285,12 @@ final class BranchReplay {
     Ended end = ends.get(decisive);
     require(
         !(end.thrown() instanceof JournalCursor.Stopped),
-        "branch " + decisive + " was decisive before its end");
+        "branch " + decisive + " decided the join before it ended");
     boolean failed = end.thrown() != null;
     if (kind.equals("fork-all") && together) {
       for (Ended each : ends) {
-        require(each.thrown() == null, "all branches are said to have succeeded, and one has not");
+        require(
+            each.thrown() == null, "the join reports that all branches succeeded, but one failed");
         walk.see(each.value());
       }
       return;
@@ -300,7 +301,7 @@ final class BranchReplay {
           case "fork-any" -> failed == together;
           default -> !together;
         };
-    require(fits, "branch " + decisive + " cannot have been decisive for " + kind);
+    require(fits, "branch " + decisive + " cannot have decided the join of " + kind);
     if (end.thrown() != null) {
       throw end.thrown();
     }

@@ -28,9 +28,7 @@ import org.jspecify.annotations.Nullable;
  * to another completion. The last wait has no timeout, so a lost response keeps the workflow open.
  */
 final class CompletionWorkload {
-  /**
-   * Starts the input of this workflow, followed by the number of times that it continues as new.
-   */
+  /** The prefix of this workflow's input. The number of continuations follows. */
   static final String PROGRAM = "?";
 
   private static final String ID = "completions";
@@ -76,7 +74,7 @@ final class CompletionWorkload {
         : context.<Long>continueAsNew(PROGRAM + (continuations - 1));
   }
 
-  /** Returns what is still open, or null. */
+  /** Describes the unfinished work, or returns null. */
   @Nullable String waitsFor() {
     return finished ? null : "workflow " + ID + " has not finished";
   }

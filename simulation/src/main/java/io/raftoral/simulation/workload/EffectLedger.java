@@ -171,7 +171,7 @@ final class EffectLedger {
     this.service = new ServiceLoad(cluster::violated);
   }
 
-  /** A value that was never seen before. */
+  /** Returns a unique value. */
   long fresh() {
     return ++newestValue;
   }
@@ -181,7 +181,7 @@ final class EffectLedger {
     return leasesHold;
   }
 
-  /** From now on these limits hold for the effects of workflows from the queue. */
+  /** Sets the limits for the effects of queued workflows. */
   void limits(QueueLimits limits) {
     service.limits(limits);
   }
@@ -233,7 +233,7 @@ final class EffectLedger {
       cluster.violated(
           Invariant.I9_JOURNAL,
           node,
-          "an effect to say where it runs, and which attempt it is",
+          "an effect's context to report its node and attempt",
           "" + effect);
     }
     Call before = operations.putIfAbsent(effect.operationKey(), call);
@@ -241,7 +241,7 @@ final class EffectLedger {
       cluster.violated(
           Invariant.I9_JOURNAL,
           node,
-          "an effect to know that it may have begun before",
+          "an effect's context to report that it may be a repetition",
           call + ", after " + before);
     }
     checkKeyPrefix(effect, node, run);
@@ -252,9 +252,9 @@ final class EffectLedger {
       cluster.violated(
           Invariant.I9_JOURNAL,
           node,
-          "effects where "
+          "effects to run only on the node that "
               + effect.fencingToken()
-              + " lets the workflow act, which is node "
+              + " makes the owner, which is node "
               + acting,
           "" + call);
     }
@@ -264,7 +264,7 @@ final class EffectLedger {
       cluster.violated(
           Invariant.I9_JOURNAL,
           node,
-          "an effect's token to be no older than the table of owners that its node has applied, version "
+          "an effect's token to be at least its node's applied owner table version, "
               + version.getValue(),
           "" + call);
     }
@@ -329,7 +329,7 @@ final class EffectLedger {
     if (ended == null) {
       return running.contains(earlier);
     }
-    // A pause may fall between the end of a body and the engine's note of it.
+    // A pause may occur after a body ends and before the engine records that.
     long tokenNanos = call.beganNanos() - TOKEN_NANOS;
     return ended >= tokenNanos || cluster.pausedSince(call.node(), tokenNanos);
   }
@@ -348,7 +348,7 @@ final class EffectLedger {
       cluster.violated(
           Invariant.I9_JOURNAL,
           node,
-          "the effects of a run to keep their names, and a cluster its id",
+          "a run's effect key prefix and the cluster ID never to change",
           known + " became " + prefix + " among " + clusters);
     }
   }
@@ -362,7 +362,7 @@ final class EffectLedger {
       cluster.violated(
           Invariant.I9_JOURNAL,
           call.node(),
-          "no effect of a term before " + newestToken + ", the newest that has run any",
+          "no effect of a term before " + newestToken + ", the newest term that has run an effect",
           "" + call);
     }
     for (Call other : running) {
@@ -375,7 +375,7 @@ final class EffectLedger {
             Invariant.I9_JOURNAL,
             call.node(),
             "effects of a workflow on one node at a time",
-            call + " begins beside " + other);
+            call + " overlaps with " + other);
       }
     }
   }
@@ -400,7 +400,7 @@ final class EffectLedger {
                     Invariant.I9_JOURNAL,
                     node,
                     "effects to stop before leadership is handed over",
-                    "it was, and this goes on: " + call);
+                    "still running after the transfer: " + call);
               }
             }
           });
@@ -420,7 +420,7 @@ final class EffectLedger {
       cluster.violated(
           Invariant.I9_JOURNAL,
           node,
-          "an attempt to find what the ones before it have reported, from "
+          "an attempt to resume from the progress of earlier attempts, from "
               + before
               + " to "
               + known,
@@ -434,7 +434,10 @@ final class EffectLedger {
   void takenOver(int node, long value) {
     if (!values.contains(value)) {
       cluster.violated(
-          Invariant.I9_JOURNAL, node, "outcomes that the world has answered", "" + value);
+          Invariant.I9_JOURNAL,
+          node,
+          "only outcomes that the external service returned",
+          "" + value);
     }
   }
 

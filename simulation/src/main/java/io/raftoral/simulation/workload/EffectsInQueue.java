@@ -199,7 +199,8 @@ final class EffectsInQueue {
     ModeledRequest permitRequest = of(answer.holder()).get(answer.number());
     if (permitRequest == null) {
       if (answer.granted()) {
-        report.violated(Invariant.QUEUES, 0, "places to go to side effects that wait", "" + answer);
+        report.violated(
+            Invariant.QUEUES, 0, "permits to be granted only to waiting side effects", "" + answer);
       }
       return;
     }
@@ -220,8 +221,8 @@ final class EffectsInQueue {
       report.violated(
           Invariant.QUEUES,
           0,
-          "the place of a side effect to wake its run",
-          "run " + permitRequest.run + " sleeps on");
+          "a side effect's permit to wake its run",
+          "run " + permitRequest.run + " stays suspended");
     }
   }
 
@@ -236,7 +237,7 @@ final class EffectsInQueue {
         report.violated(
             Invariant.QUEUES,
             0,
-            "a run that falls asleep to keep the turns of its side effects",
+            "a suspended run to keep the queue positions of its side effects",
             run + " keeps " + positions + " of " + rest);
         return;
       }

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * and stays open if a message is lost.
  */
 final class FamilyWorkload {
-  /** Starts the input of these workflows, followed by their role. */
+  /** The prefix of these workflows' input. Their role follows. */
   static final String PROGRAM = "family:";
 
   private static final String ID = "family";

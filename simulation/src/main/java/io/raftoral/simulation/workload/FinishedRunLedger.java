@@ -144,8 +144,7 @@ final class FinishedRunLedger {
   }
 
   /**
-   * Whether a run that has ended was begun by a start, and not by a restart or by the run before
-   * it.
+   * Whether a finished run was created by a start request, and not by a restart or continue-as-new.
    */
   boolean wasStarted(String id, long run) {
     return !continuing.contains(run)

@@ -189,16 +189,15 @@ final class JournalChecks {
       report.violated(
           Invariant.I9_JOURNAL,
           node,
-          "outcomes to be accepted from those who act for the run at that place of the log, here "
-              + expected,
+          "outcomes to be accepted only from the run's owner at that log index, here " + expected,
           what);
     }
     if (outcomes.getBase() != place.position() - 1 && !Objects.equals(by, authorBefore(place))) {
       report.violated(
           Invariant.I9_JOURNAL,
           node,
-          "outcomes to be accepted from threads that know all before them",
-          what + ", who had read up to " + outcomes.getBase());
+          "outcomes to be accepted only from threads that have seen all earlier outcomes",
+          what + ", which had read up to " + outcomes.getBase());
     }
   }
 

@@ -140,10 +140,10 @@ final class JournalCursor {
     journals.continueEffect(place);
   }
 
-  /** The end of the branch, which has to be the last thing in its journal. */
+  /** Reads the branch's end, which must be its last journal entry. */
   HistoryEntry end(String kind) {
     HistoryEntry end = take(kind);
-    require(isAtEnd(), "the journal of \"" + label + "\" goes on after its end");
+    require(isAtEnd(), "the journal of \"" + label + "\" has entries after its end");
     return end;
   }
 
@@ -267,8 +267,7 @@ final class JournalCursor {
     assigned(take("assign"));
     HistoryEntry answer = take("answer");
     require(
-        answer.value().equals("" + seen),
-        "an update was answered " + answer.value() + ", not " + seen);
+        answer.value().equals("" + seen), "an update returned " + answer.value() + ", not " + seen);
     journals.answered(Long.parseLong(update.value()), answer.value());
   }
 
@@ -280,14 +279,14 @@ final class JournalCursor {
   void assigned(HistoryEntry assigned) {
     require(
         assigned.value().equals("" + seen),
-        "position " + label + assigned.position() + " assigns what was not seen; that was " + seen);
+        "position " + label + assigned.position() + " assigns a wrong hash; expected " + seen);
   }
 
   void assigned(String value) {
     HistoryEntry assigned = take("assign");
     require(
         assigned.value().equals(value),
-        "position " + label + assigned.position() + " assigns not " + value);
+        "position " + label + assigned.position() + " does not assign " + value);
   }
 
   void see(Object value) {

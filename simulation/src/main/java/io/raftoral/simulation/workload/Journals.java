@@ -55,14 +55,14 @@ final class Journals {
     }
   }
 
-  /** What comes next in a branch, null at its end. */
+  /** Returns a branch's next entry, or null at its end. */
   @Nullable HistoryEntry peek(String branch) {
     List<HistoryEntry> journal = entries.getOrDefault(branch, List.of());
     int at = next.getOrDefault(branch, 0);
     return at < journal.size() ? journal.get(at) : null;
   }
 
-  /** Whether the run was ended from outside at this place. */
+  /** Whether the run was terminated or timed out at this position. */
   boolean isStopAt(EffectLedger.Place place) {
     List<HistoryEntry> journal = entries.getOrDefault(place.branch(), List.of());
     return journal.stream()
@@ -126,12 +126,12 @@ final class Journals {
     done.put(place, here);
   }
 
-  /** Where the effect began whose outcome is at {@code place}. */
+  /** Returns the start position of the effect whose outcome is at {@code place}. */
   EffectLedger.Place begun(EffectLedger.Place place) {
     return begun.getOrDefault(place, place);
   }
 
-  /** Where an effect that began at {@code place} has its outcome, or what came instead. */
+  /** Returns the position at which the effect that started at {@code place} ended. */
   EffectLedger.Place done(EffectLedger.Place place) {
     return done.getOrDefault(place, place);
   }
@@ -148,14 +148,14 @@ final class Journals {
     }
   }
 
-  /** Where requests were passed over, if they had come by then. */
+  /** Returns the positions that are valid only if a request had not arrived yet. */
   List<PassedOver> passedOver() {
     return passedOver;
   }
 
   void answered(long update, String answer) {
     ProgramCheck.require(
-        answers.put(update, answer) == null, "update " + update + " was taken twice");
+        answers.put(update, answer) == null, "update " + update + " was handled twice");
   }
 
   /** Returns the results of updates, by argument. */

@@ -10,7 +10,7 @@ import java.util.TreeSet;
  * snapshots.
  */
 final class LogOrder {
-  /** Stands for what did not happen. */
+  /** The index of an event that is not in the log. */
   static final long NEVER = Long.MAX_VALUE;
 
   private record Request(String workflowId, String requestId) {}
@@ -41,7 +41,7 @@ final class LogOrder {
     requests.computeIfAbsent(new Request(workflowId, requestId), any -> new TreeSet<>()).add(index);
   }
 
-  /** Positions of a branch were filled by an entry. */
+  /** Records the log entry that wrote these positions of a branch. */
   void filled(long run, String branch, long first, int count, long index) {
     for (long position = first; position < first + count; position++) {
       positions.putIfAbsent(new Position(run, branch, position), index);

@@ -61,7 +61,7 @@ final class NodeCapabilities {
     return able.getOrDefault(node, true);
   }
 
-  /** The labels of a node's present process. */
+  /** Returns the labels of a node's current process. */
   Set<String> labels(int node) {
     return lacking == Lacking.LABEL && isAble(node) ? Set.of(LABEL) : Set.of();
   }
@@ -79,7 +79,7 @@ final class NodeCapabilities {
     };
   }
 
-  /** Which version clients ask for; 0 if they leave that to the cluster. */
+  /** Returns the version that clients request, or 0 to let the cluster choose. */
   int version() {
     return switch (lacking) {
       case NOTHING -> 0;

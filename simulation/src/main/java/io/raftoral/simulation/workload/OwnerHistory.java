@@ -28,7 +28,7 @@ final class OwnerHistory {
   /** The table version after each change, by log index. */
   private final TreeMap<Long, Long> versions = new TreeMap<>();
 
-  /** The slots of runs, as the state has them. */
+  /** The stored slot of each run. */
   private final Map<Long, Integer> slots = new HashMap<>();
 
   /**
@@ -139,10 +139,7 @@ final class OwnerHistory {
     return !tables.isEmpty();
   }
 
-  /**
-   * The version that a node has that has applied the log up to {@code index}; 0 if there is no
-   * table.
-   */
+  /** Returns the table version at a log index, or 0 if there is no table. */
   long version(long index) {
     Map.Entry<Long, Long> last = versions.floorEntry(index);
     return last == null ? 0 : last.getValue();
@@ -153,7 +150,10 @@ final class OwnerHistory {
     return present().epochs[slots.getOrDefault(run, 0)];
   }
 
-  /** Who owned a run in a version of the table; 0 if there is no such version, -1 if nobody did. */
+  /**
+   * Returns a run's owner in a table version: 0 if the version does not exist, -1 if the run had no
+   * owner.
+   */
   long owner(long version, long run) {
     Table table = tables.get(version);
     int slot = slots.getOrDefault(run, 0);

@@ -79,16 +79,16 @@ final class PermitHolderModel {
     for (long number : numbers) {
       if (!silent && !absent) {
         violated(
-            "a process to lose nothing until two seconds after a late place",
+            "a process to lose nothing until two seconds after a late permit",
             number + " is lost at " + nowMs);
       } else if (!silent && mayBeInUse(asked.get(number))) {
-        violated("a place that may be in use to be kept", number + " is lost at " + nowMs);
+        violated("a permit that may be in use to be kept", number + " is lost at " + nowMs);
       }
       asked.remove(number);
     }
     if (absent && !asked.values().stream().allMatch(this::mayBeInUse)) {
       violated(
-          "a process that does not answer to lose its late places and its turns",
+          "an unresponsive process to lose its late permits and queue positions",
           "it loses " + numbers + " at " + nowMs);
     }
   }
@@ -101,12 +101,12 @@ final class PermitHolderModel {
     Moment late = firstLate();
     long silenceMs = silenceMs(keptForMs);
     if (late != null && nowMs > Math.max(late.appliedMs(), ledMs) + UNUSED_MS + PATIENCE_MS) {
-      violated("a late place to be free after two seconds", "it is taken at " + nowMs);
+      violated("a late permit to be free after two seconds", "it is still held at " + nowMs);
     } else if (!asked.isEmpty()
         && nowMs > Math.max(heard.appliedMs() + silenceMs, ledMs + silenceMs / 2) + PATIENCE_MS) {
       violated(
-          "the places of a silent process to be free after " + silenceMs + " ms",
-          "they are taken at " + nowMs);
+          "the permits of an unresponsive process to be free after " + silenceMs + " ms",
+          "they are still held at " + nowMs);
     }
   }
 
@@ -135,6 +135,12 @@ final class PermitHolderModel {
         Invariant.QUEUES,
         0,
         expected,
-        actual + "; " + name + " was heard at " + heard.groupMs() + " and has " + asked);
+        actual
+            + "; "
+            + name
+            + " sent its last heartbeat at "
+            + heard.groupMs()
+            + " and has "
+            + asked);
   }
 }

@@ -106,7 +106,7 @@ final class Program {
   interface Outside {
     long call(EffectContext effect, boolean once, boolean mayFail, long shown) throws Exception;
 
-    /** A thread of a workflow begins, with the headers of its run. */
+    /** Called when a workflow thread starts, with its run's headers. */
     void begins(String workflowId, Map<String, String> headers);
 
     /** Called when a shadow replays an effect's result. */
@@ -268,10 +268,7 @@ final class Program {
         .nextLong();
   }
 
-  /**
-   * Whether the order in which signals are received is the order in which they came: no two
-   * branches compete.
-   */
+  /** Whether signals are received in arrival order, because no two branches compete for them. */
   static boolean receivesInOrder(String program) {
     for (int i = 0; i < program.length(); i++) {
       if ("(<{".indexOf(program.charAt(i)) >= 0) {

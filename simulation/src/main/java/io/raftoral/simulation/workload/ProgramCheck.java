@@ -38,7 +38,7 @@ final class ProgramCheck {
   record ExternalInputs(
       boolean stopped, boolean cancelled, Map<Long, String> answers, Origin origin, Sent sent) {}
 
-  /** Requests to a workflow, as the log has them. */
+  /** The requests to a workflow, in log order. */
   record Sent(LogOrder order, String workflowId) {
     /** Nothing was sent. */
     static final Sent NOTHING = new Sent(new LogOrder(), "");
@@ -87,7 +87,7 @@ final class ProgramCheck {
    */
   record Finished(RunSummary summary, String input, List<HistoryEntry> journal) {}
 
-  /** What is wrong with a run that has ended, null if nothing is. */
+  /** Describes a violation in a finished run, or returns null. */
   static @Nullable String check(
       Finished run, String program, ExternalInputs asked, EffectLedger.Seen seen) {
     ProgramCheck check =
@@ -125,18 +125,18 @@ final class ProgramCheck {
       }
       kind = end(main);
     } catch (JournalCursor.Stopped stopped) {
-      // Perhaps after the program had come to its end, and before that was committed.
+      // The run may have been stopped after the program ended, but before its end was committed.
       kind = stopped.how();
-      require(asked.stopped(), "a run is " + kind + ", and nobody asked for it");
+      require(asked.stopped(), "a run is " + kind + " without a request");
     }
     require(
         status.name().equalsIgnoreCase(kind.replace('-', '_')),
         "the run is " + status + ", its journal " + kind);
-    require(main.isAtEnd(), "the journal goes on after the end");
+    require(main.isAtEnd(), "the journal has entries after the end");
     long positions = run.summary().checkpoints();
     require(
         positions == run.journal().size(),
-        "its journal is said to have " + positions + " positions");
+        "its reported journal length is " + positions + " positions");
     journals
         .answers()
         .forEach(
@@ -144,7 +144,7 @@ final class ProgramCheck {
               String told = asked.answers().get(value);
               require(
                   told == null || told.equals(answer),
-                  "update " + value + " was answered " + answer + ", not " + told);
+                  "update " + value + " returned " + answer + ", not " + told);
             });
   }
 
@@ -155,14 +155,14 @@ final class ProgramCheck {
       HistoryEntry end = main.end("completed");
       require(
           end.value().equals("" + result),
-          "the run returns " + end.value() + ", and has seen " + result);
+          "the run returns " + end.value() + ", but its observed hash is " + result);
       return "completed";
     } catch (Program.Declined declined) {
       main.end("failed");
       return "failed";
     } catch (JournalCursor.Cancelled cancelled) {
       main.end("cancelled");
-      require(asked.cancelled(), "a run is cancelled, and nobody asked for it");
+      require(asked.cancelled(), "a run is cancelled without a request");
       return "cancelled";
     }
   }
@@ -239,7 +239,7 @@ final class ProgramCheck {
               + passed.requestId()
               + " was accepted at index "
               + accepted
-              + " and not heard at position "
+              + " but not delivered at position "
               + passed.branch()
               + passed.position()
               + ", after index "
@@ -255,7 +255,7 @@ final class ProgramCheck {
           "position "
               + entry.branch()
               + entry.position()
-              + " was filled after the run was terminated at "
+              + " was written after the run was terminated at "
               + stopped);
     }
   }
@@ -278,16 +278,16 @@ final class ProgramCheck {
       require(shown != null, "an effect ran where the program has none: " + call);
       require(
           shown == null || call.shown() == shown,
-          "the world was shown what the journal does not say: " + call);
+          "an effect's input does not follow from the journal: " + call);
       // A terminated run has its end at that position, which its owner may apply later than other
       // nodes.
       EffectLedger.Place done = journals.done(place);
       require(
           !asked.origin().has(journals.storedIn(done.branch()), done.position()),
-          "what was taken over ran again: " + call);
+          "an effect that a restart had copied ran again: " + call);
       require(
           call.known() < done.position() || journals.isStopAt(done),
-          "an effect began when its outcome was committed: " + call);
+          "an effect started after its outcome was committed: " + call);
     }
     for (HistoryEntry entry : run.journal()) {
       boolean known = entry.kind().equals("effect") && !entry.value().equals(Program.UNKNOWN);
@@ -304,7 +304,7 @@ final class ProgramCheck {
           !entry.kind().equals("effect")
               || !isNumber(entry.value())
               || wasAnswered(seen, takenOver ? asked.origin().run() : number, begun, entry.value()),
-          "the world has not answered what the journal says: position "
+          "the external service never returned the recorded outcome: position "
               + entry.branch()
               + entry.position());
     }

@@ -17,9 +17,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 
-/** The workflow code that carries out a {@link Program}: one object for each branch. */
+/** The workflow code that executes a {@link Program}. Each branch has its own instance. */
 final class ProgramRun {
-  /** In the order of the letters with which {@linkplain Program#childId ids of children} end. */
+  /**
+   * The parent close policies, indexed by the last letter of the {@linkplain Program#childId child
+   * ID}.
+   */
   private static final List<ParentClosePolicy> ON_CLOSE =
       List.of(
           ParentClosePolicy.TERMINATE, ParentClosePolicy.REQUEST_CANCEL, ParentClosePolicy.ABANDON);

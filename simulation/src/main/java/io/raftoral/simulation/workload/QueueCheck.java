@@ -60,7 +60,7 @@ final class QueueCheck {
       }
       List<Seen> beside = seen.stream().filter(other -> other.isDuring(one.fromNanos())).toList();
       if (beside.size() > running && one.fromNanos() < freedNanos) {
-        return running + " may run at a time, and these did: " + beside;
+        return running + " may run concurrently, but these overlapped: " + beside;
       }
     }
     return null;

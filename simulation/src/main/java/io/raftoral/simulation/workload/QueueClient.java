@@ -318,14 +318,17 @@ final class QueueClient implements QueueWorkload {
       cluster.violated(
           Invariant.QUEUES,
           node,
-          "each workflow to begin once, of " + starts,
-          queue.begun() + " have begun");
+          "each workflow to be dispatched once, of " + starts,
+          queue.begun() + " were dispatched");
     }
     String wrong =
         QueueCheck.check(entries, limits.running(), freedNanos, id -> ledger.seen(id).calls());
     if (wrong != null && ledger.trustsLeases()) {
       cluster.violated(
-          Invariant.QUEUES, node, "a queue for " + limits + " to keep order and number", wrong);
+          Invariant.QUEUES,
+          node,
+          "a queue for " + limits + " to keep its order and concurrency limit",
+          wrong);
     }
   }
 }

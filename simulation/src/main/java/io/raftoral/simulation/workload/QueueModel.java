@@ -107,7 +107,7 @@ final class QueueModel {
     return limits;
   }
 
-  /** Grows with everything that may have changed the counts. */
+  /** Returns a counter that increases whenever the counts may have changed. */
   long steps() {
     return steps;
   }
@@ -146,13 +146,13 @@ final class QueueModel {
   /** Checks and records an enqueued workflow. */
   void enqueue(String id, QueueEntry entry) {
     if (taken.put(id, entry) != null) {
-      violated("a workflow to be taken once", id + " is taken again");
+      violated("a workflow to be enqueued once", id + " is enqueued again");
     } else if (draining) {
-      violated("a queue that drains to take nothing", id + " is taken");
+      violated("a draining queue to accept nothing", id + " is accepted");
     } else if (hasEnoughWaiting()) {
-      violated(limits.waiting() + " to wait at most", id + " is taken");
+      violated(limits.waiting() + " to wait at most", id + " is accepted");
     } else if (isDuplicate(entry)) {
-      violated("one workflow to wait under a deduplication key", id + " is taken with " + entry);
+      violated("one workflow to wait under a deduplication key", id + " is accepted with " + entry);
     }
     waiting.put(id, entry);
     updatePositions();
@@ -163,7 +163,7 @@ final class QueueModel {
    */
   void enqueueChild(String id, QueueEntry entry) {
     if (isOpen(id)) {
-      violated("a workflow to be taken once", id + " is taken again");
+      violated("a workflow to be enqueued once", id + " is enqueued again");
     }
     taken.put(id, entry);
     waiting.put(id, entry);
@@ -176,7 +176,7 @@ final class QueueModel {
   void requeue(String id) {
     QueueEntry entry = taken.get(id);
     if (entry == null || isOpen(id) && !isWaiting(id)) {
-      violated("a workflow that has begun to go on without waiting again", id + " waits");
+      violated("a dispatched workflow to continue without waiting again", id + " waits");
       return;
     }
     waiting.remove(id);
@@ -188,8 +188,7 @@ final class QueueModel {
   void restartWithoutQueueing(String id) {
     if (!isOpen(id) || isWaiting(id)) {
       violated(
-          "a workflow that is restarted while it waits, or after its end, to wait for a place",
-          id + " runs");
+          "a queued or finished workflow that is restarted to wait for a permit", id + " runs");
     }
     steps++;
   }
@@ -197,15 +196,15 @@ final class QueueModel {
   /** Checks the rejection of a side effect or scheduled run, which has no reported reason. */
   void refuses(String id) {
     if (!draining && !hasEnoughWaiting()) {
-      violated(
-          "a queue that is not full and does not drain to take what comes", id + " is refused");
+      violated("a queue that is neither full nor draining to accept new work", id + " is refused");
     }
   }
 
-  /** A start was refused because too many wait. */
+  /** Checks a start that was refused because the queue is full. */
   void refusesAsFull(String id) {
     if (!hasEnoughWaiting()) {
-      violated("a queue to take workflows until " + limits.waiting() + " wait", id + " is refused");
+      violated(
+          "a queue to accept workflows until " + limits.waiting() + " wait", id + " is refused");
     }
   }
 
@@ -217,7 +216,7 @@ final class QueueModel {
   void refusesAsDraining(String id) {
     marks.hit(Mark.QUEUE_DRAINED);
     if (!draining) {
-      violated("a queue that does not drain to take workflows", id + " is refused");
+      violated("a queue that does not drain to accept workflows", id + " is refused");
     }
   }
 
@@ -241,7 +240,7 @@ final class QueueModel {
   void dispatch(String id, long nowMs) {
     QueueEntry entry = waiting.get(id);
     if (entry == null) {
-      violated("a workflow to begin once, and only if it waits", id + " begins");
+      violated("a workflow to be dispatched once, and only if it is queued", id + " begins");
       return;
     }
     checkCapacity(id, entry);
@@ -256,9 +255,9 @@ final class QueueModel {
 
   private void checkCapacity(String id, QueueEntry entry) {
     if (purged.contains(id)) {
-      violated("a workflow that was purged never to begin", id + " begins");
+      violated("a purged workflow never to be dispatched", id + " begins");
     } else if (paused) {
-      violated("nothing to begin while the queue is paused", id + " begins");
+      violated("no dispatch while the queue is paused", id + " begins");
     } else if (isFull()) {
       violated(limits.running() + " to run at a time", id + " begins");
     } else if (!isBelowKeyLimit(entry.key())) {
@@ -292,7 +291,7 @@ final class QueueModel {
             .getKey();
     if (!first.equals(id)) {
       violated(
-          "those of a key and priority to begin in the order of their starts",
+          "workflows of one key and priority to be dispatched in the order of their starts",
           id + " begins before " + first);
     }
     boolean forTheOldest = (begun + 1) % FOR_THE_OLDEST == 0;
@@ -300,7 +299,9 @@ final class QueueModel {
     positions.forEach(
         (other, otherSince) -> {
           if (forTheOldest && otherSince < since) {
-            violated("every tenth place to go to the oldest turn", id + " begins before " + other);
+            violated(
+                "every tenth permit to go to the oldest queue position",
+                id + " begins before " + other);
           } else if (!forTheOldest && other.priority() < line.priority()) {
             violated("a better priority to go first", id + " begins before " + other);
           } else if (other.priority() == line.priority() && otherSince < since) {
@@ -329,7 +330,8 @@ final class QueueModel {
             || !entry.key().isEmpty()
             || !waiting.values().stream().allMatch(entry::equals))) {
       violated(
-          "no place to be lent with a rate, a key, or past another line", id + " gets one " + lent);
+          "no permit reuse with a rate limit, with a key, or ahead of another subqueue",
+          id + " gets one " + lent);
     }
   }
 
@@ -379,13 +381,15 @@ final class QueueModel {
    */
   void settled() {
     if (!purged.isEmpty()) {
-      violated("a purge to end all that wait", purged + " are left");
+      violated("a purge to end all queued workflows", purged + " are left");
     } else if (!paused && !isFull() && limits.rate() == 0 && !positions.isEmpty()) {
-      violated("workflows to begin when there is room", "none begins of " + positions.keySet());
+      violated(
+          "workflows to be dispatched when there is capacity",
+          "none is dispatched of " + positions.keySet());
     } else if (reuseMode != PermitReuse.NONE && !mayStayCached()) {
       violated(
-          "loans to end with a pause, and to be short while others wait",
-          "places are lent " + reuseMode);
+          "permit reuse to end with a pause, and to be short while others wait",
+          "the reuse mode is " + reuseMode);
     }
   }
 
@@ -427,6 +431,6 @@ final class QueueModel {
         + " run and "
         + waiting.keySet()
         + " wait"
-        + (withoutPermit.isEmpty() ? "" : ", and " + withoutPermit + " have no places");
+        + (withoutPermit.isEmpty() ? "" : ", and " + withoutPermit + " have no permits");
   }
 }

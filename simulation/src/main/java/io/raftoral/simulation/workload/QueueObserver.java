@@ -139,8 +139,8 @@ final class QueueObserver {
       cluster.violated(
           Invariant.QUEUES,
           node,
-          "side effects to run in places of their process, and in a late one only when that was heard again",
-          running + " run in " + effects.usable(node) + " such places, while " + ofEffects);
+          "side effects to run only with their process's permits, and with late ones only after a heartbeat",
+          running + " run with " + effects.usable(node) + " usable permits, while " + ofEffects);
     }
   }
 
@@ -180,8 +180,7 @@ final class QueueObserver {
       case ACTION_DRAIN -> model.drain();
       case ACTION_PURGE -> model.purge(change.getRequestId());
       default ->
-          throw new IllegalStateException(
-              "the model of a queue does not know " + change.getAction());
+          throw new IllegalStateException("the queue model does not support " + change.getAction());
     }
   }
 }

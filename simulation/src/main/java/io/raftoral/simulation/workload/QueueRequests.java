@@ -52,7 +52,7 @@ final class QueueRequests {
     this.mayBeRejected = mayBeRejected;
   }
 
-  /** The start of a program into a queue. */
+  /** Returns the request that starts a program in a queue. */
   static Request.StartAgain startOf(String id, String program, QueueEntry entry) {
     Request.Start start =
         new Request.Start(
@@ -98,7 +98,7 @@ final class QueueRequests {
                 Invariant.QUEUES,
                 node,
                 "a start to return when its workflow is in the queue",
-                id + " never was");
+                id + " was never enqueued");
           }
           done.accept(answer instanceof Answer.Started started ? started : null);
         });

@@ -93,7 +93,7 @@ final class RollingUpgrade {
     this.older = OLDER.get((int) world.random("older release").between(0, OLDER.size() - 1));
   }
 
-  /** Restarts each node with the next release at a time of its own. */
+  /** Schedules each node's restart with the next release, at a random time. */
   void plan(long withinMs) {
     SimRandom times = world.random("upgrade");
     for (int node = 1; node <= cluster.nodes(); node++) {
@@ -118,7 +118,7 @@ final class RollingUpgrade {
     return isPlanned() && world.nowNanos() >= upgradedNanos.getOrDefault(node, Long.MAX_VALUE);
   }
 
-  /** A process begins; returns the newest format that its release knows. */
+  /** Records the start of a process, and returns the newest format that its release supports. */
   int begins(int node) {
     boolean before = isPlanned() && !hasNext(node);
     if (before) {

@@ -32,7 +32,7 @@ final class RunsInQueue {
   /** The requested queue entries of children, by ID. */
   private final Map<String, QueueEntry> children = new HashMap<>();
 
-  /** Ids of the workflows that the present command has ended. */
+  /** The IDs of the workflows that the current command has ended. */
   private final Set<String> ended = new HashSet<>();
 
   /** The schedule whose runs are queued, or null. {@code scheduled} is the ID of its latest run. */
@@ -115,8 +115,8 @@ final class RunsInQueue {
         report.violated(
             Invariant.QUEUES,
             0,
-            "a schedule's run that waits to count as open",
-            id + " is taken beside " + scheduled);
+            "a schedule's queued run to count as open",
+            id + " is enqueued concurrently with " + scheduled);
       }
       scheduled = id;
     }

@@ -46,7 +46,7 @@ final class ScheduleCheck {
   }
 
   /**
-   * What is wrong with the runs that a schedule has started, null if nothing is.
+   * Describes a violation in a schedule's runs, or returns null.
    *
    * @param started all its runs, which must have ended
    */
@@ -79,20 +79,20 @@ final class ScheduleCheck {
         // A request that is repeated after its run was deleted starts another.
         continue;
       }
-      ProgramCheck.require(first, "a time has started two runs: " + run);
+      ProgramCheck.require(first, "one due time has started two runs: " + run);
       ProgramCheck.require(
           timeMs % expectations.periodMs() == 0 && timeMs > expectations.createdMs(),
-          "no such time: " + run);
-      ProgramCheck.require(timeMs > last, "a later time came first: " + run);
+          "no such due time: " + run);
+      ProgramCheck.require(timeMs > last, "due times ran out of order: " + run);
       last = timeMs;
       long lateMs = run.startedAt().toEpochMilli() - timeMs;
       boolean mayWait =
           expectations.overlap().name().startsWith("BUFFER")
               || expectations.overlap() == OverlapPolicy.CANCEL_OTHER;
-      ProgramCheck.require(lateMs >= 0, "it began before its time: " + run);
+      ProgramCheck.require(lateMs >= 0, "a run started before its due time: " + run);
       ProgramCheck.require(
           lateMs <= expectations.catchUpMs() || mayWait,
-          "it began " + lateMs + " ms too late: " + run);
+          "a run started " + lateMs + " ms too late: " + run);
     }
     return last;
   }
@@ -102,8 +102,7 @@ final class ScheduleCheck {
       RunSummary before = runs.get(i - 1);
       RunSummary run = runs.get(i);
       ProgramCheck.require(
-          endMs(before) <= run.startedAt().toEpochMilli(),
-          "a run began beside another one: " + run + ", " + before);
+          endMs(before) <= run.startedAt().toEpochMilli(), "runs overlap: " + run + ", " + before);
     }
   }
 
@@ -114,7 +113,7 @@ final class ScheduleCheck {
         timeMs += expectations.periodMs()) {
       ProgramCheck.require(
           decisions.decidedMs().containsKey(timeMs),
-          "nobody has looked at " + Instant.ofEpochMilli(timeMs));
+          "no decision for due time " + Instant.ofEpochMilli(timeMs));
     }
     decisions
         .decidedMs()
@@ -124,12 +123,14 @@ final class ScheduleCheck {
               boolean started = begun.contains(timeMs);
               ProgramCheck.require(
                   !started || !missed || expectations.extra().contains(timeMs),
-                  "a run for " + Instant.ofEpochMilli(timeMs) + ", which was missed for too long");
+                  "a run for "
+                      + Instant.ofEpochMilli(timeMs)
+                      + ", which is outside the catch-up window");
               ProgramCheck.require(
                   started || missed || hadReason(timeMs, atMs, newest),
                   "no run for "
                       + Instant.ofEpochMilli(timeMs)
-                      + ", and no reason for that at "
+                      + ", and no reason to skip it at "
                       + Instant.ofEpochMilli(atMs));
             });
   }

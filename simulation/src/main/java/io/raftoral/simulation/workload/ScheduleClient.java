@@ -185,7 +185,7 @@ final class ScheduleClient {
     Schedule stored = engine.views().schedule(schedule.id());
     if (stored == null) {
       throw new IllegalStateException(
-          "schedule " + schedule.id() + " is gone, and nobody has deleted it");
+          "schedule " + schedule.id() + " is missing although it was not deleted");
     }
     return stored;
   }
@@ -209,7 +209,7 @@ final class ScheduleClient {
   private void step(Runnable next) {
     switch (random.nextInt(3)) {
       case 0 -> {
-        // No multiple of any period.
+        // Not a multiple of any period.
         long named = createdMs / 1_000 * 1_000 + 1 + requests;
         extra.add(named);
         change(Kind.TRIGGER, named, 0, engine -> next.run());
@@ -263,7 +263,7 @@ final class ScheduleClient {
                           cluster.violated(
                               Invariant.I9_JOURNAL,
                               node,
-                              "a schedule that is paused to take no time",
+                              "a paused schedule to process no due time",
                               "" + seen.progress());
                         }
                       });

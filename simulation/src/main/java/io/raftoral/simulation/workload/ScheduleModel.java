@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * catch-up window.
  */
 final class ScheduleModel {
-  /** Stands for a time that does not come. */
+  /** The time of an event that never occurs. */
   static final long NEVER = Long.MAX_VALUE;
 
   /** A due time that is processed this late counts as delayed by an outage. */

@@ -24,10 +24,10 @@ final class ServiceLoad {
 
   private final Report report;
 
-  /** The calls that the service works on, and until when. */
+  /** The calls in progress, with their end times. */
   private final Map<Call, Long> untilNanos = new LinkedHashMap<>();
 
-  /** When calls have arrived under a rate. */
+  /** The arrival times of calls while a rate limit applied. */
   private final List<Long> arrivedNanos = new ArrayList<>();
 
   private QueueLimits limits = QueueLimits.NONE;

@@ -32,7 +32,7 @@ final class SharedStateProgram {
   /** The handler that must not be interleaved with other code; empty if there is none. */
   private String exclusive = "";
 
-  /** What a process offers to the program. */
+  /** The services that a simulated process provides to the program. */
   interface Environment {
     /** The concurrency limit in this process's configuration. */
     int atOnce();

@@ -18,10 +18,10 @@ import java.util.concurrent.TimeoutException;
  * the workflow has just recorded.
  */
 final class TaskProgram {
-  /** Starts the input of this workflow. */
+  /** The prefix of this workflow's input. */
   static final String PREFIX = "@";
 
-  /** Starts the IDs of workflows whose tasks may be adopted. */
+  /** The ID prefix of workflows whose tasks may be adopted. */
   static final String ADOPTABLE = "adoptable";
 
   /** The letters of programs. */

@@ -425,7 +425,7 @@ final class WorkflowClient {
               Invariant.I9_JOURNAL,
               node,
               "child " + entry.name() + " to end with its parent " + id,
-              child == null ? "no such run" : "it goes on");
+              child == null ? "no such run" : "it is still open");
         }
       }
     }
@@ -518,7 +518,7 @@ final class WorkflowClient {
       String wrong = wrong(run);
       if (wrong != null) {
         cluster.violated(
-            Invariant.I9_JOURNAL, node, "a run of " + id + " that its program can have", wrong);
+            Invariant.I9_JOURNAL, node, "a run of " + id + " that matches its program", wrong);
       }
       for (HistoryEntry entry : run.journal()) {
         if (entry.kind().equals("child-start")) {
@@ -557,7 +557,7 @@ final class WorkflowClient {
               - run.summary().startedAt().toEpochMilli();
       // A continued run has only the remainder of the timeout.
       if (timeoutMs == 0 || tookMs < timeoutMs && run.input().equals(program)) {
-        return "it timed out after " + tookMs + " ms, and had " + timeoutMs;
+        return "it timed out after " + tookMs + " ms, but its timeout is " + timeoutMs;
       }
     }
     return ProgramCheck.check(run, program, circumstances, shared.ledger().seen(id));

@@ -55,7 +55,7 @@ class JepsenHistoryTest {
         "[5 7]              | ILLEGAL",
         "[5 7] :error :did-not-succeed | ILLEGAL",
         "[6 7]              | LINEARIZABLE",
-        // Another reason says nothing about the value.
+        // Any other error implies nothing about the value.
         "[5 7] :error :timeout | LINEARIZABLE"
       })
   void compareAndSetThatFailsHasFoundAnotherValue(String answer, Verdict verdict) {

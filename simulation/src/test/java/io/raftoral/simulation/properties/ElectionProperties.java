@@ -28,7 +28,7 @@ class ElectionProperties {
         .as("leaders of each term")
         .allSatisfy(nodes -> assertThat(nodes).hasSize(1));
     assertThat(run.longestSearch())
-        .as("election time-outs without a leader")
+        .as("election timeouts without a leader")
         .isLessThan(Plans.patience(plan));
     assertThat(run.missingInLeaders()).as("committed entries that a leader lacked").isZero();
   }
@@ -42,7 +42,7 @@ class ElectionProperties {
     ClusterObserver run = ClusterObserver.of(plan);
     Assume.that(run.leadersLost() > 0);
 
-    assertThat(run.longestSuccession()).as("election time-outs without a leader").isLessThan(1.6);
+    assertThat(run.longestSuccession()).as("election timeouts without a leader").isLessThan(1.6);
   }
 
   /**

@@ -25,7 +25,7 @@ class FailoverProperties {
 
     assertThat(run.missingInLeaders()).as("committed entries that a leader lacked").isZero();
     assertThat(run.longestStandstill())
-        .as("election time-outs without progress")
+        .as("election timeouts without progress")
         .isLessThan(Plans.patience(plan));
     assertThat(run.agreed()).as("all logs are the same in the end").isTrue();
   }

@@ -26,7 +26,7 @@ class PartitionProperties {
 
     assertThat(run.doneByMinorities()).as("entries that a minority committed").isZero();
     assertThat(run.longestStandstill())
-        .as("election time-outs without progress")
+        .as("election timeouts without progress")
         .isLessThan(Plans.patience(plan));
     assertThat(run.agreed()).as("all logs are the same in the end").isTrue();
   }

@@ -95,19 +95,23 @@ class WorkflowProperties {
     cluster.close();
     Assume.that(struck > 0);
 
-    assertThat(world).as("steps as the world has seen them").isSorted();
+    assertThat(world).as("steps in execution order").isSorted();
     assertThat(world.size() - world.stream().distinct().count())
         .as("steps that were repeated")
         .isLessThanOrEqualTo(struck);
-    assertThat(unknown.size()).as("effects whose end is unknown").isLessThanOrEqualTo(struck);
+    assertThat(unknown.size()).as("effects with an unknown outcome").isLessThanOrEqualTo(struck);
     for (int step = 0; step < STEPS; step++) {
       int times = Collections.frequency(world, step);
       if (step % 2 == 0) {
-        assertThat(times).as("times of step %s, at least once", step).isPositive();
+        assertThat(times).as("executions of at-least-once step %s", step).isPositive();
       } else if (unknown.contains(step)) {
-        assertThat(times).as("times of step %s, at most once", step).isLessThanOrEqualTo(1);
+        assertThat(times)
+            .as("executions of at-most-once step %s, whose outcome is unknown", step)
+            .isLessThanOrEqualTo(1);
       } else {
-        assertThat(times).as("times of step %s, at most once and done", step).isEqualTo(1);
+        assertThat(times)
+            .as("executions of at-most-once step %s, which completed", step)
+            .isEqualTo(1);
       }
     }
   }

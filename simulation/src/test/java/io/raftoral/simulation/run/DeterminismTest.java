@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class DeterminismTest {
   private static final List<Long> SEEDS = List.of(1L, 2L, 3L, 4L, 5L, 6L);
 
-  /** Of the seeds, from the first run of each. */
+  /** The hash of each seed's first run. */
   private static final List<String> HASHES = SEEDS.stream().map(DeterminismTest::hash).toList();
 
   private static String hash(long seed) {
@@ -30,7 +30,7 @@ class DeterminismTest {
         seed, seed % 3 == 0 ? Profile.WORKFLOW : seed % 3 == 1 ? Profile.OWNERS : Profile.SWARM, 0);
   }
 
-  /** Prints the hashes of the seeds; what the test runs in another JVM. */
+  /** Prints the hashes of the seeds. The test runs this in another JVM. */
   public static void main(String[] args) {
     HASHES.forEach(System.out::println);
   }

@@ -38,10 +38,10 @@ class SimulationTest {
 
   @Test
   void withoutFaultsOneLeaderStays() {
-    // Without the phase in which a healed cluster has to show that it can hand leadership over.
+    // Skip the liveness check, which transfers leadership.
     RunResult result = passes(SimPlan.calm(7, 5, 20_000).withTimes(20_000, 0));
     assertThat(result.counts().elections()).isEqualTo(1);
-    // Only what is under way when the clients are told to stop stays without an answer.
+    // Only requests that are in flight when the clients stop get no response.
     assertThat(result.counts().unanswered())
         .isLessThanOrEqualTo(result.plan().workload().clients());
   }

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 
 /** Checks that random programs cover the workflow API. */
 class LanguageTest {
-  /** What workflow code is given. */
+  /** The API that workflow code uses. */
   private static final List<Class<?>> API =
       List.of(
           WorkflowContext.class,
@@ -45,7 +45,7 @@ class LanguageTest {
           Completion.class,
           Saga.class);
 
-  /** Those that call the API on behalf of programs. */
+  /** The classes that call the API on behalf of programs. */
   private static final List<Class<?>> SPEAKERS =
       List.of(
           TaskProgram.class,
@@ -57,23 +57,19 @@ class LanguageTest {
           RandomWorkflows.class,
           EffectLedger.class);
 
-  /** What programs do not do, and why not. */
+  /** The methods that programs do not call, each with the reason. */
   private static final Map<String, String> LEFT_OUT =
       Map.ofEntries(
           Map.entry("WorkflowContext.onUpdate/4", "its default calls the one with a validator"),
-          Map.entry(
-              "WorkflowContext.sleepUntil/1", "its default sleeps for what is left until then"),
-          Map.entry("Effect.name/0", "what was asked for"),
+          Map.entry("WorkflowContext.sleepUntil/1", "its default sleeps for the remaining time"),
+          Map.entry("Effect.name/0", "only returns the caller's argument"),
           Map.entry(
               "Effect.withPlatformThread/0",
               "the simulator has one kind of thread, and effects in branches already take the same path: see PlatformThreadEffectsTest"),
-          Map.entry(
-              "EffectContext.counts/0",
-              "of no influence on the run: EffectCountsTest shows what becomes of them"),
-          Map.entry("ReplicatedVar.name/0", "what was asked for"),
+          Map.entry("EffectContext.counts/0", "does not affect the run: see EffectCountsTest"),
+          Map.entry("ReplicatedVar.name/0", "only returns the caller's argument"),
           Map.entry("ReplicatedVar.get/0", "the program remembers what it has assigned"),
-          Map.entry(
-              "ReplicatedList", "one kind of change stands for all: each assigns the whole list"),
+          Map.entry("ReplicatedList", "one mutator covers all: each assigns the whole list"),
           Map.entry("ReplicatedMap", "likewise"),
           Map.entry(
               "WorkflowContext.nextEffectIs/1",
@@ -120,7 +116,7 @@ class LanguageTest {
         .flatMap(type -> Arrays.stream(type.getDeclaredMethods()))
         .filter(method -> Modifier.isPublic(method.getModifiers()) && !method.isSynthetic())
         .filter(method -> !Set.of("equals", "hashCode", "toString").contains(method.getName()))
-        // The same for types that have arguments.
+        // Overloads for generic types behave the same.
         .filter(method -> !List.of(method.getParameterTypes()).contains(TypeRef.class))
         .map(LanguageTest::name)
         .collect(Collectors.toCollection(TreeSet::new));

@@ -30,7 +30,7 @@ class PermitHolderModelTest {
     return new Moment(ms, ms);
   }
 
-  /** All was right so far, and the step breaks one rule. */
+  /** Asserts that no rule was violated so far, and that the step violates exactly this one. */
   private void breaks(String rule, Runnable step) {
     assertThat(broken).isEmpty();
     step.run();

@@ -51,7 +51,7 @@ class ProgramCheckTest {
                 false,
                 entry(1, "assign", "0"),
                 entry(2, "completed", "1")))
-        .contains("returns 1, and has seen 0");
+        .contains("returns 1, but its observed hash is 0");
   }
 
   @Test
@@ -59,7 +59,7 @@ class ProgramCheckTest {
     assertThat(check("!", RunStatus.TERMINATED, true, entry(1, "terminated", ""))).isNull();
     assertThat(check("~a", RunStatus.TERMINATED, true, entry(1, "terminated", ""))).isNull();
     assertThat(check("!", RunStatus.TERMINATED, false, entry(1, "terminated", "")))
-        .contains("nobody asked for it");
+        .contains("without a request");
   }
 
   @Test
@@ -102,11 +102,11 @@ class ProgramCheckTest {
   @Test
   void aRequestAcceptedBeforeSuspensionMustBeDelivered() {
     assertThat(sleeper("end", 7))
-        .contains("request end was accepted at index 7 and not heard at position 2");
+        .contains("request end was accepted at index 7 but not delivered at position 2");
     assertThat(sleeper("u1", 7))
-        .contains("request u1 was accepted at index 7 and not heard at position 2");
-    assertThat(sleeper("end", 15)).as("it may have come too late for the thread").isNull();
-    assertThat(sleeper("end", 3)).as("it was for the run before").isNull();
+        .contains("request u1 was accepted at index 7 but not delivered at position 2");
+    assertThat(sleeper("end", 15)).as("the request may have arrived after the wait").isNull();
+    assertThat(sleeper("end", 3)).as("the request belongs to the previous run").isNull();
   }
 
   @Test
@@ -138,8 +138,8 @@ class ProgramCheckTest {
   }
 
   /**
-   * A run that hears the second request of a kind, waits once more, and hears nothing. The first
-   * one went to a run of its id that was forgotten since.
+   * A run that receives the second request of a kind, and nothing in its next wait. The first
+   * request went to a deleted run with the same ID.
    */
   private static @Nullable String secondAlone(
       String program, String requestId, HistoryEntry... heard) {

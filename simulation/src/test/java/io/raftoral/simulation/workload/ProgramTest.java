@@ -16,10 +16,7 @@ class ProgramTest {
     assertThat(Block.at("+ab;c", 0)).isEqualTo(new Block(List.of("ab"), 3));
   }
 
-  /**
-   * Goes through a program and everything in it; an opening bracket without a closing one is an
-   * exception.
-   */
+  /** Parses a program and its nested blocks. Throws if a bracket is not closed. */
   private static void takeApart(String program) {
     for (int i = 0; i < program.length(); i++) {
       if ("(<{[+*".indexOf(program.charAt(i)) >= 0) {

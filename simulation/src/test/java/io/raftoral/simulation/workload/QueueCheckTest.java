@@ -43,9 +43,9 @@ class QueueCheckTest {
   @Test
   void exceedingTheConcurrencyLimitIsDetected() {
     assertThat(check(1, 99, Map.of("q1", at(1, 5), "q2", at(6), "q3", at(2, 3))))
-        .startsWith("1 may run at a time, and these did");
+        .startsWith("1 may run concurrently, but these overlapped");
     assertThat(check(1, 1, Map.of("q1", at(1, 5), "q2", at(6), "q3", at(2, 3))))
-        .as("after the limit is gone")
+        .as("after the limit is lifted")
         .isNull();
   }
 

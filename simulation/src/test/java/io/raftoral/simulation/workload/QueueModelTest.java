@@ -32,7 +32,7 @@ class QueueModelTest {
     }
   }
 
-  /** All was right so far, and the step breaks one rule. */
+  /** Asserts that no rule was violated so far, and that the step violates exactly this one. */
   private void breaks(String rule, Runnable step) {
     assertThat(broken).isEmpty();
     step.run();
@@ -44,7 +44,7 @@ class QueueModelTest {
   void aWorkflowIsEnqueuedOnceAndStartsOnce() {
     take(PLAIN, "a");
     begin(0, "a");
-    breaks("to begin once", () -> begin(0, "a"));
+    breaks("to be dispatched once", () -> begin(0, "a"));
     model.ends("a", false);
     assertThat(model.counts()).isEqualTo(new QueueModel.Counts(0, 0, 1));
     breaks("taken once", () -> take(PLAIN, "a"));
@@ -57,7 +57,7 @@ class QueueModelTest {
     begin(0, "a");
     model.settled();
     model.ends("a", false);
-    breaks("when there is room", model::settled);
+    breaks("when there is capacity", model::settled);
     breaks("to wait until it begins", () -> model.ends("b", true));
   }
 
@@ -144,7 +144,7 @@ class QueueModelTest {
   @Test
   void grantingTheTenthPermitByPriorityIsDetected() {
     giveNinePlacesPast("old");
-    breaks("every tenth place", () -> begin(0, "10"));
+    breaks("every tenth permit", () -> begin(0, "10"));
   }
 
   @Test
@@ -175,7 +175,7 @@ class QueueModelTest {
     model.drain();
     begin(0, "a");
     model.refusesAsDraining("b");
-    breaks("to take nothing", () -> take(PLAIN, "b"));
+    breaks("to accept nothing", () -> take(PLAIN, "b"));
     model.resume();
     breaks("does not drain", () -> model.refusesAsDraining("c"));
   }
@@ -190,9 +190,9 @@ class QueueModelTest {
     model.purge("first");
     model.settled();
     model.purge("second");
-    breaks("to end all that wait", model::settled);
+    breaks("to end all queued workflows", model::settled);
     model.resume();
-    breaks("never to begin", () -> begin(0, "b"));
+    breaks("never to be dispatched", () -> begin(0, "b"));
   }
 
   @Test
@@ -219,7 +219,7 @@ class QueueModelTest {
     model.sleeps("a", Long.MAX_VALUE, true);
     model.settled();
     model.sleeps("a", 1_000, false);
-    breaks("when there is room", model::settled);
+    breaks("when there is capacity", model::settled);
     assertThat(model.isOpen("a")).isTrue();
   }
 
@@ -229,9 +229,9 @@ class QueueModelTest {
     begin(0, "a");
     model.restartWithoutQueueing("a");
     breaks("without waiting again", () -> model.requeue("a"));
-    breaks("to wait for a place", () -> model.restartWithoutQueueing("b"));
+    breaks("to wait for a permit", () -> model.restartWithoutQueueing("b"));
     model.ends("a", false);
-    breaks("to wait for a place", () -> model.restartWithoutQueueing("a"));
+    breaks("to wait for a permit", () -> model.restartWithoutQueueing("a"));
     model.requeue("b");
     breaks("order of their starts", () -> begin(0, "b"));
   }
@@ -246,6 +246,6 @@ class QueueModelTest {
     model.settled();
     take(PLAIN.withPriority(1), "c");
     breaks("to be short", model::settled);
-    breaks("past another line", () -> model.allowReuse("c", PermitReuse.BRIEF));
+    breaks("ahead of another subqueue", () -> model.allowReuse("c", PermitReuse.BRIEF));
   }
 }

@@ -19,12 +19,15 @@ class ScheduleCheckTest {
   private static final Map<Long, Long> IN_TIME =
       Map.of(12_000L, 12_000L, 13_000L, 13_000L, 14_000L, 14_000L);
 
-  /** A schedule of every second, created at 10.5 s, watched from 12 to 15 s. */
+  /**
+   * Checks a schedule that fires every second, is created at 10.5 s, and is observed from 12 to 15
+   * s.
+   */
   private static @Nullable String check(OverlapPolicy overlap, RunSummary... runs) {
     return check(overlap, IN_TIME, runs);
   }
 
-  /** Likewise, with the times at which it was decided about each of its times. */
+  /** Checks the same schedule, given when each due time was processed. */
   private static @Nullable String check(
       OverlapPolicy overlap, Map<Long, Long> decidedMs, RunSummary... runs) {
     return ScheduleCheck.check(
@@ -41,7 +44,7 @@ class ScheduleCheckTest {
         List.of(runs));
   }
 
-  /** The run of a time, in the order of the times. */
+  /** Returns the run for a due time. Run numbers follow the order of the due times. */
   private static RunSummary run(long timeMs, long fromMs, long toMs) {
     return new RunSummary(
         "s1@" + Instant.ofEpochMilli(timeMs),
@@ -78,7 +81,7 @@ class ScheduleCheckTest {
     outage.put(11_000L, 16_001L);
     assertThat(check(OverlapPolicy.SKIP, outage, watched)).isNull();
     assertThat(check(OverlapPolicy.BUFFER_ONE, outage, with(run(11_000, 11_900, 11_950), watched)))
-        .contains("which was missed for too long");
+        .contains("which is outside the catch-up window");
   }
 
   @Test
@@ -99,8 +102,7 @@ class ScheduleCheckTest {
       run(12_000, 12_001, 13_500), run(13_000, 13_000, 13_100), run(14_000, 14_000, 14_100)
     };
     assertThat(check(OverlapPolicy.ALLOW, overlapping)).isNull();
-    assertThat(check(OverlapPolicy.TERMINATE_OTHER, overlapping))
-        .contains("began beside another one");
+    assertThat(check(OverlapPolicy.TERMINATE_OTHER, overlapping)).contains("runs overlap");
   }
 
   private static RunSummary[] with(RunSummary first, RunSummary... rest) {
@@ -114,9 +116,10 @@ class ScheduleCheckTest {
     };
     assertThat(check(OverlapPolicy.SKIP, with(run(9_000, 10_600, 10_700), rest))).isNull();
     assertThat(check(OverlapPolicy.SKIP, with(run(8_000, 10_600, 10_700), rest)))
-        .contains("no such time");
-    assertThat(check(OverlapPolicy.SKIP, run(11_500, 11_500, 11_600))).contains("no such time");
-    assertThat(check(OverlapPolicy.SKIP, run(12_000, 11_999, 12_100))).contains("before its time");
+        .contains("no such due time");
+    assertThat(check(OverlapPolicy.SKIP, run(11_500, 11_500, 11_600))).contains("no such due time");
+    assertThat(check(OverlapPolicy.SKIP, run(12_000, 11_999, 12_100)))
+        .contains("before its due time");
     assertThat(check(OverlapPolicy.SKIP, run(12_000, 17_001, 17_100))).contains("too late");
     assertThat(
             check(

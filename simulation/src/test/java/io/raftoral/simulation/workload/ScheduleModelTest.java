@@ -21,7 +21,7 @@ class ScheduleModelTest {
         1, new Committed.Commands(1, 1, List.of()), command.setTimeMs(timeMs).build());
   }
 
-  /** A schedule of every second that makes up for five. */
+  /** Creates a schedule that fires every second, with a catch-up window of five seconds. */
   private void create(long timeMs) {
     read(
         timeMs,

@@ -39,7 +39,9 @@ class WorkflowSimulationTest {
     assertThat(result.counts().workflows()).isPositive();
   }
 
-  /** Between them their nodes lack nothing, the code, its newest version and its label. */
+  /**
+   * These seeds cover nodes that lack nothing, the workflow type, its newest version, or its label.
+   */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
   void workflowsWithOwnersEndOnNodesThatCanRunThem(long seed) {

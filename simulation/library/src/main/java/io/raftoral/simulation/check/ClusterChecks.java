@@ -73,7 +73,7 @@ public final class ClusterChecks implements DiskObserver {
     return known;
   }
 
-  /** The first violation, null while all is well. */
+  /** Returns the first violation, or null if there is none. */
   public @Nullable Violation violation() {
     return violation;
   }

@@ -34,8 +34,8 @@ final class CommitChecks {
       scope.violated(
           Invariant.I7_DURABLE_FIRST,
           node,
-          "entry " + index + " durable somewhere before node " + node + " takes it for committed",
-          "it holds term " + log.termAt(index) + " there; durable are " + describeMedia(index));
+          "entry " + index + " to be durable on some node before node " + node + " commits it",
+          "it holds term " + log.termAt(index) + " there; durable logs: " + describeMedia(index));
       return;
     }
     LogImage media = scope.media(holder);
@@ -45,8 +45,12 @@ final class CommitChecks {
           node,
           "the leader of term "
               + event.term()
-              + " to commit entries of that term, and older ones along with them only",
-          "entry " + index + " of term " + media.termAt(index) + " is committed by counting");
+              + " to commit older entries only together with an entry of its own term",
+          "entry "
+              + index
+              + " of term "
+              + media.termAt(index)
+              + " is committed by counting replicas");
     }
     ConfState configuration = scope.inForce(node);
     if (!configuration.votersOutgoing().isEmpty()) {
@@ -63,8 +67,8 @@ final class CommitChecks {
               + configuration
               + " before node "
               + node
-              + " takes it for committed",
-          "durable are " + describeMedia(index));
+              + " commits it",
+          "durable logs: " + describeMedia(index));
     }
     for (long i = committed.last() + 1; i <= index; i++) {
       Entry entry = media.entry(i);
@@ -79,7 +83,7 @@ final class CommitChecks {
     committed.committedIn(event.term());
   }
 
-  /** A node says that everything up to {@code index} is committed. */
+  /** Checks a node's claim that the log is committed up to {@code index}. */
   void commits(int node, long index, String how) {
     LogImage log = scope.issued(node);
     if (log == null) {
@@ -95,7 +99,7 @@ final class CommitChecks {
           Invariant.I3_COMMITTED_STAYS,
           node,
           "the committed log up to " + index,
-          "node " + node + " takes another log for committed (" + how + ")");
+          "node " + node + " considers a different log committed (" + how + ")");
     }
   }
 
@@ -108,11 +112,11 @@ final class CommitChecks {
         node,
         "node "
             + node
-            + " to take for committed ("
+            + " to consider committed ("
             + how
-            + ") what a leader has committed, up to "
+            + ") only what a leader has committed, up to "
             + committed.last(),
-        "it takes entry " + index + " for committed");
+        "it considers entry " + index + " committed");
     return false;
   }
 

@@ -33,7 +33,7 @@ final class ElectionChecks {
     this.requests = new Message.@Nullable VoteRequest[scope.nodes() + 1];
   }
 
-  /** The newest term that has a leader, and who that is; null before the first. */
+  /** Returns the latest term that has a leader, and that leader; null before the first election. */
   Map.@Nullable Entry<Long, Integer> newest() {
     return leaders.lastEntry();
   }
@@ -73,7 +73,7 @@ final class ElectionChecks {
       scope.violated(
           Invariant.I4_LEADER_COMPLETENESS,
           node,
-          "votes for candidates whose log is as new as its own, which ends at "
+          "votes only for candidates whose log is as up to date as the voter's, which ends at "
               + log.lastIndex()
               + "/"
               + log.lastTerm(),
@@ -187,14 +187,14 @@ final class ElectionChecks {
           scope.violated(
               Invariant.LEASE,
               node,
-              "nobody else to lead while node " + other + " holds a lease",
+              "no other leader while node " + other + " holds a lease",
               "node " + node + " leads term " + term);
         }
       }
     }
   }
 
-  /** Whether a log ends with a change of members that is not committed. */
+  /** Whether a log ends with an uncommitted membership change. */
   private boolean hasOpenChange(@Nullable LogImage log) {
     long committed = log == null ? 0 : Math.max(scope.committed().last(), log.startIndex());
     return log != null

@@ -136,7 +136,7 @@ final class GroupChecks {
       scope.violated(
           Invariant.ONE_CHANGE,
           node,
-          "the commit index of a change of members no later on the disk than the next change",
+          "a membership change's commit index to be written no later than the next change",
           changes + " changes up to " + issued.lastIndex() + ", and commit index " + commit);
     }
   }
@@ -282,7 +282,7 @@ final class GroupChecks {
             "the leader's log up to "
                 + accepted.matchIndex()
                 + " durable before it is acknowledged",
-            "another log is durable up to there");
+            "a different log is durable up to that index");
       }
     }
   }

@@ -130,10 +130,10 @@ final class GroupScope {
       violated(
           Invariant.I1_ONE_LEADER_PER_TERM,
           node,
-          "a candidate that counts votes by "
+          "a candidate to count votes with configuration "
               + committed.configuration(newest)
               + ", which it knows to be committed",
-          "it counts by " + inForce(node));
+          "it uses " + inForce(node));
     }
   }
 }

@@ -33,10 +33,7 @@ public final class ProposalChecks {
     Long before = lastAppended.put(new Proposer(node, group, term), proposal);
     if (before != null && before > proposal) {
       violated(
-          node,
-          proposal,
-          "after those that were proposed before it",
-          "proposal " + before + " was appended first");
+          node, proposal, "after earlier proposals", "proposal " + before + " was appended first");
     }
     Place place = applied.get(proposal);
     if (place != null && (place.group() != group || place.index() != index)) {
@@ -48,7 +45,7 @@ public final class ProposalChecks {
   public void refused(int node, long proposal) {
     refused.add(proposal);
     if (applied.containsKey(proposal)) {
-      violated(node, proposal, "nowhere, for it was refused", "" + applied.get(proposal));
+      violated(node, proposal, "nowhere, because it was refused", "" + applied.get(proposal));
     }
   }
 
@@ -65,7 +62,7 @@ public final class ProposalChecks {
         violated(node, proposal, "" + promise, place + " of term " + term);
       }
       if (refused.contains(proposal)) {
-        violated(node, proposal, "nowhere, for it was refused", "" + place);
+        violated(node, proposal, "nowhere, because it was refused", "" + place);
       }
     }
   }

@@ -101,7 +101,7 @@ final class SecondBootstrapChecks {
                 + Long.toHexString(known)
                 + " after entry "
                 + index
-                + " of the group that was founded anew",
+                + " of the newly bootstrapped group",
             "state " + Long.toHexString(digest));
       }
     } else if (index > before.last()
@@ -109,7 +109,7 @@ final class SecondBootstrapChecks {
       scope.violated(
           Invariant.I5_SAME_STATE,
           node,
-          "a node with data of the group before to apply nothing else, up to entry "
+          "a node with old data to apply only the old group's entries, up to entry "
               + before.last(),
           "it applies another entry " + index);
     }

@@ -33,7 +33,7 @@ final class CheckedGroup implements Group {
   /** Pending revocations, by current owner. */
   private final Map<Holder, Revocation> revocations = new HashMap<>();
 
-  /** The last term in which others have confirmed that it leads. */
+  /** The last term in which a quorum confirmed this node's leadership. */
   private long confirmedTerm;
 
   /**
@@ -66,7 +66,7 @@ final class CheckedGroup implements Group {
           .violated(
               Invariant.LEASE,
               node,
-              "no permit for a process while its workflows are handed to others",
+              "no owner lease for a process while its slots are being revoked",
               holder + " gets one");
     }
   }
@@ -89,8 +89,7 @@ final class CheckedGroup implements Group {
     try {
       return WorkflowProto.Command.parseFrom(command).getAssign();
     } catch (InvalidProtocolBufferException malformed) {
-      throw new IllegalStateException(
-          "a command that is none: " + malformed.getMessage(), malformed);
+      throw new IllegalStateException("malformed command: " + malformed.getMessage(), malformed);
     }
   }
 

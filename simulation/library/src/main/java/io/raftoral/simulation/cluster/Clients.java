@@ -43,7 +43,7 @@ final class Clients {
   @Nullable String waitFor() {
     for (int i = 0; i < clients.size(); i++) {
       if (clients.get(i).completedSinceHeal() == 0) {
-        return "client " + (i + 1) + " has had no answer since";
+        return "client " + (i + 1) + " has received no response since healing";
       }
     }
     return null;

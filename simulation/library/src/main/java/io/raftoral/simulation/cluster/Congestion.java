@@ -98,7 +98,7 @@ final class Congestion {
       cluster.violated(
           Invariant.I12_BOUNDS,
           from,
-          "no append to node " + message.to() + ", the way there is congested",
+          "no append to node " + message.to() + ", whose link is congested",
           "" + message);
     }
   }

@@ -59,7 +59,7 @@ final class EngineChecks {
       WorkflowEngine engine = control.engine(node);
       if (engine != null) {
         EngineStatus status = engine.status();
-        // A node that records crashes may hold suspects back.
+        // A node that records crashes may delay the runs that it suspects of causing them.
         if (status.overloaded()
             || status.blockedRuns() > 0
             || status.memory().queuedRuns() > 0

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * its own stream, so removing other faults from the plan does not change them.
  */
 final class FaultInjector {
-  /** Above the numbers of all sessions of ordinary clients. */
+  /** Higher than the session number of any ordinary client. */
   private static final int FIRST_RUSHING_CLIENT = 1 << 30;
 
   private final SimCluster cluster;

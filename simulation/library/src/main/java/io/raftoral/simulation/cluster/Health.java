@@ -8,8 +8,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Knows since when nothing has excused the cluster from serving requests promptly. Retries and the
- * final healing would otherwise hide a lost response or a late timer.
+ * Tracks how long the cluster has been healthy, and therefore must serve requests promptly. Retries
+ * and the final healing would otherwise hide a lost response or a late timer.
  *
  * <p>The cluster becomes <em>stable</em> when no fault has been active for a few election timeouts,
  * a quorum is up, and its members have caught up. It stays so until the next fault, whatever the
@@ -54,7 +54,7 @@ final class Health {
                 + knobs.applyMicros());
   }
 
-  /** Excuses the cluster from now until {@code nanos} have passed. */
+  /** Treats the cluster as unstable for the next {@code nanos}. */
   void disturb(long nanos) {
     disturbedUntilNanos = Math.max(disturbedUntilNanos, cluster.nowNanos() + nanos);
     stableSinceNanos = NEVER;

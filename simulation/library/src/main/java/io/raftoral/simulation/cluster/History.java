@@ -39,7 +39,7 @@ public final class History {
    */
   record Call(int client, long sequence, Input input, long callNanos) {}
 
-  /** An operation with its answer. */
+  /** An operation with its response. */
   record Answered(Call call, Output output, long returnNanos, long position) {}
 
   /** A command at its first position in the log. */
@@ -70,17 +70,19 @@ public final class History {
     return Collections.unmodifiableList(placed);
   }
 
-  /** How many operations were answered. */
+  /** Returns the number of operations that received a response. */
   public int completed() {
     return answered.size();
   }
 
-  /** How many operations were given up without an answer. */
+  /** Returns the number of operations that were abandoned without a response. */
   public int pending() {
     return abandoned.size();
   }
 
-  /** The history as the linearizability checker takes it, of one register or of all. */
+  /**
+   * Returns the linearizability checker's input for one register, or for all if the key is null.
+   */
   public List<Operation<Input, Output>> operations(@Nullable Integer key) {
     List<Operation<Input, Output>> operations = new ArrayList<>();
     for (Answered a : answered) {
@@ -166,7 +168,8 @@ public final class History {
         if (command == null) {
           suspects.putIfAbsent(
               input.key(),
-              "answered, but in no log: " + Register.MODEL.describe(input, answer.output()));
+              "acknowledged, but not in the log: "
+                  + Register.MODEL.describe(input, answer.output()));
           continue;
         }
         position = command.position();
@@ -208,7 +211,7 @@ public final class History {
       Output output = step.output();
       long after = Register.MODEL.stepUnknown(value, step.input());
       if (output != null && Register.MODEL.step(value, step.input(), output).isEmpty()) {
-        return "by the log the register held "
+        return "according to the log, the register held "
             + value
             + " before "
             + Register.MODEL.describe(step.input(), output);
@@ -234,7 +237,7 @@ public final class History {
       for (int j = from; j <= i; j++) {
         Step step = byPosition.get(j);
         if (earliest != null && step.output() != null && step.callNanos() > earliestReturn) {
-          return "answered before the other was called, but later in the log: "
+          return "an operation returned before another was called, but follows it in the log: "
               + Register.MODEL.describe(earliest.input(), earliest.output())
               + " and "
               + Register.MODEL.describe(step.input(), step.output());

@@ -102,7 +102,7 @@ public final class LivenessCheck {
   /** Describes unexpected activity during the idle period, or returns null. */
   public @Nullable String unexpectedActivity() {
     if (campaigns() > elections) {
-      return campaigns() - elections + " elections, though nothing was wrong";
+      return campaigns() - elections + " elections without a fault";
     }
     long heartbeats =
         REST_ELECTION_TIMEOUTS * cluster.knobs().electionTicks() / cluster.knobs().heartbeatTicks()
@@ -113,9 +113,7 @@ public final class LivenessCheck {
     long bound =
         MESSAGES_PER_HEARTBEAT * heartbeats * cluster.nodes() * cluster.groups() + SOME_MESSAGES;
     long sent = cluster.messagesSent() - messages;
-    return sent > bound
-        ? sent + " messages, though nothing was asked; " + bound + " would be many"
-        : null;
+    return sent > bound ? sent + " messages in an idle cluster; " + bound + " is the limit" : null;
   }
 
   /** Runs the probes in sequence, retrying each until it succeeds. */
@@ -152,7 +150,7 @@ public final class LivenessCheck {
     boolean[] back = {false};
     LivenessProbe steppedDown =
         new LivenessProbe(
-            "a leader that nobody answers to step down",
+            "an isolated leader to step down",
             () -> {
               if (lost[0] == 0) {
                 lost[0] = leading(1).node();
@@ -162,7 +160,7 @@ public final class LivenessCheck {
             () -> lost[0] != 0 && !leads(lost[0]));
     LivenessProbe replaced =
         new LivenessProbe(
-            "a leader that others hear",
+            "a reachable leader",
             () -> {
               if (!back[0]) {
                 back[0] = true;
@@ -179,7 +177,7 @@ public final class LivenessCheck {
     sequences.add(
         List.of(
             new LivenessProbe(
-                "a leader that was removed to make way for another",
+                "a removed leader to be replaced",
                 () -> {
                   removed[0] = removed[0] == 0 ? leading(1).node() : removed[0];
                   ConfChange change =
@@ -261,7 +259,7 @@ public final class LivenessCheck {
         return process.group(group);
       }
     }
-    throw new IllegalStateException("a cluster at rest has members that run");
+    throw new IllegalStateException("a converged cluster has running members");
   }
 
   private void read(long group, int node) {
@@ -338,6 +336,6 @@ public final class LivenessCheck {
   /** Describes the pending probe, or returns null if all have succeeded. */
   public @Nullable String missing() {
     LivenessProbe current = open.peek();
-    return current == null ? null : current.what() + " is waited for";
+    return current == null ? null : current.what() + " is still pending";
   }
 }

@@ -66,7 +66,7 @@ final class NodeClock {
     suspendedUntilNanos = Math.min(suspendedUntilNanos, world.nowNanos());
   }
 
-  /** Until when the machine is suspended, or was. */
+  /** Returns the end of the current or latest suspension. */
   long suspendedUntilNanos() {
     return suspendedUntilNanos;
   }

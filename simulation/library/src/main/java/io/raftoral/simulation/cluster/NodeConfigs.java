@@ -107,8 +107,8 @@ final class NodeConfigs {
 
   /** Checks the number of pending proposals and reads, right after a submission. */
   void waiting(int node, int proposals, int reads) {
-    hold(node, "proposals that wait", proposals, limits.maxProposals());
-    hold(node, "reads that wait", reads, limits.maxReads());
+    hold(node, "pending proposals", proposals, limits.maxProposals());
+    hold(node, "pending reads", reads, limits.maxReads());
   }
 
   /** Checks the size of an append. A single entry may exceed the limit. */

@@ -24,7 +24,7 @@ final class PeerExitDetection {
   private final World world;
   private final SimRandom random;
 
-  /** By observer and node: whether the observer was told of that node's latest death. */
+  /** By observer and node: whether the observer was notified of that node's latest exit. */
   private final boolean[][] toldOfDeath;
 
   /** By both ends: whether a link refuses connections while it is cut. Both ends see that. */

@@ -212,12 +212,12 @@ final class Recovery {
     int leader = checks.newestLeader(GROUP);
     SimProcess leading = cluster.node(leader).process;
     if (leading == null || !leading.group(GROUP).leads()) {
-      return "the group that was founded anew has no leader; the last one was node " + leader;
+      return "the newly bootstrapped group has no leader; the last one was node " + leader;
     }
     long end = leading.log().issued(GROUP).lastIndex();
     for (int id = 1; id <= cluster.plan().nodes(); id++) {
       if (cluster.node(id).isUp() && checks.hasOldData(id)) {
-        return "node " + id + " goes on with its data of the group before";
+        return "node " + id + " is still running with the old group's data";
       }
       if (cluster.node(id).isUp() && cluster.applied(id, GROUP) < end) {
         return "node " + id + " has applied " + cluster.applied(id, GROUP) + " of " + end;

@@ -138,7 +138,7 @@ final class ServerLedger {
 
   void require(boolean holds, int node, String expected, Object actual) {
     if (!holds) {
-      cluster.violated(Invariant.SERVER_REQUESTS, node, expected, "not so for " + actual);
+      cluster.violated(Invariant.SERVER_REQUESTS, node, expected, "violated by " + actual);
     }
   }
 }

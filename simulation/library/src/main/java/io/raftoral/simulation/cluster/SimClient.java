@@ -149,7 +149,7 @@ final class SimClient {
             EventKind.CLIENT,
             () -> retry(mine, Mark.REQUEST_TIMED_OUT));
     long delay = latency();
-    // Made now: by the time the request arrives, the client may have gone on to another operation.
+    // Created now, because the client may have started another operation when the request arrives.
     Attempt answer = new Attempt(mine);
     world.after(
         delay, node, EventKind.CLIENT, () -> cluster.clients().request(node, current, answer));

@@ -166,8 +166,8 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
   }
 
   /**
-   * Whether Raftoral's own decisions and deadlines are checked. A test of an application does not
-   * pay for that.
+   * Whether Raftoral's own decisions and deadlines are checked. Application tests skip these costly
+   * checks.
    */
   boolean checksDecisions() {
     return checksDecisions;
@@ -404,7 +404,7 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
     return text.toString();
   }
 
-  /** Which workflow has not ended yet, null if none. */
+  /** Describes an unfinished workflow, or returns null. */
   public @Nullable String workflowsWaitFor() {
     return workload == null ? null : workload.waitsFor();
   }

@@ -55,16 +55,19 @@ final class SimNode {
   /** Overrides the plan's knobs for this node. */
   Fault.@Nullable Reconfigure flags;
 
-  /** Switched off for good, by an operator or because its disk is damaged or gone. */
+  /**
+   * Whether the node is down permanently, because an operator stopped it or its disk is damaged or
+   * lost.
+   */
   boolean retired;
 
-  /** The group of its present or last process, where it replicates workflows. */
+  /** The workflow group of the current or last process. */
   @Nullable CheckedGroup watched;
 
   /** Whether to crash after installing the next snapshot. */
   boolean diesAfterSnapshot;
 
-  /** Whether it has had other disks before, and may have voted then. */
+  /** Whether the node has lost its disks, and possibly a recorded vote. */
   boolean lostData;
 
   SimNode(
@@ -110,7 +113,7 @@ final class SimNode {
     return process != null;
   }
 
-  /** Starts a process that is down, unless its machine is gone for good. */
+  /** Starts the process if it is down, unless the node is retired. */
   void start() {
     ServerWorkload servers = cluster.servers();
     if (isUp() || retired || servers != null && !servers.mayStart(id)) {
@@ -127,8 +130,8 @@ final class SimNode {
         cluster.violated(
             Invariant.STORED_AS_WRITTEN,
             id,
-            "node " + id + " to notice that a bit of its log has flipped",
-            "it starts as if nothing were wrong");
+            "node " + id + " to detect a flipped bit in its log",
+            "it starts normally");
       }
       process = started;
       started.start();

@@ -145,7 +145,7 @@ final class SimRegisterReplica implements StateMachine {
                       .violated(
                           Invariant.I8_LINEARIZABLE,
                           home.node(),
-                          "a read of what was committed when it was asked for, up to "
+                          "a read index that covers all earlier commits: "
                               + committed
                               + " at least",
                           "it is confirmed at " + index);
@@ -181,7 +181,7 @@ final class SimRegisterReplica implements StateMachine {
     if (told) {
       cluster
           .checks()
-          .violated(Invariant.PROPOSALS, home.node(), "one answer to " + what, "a second one");
+          .violated(Invariant.PROPOSALS, home.node(), "one response to " + what, "a second one");
     }
     return true;
   }

@@ -19,7 +19,7 @@ public interface DiskObserver {
   /** Reports the number of unacknowledged writes. */
   void outstanding(int node, int writes);
 
-  /** What is stored, acknowledged or read back is not what was written. */
+  /** Reports that stored, acknowledged or read data differs from the written data. */
   void wronglyStored(int node, String expected, String actual);
 
   /** The hash over the committed log of a group up to {@code index}. */

@@ -156,7 +156,7 @@ public final class LogImage {
    * Applies the changes of one atomic batch.
    *
    * @param committedHash as in {@link #write}
-   * @return what is wrong with the log after that, null if nothing is
+   * @return a description of an inconsistency in the resulting log, or null
    */
   @Nullable String apply(List<StoredChange> changes, LongUnaryOperator committedHash) {
     NavigableMap<Long, Entry> beyond = new TreeMap<>();

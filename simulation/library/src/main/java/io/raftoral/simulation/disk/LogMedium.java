@@ -34,7 +34,7 @@ abstract class LogMedium {
     return durable;
   }
 
-  /** A batch is durable, and all before it. */
+  /** Records that this batch and all earlier ones are durable. */
   void settled(SimBackend.Batch batch) {
     durable = batch.record();
   }

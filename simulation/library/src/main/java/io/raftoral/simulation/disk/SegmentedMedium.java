@@ -37,7 +37,7 @@ final class SegmentedMedium extends LogMedium {
   /** The size of a record's header: checksum, length and sequence numbers. */
   private static final int PREFIX_BYTES = 24;
 
-  /** Where a record is. */
+  /** A record and its location. */
   private record Found(long place, byte[] payload) {}
 
   /** The newest record that a later record marks as durable. */
@@ -83,7 +83,7 @@ final class SegmentedMedium extends LogMedium {
 
   @Override
   int crash(boolean power) throws IOException {
-    // What RocksDB has not written to files was in the memory of the process.
+    // RocksDB's unflushed writes were in the process's memory.
     tables.crash(random.nextInt(tables.unsynced() + 1));
     if (power) {
       files.cutPower();

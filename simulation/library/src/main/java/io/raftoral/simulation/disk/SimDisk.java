@@ -158,12 +158,12 @@ public final class SimDisk {
     return former.computeIfAbsent(group, key -> new LogImage());
   }
 
-  /** Whether a record is bad. */
+  /** Whether a record is corrupt. */
   public boolean damaged() {
     return damaged;
   }
 
-  /** The process dies at the {@code countdown}-th operation from now on, at this point of it. */
+  /** Schedules a crash at this point of the {@code countdown}-th next operation. */
   public void crashAt(DiskPoint point, int countdown) {
     crashPoint = point;
     crashCountdown = countdown;
@@ -196,10 +196,10 @@ public final class SimDisk {
   }
 
   /**
-   * The process dies.
+   * Simulates a crash of the process.
    *
-   * @param power whether the machine loses power with it
-   * @return how many batches were lost that had been written
+   * @param power whether the machine also loses power
+   * @return the number of written batches that were lost
    */
   public int crash(boolean power) {
     Session dying = session;
@@ -251,7 +251,7 @@ public final class SimDisk {
     return true;
   }
 
-  /** The log of a group as it has to be on the disk once a write is acknowledged. */
+  /** The log that a group must have on disk once a write is acknowledged. */
   private record Expected(long lastIndex, long hash, HardState hardState) {
     static Expected of(LogImage image) {
       return new Expected(image.lastIndex(), image.hashAt(image.lastIndex()), image.hardState());
@@ -326,7 +326,7 @@ public final class SimDisk {
       return verified;
     }
 
-    /** The log of a group as the process sees it: everything it has asked to be written. */
+    /** Returns a group's log as the process sees it, including all issued writes. */
     public LogImage issued(long group) {
       return issued.computeIfAbsent(group, key -> new LogImage(media(key)));
     }
@@ -425,7 +425,7 @@ public final class SimDisk {
       if (!actual.equals(expected)) {
         observer.wronglyStored(
             node,
-            "on the disk what was acknowledged in group " + group + ": " + expected,
+            "the disk to hold the acknowledged writes of group " + group + ": " + expected,
             "" + actual);
       }
     }

@@ -105,7 +105,7 @@ final class Mistakes {
             : String.join("\n  ", suspects) + "\n" + seen);
   }
 
-  /** File and line, as stack traces and findings have them. */
+  /** Formats a file and line as in stack traces and lint findings. */
   private static String place(String line) {
     return line.substring(Math.max(0, line.lastIndexOf('(')));
   }

@@ -57,27 +57,26 @@ import org.jspecify.annotations.Nullable;
 /**
  * The lifetime of one simulated cluster. Only this class advances its time.
  *
- * <p>Idle periods are skipped in <em>leaps</em>, which advance wall clocks and engine timers but
- * not Raft's time.
+ * <p>Idle periods are skipped. A skip advances wall clocks and engine timers, but not Raft's time.
  */
 final class Session {
   /** The timeout of every wait, in Raft time. Skipped time does not count. */
   static final Duration PATIENCE = Duration.ofMinutes(10);
 
   /**
-   * Shorter idle periods are not skipped: the timer may be waiting for Raft, whose time stands
-   * still in a leap.
+   * Shorter idle periods are not skipped: the timer may be waiting for Raft, whose time does not
+   * advance in a skip.
    */
   private static final long MIN_LEAP_NANOS = 500_000_000L;
 
   /**
-   * The minimum time between leaps if every node owns workflows. A follower's work starts with
+   * The minimum time between skips if every node owns workflows. A follower's work starts with
    * messages to its peers, so it does not appear in the log immediately.
    */
   private static final long OWNERS_NANOS = 100_000_000L;
 
   /**
-   * After this many leaps without a commit, time skipping pauses so that waiting runs can be
+   * After this many skips without a commit, time skipping pauses so that waiting runs can be
    * evicted.
    */
   private static final int FIRST_REST_LEAPS = 50_000;

@@ -215,7 +215,7 @@ public class VirtualCluster implements AutoCloseable {
    * Starts a run of a workflow class, identified by a reference to its entry method, as in {@code
    * start(Checkout::run, "order-42", order)}. See {@link #start(WorkflowType, String, Object)}.
    */
-  @SuppressWarnings("overloads") // a method reference says which one is meant
+  @SuppressWarnings("overloads") // the method reference selects the overload
   public <W, R extends @Nullable Object> SimulatedTypedRun<W, R> start(
       Entry.None<W, R> entry, String id) {
     return startOf(entry, id);
@@ -258,7 +258,7 @@ public class VirtualCluster implements AutoCloseable {
    * Starts a run of a workflow class whose entry method is void and has no parameters. See {@link
    * #start(Entry.None, String)}.
    */
-  @SuppressWarnings("overloads") // a method reference says which one is meant
+  @SuppressWarnings("overloads") // the method reference selects the overload
   public <W> SimulatedTypedRun<W, @Nullable Void> start(Entry.NoneVoid<W> entry, String id) {
     return startOf(entry, id);
   }
@@ -398,10 +398,7 @@ public class VirtualCluster implements AutoCloseable {
     }
 
     @Override
-    @SuppressWarnings({
-      "unchecked",
-      "NullAway"
-    }) // decode returns what the class says, null if there is none
+    @SuppressWarnings({"unchecked", "NullAway"}) // decode returns the declared class, or null
     public O result() {
       RunEnd over = awaitEnd(id);
       end = over;
@@ -656,7 +653,7 @@ public class VirtualCluster implements AutoCloseable {
    * Prepares a fault-injection test of a workflow class whose entry method has no parameters. See
    * {@link #everyStepOf(WorkflowType, String, Object)}.
    */
-  @SuppressWarnings("overloads") // a method reference says which one is meant
+  @SuppressWarnings("overloads") // the method reference selects the overload
   public <W, O extends @Nullable Object> EveryStep<?, ?> everyStepOf(
       Entry.None<W, O> entry, String id) {
     return everyStepOfClass(entry, id);
@@ -692,7 +689,7 @@ public class VirtualCluster implements AutoCloseable {
    * Prepares a fault-injection test of a workflow class whose entry method is void and has no
    * parameters.
    */
-  @SuppressWarnings("overloads") // a method reference says which one is meant
+  @SuppressWarnings("overloads") // the method reference selects the overload
   public <W> EveryStep<?, ?> everyStepOf(Entry.NoneVoid<W> entry, String id) {
     return everyStepOfClass(entry, id);
   }

@@ -45,26 +45,25 @@ public sealed interface Fault {
   /** When it begins. */
   long atMs();
 
-  /** How long it lasts; 0 if it is over at once. */
+  /** Returns the fault's duration, or 0 if it is instantaneous. */
   default long durationMs() {
     return 0;
   }
 
   /**
-   * A process dies and starts again.
+   * A process crashes and restarts.
    *
-   * @param power whether the machine dies with it, so that what was not synced is lost, wholly or
-   *     in part
+   * @param power whether the machine also loses power, and with it some or all unsynced writes
    */
   record Crash(long atMs, Target target, long durationMs, boolean power) implements Fault {}
 
-  /** Where in a disk operation a crash falls. */
+  /** The point in a disk operation at which a crash occurs. */
   enum DiskPoint {
-    /** Nothing of it reached the disk. */
+    /** Nothing has been written yet. */
     BEFORE_WRITE,
-    /** It is written and not synced: a power cut may lose it. */
+    /** The data is written but not synced, so a power cut may lose it. */
     AFTER_WRITE,
-    /** It is durable and was not reported. */
+    /** The data is durable but not acknowledged. */
     AFTER_SYNC,
     /** A snapshot is installed, but the log is not updated yet. The countdown is ignored. */
     AFTER_SNAPSHOT
@@ -78,9 +77,7 @@ public sealed interface Fault {
   record CrashAtDisk(long atMs, Target target, long durationMs, DiskPoint point, int countdown)
       implements Fault {}
 
-  /**
-   * All nodes lose power at once; each starts again at a time of its own within {@code durationMs}.
-   */
+  /** All nodes lose power at once, and each restarts at a random time within {@code durationMs}. */
   record PowerCut(long atMs, long durationMs) implements Fault {}
 
   /** Which links a partition cuts. */
@@ -89,11 +86,11 @@ public sealed interface Fault {
     HALVES,
     /** The target is cut off from all other nodes. */
     ISOLATE,
-    /** Nothing reaches the target; what it sends arrives. */
+    /** The target's incoming messages are lost; outgoing ones arrive. */
     DEAF,
     /** The target's outgoing messages are lost; incoming ones arrive. */
     MUTE,
-    /** Two halves that only the target can talk to. */
+    /** Two halves that are connected only through the target. */
     BRIDGE,
     /** Every one-way link is cut with probability one half. */
     RANDOM
@@ -335,10 +332,10 @@ public sealed interface Fault {
     /** The leader of the newest term. */
     public static final Target LEADER = new Target(Kind.LEADER, 0);
 
-    /** The follower that holds most of the log. */
+    /** The follower with the longest log. */
     public static final Target LONGEST_LOG = new Target(Kind.LONGEST_LOG_FOLLOWER, 0);
 
-    /** The follower that holds least of it. */
+    /** The follower with the shortest log. */
     public static final Target SHORTEST_LOG = new Target(Kind.SHORTEST_LOG_FOLLOWER, 0);
 
     public enum Kind {

@@ -10,19 +10,18 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything that determines a run. The same plan gives the same run, bit for bit, on every
- * machine.
+ * Everything that determines a run. The same plan gives exactly the same run on every machine.
  *
- * @param format version of this format
- * @param seed of all randomness that the plan does not spell out
- * @param profile what the plan was drawn from
- * @param nodes how many nodes vote at the beginning
- * @param spares how many nodes stand by to be added later
- * @param knobs configuration and environment
- * @param workload what clients do
- * @param faults sorted by time
- * @param faultMs how long the fault phase lasts
- * @param healMs how long the healed cluster then has to recover
+ * @param format the version of the plan format
+ * @param seed the seed of all random choices that the plan does not specify
+ * @param profile the profile that generated the plan
+ * @param nodes the initial number of voters
+ * @param spares the number of nodes that can be added later
+ * @param knobs the configuration and environment
+ * @param workload the client workload
+ * @param faults the faults, sorted by time
+ * @param faultMs the length of the fault phase
+ * @param healMs the time within which the healed cluster must recover
  */
 public record SimPlan(
     int format,
@@ -400,7 +399,7 @@ public record SimPlan(
     CRASH,
     /** Slow and failing disks. */
     DISK,
-    /** Members come and go. */
+    /** Membership changes. */
     MEMBERSHIP,
     /**
      * Lost disks, reused names and restores, with handshakes. The seed alone determines the run.

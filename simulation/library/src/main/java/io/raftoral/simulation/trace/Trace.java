@@ -33,7 +33,7 @@ public final class Trace {
     return new Trace(null, null);
   }
 
-  /** Keeps every line: for one run that is to be looked at. */
+  /** Returns a trace that keeps every line. */
   public static Trace full() {
     return new Trace(new ArrayList<>(), null);
   }
@@ -54,7 +54,7 @@ public final class Trace {
     }
   }
 
-  /** What is kept, oldest first. */
+  /** Returns the retained lines, oldest first. */
   public List<TraceLine> lines() {
     if (all != null) {
       return List.copyOf(all);
@@ -112,11 +112,11 @@ public final class Trace {
   }
 
   /**
-   * One thing that happened. The text is made only if it is read.
+   * One event, which is formatted only when it is read.
    *
-   * @param node where, 0 if on no node
-   * @param peer the other node of a message, 0 if there is none
-   * @param subject what it was about; its {@code toString} is shown
+   * @param node the node on which it occurred, or 0
+   * @param peer the other node of a message, or 0
+   * @param subject the event's details, shown with {@code toString}
    */
   public record TraceLine(long atNanos, Kind kind, int node, int peer, @Nullable Object subject) {
 

@@ -110,7 +110,7 @@ public final class EngineMachine implements StateMachine {
     return engine;
   }
 
-  /** The keys of all records of runs and schedules that its state has. */
+  /** Returns the keys of all stored run and schedule records. */
   public List<StateKey> keysOfWork() {
     return state.keysOfWork();
   }
@@ -123,7 +123,7 @@ public final class EngineMachine implements StateMachine {
     engine.bind(group);
   }
 
-  /** The process died: nothing of it runs any more, and its store is gone. */
+  /** Stops the engine and discards its store, because the process has crashed. */
   public void abandon() {
     store.abandon();
   }

@@ -88,6 +88,6 @@ public interface EngineSetup {
   default void recordWritten(
       int node, StateKey key, byte @Nullable [] before, byte @Nullable [] value) {}
 
-  /** The process of a node is gone, and every effect that it was running. */
+  /** Called when a node's process has exited, which ends its running effects. */
   default void died(int node) {}
 }

@@ -20,14 +20,14 @@ public sealed interface EngineThreads permits ScheduledThreads, HandedOverThread
     void soon(Runnable turn);
   }
 
-  /** Where the threads come from. */
+  /** The thread implementations. */
   enum Kind {
     /** Virtual threads on the simulator's own scheduler. */
     SCHEDULED,
     /** Virtual threads on the JDK's scheduler, with an explicit handoff of control. */
     HANDED_OVER;
 
-    /** The faster of those that this JVM allows. */
+    /** Returns the fastest implementation that this JVM supports. */
     public static Kind best() {
       return ScheduledThreads.available() ? SCHEDULED : HANDED_OVER;
     }
@@ -45,7 +45,7 @@ public sealed interface EngineThreads permits ScheduledThreads, HandedOverThread
   /** A thread that runs {@code body} when its first turn comes. */
   EngineRuntime.EngineThread spawn(String name, Runnable body);
 
-  /** The thread whose turn it is. */
+  /** Returns the running thread. */
   EngineRuntime.EngineThread current();
 
   /**

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * in a real crash. They are garbage collected only with {@code -Djdk.trackAllThreads=false}.
  */
 final class ScheduledThreads implements EngineThreads {
-  /** What this needs of the JDK. */
+  /** The JDK internals that this class uses. */
   private record Internals(Constructor<?> builder, Field state, Set<Integer> atMonitor) {}
 
   private static final @Nullable Internals INTERNALS = internals();
@@ -44,7 +44,7 @@ final class ScheduledThreads implements EngineThreads {
     Internals known = INTERNALS;
     if (known == null) {
       throw new IllegalStateException(
-          "virtual threads on an own scheduler need --add-opens java.base/java.lang=ALL-UNNAMED");
+          "a custom scheduler for virtual threads needs --add-opens java.base/java.lang=ALL-UNNAMED");
     }
     jdk = known;
   }
@@ -124,7 +124,7 @@ final class ScheduledThreads implements EngineThreads {
       try {
         return thread != null && jdk.atMonitor.contains(jdk.state.getInt(thread));
       } catch (IllegalAccessException impossible) {
-        throw new IllegalStateException("the JDK has closed itself", impossible);
+        throw new IllegalStateException("JDK internals are no longer accessible", impossible);
       }
     }
 
@@ -137,7 +137,7 @@ final class ScheduledThreads implements EngineThreads {
         Thread.currentThread().interrupt();
       }
       throw new IllegalStateException(
-          "a thread of the simulation waits for a monitor that a thread outside of it has entered and does not leave");
+          "a simulated thread is blocked on a monitor that a thread outside the simulation holds");
     }
   }
 
@@ -165,7 +165,7 @@ final class ScheduledThreads implements EngineThreads {
     LockSupport.park(this);
   }
 
-  /** The scheduler is the simulator's own here: giving up the turn is an event like any other. */
+  /** The simulator is the scheduler, so yielding is deterministic. */
   @Override
   @SuppressWarnings("ThreadPriorityCheck")
   public void pause() {

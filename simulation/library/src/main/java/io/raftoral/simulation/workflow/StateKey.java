@@ -76,7 +76,7 @@ public final class StateKey {
     return bytes.length == PART_AT + 1 && bytes[KIND_AT] == 'R' && bytes[PART_AT] == 1 && isOfRun();
   }
 
-  /** The ID of the execution whose record it stands for, or null. */
+  /** Returns the execution ID if this is the key of an execution record; otherwise null. */
   public @Nullable String execution() {
     return isOfGroup(bytes) && bytes[KIND_AT] == 'W' ? workflowId() : null;
   }
@@ -87,8 +87,7 @@ public final class StateKey {
   }
 
   /**
-   * Whether it stands for a timer: one that is pending, or one that the first format has forgotten
-   * to remove.
+   * Whether this is the key of a timer: a pending one, or a stale one that format 1 did not remove.
    */
   public boolean isTimer() {
     return bytes[KIND_AT] == 'T';
@@ -106,7 +105,7 @@ public final class StateKey {
                 && (key[PART_AT] == JOURNAL || key[PART_AT] == INBOX));
   }
 
-  /** Whether it belongs to a run, of whichever kind it is. */
+  /** Whether this is the key of any record of a run. */
   public boolean isOfRun() {
     return bytes.length > KIND_AT && !isOfGroup(bytes);
   }
@@ -117,7 +116,7 @@ public final class StateKey {
         && ByteBuffer.wrap(key).getShort(GROUP_BYTES) == (short) NO_RUN_SLOT;
   }
 
-  /** Whether it belongs to a schedule, or says when one is due. */
+  /** Whether this is the key of a schedule or of its due time. */
   public boolean isOfSchedule() {
     return bytes.length > KIND_AT && !isOfRun() && (bytes[KIND_AT] == 'C' || bytes[KIND_AT] == 'D');
   }

@@ -16,7 +16,7 @@ public final class StateMedia {
   private long durableIndex;
   private boolean failing;
 
-  /** The process that runs now has seen this disk fail. */
+  /** Whether the current process has observed a failure of this disk. */
   private boolean noticed;
 
   /** Opens the table for a new process. */
@@ -92,7 +92,7 @@ public final class StateMedia {
     return disk.writes();
   }
 
-  /** The first {@code writes} batches are to be durable. */
+  /** Makes the first {@code writes} batches durable. */
   void flush(long writes) {
     disk.sync(writes);
     noteDurable();

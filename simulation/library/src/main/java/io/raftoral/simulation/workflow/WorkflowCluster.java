@@ -5,7 +5,7 @@ import io.raftoral.workflow.engine.WorkflowEngine;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** What workflows, their clients and their checks need of the cluster around them. */
+/** The view of a simulated cluster that workflow workloads and their checks use. */
 public interface WorkflowCluster {
   /** Nodes are numbered from 1 to this. */
   int nodes();
@@ -25,10 +25,7 @@ public interface WorkflowCluster {
   /** Whether a node is down permanently. It may still be a member. */
   boolean isRetired(int node);
 
-  /**
-   * The keys of all records of runs and schedules that the state of a node has; none if the node is
-   * down.
-   */
+  /** Returns the keys of a node's run and schedule records; none if the node is down. */
   List<StateKey> keysOfWork(int node);
 
   /** Which node was elected in a term, 0 if none. */
@@ -49,7 +46,7 @@ public interface WorkflowCluster {
   /** Whether a node was paused at any time since {@code nanos}. */
   boolean pausedSince(int node, long nanos);
 
-  /** An invariant is broken. */
+  /** Reports a violated invariant. */
   void violated(Invariant invariant, int node, String expected, String actual);
 
   /** Adds a line to the trace. */

@@ -96,10 +96,7 @@ public final class SimRandom implements RandomGenerator {
     return probability > 0 && unit() < probability;
   }
 
-  /**
-   * Exponentially distributed with this mean, cut off at 20 times the mean so that no sample is
-   * absurd.
-   */
+  /** Returns an exponentially distributed value, capped at 20 times the mean. */
   public long exponential(double mean) {
     return (long) Math.min(20 * mean, -mean * StrictMath.log(1.0 - unit()));
   }

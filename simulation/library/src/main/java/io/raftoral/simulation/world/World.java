@@ -55,7 +55,7 @@ public final class World {
     return SimRandom.named(seed, name);
   }
 
-  /** Nanoseconds since the world began. */
+  /** Returns the virtual time since the start, in nanoseconds. */
   public long nowNanos() {
     return nowNanos;
   }
@@ -70,7 +70,7 @@ public final class World {
     return hash;
   }
 
-  /** Makes {@code value} part of the hash: what the code under test did, not only when. */
+  /** Adds a value to the hash, so that it covers results as well as event times. */
   public void note(long value) {
     hash = SimRandom.mix(hash ^ value) + value;
   }
@@ -163,7 +163,7 @@ public final class World {
     return intruded;
   }
 
-  /** Events that wait, cancelled ones included. */
+  /** Returns the number of queued events, including cancelled ones. */
   public int pending() {
     return queue.size();
   }

@@ -37,7 +37,7 @@ class DeployTest {
     }
   }
 
-  /** Asks for fraud first. */
+  /** The new code, which checks for fraud first. */
   @DistributedWorkflow(name = "Shop")
   static class After {
     private final List<String> world;

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class EffectCountsTest {
   private static final String PAGES = "pages";
 
-  /** Prints three pages a run, of which one needs a second attempt, and goes on as a new run. */
+  /** Prints three pages per run, one of which needs a retry, and then continues as new. */
   private final WorkflowType<Integer, String> printer =
       WorkflowType.of(
           "printer",

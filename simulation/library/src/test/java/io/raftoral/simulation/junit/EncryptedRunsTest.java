@@ -86,7 +86,7 @@ class EncryptedRunsTest {
 
   @Test
   void divergenceIsStillDetected() {
-    // Each replica that runs the code counts on.
+    // Each replica increments the shared counter, so their values differ.
     WorkflowType<String, String> moody =
         WorkflowType.of(
             "moody",

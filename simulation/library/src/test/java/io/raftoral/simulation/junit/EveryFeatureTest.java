@@ -20,7 +20,7 @@ import org.junit.jupiter.api.TestFactory;
  */
 @Order(1)
 class EveryFeatureTest {
-  /** How many each feature meets. */
+  /** The number of disasters per feature. */
   private static final int DISASTERS = Integer.getInteger("raftoral.disasters", 1);
 
   private final Ledger ledger = new Ledger();

@@ -35,9 +35,7 @@ final class Features {
 
   private final Ledger ledger;
 
-  /**
-   * Does what its input says: ends, fails, or waits for an hour and tidies up if it is cancelled.
-   */
+  /** Depending on its input, completes, fails, or sleeps for an hour and cleans up if cancelled. */
   private final WorkflowType<String, String> child =
       WorkflowType.of(
           "child",
@@ -59,7 +57,7 @@ final class Features {
             return act(context, "child");
           });
 
-  /** Says with which headers it runs, and what its effects know of them. */
+  /** Returns the headers that the run and its effects see. */
   private final WorkflowType<String, String> heir =
       WorkflowType.of(
           "heir",
@@ -77,7 +75,7 @@ final class Features {
     this.ledger = ledger;
   }
 
-  /** What features need beside their own workflows. */
+  /** Returns the child workflow types that the features need. */
   List<WorkflowType<?, ?>> children() {
     return List.of(child, heir);
   }
@@ -188,7 +186,7 @@ final class Features {
                           .withDelivery(Delivery.AT_MOST_ONCE)
                           .call();
                     } catch (OutcomeUnknownException unknown) {
-                      // It may have happened or not; it is not repeated.
+                      // The outcome is unknown, and the effect is not repeated.
                     }
                   }
                   return "posted";

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 class InterceptorsTest {
   private final List<String> seen = new ArrayList<>();
 
-  /** Takes an hour, two branches and an effect that succeeds with its second attempt. */
+  /** Runs for an hour, with two branches and an effect that succeeds on its second attempt. */
   private final WorkflowType<String, String> work =
       WorkflowType.of(
           "work",
@@ -56,7 +56,7 @@ class InterceptorsTest {
     return builder.build().open();
   }
 
-  /** Writes down what happens for the first time. */
+  /** Records live events, and ignores replayed ones. */
   private final class Log implements WorkflowInterceptor {
     private final String name;
     private int threads;
@@ -126,7 +126,7 @@ class InterceptorsTest {
     assertThat(seen).contains("log begins work", "log ends w").doesNotHaveDuplicates();
   }
 
-  /** Does everything that it should not. */
+  /** Violates the interceptor contract in every way. */
   private static final class Nuisance implements WorkflowInterceptor {
     private int calls;
 
@@ -221,7 +221,7 @@ class InterceptorsTest {
               .start(type, "w", "");
       assertThat(run.update("add", Integer.class, 2)).isEqualTo(2);
       assertThat(run.query("sum", Integer.class))
-          .as("each call was carried out twice, and counted once")
+          .as("each call was executed twice, and took effect once")
           .isEqualTo(2);
       run.signal("end", "end");
       assertThat(run.result()).isEqualTo("end{tenant=blue, trace=7}");

@@ -10,27 +10,24 @@ import java.util.Map;
 final class Ledger {
   private final List<EffectContext> calls = new ArrayList<>();
 
-  /** An effect happens. */
+  /** Records an execution of an effect. */
   void write(EffectContext effect) {
     calls.add(effect);
   }
 
-  /** Whether this attempt has happened. */
+  /** Whether this attempt was executed. */
   boolean has(EffectContext effect) {
     return times(effect) > 0;
   }
 
-  /**
-   * The names of all effects in the order in which they happened first; one that was repeated
-   * counts once.
-   */
+  /** Returns the effect names in order of first execution, without repetitions. */
   List<String> effects() {
     Map<String, String> first = new LinkedHashMap<>();
     calls.forEach(call -> first.putIfAbsent(call.operationKey(), call.effect()));
     return List.copyOf(first.values());
   }
 
-  /** How often the attempt that was repeated most has happened. */
+  /** Returns the highest execution count of any attempt. */
   long mostRepeated() {
     return calls.stream().mapToLong(this::times).max().orElse(0);
   }
@@ -41,7 +38,7 @@ final class Ledger {
         .count();
   }
 
-  /** For the next cluster. */
+  /** Resets the ledger for the next cluster. */
   void clear() {
     calls.clear();
   }

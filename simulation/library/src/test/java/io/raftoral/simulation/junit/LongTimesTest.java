@@ -41,7 +41,7 @@ class LongTimesTest {
     }
   }
 
-  /** Bills every month by the plan of that day, until it is ended. */
+  /** Bills the current plan every month, until the subscription is ended. */
   private static final WorkflowType<String, String> SUBSCRIPTION =
       WorkflowType.of(
           "subscription",

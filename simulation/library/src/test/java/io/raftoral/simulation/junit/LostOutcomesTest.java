@@ -15,7 +15,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Outcomes lost in a leader crash are recovered at every journal position. */
 class LostOutcomesTest {
-  /** Keys of the posts that the world has. */
+  /** The keys of the posts that the external service has received. */
   private final List<String> posts = new ArrayList<>();
 
   /** Parts that were copied, in order. */
@@ -38,7 +38,7 @@ class LostOutcomesTest {
                       })
                   .withDelivery(Delivery.AT_MOST_ONCE)
                   .withRetry(RetryPolicy.exponential(3, Duration.ofSeconds(1)))
-                  // Nothing is ever under way in this world: what it has not seen does not come.
+                  // This service has no requests in flight, so a missing post will never arrive.
                   .withVerify(
                       effect ->
                           posts.contains(effect.idempotencyKey())

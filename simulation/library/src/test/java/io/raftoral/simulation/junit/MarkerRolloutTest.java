@@ -87,7 +87,7 @@ class MarkerRolloutTest {
     return SimulatedCluster.of(3).owners(owners).register(type).build().open();
   }
 
-  /** Makes a node the leader, and lets the slots spread. */
+  /** Makes a node the leader, and waits for the slots to be distributed. */
   static void lead(SimulatedCluster cluster, int node) {
     if (!cluster.leader().equals("n" + node)) {
       cluster.engine(cluster.session().control().active()).transferLeadership(node);

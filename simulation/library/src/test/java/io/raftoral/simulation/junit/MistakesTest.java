@@ -93,7 +93,9 @@ class MistakesTest {
         .hasMessageContaining("\"end ");
   }
 
-  /** What no lint finds: the field of an object that all nodes of the test share. */
+  /**
+   * Nondeterminism that the lint cannot find: a field of an object that all simulated nodes share.
+   */
   @AllowNondeterminism(reason = "tested")
   @DistributedWorkflow
   static class Payout {
@@ -179,7 +181,7 @@ class MistakesTest {
         .hasMessageContaining("(MistakesTest.java:");
   }
 
-  /** Waits for an answer that another thread has as soon as it is waited for. */
+  /** Blocks on another thread, which responds as soon as the caller is waiting. */
   private static String answer() {
     Thread waiting = Thread.currentThread();
     return CompletableFuture.supplyAsync(

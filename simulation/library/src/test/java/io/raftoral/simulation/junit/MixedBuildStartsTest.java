@@ -50,7 +50,10 @@ class MixedBuildStartsTest {
         (context, name) -> "v" + version + " " + name);
   }
 
-  /** Opens a cluster in which n1 and n2 have {@code added}, and whose leader has it or not. */
+  /**
+   * Opens a cluster in which only n1 and n2 have {@code added}. The leader is one of them if {@code
+   * leaderIsNew}.
+   */
   private static SimulatedCluster mixed(
       Owners owners, boolean leaderIsNew, WorkflowType<?, ?> common, WorkflowType<?, ?>... added) {
     SimulatedCluster cluster =

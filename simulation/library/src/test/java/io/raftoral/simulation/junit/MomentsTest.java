@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /** Workflows that wait until an instant instead of for a duration. */
 class MomentsTest {
-  /** An offer that ends at a moment, which may be moved. */
+  /** An offer with a deadline that can be changed. */
   @DistributedWorkflow
   static class Offer {
     @Replicated private Instant end = Instant.MAX;
@@ -64,7 +64,7 @@ class MomentsTest {
     }
   }
 
-  /** How many seconds late it woke, twice. */
+  /** Sleeps twice, and returns how many seconds late it woke each time. */
   private static final WorkflowType<Instant, List<Long>> SLEEPER =
       WorkflowType.of(
           "sleeper",

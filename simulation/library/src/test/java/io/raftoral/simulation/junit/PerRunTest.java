@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 class PerRunTest {
-  /** Changes what its constructor is given. */
+  /** Mutates its constructor argument. */
   @DistributedWorkflow
   public static class Greeting {
     private final StringBuilder text;
@@ -23,7 +23,7 @@ class PerRunTest {
       this.name = name;
     }
 
-    /** Sleeps for so long that the run is built anew. */
+    /** Sleeps long enough for the run to be evicted and rebuilt. */
     public String run() {
       Workflow.sleep(Duration.ofDays(2));
       return text.append(name).toString();

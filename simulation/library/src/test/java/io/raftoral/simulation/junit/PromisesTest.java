@@ -19,13 +19,13 @@ import org.junit.jupiter.params.provider.MethodSource;
 class PromisesTest {
   private final AtomicInteger begun = new AtomicInteger();
 
-  /** A library's own kind of promise. */
+  /** A custom future type, as a library might define. */
   static class Reply extends CompletableFuture<String> {}
 
-  /** A value that holds one. */
+  /** A value that contains a future. */
   record Receipt(String number, Future<String> paid) {}
 
-  @SuppressWarnings("NullAway") // no promise is ever kept here
+  @SuppressWarnings("NullAway") // the effect never runs
   private String run(TypeRef<?> declared) {
     WorkflowType<String, String> type =
         WorkflowType.of(

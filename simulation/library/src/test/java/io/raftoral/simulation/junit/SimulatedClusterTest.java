@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 class SimulatedClusterTest {
-  /** What the world has seen: idempotency keys of charges. */
+  /** The idempotency keys of the charges that the external service has received. */
   private final List<String> charges = new ArrayList<>();
 
   private final WorkflowType<String, String> reminder =
@@ -87,7 +87,7 @@ class SimulatedClusterTest {
                   .withDelivery(Delivery.AT_MOST_ONCE)
                   .call();
             } catch (OutcomeUnknownException unknown) {
-              // The posts show whether it is there.
+              // The test checks the recorded posts instead.
             }
             return "done";
           });
@@ -122,7 +122,10 @@ class SimulatedClusterTest {
                   .withRetry(RetryPolicy.exponential(5, Duration.ofSeconds(20)))
                   .call());
 
-  /** Calls a service that calls back, and calls it again until that must have arrived. */
+  /**
+   * Calls a service that sends a callback, and repeats the call until the callback must have
+   * arrived.
+   */
   private void call(WorkflowContext context, String workflowId, String request) {
     context
         .<@Nullable Void>sideEffect(

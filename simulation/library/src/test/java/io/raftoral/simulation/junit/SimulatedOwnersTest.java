@@ -17,10 +17,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 class SimulatedOwnersTest {
   private static final Duration MONTH = Duration.ofDays(30);
 
-  /** Nodes that have charged an order, in turn. */
+  /** The nodes that charged each order, in sequence. */
   private final List<String> charges = new ArrayList<>();
 
-  /** Charges, and once more a month later. Says who has. */
+  /** Charges now and a month later, and returns the nodes that did so. */
   private final WorkflowType<String, String> subscription =
       WorkflowType.of(
           "subscription",

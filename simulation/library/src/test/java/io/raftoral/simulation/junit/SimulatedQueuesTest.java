@@ -20,20 +20,20 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * A flash sale: many orders at once, few payments at a time, one order at a time for each customer,
- * and nodes that die.
+ * A flash sale under node crashes: many concurrent orders, a concurrency limit on payments, and one
+ * order at a time per customer.
  */
 class SimulatedQueuesTest {
   private static final int ORDERS = 60;
   private static final int CUSTOMERS = 9;
   private static final int AT_A_TIME = 4;
 
-  /** Orders that the shop works on, and how many there ever were at a time. */
+  /** The orders in progress. {@code most} is their peak number. */
   private final Set<String> open = new HashSet<>();
 
   private int most;
 
-  /** The orders of each customer, as the shop has seen them. */
+  /** Each customer's orders, in arrival order. */
   private final Map<String, Set<String>> seen = new LinkedHashMap<>();
 
   private final WorkflowType<String, String> order =

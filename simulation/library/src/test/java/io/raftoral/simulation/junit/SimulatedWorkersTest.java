@@ -25,7 +25,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What tasks do that local side effects do not: they wait for workers, and lose them. */
+/** Behaviour that is specific to tasks: waiting for workers, and worker failures. */
 class SimulatedWorkersTest {
   private static final TaskType<String, String> RENDER =
       TaskType.of("render", String.class, String.class)

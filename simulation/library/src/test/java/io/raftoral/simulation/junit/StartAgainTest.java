@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /** Signal-with-start, and reuse of the IDs of finished runs. */
 class StartAgainTest {
-  /** Adds up two numbers that it is sent; fails at a negative one. */
+  /** Adds two signalled numbers, and fails on a negative one. */
   private static final WorkflowType<String, Integer> SUM =
       type(
           (context, input) -> {
@@ -32,7 +32,7 @@ class StartAgainTest {
     return WorkflowType.of("sum", 1, String.class, Integer.class, code);
   }
 
-  /** Begins a child, and asks for its result when it is told to. */
+  /** Starts a child, and reads its result after a signal. */
   private static final WorkflowType<String, Integer> PARENT =
       WorkflowType.of(
           "parent",
@@ -88,7 +88,7 @@ class StartAgainTest {
         .isInstanceOfSatisfying(
             RefusedException.class,
             refused -> assertThat(refused.code()).isEqualTo(RefusedException.Code.RUN_ENDED));
-    // That one was taken, and its client may not have heard of it.
+    // That request was accepted, but its client may have missed the response.
     assertThat(start(add(2).withRequestId("last")).result()).isEqualTo(3);
   }
 
@@ -103,7 +103,7 @@ class StartAgainTest {
     WorkflowHandle<Integer> run = start(add(20).withIdReuse(IdReuse.IF_ENDED));
 
     assertThat(run.result()).isEqualTo(30);
-    // A repeat of a start finds the run that it began, though that has ended.
+    // A repeated start request finds its original run, even if that has ended.
     assertThat(start(anew).result()).isEqualTo(30);
   }
 

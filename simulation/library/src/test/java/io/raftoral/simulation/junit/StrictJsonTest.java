@@ -53,7 +53,7 @@ class StrictJsonTest {
   void anUnknownFieldIsRejectedByNameAtEveryEntryPoint() {
     assertNamesTheField(() -> strict.start("w", "a", "{\"cent\":1999}"));
     strict.start("w", "a", "{\"cents\":1}");
-    // Of what a run waits for its type is known.
+    // The type of a signal is known while a run waits for it.
     cluster.advance(Duration.ofSeconds(1));
 
     assertNamesTheField(() -> strict.signal("a", "more", "r", "{\"cent\":2}"));

@@ -37,7 +37,7 @@ class TracesTest {
           });
 
   /**
-   * What a tracer does: hands a context over with what is sent, and takes it from what is received.
+   * Acts as a tracer: injects a context into outgoing calls, and extracts it from incoming ones.
    */
   private ObservationRegistry registry() {
     ObservationRegistry registry = ObservationRegistry.create();

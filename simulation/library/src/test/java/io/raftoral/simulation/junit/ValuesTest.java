@@ -135,7 +135,7 @@ class ValuesTest {
     }
   }
 
-  /** The message is cut by the engine, within an emoji. */
+  /** The engine truncates the message in the middle of an emoji. */
   @Test
   void aTruncatedFailureMessageDoesNotBlockTheRun() {
     WorkflowType<String, String> type =
@@ -209,7 +209,7 @@ class ValuesTest {
     }
   }
 
-  /** Clients of release 0.1.0 look for the texts of constants. */
+  /** Clients of release 0.1.0 match enum constants by their toString() values. */
   @Test
   void anEnumResponseIsReadableByClientsOfEveryRelease() {
     WorkflowType<String, String> type =
@@ -320,7 +320,7 @@ class ValuesTest {
     }
   }
 
-  /** It has done its work up to there: an exception would have that done again. */
+  /** The work so far is done, and an exception would cause it to be repeated. */
   @Test
   void anEffectContinuesWhenItsProgressCannotBeStored() {
     WorkflowType<String, String> type =

@@ -12,9 +12,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 class WithoutJUnitTest {
-  /**
-   * The libraries of this test, without those that JUnit is made of, and without its own classes.
-   */
+  /** Returns this test's class path without JUnit and the test classes. */
   private static String classPath() {
     return Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
         .filter(

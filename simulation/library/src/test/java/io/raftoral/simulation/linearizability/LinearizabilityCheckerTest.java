@@ -166,8 +166,8 @@ class LinearizabilityCheckerTest {
   }
 
   /**
-   * Takes effect at an instant between call and answer; optionally one read answers what was never
-   * written.
+   * Generates a history in which each operation takes effect between its call and its response.
+   * Optionally, one read returns a value that was never written.
    */
   private static List<Operation<Input, Output>> drawn(long seed, boolean spoil) {
     SimRandom random = new SimRandom(seed);

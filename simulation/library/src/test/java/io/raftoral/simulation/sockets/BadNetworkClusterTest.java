@@ -29,7 +29,7 @@ class BadNetworkClusterTest {
 
   private static final int BALLAST = 5 * MEGABYTES;
 
-  /** Slow, and yet done within twenty seconds. */
+  /** A low bandwidth at which the transfer still ends within twenty seconds. */
   private static final int SLOW_LINE = Math.max(3, MEGABYTES / 20) << 20;
 
   private static final int BALLAST_BYTES = 200_000;
@@ -115,8 +115,7 @@ class BadNetworkClusterTest {
               .orElseThrow();
       cluster.silence(slow);
       long applied = cluster.node(slow).status().appliedIndex();
-      // Signals that nobody receives: they stay in the state, which is what makes the snapshot
-      // large.
+      // Unread signals stay in the state, and make the snapshot large.
       String ballast = "x".repeat(BALLAST_BYTES);
       for (int i = 0; i < BALLAST; i++) {
         client.handle("k0").signal("ballast", ballast);
@@ -134,7 +133,7 @@ class BadNetworkClusterTest {
           .until(() -> cluster.node(slow).status().appliedIndex() > applied + BALLAST);
       assertThat(partsReceived(cluster, slow))
           .isGreaterThan(BALLAST * (long) BALLAST_BYTES / (512 << 10));
-      // What the line could not take waited, and held back the core, instead of being thrown away.
+      // The slow link caused backpressure instead of dropped messages.
       assertThat(
               measured(
                   cluster,

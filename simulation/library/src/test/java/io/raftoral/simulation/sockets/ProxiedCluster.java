@@ -34,12 +34,12 @@ final class ProxiedCluster implements AutoCloseable {
 
   private final SortedMap<String, String> addresses = new TreeMap<>();
 
-  /** By the node that connects and the one that it reaches: {@code n1>n2}. */
+  /** The proxies by source and destination, such as {@code n1>n2}. */
   private final SortedMap<String, FaultProxy> links = new TreeMap<>();
 
   private final SortedMap<String, RaftoralNode> nodes = new ConcurrentSkipListMap<>();
 
-  /** Terms in which nodes are active now. */
+  /** The term of each active node. */
   private final Map<String, Long> active = new ConcurrentHashMap<>();
 
   ProxiedCluster(Path directory, long logBytes, WorkflowType<?, ?> type) {
@@ -75,7 +75,7 @@ final class ProxiedCluster implements AutoCloseable {
     }
   }
 
-  /** Follows who is active. */
+  /** Tracks which nodes are active. */
   private final class Watch implements NodeListener {
     @Override
     public void activated(String node, long term) {
@@ -89,8 +89,8 @@ final class ProxiedCluster implements AutoCloseable {
   }
 
   /**
-   * What leads from one node to another. What the one sends goes forward through it; little comes
-   * back.
+   * Returns the proxy of the connection from one node to another. Most traffic flows in that
+   * direction.
    */
   FaultProxy link(String from, String to) {
     FaultProxy link = links.get(from + ">" + to);
@@ -100,7 +100,7 @@ final class ProxiedCluster implements AutoCloseable {
     return link;
   }
 
-  /** Does the same to all links of a node. */
+  /** Applies a change to all links of a node. */
   void links(String name, Consumer<FaultProxy> change) {
     links.forEach(
         (ends, link) -> {
@@ -110,7 +110,7 @@ final class ProxiedCluster implements AutoCloseable {
         });
   }
 
-  /** Nothing gets through to a node or away from it, without an error. */
+  /** Silently drops all traffic to and from a node. */
   void silence(String name) {
     links(name, link -> link.both(Faults.SWALLOW));
   }
@@ -127,7 +127,7 @@ final class ProxiedCluster implements AutoCloseable {
     return node;
   }
 
-  /** The node that is active in the newest term, once one is that is not {@code not}. */
+  /** Waits until a node other than {@code not} is active in the newest term, and returns it. */
   String leader(String not) {
     return await()
         .atMost(PATIENCE)
@@ -141,7 +141,7 @@ final class ProxiedCluster implements AutoCloseable {
             name -> !name.isEmpty());
   }
 
-  /** A client of all nodes, which asks one of them first that differs from client to client. */
+  /** Creates a client of all nodes. Different clients contact different nodes first. */
   RaftoralClient client(Duration timeout) {
     return RaftoralClient.connect(
         ClientOptions.of(List.copyOf(addresses.values())).withTimeout(timeout));

@@ -30,10 +30,10 @@ final class RegisterClients implements AutoCloseable {
   private static final int THREADS = 4;
   private static final Duration TIMEOUT = Duration.ofMillis(1_500);
 
-  /** Asks a register to change: add {@code to}, or hold it if it holds {@code expected}. */
+  /** An update that adds {@code to}, or sets it if the register holds {@code expected}. */
   record Change(@Nullable Long expected, long to) {}
 
-  /** What it holds then, and whether it did as it was told. */
+  /** The register's new value, and whether the update succeeded. */
   record Held(long value, boolean ok) {}
 
   static final WorkflowType<Integer, Integer> REGISTER =
@@ -63,7 +63,7 @@ final class RegisterClients implements AutoCloseable {
   private final ConcurrentLinkedQueue<Operation<Register.Input, Register.Output>> history =
       new ConcurrentLinkedQueue<>();
 
-  /** A client that does not know what became of its call is another one from then on. */
+  /** After an unknown outcome, a client continues under a new process number. */
   private final AtomicInteger processes = new AtomicInteger();
 
   private final AtomicInteger answered = new AtomicInteger();
@@ -111,12 +111,13 @@ final class RegisterClients implements AutoCloseable {
               case Register.Input.Add add -> change(register, new Change(null, add.delta()));
               case Register.Input.Cas cas ->
                   change(register, new Change(cas.expected(), cas.value()));
-              case Register.Input.Write _ -> throw new IllegalStateException("not drawn above");
+              case Register.Input.Write _ ->
+                  throw new IllegalStateException("unexpected operation");
             };
         history.add(new Operation<>(process, input, output, callNs, System.nanoTime()));
         answered.incrementAndGet();
       } catch (RefusedException surelyNotCarriedOut) {
-        // Nothing that a history could tell.
+        // A call without any effect is left out of the history.
       } catch (RaftoralException unknown) {
         if (!(input instanceof Register.Input.Read)) {
           history.add(new Operation<>(process, input, null, callNs, 0));
@@ -131,7 +132,7 @@ final class RegisterClients implements AutoCloseable {
     return new Register.Output(held.value(), held.ok());
   }
 
-  /** Waits until so many more calls were answered: the cluster serves. */
+  /** Waits until this many more calls have succeeded. */
   void awaitProgress(int calls) {
     int from = answered.get();
     await("calls answered")
@@ -139,7 +140,7 @@ final class RegisterClients implements AutoCloseable {
         .until(() -> answered.get() >= from + calls);
   }
 
-  /** Stops the clients and checks everything that they have seen. */
+  /** Stops the clients, and checks that their history is linearizable. */
   void check() {
     close();
     List<Operation<Register.Input, Register.Output>> all = List.copyOf(history);
@@ -166,7 +167,7 @@ final class RegisterClients implements AutoCloseable {
         try {
           thread.join();
         } catch (InterruptedException e) {
-          // A client gives up by itself within its time-out; the test may not go on beside it.
+          // Each client stops within its timeout, and must not outlive the test.
           throw new IllegalStateException("interrupted while " + thread + " still runs", e);
         }
       }

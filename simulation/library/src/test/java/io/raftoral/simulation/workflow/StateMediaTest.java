@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class StateMediaTest {
   private final StateMedia media = new StateMedia();
 
-  /** What others do while the state is made durable. */
+  /** An action that runs during a flush. */
   private Runnable meanwhile = () -> {};
 
   private final ObservedState state =
