@@ -52,13 +52,13 @@ public final class MutantsCommand implements Callable<Integer> {
       names = "--draw",
       defaultValue = "1",
       description = "Random seed for sampling the mutants (default: 1).")
-  private long draw = 1;
+  private long sampleSeed = 1;
 
   @Option(
       names = "--patience",
       defaultValue = "60s",
       description = "Timeout after which a mutant counts as non-terminating.")
-  private String patience = "60s";
+  private String timeout = "60s";
 
   @Option(
       names = "--time-limit",
@@ -86,11 +86,11 @@ public final class MutantsCommand implements Callable<Integer> {
               Profile.parse(profile),
               range.first(),
               range.last(),
-              SimulateCommand.positive(patience))
+              SimulateCommand.positive(timeout))
           .run(
               names,
               sample,
-              draw,
+              sampleSeed,
               limit == null ? Duration.ofDays(365) : SimulateCommand.positive(limit));
       return ExitCodes.OK;
     } catch (IllegalArgumentException e) {

@@ -174,7 +174,7 @@ public final class SimulateCommand implements Callable<Integer> {
         return plantedBugs(bug);
       }
       Path file = planFile;
-      return file != null ? one(PlanJson.read(file)) : many();
+      return file != null ? runOne(PlanJson.read(file)) : runMany();
     } catch (IllegalArgumentException | UncheckedIOException e) {
       console.println("simulate: " + e.getMessage());
       return ExitCodes.USAGE;
@@ -222,7 +222,7 @@ public final class SimulateCommand implements Callable<Integer> {
     return policy == null ? plan : plan.withWorkload(plan.workload().withOwners(policy));
   }
 
-  private int one(SimPlan plan) {
+  private int runOne(SimPlan plan) {
     Trace trace =
         log.equals("full")
             ? Trace.following(line -> console.println(Trace.line(line)))
@@ -243,7 +243,7 @@ public final class SimulateCommand implements Callable<Integer> {
     return ExitCodes.of(violation.invariant());
   }
 
-  private int many() throws InterruptedException {
+  private int runMany() throws InterruptedException {
     SeedRange range = SeedRange.parse(seeds);
     Profile drawn = parseProfile();
     if (nodes < 0 || nodes > SimPlan.MAX_NODES) {
@@ -257,7 +257,7 @@ public final class SimulateCommand implements Callable<Integer> {
       if (range.count() > 1) {
         throw new IllegalArgumentException("--log full requires a single seed: use --seeds N");
       }
-      return one(plan(range.first(), drawn));
+      return runOne(plan(range.first(), drawn));
     }
     long limit = timeLimit == null ? Long.MAX_VALUE : positive(timeLimit).toNanos();
 

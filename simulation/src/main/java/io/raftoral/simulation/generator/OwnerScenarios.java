@@ -20,7 +20,7 @@ final class OwnerScenarios {
   /** The node that is made leader first. The next two fields are followers. */
   private final Target leader;
 
-  private final Target away;
+  private final Target affectedOwner;
   private final Target otherFollower;
 
   private OwnerScenarios(SimRandom random, long atMs, int nodes, Knobs knobs) {
@@ -29,23 +29,23 @@ final class OwnerScenarios {
     timeoutMs = knobs.electionTimeoutMs();
     int first = random.nextInt(nodes);
     leader = Target.node(first + 1);
-    away = Target.node((first + 1) % nodes + 1);
+    affectedOwner = Target.node((first + 1) % nodes + 1);
     otherFollower = Target.node((first + 2) % nodes + 1);
   }
 
   /** Returns a random scenario that starts at {@code atMs}. */
   static List<Fault> draw(SimRandom random, long atMs, int nodes, Knobs knobs) {
-    OwnerScenarios scenes = new OwnerScenarios(random, atMs, nodes, knobs);
+    OwnerScenarios scenarios = new OwnerScenarios(random, atMs, nodes, knobs);
     return switch (random.nextInt(9)) {
-      case 0 -> scenes.ownerReturnsDuringReassignment();
-      case 1 -> scenes.unknownToANewLeader();
-      case 2 -> scenes.lateLeaseRenewal();
-      case 3 -> scenes.electionAfterMissedHeartbeats();
-      case 4 -> scenes.cancellationDuringHandoff();
-      case 5 -> scenes.lostResponses();
-      case 6 -> scenes.gracePeriodRunsOut();
-      case 7 -> scenes.gracePeriodAcrossAnElection();
-      default -> scenes.randomFault();
+      case 0 -> scenarios.ownerReturnsDuringReassignment();
+      case 1 -> scenarios.unknownToANewLeader();
+      case 2 -> scenarios.lateLeaseRenewal();
+      case 3 -> scenarios.electionAfterMissedHeartbeats();
+      case 4 -> scenarios.cancellationDuringHandoff();
+      case 5 -> scenarios.lostResponses();
+      case 6 -> scenarios.gracePeriodRunsOut();
+      case 7 -> scenarios.gracePeriodAcrossAnElection();
+      default -> scenarios.randomFault();
     };
   }
 
@@ -64,8 +64,8 @@ final class OwnerScenarios {
     long slowMs = tenths(3, 10);
     return List.of(
         new Fault.Transfer(atMs, leader),
-        new Fault.Partition(cutMs, backMs - cutMs, Cut.MUTE, away, 0),
-        new Fault.SlowApply(backMs - 1, away, 3 * timeoutMs, tenths(3, 10)),
+        new Fault.Partition(cutMs, backMs - cutMs, Cut.MUTE, affectedOwner, 0),
+        new Fault.SlowApply(backMs - 1, affectedOwner, 3 * timeoutMs, tenths(3, 10)),
         new Fault.DiskSlow(cutMs + timeoutMs / 2, leader, 2 * timeoutMs, slowMs),
         new Fault.DiskSlow(cutMs + timeoutMs / 2, otherFollower, 2 * timeoutMs, slowMs));
   }
@@ -75,11 +75,13 @@ final class OwnerScenarios {
    * and has never contacted the new one.
    */
   private List<Fault> unknownToANewLeader() {
-    long handedMs = atMs + tenths(5, 10);
+    long transferMs = atMs + tenths(5, 10);
     List<Fault> faults = new ArrayList<>();
     faults.add(new Fault.Transfer(atMs, leader));
-    faults.add(new Fault.Transfer(handedMs, otherFollower));
-    faults.add(new Fault.Partition(handedMs + tenths(0, 1), tenths(10, 30), Cut.ISOLATE, away, 0));
+    faults.add(new Fault.Transfer(transferMs, otherFollower));
+    faults.add(
+        new Fault.Partition(
+            transferMs + tenths(0, 1), tenths(10, 30), Cut.ISOLATE, affectedOwner, 0));
     return faults;
   }
 
@@ -89,13 +91,13 @@ final class OwnerScenarios {
    */
   private List<Fault> lateLeaseRenewal() {
     long cutMs = atMs + tenths(5, 10);
-    long stillMs = tenths(4, 7);
-    long deafMs = cutMs + stillMs + timeoutMs / 20;
+    long pauseMs = tenths(4, 7);
+    long deafMs = cutMs + pauseMs + timeoutMs / 20;
     return List.of(
         new Fault.Transfer(atMs, leader),
-        new Fault.Pause(cutMs - 1, otherFollower, stillMs),
-        new Fault.Partition(cutMs, 2 * timeoutMs, Cut.MUTE, away, 0),
-        new Fault.Partition(deafMs, cutMs + 2 * timeoutMs - deafMs, Cut.ISOLATE, away, 0));
+        new Fault.Pause(cutMs - 1, otherFollower, pauseMs),
+        new Fault.Partition(cutMs, 2 * timeoutMs, Cut.MUTE, affectedOwner, 0),
+        new Fault.Partition(deafMs, cutMs + 2 * timeoutMs - deafMs, Cut.ISOLATE, affectedOwner, 0));
   }
 
   /**
@@ -105,8 +107,8 @@ final class OwnerScenarios {
    */
   private List<Fault> electionAfterMissedHeartbeats() {
     // Among the nodes that detect the exit, the lowest number campaigns first.
-    Target successor = Target.node(Math.min(away.node(), otherFollower.node()));
-    Target voter = Target.node(Math.max(away.node(), otherFollower.node()));
+    Target successor = Target.node(Math.min(affectedOwner.node(), otherFollower.node()));
+    Target voter = Target.node(Math.max(affectedOwner.node(), otherFollower.node()));
     long cutMs = atMs + tenths(8, 12);
     long diedMs = cutMs + tenths(7, 9);
     return List.of(
@@ -128,8 +130,8 @@ final class OwnerScenarios {
     long slowMs = tenths(1, 2);
     return List.of(
         new Fault.Transfer(atMs, leader),
-        new Fault.Crash(backMs - downMs, away, downMs, false),
-        new Fault.SlowApply(backMs + 1, away, 6 * timeoutMs, tenths(2, 3)),
+        new Fault.Crash(backMs - downMs, affectedOwner, downMs, false),
+        new Fault.SlowApply(backMs + 1, affectedOwner, 6 * timeoutMs, tenths(2, 3)),
         new Fault.DiskSlow(backMs, leader, 6 * timeoutMs, slowMs),
         new Fault.DiskSlow(backMs, otherFollower, 6 * timeoutMs, slowMs),
         new Fault.Rush(backMs, leader, 15),
@@ -154,7 +156,7 @@ final class OwnerScenarios {
             atMs + tenths(10, 20),
             tenths(28, 55),
             random.pick(Cut.ISOLATE, Cut.ISOLATE, Cut.MUTE),
-            random.pick(away, leader),
+            random.pick(affectedOwner, leader),
             0));
   }
 
@@ -166,13 +168,13 @@ final class OwnerScenarios {
     long cutMs = atMs + tenths(10, 20);
     return List.of(
         new Fault.Transfer(atMs, leader),
-        new Fault.Partition(cutMs, tenths(20, 45), Cut.ISOLATE, away, 0),
+        new Fault.Partition(cutMs, tenths(20, 45), Cut.ISOLATE, affectedOwner, 0),
         new Fault.Transfer(cutMs + tenths(1, 8), otherFollower));
   }
 
   /** A random process crashes, stalls or is partitioned. */
   private List<Fault> randomFault() {
-    Target any = random.pick(Target.LEADER, away, otherFollower);
+    Target any = random.pick(Target.LEADER, affectedOwner, otherFollower);
     long lastsMs = tenths(1, 30);
     return List.of(
         switch (random.nextInt(5)) {

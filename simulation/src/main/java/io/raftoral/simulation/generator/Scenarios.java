@@ -82,29 +82,30 @@ final class Scenarios {
   /** A node is offline while the log is compacted. It or the leader may crash when it returns. */
   private static List<Fault> straggler(SimRandom random, long atMs, int nodes, Knobs knobs) {
     List<Fault> faults = new ArrayList<>();
-    Target away = random.chance(0.5) ? Target.SHORTEST_LOG : Target.node(random.nextInt(nodes) + 1);
-    long awayMs = timeouts(random, knobs, 2, 10);
+    Target offline =
+        random.chance(0.5) ? Target.SHORTEST_LOG : Target.node(random.nextInt(nodes) + 1);
+    long offlineMs = timeouts(random, knobs, 2, 10);
     faults.add(
         random.chance(0.5)
-            ? new Fault.Partition(atMs, awayMs, Fault.Cut.ISOLATE, away, 0)
-            : new Fault.Crash(atMs, away, awayMs, random.chance(0.5)));
+            ? new Fault.Partition(atMs, offlineMs, Fault.Cut.ISOLATE, offline, 0)
+            : new Fault.Crash(atMs, offline, offlineMs, random.chance(0.5)));
     for (int more = (int) random.between(1, 4); more > 0; more--) {
       faults.add(
           new Fault.Rush(
-              atMs + random.between(1, awayMs), Target.LEADER, random.pick(30, 100, 200)));
+              atMs + random.between(1, offlineMs), Target.LEADER, random.pick(30, 100, 200)));
     }
     if (random.chance(0.3)) {
       // Duplicate snapshots, and stale ones that arrive after newer ones.
       faults.add(
-          new Fault.Links(atMs + awayMs, timeouts(random, knobs, 1, 6), 0.1, 0.5, 0.3, 0.2, 1));
+          new Fault.Links(atMs + offlineMs, timeouts(random, knobs, 1, 6), 0.1, 0.5, 0.3, 0.2, 1));
     }
     if (random.chance(0.5)) {
-      long back = atMs + awayMs + random.between(0, 100);
+      long back = atMs + offlineMs + random.between(0, 100);
       faults.add(
           random.chance(0.5)
               ? new Fault.Crash(
                   back, Target.LEADER, timeouts(random, knobs, 0, 4), random.chance(0.5))
-              : new Fault.Crash(back, away, timeouts(random, knobs, 0, 2), random.chance(0.5)));
+              : new Fault.Crash(back, offline, timeouts(random, knobs, 0, 2), random.chance(0.5)));
     }
     return faults;
   }
@@ -112,32 +113,32 @@ final class Scenarios {
   /** A node that was partitioned, and may need a snapshot, becomes leader as soon as it returns. */
   private static List<Fault> returningNodeLeads(
       SimRandom random, long atMs, int nodes, Knobs knobs) {
-    Target away = Target.node(random.nextInt(nodes) + 1);
-    long awayMs = timeouts(random, knobs, 4, 12);
+    Target offline = Target.node(random.nextInt(nodes) + 1);
+    long offlineMs = timeouts(random, knobs, 4, 12);
     List<Fault> faults = new ArrayList<>();
-    faults.add(new Fault.Partition(atMs, awayMs, Fault.Cut.ISOLATE, away, 0));
-    faults.add(new Fault.Rush(atMs + random.between(awayMs / 2, awayMs), Target.LEADER, 200));
+    faults.add(new Fault.Partition(atMs, offlineMs, Fault.Cut.ISOLATE, offline, 0));
+    faults.add(new Fault.Rush(atMs + random.between(offlineMs / 2, offlineMs), Target.LEADER, 200));
     if (random.chance(0.3)) {
       // Side effects are interrupted, and the next leader must determine their outcomes.
-      long lostMs = atMs + random.between(awayMs / 2, awayMs);
+      long lostMs = atMs + random.between(offlineMs / 2, offlineMs);
       faults.add(new Fault.Crash(lostMs, Target.LEADER, timeouts(random, knobs, 0, 4), false));
     }
-    long at = atMs + awayMs;
+    long at = atMs + offlineMs;
     for (int more = 4; more > 0; more--) {
       at += random.between(20, 20 + knobs.electionTimeoutMs() / 2);
-      faults.add(new Fault.Transfer(at, away));
+      faults.add(new Fault.Transfer(at, offline));
     }
     return faults;
   }
 
   /** The appends that overwrite a deposed leader's entries are duplicated and reordered. */
   private static List<Fault> duplicatedOverwrites(SimRandom random, long atMs, Knobs knobs) {
-    long awayMs = timeouts(random, knobs, 2, 5);
+    long offlineMs = timeouts(random, knobs, 2, 5);
     return List.of(
         new Fault.Partition(
-            atMs, awayMs, random.pick(Fault.Cut.ISOLATE, Fault.Cut.HALVES), Target.LEADER, 0),
+            atMs, offlineMs, random.pick(Fault.Cut.ISOLATE, Fault.Cut.HALVES), Target.LEADER, 0),
         new Fault.Rush(atMs + 1, Target.LEADER, random.pick(3, 10, 30)),
-        new Fault.Links(atMs + awayMs - 1, timeouts(random, knobs, 2, 6), 0, 0.7, 0.3, 0.1, 1));
+        new Fault.Links(atMs + offlineMs - 1, timeouts(random, knobs, 2, 6), 0, 0.7, 0.3, 0.1, 1));
   }
 
   /** An isolated leader appends a membership change that is never replicated. */
@@ -155,9 +156,9 @@ final class Scenarios {
 
   /** A leader pauses until it is replaced, and receives a read when it resumes. */
   private static List<Fault> readOnPausedLeader(SimRandom random, long atMs, Knobs knobs) {
-    long stillMs = timeouts(random, knobs, 2, 5);
+    long pauseMs = timeouts(random, knobs, 2, 5);
     return List.of(
-        new Fault.Pause(atMs, Target.LEADER, stillMs),
+        new Fault.Pause(atMs, Target.LEADER, pauseMs),
         new Fault.Rush(atMs + 1, Target.LEADER, 1),
         new Fault.Rush(atMs + 2, Target.LEADER, 1));
   }
@@ -242,7 +243,7 @@ final class Scenarios {
       SimRandom random, long atMs, int nodes, Knobs knobs) {
     int first = random.nextInt(nodes);
     Target leader = Target.node(first + 1);
-    Target away = Target.node((first + 1) % nodes + 1);
+    Target offline = Target.node((first + 1) % nodes + 1);
     Target otherFollower = Target.node((first + 2) % nodes + 1);
     long timeoutMs = knobs.electionTimeoutMs();
     long cutMs = atMs + timeouts(random, knobs, 1, 2);
@@ -250,14 +251,14 @@ final class Scenarios {
     List<Fault> faults = new ArrayList<>();
     faults.add(new Fault.Transfer(atMs, leader));
     faults.add(new Fault.Rush(cutMs - timeoutMs / 2, leader, 100));
-    faults.add(new Fault.Partition(cutMs, backMs - cutMs, Fault.Cut.MUTE, away, 0));
+    faults.add(new Fault.Partition(cutMs, backMs - cutMs, Fault.Cut.MUTE, offline, 0));
     if (random.chance(0.3)) {
       faults.add(new Fault.Transfer(cutMs + 1, otherFollower));
       return faults;
     }
     faults.add(
         new Fault.SlowApply(
-            backMs - 1, away, 5 * timeoutMs, random.between(timeoutMs / 4, timeoutMs)));
+            backMs - 1, offline, 5 * timeoutMs, random.between(timeoutMs / 4, timeoutMs)));
     long slowMs = random.between(timeoutMs / 4, timeoutMs);
     faults.add(new Fault.DiskSlow(cutMs + timeoutMs, leader, 2 * timeoutMs, slowMs));
     faults.add(new Fault.DiskSlow(cutMs + timeoutMs, otherFollower, 2 * timeoutMs, slowMs));
@@ -270,17 +271,17 @@ final class Scenarios {
    */
   private static List<Fault> majorityDiskLoss(SimRandom random, long atMs, int nodes, Knobs knobs) {
     Target spared = Target.node(random.nextInt(nodes) + 1);
-    long awayMs = timeouts(random, knobs, 1, 8);
+    long offlineMs = timeouts(random, knobs, 1, 8);
     int lost = nodes == 2 ? 1 : (int) random.between(nodes / 2 + 1, nodes);
-    Fault unheard =
+    Fault unreachable =
         switch (random.nextInt(4)) {
-          case 0 -> new Fault.Partition(atMs, awayMs, Fault.Cut.ISOLATE, spared, 0);
-          case 1 -> new Fault.Crash(atMs, spared, awayMs, random.chance(0.5));
-          case 2 -> new Fault.Partition(atMs, awayMs, Fault.Cut.MUTE, spared, 0);
-          default -> new Fault.Links(atMs, awayMs, 0.3, 0, 0.3, 0, 10);
+          case 0 -> new Fault.Partition(atMs, offlineMs, Fault.Cut.ISOLATE, spared, 0);
+          case 1 -> new Fault.Crash(atMs, spared, offlineMs, random.chance(0.5));
+          case 2 -> new Fault.Partition(atMs, offlineMs, Fault.Cut.MUTE, spared, 0);
+          default -> new Fault.Links(atMs, offlineMs, 0.3, 0, 0.3, 0, 10);
         };
     return List.of(
-        unheard,
+        unreachable,
         new Fault.NewDisks(
             atMs + random.between(0, 20), spared, lost, timeouts(random, knobs, 0, 2)));
   }
@@ -303,17 +304,17 @@ final class Scenarios {
    */
   private static List<Fault> leadsAfterSnapshot(
       SimRandom random, long atMs, int nodes, Knobs knobs) {
-    Target away = Target.node(random.nextInt(nodes) + 1);
-    long awayMs = timeouts(random, knobs, 1, 3);
-    long backMs = atMs + awayMs;
+    Target offline = Target.node(random.nextInt(nodes) + 1);
+    long offlineMs = timeouts(random, knobs, 1, 3);
+    long backMs = atMs + offlineMs;
     List<Fault> faults = new ArrayList<>();
     faults.add(new Fault.Rush(atMs, Target.LEADER, 30));
-    faults.add(new Fault.Partition(atMs + 50, awayMs - 50, Fault.Cut.ISOLATE, away, 0));
+    faults.add(new Fault.Partition(atMs + 50, offlineMs - 50, Fault.Cut.ISOLATE, offline, 0));
     faults.add(new Fault.Rush(backMs - random.between(0, 100), Target.LEADER, 200));
     long at = backMs;
     for (int more = 6; more > 0; more--) {
       at += random.between(20, 20 + knobs.electionTimeoutMs() / 4);
-      faults.add(new Fault.Transfer(at, away));
+      faults.add(new Fault.Transfer(at, offline));
     }
     return faults;
   }
@@ -337,13 +338,13 @@ final class Scenarios {
   private static List<Fault> reelectionDuringApplyStall(
       SimRandom random, long atMs, int nodes, Knobs knobs) {
     Target node = Target.node(random.nextInt(nodes) + 1);
-    long awayMs = atMs + timeouts(random, knobs, 1, 3);
-    long backMs = awayMs + random.between(10, 20 + knobs.electionTimeoutMs() / 2);
+    long offlineMs = atMs + timeouts(random, knobs, 1, 3);
+    long backMs = offlineMs + random.between(10, 20 + knobs.electionTimeoutMs() / 2);
     return List.of(
         new Fault.Transfer(atMs, node),
         new Fault.SlowApply(
-            awayMs - 1, node, timeouts(random, knobs, 1, 4), timeouts(random, knobs, 1, 3)),
-        new Fault.Transfer(awayMs, Target.LONGEST_LOG),
+            offlineMs - 1, node, timeouts(random, knobs, 1, 4), timeouts(random, knobs, 1, 3)),
+        new Fault.Transfer(offlineMs, Target.LONGEST_LOG),
         new Fault.Transfer(backMs, node));
   }
 

@@ -62,7 +62,7 @@ final class Edn {
       } else if (text.startsWith("#_", at)) {
         at += 2;
         if (!skipToValue()) {
-          throw wrong("nothing to discard");
+          throw syntaxError("nothing to discard");
         }
         value();
       } else {
@@ -74,7 +74,7 @@ final class Edn {
 
   private @Nullable Object value() {
     if (++depth > MAX_DEPTH) {
-      throw wrong("values are nested more than " + MAX_DEPTH + " deep");
+      throw syntaxError("values are nested more than " + MAX_DEPTH + " deep");
     }
     try {
       char c = text.charAt(at);
@@ -84,7 +84,7 @@ final class Edn {
         case '(' -> sequence(')');
         case '"' -> string();
         case '#' -> tagged();
-        case '}', ']', ')' -> throw wrong("'" + c + "' has no opening bracket");
+        case '}', ']', ')' -> throw syntaxError("'" + c + "' has no opening bracket");
         default -> token();
       };
     } finally {
@@ -97,7 +97,7 @@ final class Edn {
     List<@Nullable Object> values = new ArrayList<>();
     while (true) {
       if (!skipToValue()) {
-        throw wrong("'" + close + "' is missing");
+        throw syntaxError("'" + close + "' is missing");
       }
       if (text.charAt(at) == close) {
         at++;
@@ -110,7 +110,7 @@ final class Edn {
   private Map<Object, @Nullable Object> map() {
     List<@Nullable Object> flat = sequence('}');
     if (flat.size() % 2 != 0) {
-      throw wrong("a map has a key without a value");
+      throw syntaxError("a map has a key without a value");
     }
     Map<Object, @Nullable Object> map = new LinkedHashMap<>();
     for (int i = 0; i < flat.size(); i += 2) {
@@ -126,7 +126,7 @@ final class Edn {
     }
     tokenText();
     if (!skipToValue()) {
-      throw wrong("a tag without a value");
+      throw syntaxError("a tag without a value");
     }
     return value();
   }
@@ -147,7 +147,7 @@ final class Edn {
         found.append(c);
       }
     }
-    throw wrong("unterminated string");
+    throw syntaxError("unterminated string");
   }
 
   private String tokenText() {
@@ -158,7 +158,7 @@ final class Edn {
       at++;
     }
     if (from == at) {
-      throw wrong("a value is missing");
+      throw syntaxError("a value is missing");
     }
     return text.substring(from, at);
   }
@@ -193,7 +193,7 @@ final class Edn {
     }
   }
 
-  private IllegalArgumentException wrong(String what) {
+  private IllegalArgumentException syntaxError(String what) {
     long line =
         1 + text.substring(0, Math.min(at, text.length())).chars().filter(c -> c == '\n').count();
     return new IllegalArgumentException("line " + line + ": " + what);

@@ -11,78 +11,78 @@ import java.util.TreeMap;
 
 /** Tests a sample of the mutants of some classes, and reports the survivors. */
 public final class MutantReport {
-  private static final int EVERY = 20;
+  private static final int PROGRESS_INTERVAL = 20;
 
   private final PrintStream out;
   private final Profile profile;
   private final long first;
   private final long last;
-  private final Duration patience;
+  private final Duration timeout;
 
   /**
    * Creates a report that runs the seeds {@code first} to {@code last} against each mutant.
    *
-   * @param patience the timeout after which a mutant counts as non-terminating
+   * @param timeout the timeout after which a mutant counts as non-terminating
    */
-  public MutantReport(PrintStream out, Profile profile, long first, long last, Duration patience) {
+  public MutantReport(PrintStream out, Profile profile, long first, long last, Duration timeout) {
     this.out = out;
     this.profile = profile;
     this.first = first;
     this.last = last;
-    this.patience = patience;
+    this.timeout = timeout;
   }
 
   /**
    * Tests the mutants and prints the report.
    *
    * @param names classes or packages
-   * @param sample the maximum number of mutants, sampled with the random seed {@code draw}
+   * @param sample the maximum number of mutants, sampled with the random seed {@code sampleSeed}
    */
-  public void run(List<String> names, int sample, long draw, Duration limit) {
+  public void run(List<String> names, int sample, long sampleSeed, Duration limit) {
     List<String> classes = new ArrayList<>();
     names.forEach(name -> classes.addAll(ProductionClasses.named(name)));
     List<Mutant> all = new ArrayList<>();
     classes.forEach(name -> all.addAll(Mutations.of(ProductionClasses.bytes(name))));
-    List<Mutant> mutants = drawn(all, sample, draw);
-    Map<String, Integer> finders = new TreeMap<>();
-    int unnoticed = 0;
-    int judged = 0;
+    List<Mutant> mutants = sampleOf(all, sample, sampleSeed);
+    Map<String, Integer> detectedBy = new TreeMap<>();
+    int survivors = 0;
+    int tested = 0;
     long began = System.nanoTime();
     try (WorkerJvm worker = new WorkerJvm(profile)) {
       for (Mutant mutant : mutants) {
         if (System.nanoTime() - began > limit.toNanos()) {
           break;
         }
-        String found = worker.search(profile, first, last, mutant.encoded(), patience);
+        String found = worker.search(profile, first, last, mutant.encoded(), timeout);
         if (SearchProcess.REFUSED.equals(found)) {
           continue;
         }
-        judged++;
+        tested++;
         if (found == null) {
-          finders.merge("NEVER_ENDS", 1, Integer::sum);
+          detectedBy.merge("NEVER_ENDS", 1, Integer::sum);
         } else if (found.equals(SearchProcess.UNNOTICED)) {
-          unnoticed++;
+          survivors++;
           out.println("not noticed  " + mutant);
         } else {
-          finders.merge(found.substring(found.indexOf(' ') + 1), 1, Integer::sum);
+          detectedBy.merge(found.substring(found.indexOf(' ') + 1), 1, Integer::sum);
         }
-        if (judged % EVERY == 0) {
+        if (tested % PROGRESS_INTERVAL == 0) {
           out.printf(
               "%d of %d changes tried, %d not noticed, %d s%n",
-              judged,
+              tested,
               mutants.size(),
-              unnoticed,
+              survivors,
               Duration.ofNanos(System.nanoTime() - began).toSeconds());
         }
       }
     }
     out.printf(
-        "%d changes tried, %d noticed, %d not; by what:%n", judged, judged - unnoticed, unnoticed);
-    finders.forEach((invariant, count) -> out.printf("  %-28s %5d%n", invariant, count));
+        "%d changes tried, %d noticed, %d not; by what:%n", tested, tested - survivors, survivors);
+    detectedBy.forEach((invariant, count) -> out.printf("  %-28s %5d%n", invariant, count));
   }
 
-  private static List<Mutant> drawn(List<Mutant> all, int sample, long draw) {
-    SimRandom random = SimRandom.named(draw, "mutants");
+  private static List<Mutant> sampleOf(List<Mutant> all, int sample, long sampleSeed) {
+    SimRandom random = SimRandom.named(sampleSeed, "mutants");
     List<Mutant> rest = new ArrayList<>(all);
     List<Mutant> drawn = new ArrayList<>();
     while (drawn.size() < sample && !rest.isEmpty()) {

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Mutations {
   /** Calls whose effects a simulation cannot observe. */
-  private static final List<String> SILENT =
+  private static final List<String> UNOBSERVABLE =
       List.of("org/slf4j/", "Counters", "java/util/Objects", "Listener", "Metrics");
 
   private Mutations() {}
@@ -81,7 +81,7 @@ final class Mutations {
     for (int i = 0; i < instructions.size(); i++) {
       Instruction next = i + 1 < instructions.size() ? instructions.get(i + 1) : null;
       for (Change change :
-          changes(instructions.get(i), next, constructs, !branches && answersBoolean(method))) {
+          changes(instructions.get(i), next, constructs, !branches && returnsBoolean(method))) {
         mutants.add(
             new Mutant(
                 className, signature, i, change, lines.get(i), subject(instructions.get(i))));
@@ -89,12 +89,15 @@ final class Mutations {
     }
   }
 
-  private static boolean answersBoolean(MethodModel method) {
+  private static boolean returnsBoolean(MethodModel method) {
     return method.methodTypeSymbol().returnType().equals(ConstantDescs.CD_boolean);
   }
 
   private static List<Change> changes(
-      Instruction instruction, @Nullable Instruction next, boolean constructs, boolean answers) {
+      Instruction instruction,
+      @Nullable Instruction next,
+      boolean constructs,
+      boolean returnsBoolean) {
     return switch (instruction) {
       case BranchInstruction branch when operands(branch.opcode()) > 0 -> {
         List<Change> changes = new ArrayList<>(List.of(Change.NEVER_JUMPS));
@@ -110,11 +113,12 @@ final class Mutations {
       case OperatorInstruction operator when swapped(operator.opcode()) != null ->
           List.of(Change.SWAPS_SIGN);
       case InvokeInstruction call when isBound(call) -> List.of(Change.SWAPS_BOUND);
-      case InvokeInstruction call when isStep(call, next) && !constructs ->
+      case InvokeInstruction call when isResultUnused(call, next) && !constructs ->
           List.of(Change.SKIPS_CALL);
       case FieldInstruction field when field.opcode() == Opcode.PUTFIELD && !constructs ->
           List.of(Change.SKIPS_ASSIGNMENT);
-      case ReturnInstruction _ when answers -> List.of(Change.ANSWERS_TRUE, Change.ANSWERS_FALSE);
+      case ReturnInstruction _ when returnsBoolean ->
+          List.of(Change.ANSWERS_TRUE, Change.ANSWERS_FALSE);
       default -> List.of();
     };
   }
@@ -125,12 +129,12 @@ final class Mutations {
   }
 
   /** Whether a call is made only for its side effects, so that its result is unused. */
-  private static boolean isStep(InvokeInstruction call, @Nullable Instruction next) {
+  private static boolean isResultUnused(InvokeInstruction call, @Nullable Instruction next) {
     String owner = call.owner().asInternalName();
     String name = call.name().stringValue();
     if (name.equals("<init>")
         || name.startsWith("trace")
-        || SILENT.stream().anyMatch(owner::contains)) {
+        || UNOBSERVABLE.stream().anyMatch(owner::contains)) {
       return false;
     }
     boolean dropped =

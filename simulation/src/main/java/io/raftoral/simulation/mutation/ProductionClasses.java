@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * raft.Leader}.
  */
 final class ProductionClasses {
-  private static final String OWN = "io.raftoral.";
+  private static final String ROOT_PACKAGE = "io.raftoral.";
 
   private ProductionClasses() {}
 
@@ -29,7 +29,7 @@ final class ProductionClasses {
    * @throws IllegalArgumentException if there is nothing of that name
    */
   static List<String> named(String name) {
-    String full = name.startsWith(OWN) ? name : OWN + name;
+    String full = name.startsWith(ROOT_PACKAGE) ? name : ROOT_PACKAGE + name;
     String resource = "/" + full.replace('.', '/');
     URL asPackage = ProductionClasses.class.getResource(resource);
     URL asClass = ProductionClasses.class.getResource(resource + ".class");

@@ -45,7 +45,7 @@ public final class SearchProcess {
 
   /** Serves one request per input line. The arguments are the profiles to warm up. */
   public static void main(String[] profiles) throws IOException {
-    PrintStream answers = System.out;
+    PrintStream responses = System.out;
     System.setOut(System.err);
     for (String profile : profiles) {
       String found = search(Profile.parse(profile), 1, WARM_UP_SEEDS);
@@ -53,23 +53,21 @@ public final class SearchProcess {
         throw new IllegalStateException("the unmodified code fails on seed " + found);
       }
     }
-    answers.println(READY);
-    BufferedReader questions =
+    responses.println(READY);
+    BufferedReader requests =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-    for (String question = questions.readLine();
-        question != null;
-        question = questions.readLine()) {
-      answers.println(answer(question.split("\t", 4)));
+    for (String request = requests.readLine(); request != null; request = requests.readLine()) {
+      responses.println(answer(request.split("\t", 4)));
     }
   }
 
-  private static String answer(String[] question) {
-    Map<String, UnaryOperator<byte[]>> changes = changes(question[3]);
+  private static String answer(String[] request) {
+    Map<String, UnaryOperator<byte[]>> changes = changes(request[3]);
     try {
       changes.forEach(
           (name, change) -> redefine(name, change.apply(ProductionClasses.bytes(name))));
       return search(
-          Profile.parse(question[0]), Long.parseLong(question[1]), Long.parseLong(question[2]));
+          Profile.parse(request[0]), Long.parseLong(request[1]), Long.parseLong(request[2]));
     } catch (IllegalArgumentException refused) {
       return REFUSED;
     } finally {

@@ -34,7 +34,7 @@ public final class WorkerJvm implements AutoCloseable {
   private final Path agent;
   private @Nullable Running running;
 
-  private record Running(Process process, PrintWriter questions, BufferedReader answers) {}
+  private record Running(Process process, PrintWriter requests, BufferedReader responses) {}
 
   public WorkerJvm(Profile... profiles) {
     this.profiles = List.of(profiles);
@@ -64,15 +64,14 @@ public final class WorkerJvm implements AutoCloseable {
    *     {@link SearchProcess#REFUSED}; null after the timeout
    * @throws UncheckedIOException if no JVM can be started
    */
-  @Nullable String search(
-      Profile profile, long first, long last, String change, Duration patience) {
+  @Nullable String search(Profile profile, long first, long last, String change, Duration timeout) {
     try {
       Running asked = running == null ? launch() : running;
       running = asked;
       asked
-          .questions()
+          .requests()
           .println(String.join("\t", profile.toString(), "" + first, "" + last, change));
-      String answer = answer(asked, patience);
+      String answer = answer(asked, timeout);
       if (answer == null) {
         end();
       }
@@ -127,7 +126,7 @@ public final class WorkerJvm implements AutoCloseable {
         CompletableFuture.supplyAsync(
             () -> {
               try {
-                return asked.answers().readLine();
+                return asked.responses().readLine();
               } catch (IOException e) {
                 return null;
               }

@@ -21,7 +21,7 @@ public final class HtmlTimeline {
   private static final int LISTED = 60;
 
   /** The pixels shown above a link's target. */
-  private static final int BEFORE = 20 * ROW;
+  private static final int SCROLL_MARGIN = 20 * ROW;
 
   private final int nodes;
   private final StringBuilder lines = new StringBuilder();
@@ -30,10 +30,10 @@ public final class HtmlTimeline {
   /**
    * Link anchors. They are outside the SVG, because browsers do not scroll to elements inside it.
    */
-  private final StringBuilder places = new StringBuilder();
+  private final StringBuilder anchors = new StringBuilder();
 
   private final IdentityHashMap<Object, Integer> sentAt = new IdentityHashMap<>();
-  private final List<String> worthReading = new ArrayList<>();
+  private final List<String> notableEvents = new ArrayList<>();
   private final Map<Integer, Integer> leadsFrom = new HashMap<>();
 
   private HtmlTimeline(int nodes) {
@@ -87,7 +87,7 @@ public final class HtmlTimeline {
           .append(node)
           .append("</b>");
     }
-    page.append("</div>").append(places);
+    page.append("</div>").append(anchors);
     page.append("<svg width=\"").append(width).append("\" height=\"").append(height).append("\">");
     page.append(
             "<defs><marker id=\"a\" markerWidth=\"7\" markerHeight=\"7\" refX=\"6\" refY=\"3\" orient=\"auto\">")
@@ -111,7 +111,7 @@ public final class HtmlTimeline {
   private String events() {
     StringBuilder list = new StringBuilder();
     List<String> shown =
-        worthReading.subList(Math.max(0, worthReading.size() - LISTED), worthReading.size());
+        notableEvents.subList(Math.max(0, notableEvents.size() - LISTED), notableEvents.size());
     shown.forEach(list::append);
     return list.toString();
   }
@@ -122,14 +122,14 @@ public final class HtmlTimeline {
     }
     switch (line.kind()) {
       case FAULT, PROCESS, ROLE, SNAPSHOT, VIOLATION -> {
-        places
+        anchors
             .append("<i id=\"y")
             .append(y)
             .append("\" style=\"top:")
-            .append(Math.max(0, y - BEFORE))
+            .append(Math.max(0, y - SCROLL_MARGIN))
             .append("px\"></i>");
         String where = line.node() == 0 ? "" : "node " + line.node() + ": ";
-        worthReading.add(
+        notableEvents.add(
             String.format(
                 Locale.ROOT,
                 "<li><a href=\"#y%d\">%.3f ms</a> %s</li>",

@@ -37,10 +37,10 @@ public final class Simulation {
   private static final long WORKFLOW_NANOS = 60_000_000_000L;
 
   /** How long heartbeats that were missed before healing may still cause an election. */
-  private static final long CALM_ELECTION_TIMEOUTS = 3;
+  private static final long SETTLING_ELECTION_TIMEOUTS = 3;
 
   /** The minimum time allowed for convergence after the workflows have ended. */
-  private static final long REST_NANOS = 5_000_000_000L;
+  private static final long CONVERGENCE_NANOS = 5_000_000_000L;
 
   private static final int RECOVERY_ELECTION_TIMEOUTS = 60;
 
@@ -234,26 +234,29 @@ public final class Simulation {
         && await(
             Invariant.PROGRESS,
             cluster::pendingConvergence,
-            Math.max(deadline, world.nowNanos() + REST_NANOS))
-        && (isBrief() ? audit() : calm() && (!cluster.canRecover() || passesLivenessCheck()));
+            Math.max(deadline, world.nowNanos() + CONVERGENCE_NANOS))
+        && (skipsLivenessCheck()
+            ? audit()
+            : settle() && (!cluster.canRecover() || passesLivenessCheck()));
   }
 
   /**
    * Waits for late elections, caused by a leader that was paused until healing or by a removed
    * node, and then for convergence.
    */
-  private boolean calm() {
+  private boolean settle() {
     cluster.stopNonMembers();
     return runUntil(
             world.nowNanos()
-                + CALM_ELECTION_TIMEOUTS * plan.knobs().electionTimeoutMs() * 1_000_000)
-        && await(Invariant.PROGRESS, cluster::pendingConvergence, world.nowNanos() + REST_NANOS);
+                + SETTLING_ELECTION_TIMEOUTS * plan.knobs().electionTimeoutMs() * 1_000_000)
+        && await(
+            Invariant.PROGRESS, cluster::pendingConvergence, world.nowNanos() + CONVERGENCE_NANOS);
   }
 
   /** Checks that the converged cluster stays idle, and then passes the liveness probes. */
   private boolean passesLivenessCheck() {
     LivenessCheck check = cluster.livenessCheck();
-    if (!runUntil(world.nowNanos() + check.restNanos())) {
+    if (!runUntil(world.nowNanos() + check.idleNanos())) {
       return false;
     }
     String unexpectedActivity = check.unexpectedActivity();
@@ -276,7 +279,10 @@ public final class Simulation {
                 + RECOVERY_ELECTION_TIMEOUTS * plan.knobs().electionTimeoutMs() * 1_000_000);
     return passed
         && (plan.workload().workflows() == 0
-            || await(Invariant.PROGRESS, cluster::pendingConvergence, world.nowNanos() + REST_NANOS)
+            || await(
+                    Invariant.PROGRESS,
+                    cluster::pendingConvergence,
+                    world.nowNanos() + CONVERGENCE_NANOS)
                 && audit());
   }
 
@@ -284,7 +290,7 @@ public final class Simulation {
    * Whether to skip the final check of Raft. Plans with registers cover it at a fraction of the
    * cost, so only some small workflow plans do.
    */
-  private boolean isBrief() {
+  private boolean skipsLivenessCheck() {
     return plan.workload().workflows() > 0
         && plan.workload().questions() > 0
         && plan.seed() % FINAL_CHECK_EVERY != 0;
@@ -298,7 +304,7 @@ public final class Simulation {
     return cluster.checks().violation() == null;
   }
 
-  private boolean await(Invariant promise, Supplier<@Nullable String> missing, long deadline) {
+  private boolean await(Invariant invariant, Supplier<@Nullable String> missing, long deadline) {
     String last = missing.get();
     while (last != null) {
       if (world.nowNanos() >= deadline) {
@@ -310,7 +316,7 @@ public final class Simulation {
         cluster
             .checks()
             .violated(
-                promise,
+                invariant,
                 0,
                 "a healed cluster to converge within "
                     + (deadline / 1_000_000 - plan.faultMs())

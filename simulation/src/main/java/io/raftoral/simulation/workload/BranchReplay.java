@@ -19,15 +19,15 @@ import org.jspecify.annotations.Nullable;
  * was wrong.
  */
 final class BranchReplay {
-  private final JournalCursor walk;
+  private final JournalCursor cursor;
   private long variable;
   private final List<Long> list = new ArrayList<>();
 
   /** Sorted by quoted key, like the recorded JSON. */
   private final SortedMap<String, Long> map = new TreeMap<>();
 
-  BranchReplay(JournalCursor walk) {
-    this.walk = walk;
+  BranchReplay(JournalCursor cursor) {
+    this.cursor = cursor;
   }
 
   /** Interprets the branch, and returns its result or throws its exception. */
@@ -35,69 +35,69 @@ final class BranchReplay {
     for (int i = 0; i < program.length(); i++) {
       switch (program.charAt(i)) {
         case 'a' -> {
-          variable = walk.seen();
-          walk.assigned(walk.take("assign"));
+          variable = cursor.seen();
+          cursor.assigned(cursor.take("assign"));
         }
         case 'U' -> {
-          variable ^= walk.seen();
-          walk.assigned("" + variable);
-          walk.see(variable);
+          variable ^= cursor.seen();
+          cursor.assigned("" + variable);
+          cursor.see(variable);
         }
         case 'L' -> {
-          list.add(walk.seen());
-          walk.assigned(list.toString().replace(" ", ""));
+          list.add(cursor.seen());
+          cursor.assigned(list.toString().replace(" ", ""));
         }
         case 'M' -> {
-          map.put("\"" + i + '"', walk.seen());
-          walk.assigned(map.toString().replace(" ", "").replace('=', ':'));
+          map.put("\"" + i + '"', cursor.seen());
+          cursor.assigned(map.toString().replace(" ", "").replace('=', ':'));
         }
-        case 'g' -> walk.see(Program.firstRandom(UUID.fromString(walk.take("uuid").value())));
+        case 'g' -> cursor.see(Program.firstRandom(UUID.fromString(cursor.take("uuid").value())));
         case 'j' -> {
-          walk.now();
-          walk.see(walk.length());
+          cursor.now();
+          cursor.see(cursor.length());
         }
-        case 'c' -> walk.see(walk.take("compute").value());
-        case 'n' -> walk.see(walk.now().value());
-        case 'u' -> walk.see(walk.take("uuid").value());
-        case 't' -> walk.sleep(Program.shortSleep(i));
-        case 'T' -> walk.sleep(Program.LONG_SLEEP);
+        case 'c' -> cursor.see(cursor.take("compute").value());
+        case 'n' -> cursor.see(cursor.now().value());
+        case 'u' -> cursor.see(cursor.take("uuid").value());
+        case 't' -> cursor.sleep(Program.shortSleep(i));
+        case 'T' -> cursor.sleep(Program.LONG_SLEEP);
         case 'k' -> {}
-        case 'l', 'x' -> walk.see(outcome(effect(walk.seen())));
-        case 'm' -> walk.see(once(branch -> outcome(branch.effectOnce(walk.seen()))));
-        case 'r', 'h' -> walk.see(retried(walk.seen(), false));
-        case 'e' -> walk.see(withTotalTimeout(walk.seen()));
-        case 'R', 'V' -> walk.see(once(branch -> branch.retried(walk.seen(), true)));
+        case 'l', 'x' -> cursor.see(outcome(effect(cursor.seen())));
+        case 'm' -> cursor.see(once(branch -> outcome(branch.effectOnce(cursor.seen()))));
+        case 'r', 'h' -> cursor.see(retried(cursor.seen(), false));
+        case 'e' -> cursor.see(withTotalTimeout(cursor.seen()));
+        case 'R', 'V' -> cursor.see(once(branch -> branch.retried(cursor.seen(), true)));
         case 's' -> {
-          long deadlineMs = walk.timer(Program.PATIENCE);
-          HistoryEntry came = walk.await("signal", "timer-fired");
-          walk.see(walk.fired(came, deadlineMs) ? Program.NOTHING : came.value());
+          long deadlineMs = cursor.timer(Program.WAIT_TIMEOUT);
+          HistoryEntry event = cursor.await("signal", "timer-fired");
+          cursor.see(cursor.fired(event, deadlineMs) ? Program.NOTHING : event.value());
         }
-        case 'S' -> walk.see(walk.await("signal").value());
+        case 'S' -> cursor.see(cursor.await("signal").value());
         case 'p' -> {
-          HistoryEntry found = walk.poll();
-          walk.see(found == null ? Program.NOTHING : found.value());
+          HistoryEntry found = cursor.poll();
+          cursor.see(found == null ? Program.NOTHING : found.value());
         }
         case 'w' -> {
-          long enough = walk.updates() + 1;
-          long deadlineMs = walk.timer(Program.PATIENCE);
-          HistoryEntry came = walk.await(enough, "timer-fired");
-          walk.see(came == null || !walk.fired(came, deadlineMs));
+          long enough = cursor.updates() + 1;
+          long deadlineMs = cursor.timer(Program.WAIT_TIMEOUT);
+          HistoryEntry event = cursor.await(enough, "timer-fired");
+          cursor.see(event == null || !cursor.fired(event, deadlineMs));
         }
         case 'W' -> {
-          HistoryEntry nothing = walk.await(walk.updates() + 1);
+          HistoryEntry nothing = cursor.await(cursor.updates() + 1);
           require(nothing == null, "it waited for an update, and " + nothing + " came");
         }
-        case 'q' -> walk.see(!walk.take("version").value().equals("0"));
-        case 'v' -> walk.see(walk.take("version").value());
+        case 'q' -> cursor.see(!cursor.take("version").value().equals("0"));
+        case 'v' -> cursor.see(cursor.take("version").value());
         case '!' -> throw new Program.Declined();
         // The rest belongs to the next run, so this one can only have been ended externally.
         case '~' ->
-            throw new ProgramCheck.Wrong(
-                "a run that continues as new ends as \"" + walk.next().kind() + '"');
+            throw new ProgramCheck.CheckFailure(
+                "a run that continues as new ends as \"" + cursor.next().kind() + '"');
         default -> i = block(program, i);
       }
     }
-    return walk.seen();
+    return cursor.seen();
   }
 
   private String effect(long shown) {
@@ -105,38 +105,38 @@ final class BranchReplay {
   }
 
   private String effect(long shown, boolean cancellable) {
-    EffectLedger.Place place = walk.startEffect(shown);
+    EffectLedger.Place place = cursor.startEffect(shown);
     // The output commit does not cover handlers that run during the effect.
-    walk.commits();
+    cursor.commits();
     while (true) {
-      walk.continueEffect(place);
+      cursor.continueEffect(place);
       // An interrupted effect takes time to end, and handlers may run meanwhile.
-      if (cancellable && List.of("cancel", "effect").contains(walk.next().kind())) {
-        walk.cancellable();
+      if (cancellable && List.of("cancel", "effect").contains(cursor.next().kind())) {
+        cursor.cancellable();
       }
-      if (walk.next().kind().equals("effect")) {
-        walk.nothingToHandle();
-        return walk.take("effect").value();
+      if (cursor.next().kind().equals("effect")) {
+        cursor.nothingToHandle();
+        return cursor.take("effect").value();
       }
-      walk.handled();
+      cursor.handled();
     }
   }
 
   /** Replays an at-most-once effect. Once it has started, its outcome precedes a cancellation. */
   private String effectOnce(long shown) {
-    EffectLedger.Place place = walk.startEffect(shown);
-    while (walk.isShared() && !List.of("cancel", "effect").contains(walk.next().kind())) {
-      if (walk.next().kind().equals("intent")) {
-        walk.take("intent");
+    EffectLedger.Place place = cursor.startEffect(shown);
+    while (cursor.isShared() && !List.of("cancel", "effect").contains(cursor.next().kind())) {
+      if (cursor.next().kind().equals("intent")) {
+        cursor.take("intent");
       } else {
-        walk.handled();
+        cursor.handled();
       }
-      walk.continueEffect(place);
+      cursor.continueEffect(place);
     }
-    if (walk.next().kind().equals("cancel")) {
-      walk.cancellable();
+    if (cursor.next().kind().equals("cancel")) {
+      cursor.cancellable();
     }
-    return walk.take("effect").value();
+    return cursor.take("effect").value();
   }
 
   private String retried(long shown, boolean once) {
@@ -151,23 +151,23 @@ final class BranchReplay {
       if (!again) {
         return outcome(value);
       }
-      walk.sleep(Program.RETRY.backoffAfter(attempt));
+      cursor.sleep(Program.RETRY.backoffAfter(attempt));
     }
   }
 
   /** Replays an effect with a total timeout across its attempts. */
   private String withTotalTimeout(long shown) {
-    long deadlineMs = walk.timeAt(walk.now()) + Program.TOTAL_TIMEOUT.toMillis();
+    long deadlineMs = cursor.timeAt(cursor.now()) + Program.TOTAL_TIMEOUT.toMillis();
     for (int attempt = 1; ; attempt++) {
       String value = outcome(effect(shown));
       if (!value.equals(Program.FAILED) || attempt == Program.ATTEMPTS) {
         return value;
       }
       Duration backoff = Program.RETRY.backoffAfter(attempt);
-      if (walk.timeAt(walk.now()) + backoff.toMillis() >= deadlineMs) {
+      if (cursor.timeAt(cursor.now()) + backoff.toMillis() >= deadlineMs) {
         return value;
       }
-      walk.sleep(backoff);
+      cursor.sleep(backoff);
     }
   }
 
@@ -175,12 +175,12 @@ final class BranchReplay {
    * Replays an at-most-once effect, which has its own branch if updates may be handled meanwhile.
    */
   private String once(Function<BranchReplay, String> effect) {
-    if (!walk.handles() || walk.isShared()) {
+    if (!cursor.handles() || cursor.isShared()) {
       return effect.apply(this);
     }
-    walk.cancellable();
-    HistoryEntry fork = walk.take("fork-all");
-    JournalCursor child = walk.branch(fork, 0);
+    cursor.cancellable();
+    HistoryEntry fork = cursor.take("fork-all");
+    JournalCursor child = cursor.branch(fork, 0);
     BranchReplay branch = new BranchReplay(child);
     String outcome = Program.UNKNOWN;
     RuntimeException thrown = null;
@@ -208,9 +208,9 @@ final class BranchReplay {
    * handled.
    */
   private String joined() {
-    String decidedBy = walk.awaitUncancellable("join").value();
-    if (!walk.isShared() && walk.handles() && !decidedBy.equals("all")) {
-      walk.awaitUncancellable("join");
+    String decidedBy = cursor.awaitUncancellable("join").value();
+    if (!cursor.isShared() && cursor.handles() && !decidedBy.equals("all")) {
+      cursor.awaitUncancellable("join");
     }
     return decidedBy;
   }
@@ -226,22 +226,22 @@ final class BranchReplay {
       case '(' -> forked("fork-all", block);
       case '<' -> forked("fork-race", block);
       case '{' -> forked("fork-any", block);
-      case '[' -> undoable(first);
+      case '[' -> saga(first);
       case '+' -> {
         started(first);
         String value = awaitChild();
-        walk.see(
+        cursor.see(
             value.chars().allMatch(c -> c == '-' || Character.isDigit(c)) ? value : Program.FAILED);
       }
-      case '*' -> walk.see(started(first));
+      case '*' -> cursor.see(started(first));
       default -> throw new IllegalStateException("no such operation: " + program.charAt(open));
     }
     return block.end();
   }
 
   private String started(String program) {
-    walk.cancellable();
-    HistoryEntry start = walk.take("child-start");
+    cursor.cancellable();
+    HistoryEntry start = cursor.take("child-start");
     require(
         start.value().equals('"' + program + '"'),
         "child " + start.name() + " was given " + start.value());
@@ -249,35 +249,35 @@ final class BranchReplay {
   }
 
   private String awaitChild() {
-    return walk.await("child-end").value();
+    return cursor.await("child-end").value();
   }
 
-  private void undoable(String steps) {
+  private void saga(String steps) {
     try {
       run(steps);
     } catch (Program.Declined declined) {
-      undo();
-      walk.see(Program.FAILED);
+      compensate();
+      cursor.see(Program.FAILED);
     } catch (JournalCursor.Cancelled cancelled) {
-      undo();
+      compensate();
       throw cancelled;
     }
   }
 
   /** Replays a compensation, which cannot be cancelled. */
-  private void undo() {
-    walk.see(outcome(effect(walk.seen(), false)));
+  private void compensate() {
+    cursor.see(outcome(effect(cursor.seen(), false)));
   }
 
   /** How a branch ended: by returning {@code value}, or by throwing. */
   private record Ended(long value, @Nullable RuntimeException thrown) {}
 
   private void forked(String kind, Program.Block block) {
-    walk.cancellable();
-    HistoryEntry fork = walk.take(kind);
+    cursor.cancellable();
+    HistoryEntry fork = cursor.take(kind);
     List<Ended> ends = new ArrayList<>();
     for (String part : block.parts()) {
-      ends.add(branch(walk.branch(fork, ends.size()), part));
+      ends.add(branch(cursor.branch(fork, ends.size()), part));
     }
     String decidedBy = joined();
     boolean together = decidedBy.equals("all");
@@ -291,7 +291,7 @@ final class BranchReplay {
       for (Ended each : ends) {
         require(
             each.thrown() == null, "the join reports that all branches succeeded, but one failed");
-        walk.see(each.value());
+        cursor.see(each.value());
       }
       return;
     }
@@ -305,7 +305,7 @@ final class BranchReplay {
     if (end.thrown() != null) {
       throw end.thrown();
     }
-    walk.see(end.value());
+    cursor.see(end.value());
   }
 
   private static Ended branch(JournalCursor child, String program) {

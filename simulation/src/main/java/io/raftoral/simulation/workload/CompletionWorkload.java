@@ -59,11 +59,11 @@ final class CompletionWorkload {
       Completion<String> completion = context.completion("scan", String.class);
       published.set(completion.token());
       if (round % 2 == 0) {
-        context.sleep(Program.PATIENCE);
+        context.sleep(Program.WAIT_TIMEOUT);
       }
       boolean last = round == ROUNDS && continuations == 0;
       Optional<String> result =
-          last ? Optional.of(completion.await()) : completion.await(Program.PATIENCE);
+          last ? Optional.of(completion.await()) : completion.await(Program.WAIT_TIMEOUT);
       if (result.isPresent() && !result.get().equals(completion.token())) {
         throw new IllegalStateException(
             "round " + round + " received the response to another completion");

@@ -247,15 +247,15 @@ final class EffectLedger {
     checkKeyPrefix(effect, node, run);
     world.note(shown + 31L * node + effect.fencingToken());
     long owner = owners.owner(effect.fencingToken(), run);
-    long acting = owner == 0 ? cluster.leaderOf(effect.fencingToken()) : owner;
-    if (acting != node) {
+    long expectedNode = owner == 0 ? cluster.leaderOf(effect.fencingToken()) : owner;
+    if (expectedNode != node) {
       cluster.violated(
           Invariant.I9_JOURNAL,
           node,
-          "effects to run only on the node that "
+          "effects with fencing token "
               + effect.fencingToken()
-              + " makes the owner, which is node "
-              + acting,
+              + " to run only on node "
+              + expectedNode,
           "" + call);
     }
     Map.Entry<Long, Long> version =

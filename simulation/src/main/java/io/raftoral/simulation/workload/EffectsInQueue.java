@@ -35,14 +35,14 @@ final class EffectsInQueue {
   /** How long a resumed run has to claim the permit that woke it. */
   private static final long CLAIMED_WITHIN_MS = 10_000;
 
-  private static final long NOT_GIVEN = Long.MAX_VALUE;
+  private static final long NOT_GRANTED = Long.MAX_VALUE;
 
   /** A side effect's request for a permit. */
   private static final class ModeledRequest {
     private final String id;
     private final QueueEntry entry;
     private String effect;
-    private long givenMs = NOT_GIVEN;
+    private long grantedMs = NOT_GRANTED;
     private long passes;
 
     /** The suspended run that holds the request, if any. */
@@ -57,7 +57,7 @@ final class EffectsInQueue {
 
   private final QueueModel model;
   private final Report report;
-  private final Function<RunInfo, List<Long>> turnsOf;
+  private final Function<RunInfo, List<Long>> storedRequestsOf;
   private final Map<Holder, PermitHolderModel> holders = new LinkedHashMap<>();
 
   /** Requests by holder and number. Those of suspended runs belong to {@link Holder#NOBODY}. */
@@ -69,17 +69,17 @@ final class EffectsInQueue {
   /**
    * Creates the check for the queue that limits side effects.
    *
-   * @param turnsOf returns the stored request numbers of a suspended run
+   * @param storedRequestsOf returns the stored request numbers of a suspended run
    */
-  EffectsInQueue(QueueModel model, Report report, Function<RunInfo, List<Long>> turnsOf) {
+  EffectsInQueue(QueueModel model, Report report, Function<RunInfo, List<Long>> storedRequestsOf) {
     this.model = model;
     this.report = report;
-    this.turnsOf = turnsOf;
+    this.storedRequestsOf = storedRequestsOf;
   }
 
   /** See {@link PermitHolderModel#checkOverdue}. */
-  void checkOverdue(long nowMs, long ledMs) {
-    holders.values().forEach(holder -> holder.checkOverdue(nowMs, ledMs, keptForMs()));
+  void checkOverdue(long nowMs, long leaderSinceMs) {
+    holders.values().forEach(holder -> holder.checkOverdue(nowMs, leaderSinceMs, keptForMs()));
   }
 
   /** Returns the number of permits that a node's newest process may use. */
@@ -175,7 +175,7 @@ final class EffectsInQueue {
   }
 
   private void passed(@Nullable ModeledRequest permitRequest, String effect, long passes) {
-    if (permitRequest != null && permitRequest.givenMs == NOT_GIVEN) {
+    if (permitRequest != null && permitRequest.grantedMs == NOT_GRANTED) {
       permitRequest.effect = effect;
     } else if (permitRequest != null && passes > permitRequest.passes) {
       model.countReuses(passes - permitRequest.passes);
@@ -185,7 +185,7 @@ final class EffectsInQueue {
 
   private void onRevoked(Holder holder, List<Applied> events, long nowMs) {
     if (holder.equals(Holder.NOBODY)) {
-      giveUp(turn -> turn.givenMs <= nowMs - CLAIMED_WITHIN_MS);
+      giveUp(turn -> turn.grantedMs <= nowMs - CLAIMED_WITHIN_MS);
     }
     for (Applied event : events) {
       if (event instanceof Applied.PermitsRevoked lost && lost.holder().equals(holder)) {
@@ -210,11 +210,11 @@ final class EffectsInQueue {
       return;
     }
     // A grant to a suspended run is reported again to the process that claims it.
-    if (permitRequest.givenMs == NOT_GIVEN) {
+    if (permitRequest.grantedMs == NOT_GRANTED) {
       model.allowReuse(permitRequest.id, answer.reuse());
       model.dispatch(permitRequest.id, now.groupMs());
     }
-    permitRequest.givenMs = now.groupMs();
+    permitRequest.grantedMs = now.groupMs();
     if (!answer.holder().equals(Holder.NOBODY)) {
       process(answer.holder()).onGranted(answer.number(), now);
     } else if (asleep.contains(permitRequest.run)) {
@@ -230,10 +230,12 @@ final class EffectsInQueue {
     asleep.add(run.run());
     giveUp(turn -> turn.run == run.run());
     Holder holder = Holder.decode(rest.getHolder());
-    List<Long> positions = rest.getPlacesCount() == 0 ? List.of() : turnsOf.apply(run);
+    List<Long> positions = rest.getPlacesCount() == 0 ? List.of() : storedRequestsOf.apply(run);
     for (int i = 0; i < rest.getPlacesCount(); i++) {
       ModeledRequest permitRequest = of(holder).remove(rest.getPlaces(i));
-      if (permitRequest == null || permitRequest.givenMs != NOT_GIVEN || i >= positions.size()) {
+      if (permitRequest == null
+          || permitRequest.grantedMs != NOT_GRANTED
+          || i >= positions.size()) {
         report.violated(
             Invariant.QUEUES,
             0,
@@ -257,15 +259,15 @@ final class EffectsInQueue {
    * still suspended.
    */
   private @Nullable ModeledRequest claim(long run, ModeledRequest permitRequest) {
-    List<Long> fitting =
+    List<Long> matching =
         kept(
             turn ->
                 turn.run == run
                     && turn.entry.equals(permitRequest.entry)
                     && turn.effect.equals(permitRequest.effect));
-    return fitting.isEmpty() || asleep.contains(run)
+    return matching.isEmpty() || asleep.contains(run)
         ? null
-        : of(Holder.NOBODY).remove(fitting.getFirst());
+        : of(Holder.NOBODY).remove(matching.getFirst());
   }
 
   private void giveUp(Predicate<ModeledRequest> which) {

@@ -75,7 +75,7 @@ final class FinishedRunLedger {
         begun.merge(key.workflowId(), run(value), Math::max);
       } else if (before != null
           && endedMs.getOrDefault(run(before), Long.MAX_VALUE) > clockMs - retentionMs) {
-        early(node, "the id " + key.workflowId() + " of run " + run(before));
+        reportEarlyDeletion(node, "the id " + key.workflowId() + " of run " + run(before));
       }
     } else if (key.isRunHead()) {
       if (value != null) {
@@ -85,7 +85,8 @@ final class FinishedRunLedger {
         }
       } else if (removed.putIfAbsent(key.run(), true) == null
           && endedMs.getOrDefault(key.run(), Long.MAX_VALUE) > clockMs - retentionMs) {
-        early(node, "run " + key.run() + ", which ended at " + endedMs.get(key.run()));
+        reportEarlyDeletion(
+            node, "run " + key.run() + ", which ended at " + endedMs.get(key.run()));
       }
     }
   }
@@ -94,7 +95,7 @@ final class FinishedRunLedger {
     return ByteBuffer.wrap(value).getLong();
   }
 
-  private void early(int node, String what) {
+  private void reportEarlyDeletion(int node, String what) {
     report.violated(
         Invariant.I9_JOURNAL,
         node,

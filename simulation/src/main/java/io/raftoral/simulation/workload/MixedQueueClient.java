@@ -49,34 +49,34 @@ final class MixedQueueClient implements QueueWorkload {
 
   private final SimRandom random;
   private final EffectLedger ledger;
-  private final QueueObserver watch;
+  private final QueueObserver observer;
   private final QueueRequests requests;
   private final int open;
-  private final boolean crowds;
+  private final boolean queuesEffects;
 
   /** Whether side effects have keys and priorities. Without them, permits are cached for longer. */
-  private final boolean lines;
+  private final boolean usesKeys;
 
   private final QueueLimits ofRuns;
   private final QueueLimits ofEffects;
   private final @Nullable Schedule schedule;
   private final List<String> ids = new ArrayList<>();
-  private boolean there;
+  private boolean created;
   private boolean healed;
-  private boolean freed;
+  private boolean limitsLifted;
 
   /** Creates a client that keeps {@code open} workflows open. */
-  MixedQueueClient(WorkloadContext shared, int open, QueueObserver watch) {
+  MixedQueueClient(WorkloadContext shared, int open, QueueObserver observer) {
     this.random = shared.world().random("queue.mixed");
     this.ledger = shared.ledger();
-    this.watch = watch;
-    this.requests = new QueueRequests(shared, random, watch.model(QUEUE), true);
+    this.observer = observer;
+    this.requests = new QueueRequests(shared, random, observer.model(QUEUE), true);
     this.open = open;
-    this.crowds = random.chance(0.5);
-    this.lines = random.chance(0.7);
-    this.ofRuns = crowds ? QueueLimits.NONE : drawLimitsOfRuns(random);
-    this.ofEffects = drawLimitsOfEffects(random, crowds);
-    this.schedule = crowds ? null : drawSchedule(random);
+    this.queuesEffects = random.chance(0.5);
+    this.usesKeys = random.chance(0.7);
+    this.ofRuns = queuesEffects ? QueueLimits.NONE : drawLimitsOfRuns(random);
+    this.ofEffects = drawLimitsOfEffects(random, queuesEffects);
+    this.schedule = queuesEffects ? null : drawSchedule(random);
   }
 
   private static QueueLimits drawLimitsOfRuns(SimRandom random) {
@@ -86,15 +86,15 @@ final class MixedQueueClient implements QueueWorkload {
         .withLongSleep(random.pick(Duration.ZERO, SECOND, SECOND));
   }
 
-  private static QueueLimits drawLimitsOfEffects(SimRandom random, boolean crowds) {
+  private static QueueLimits drawLimitsOfEffects(SimRandom random, boolean queuesEffects) {
     QueueLimits limits =
-        QueueLimits.atMost(crowds ? random.pick(2, 3, 4) : random.pick(1, 2, 2, 3))
+        QueueLimits.atMost(queuesEffects ? random.pick(2, 3, 4) : random.pick(1, 2, 2, 3))
             .withRunningPerKey(1)
             .withKeptFor(KEPT_FOR);
-    if (crowds && random.chance(0.3)) {
+    if (queuesEffects && random.chance(0.3)) {
       limits = limits.withRate(random.pick(7, 15), SECOND).withBurst(random.pick(1, 3));
     }
-    return crowds && random.chance(0.15) ? limits.withWaiting(6) : limits;
+    return queuesEffects && random.chance(0.15) ? limits.withWaiting(6) : limits;
   }
 
   private static Schedule drawSchedule(SimRandom random) {
@@ -125,7 +125,7 @@ final class MixedQueueClient implements QueueWorkload {
                 QUEUE,
                 ofRuns,
                 () -> {
-                  there = true;
+                  created = true;
                   createSchedule(this::next);
                 }));
   }
@@ -143,9 +143,10 @@ final class MixedQueueClient implements QueueWorkload {
         () -> {
           // Interfere less often with queued side effects, so that there is a backlog when a node
           // fails.
-          if (random.chance(crowds ? 0.015 : 0.06)) {
+          if (random.chance(queuesEffects ? 0.015 : 0.06)) {
             interfere(
-                crowds ? EFFECT_QUEUE : QUEUE, random.pick(Kind.PAUSE, Kind.DRAIN, Kind.PURGE));
+                queuesEffects ? EFFECT_QUEUE : QUEUE,
+                random.pick(Kind.PAUSE, Kind.DRAIN, Kind.PURGE));
           } else {
             next();
           }
@@ -164,15 +165,15 @@ final class MixedQueueClient implements QueueWorkload {
           if (healed) {
             return;
           }
-          if (!crowds && !ids.isEmpty() && random.chance(0.15)) {
+          if (!queuesEffects && !ids.isEmpty() && random.chance(0.15)) {
             String id = ids.get(ids.size() - 1 - random.nextInt(Math.min(RECENT, ids.size())));
             String request = requests.nextId();
-            requests.tell(
+            requests.sendOnce(
                 random.chance(0.7)
                     ? new Request.Restart(id, 0, 0, request)
                     : new Request.Cancel(id, request, "not needed", random.chance(0.5)));
           }
-          if (watch.model(QUEUE).open() < open) {
+          if (observer.model(QUEUE).open() < open) {
             enter(next);
           } else {
             next.run();
@@ -182,9 +183,9 @@ final class MixedQueueClient implements QueueWorkload {
 
   private void enter(Runnable next) {
     String id =
-        (lines ? random.pick("q", "q", "qk") : "q")
+        (usesKeys ? random.pick("q", "q", "qk") : "q")
             + (ids.size() + 1)
-            + (lines ? random.pick("", "", QueuedWork.FIRST, QueuedWork.LAST) : "");
+            + (usesKeys ? random.pick("", "", QueuedWork.FIRST, QueuedWork.LAST) : "");
     QueueEntry entry =
         QueueEntry.in(QUEUE)
             .withKey(random.pick("", "", "a", "b"))
@@ -203,7 +204,7 @@ final class MixedQueueClient implements QueueWorkload {
   }
 
   private String program() {
-    if (crowds) {
+    if (queuesEffects) {
       return "("
           + Program.drawBusy(random, 2, 5)
           + "|"
@@ -222,7 +223,7 @@ final class MixedQueueClient implements QueueWorkload {
   public void heal() {
     healed = true;
     requests.giveUp();
-    if (there) {
+    if (created) {
       ledger.limits(QueueLimits.NONE);
       requests.put(
           EFFECT_QUEUE,
@@ -244,9 +245,9 @@ final class MixedQueueClient implements QueueWorkload {
 
   /** Resumes the queues repeatedly, because a delayed pause may be applied after a resume. */
   private void resume() {
-    freed = true;
+    limitsLifted = true;
     for (String queue : List.of(QUEUE, EFFECT_QUEUE)) {
-      if (watch.model(queue).isPausedOrDraining()) {
+      if (observer.model(queue).isPausedOrDraining()) {
         requests.change(queue, Kind.RESUME, this::resume);
         return;
       }
@@ -258,12 +259,14 @@ final class MixedQueueClient implements QueueWorkload {
 
   @Override
   public @Nullable String waitsFor() {
-    if (!there || freed && watch.model(QUEUE).open() + watch.model(EFFECT_QUEUE).open() == 0) {
+    if (!created
+        || limitsLifted
+            && observer.model(QUEUE).open() + observer.model(EFFECT_QUEUE).open() == 0) {
       return null;
     }
     return "the queues: of workflows "
-        + watch.model(QUEUE)
+        + observer.model(QUEUE)
         + "; of side effects "
-        + watch.model(EFFECT_QUEUE);
+        + observer.model(EFFECT_QUEUE);
   }
 }

@@ -40,7 +40,7 @@ final class OwnerHistory {
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   private record Table(
-      long[] nodes, long[] lives, long[] epochs, List<WorkflowProto.TypeVersion> types) {}
+      long[] nodes, long[] generations, long[] epochs, List<WorkflowProto.TypeVersion> types) {}
 
   /** Records a new run's slot. */
   void begins(long run, byte[] info) {
@@ -70,7 +70,7 @@ final class OwnerHistory {
     return true;
   }
 
-  private Table present() {
+  private Table current() {
     return inForce() ? tables.lastEntry().getValue() : NONE;
   }
 
@@ -79,21 +79,22 @@ final class OwnerHistory {
   }
 
   private void assign(long term, WorkflowProto.Assign assign) {
-    Table before = present();
+    Table before = current();
     long version = next(term);
     Table after =
-        new Table(before.nodes.clone(), before.lives.clone(), before.epochs.clone(), before.types);
+        new Table(
+            before.nodes.clone(), before.generations.clone(), before.epochs.clone(), before.types);
     boolean changed = false;
     for (WorkflowProto.Assign.Part part : assign.getPartsList()) {
       BitSet given = BitSet.valueOf(part.getSlots().toByteArray());
       for (int slot = 0; slot < before.nodes.length; slot++) {
-        boolean meant = given.isEmpty() || given.get(slot);
+        boolean selected = given.isEmpty() || given.get(slot);
         boolean same =
             after.nodes[slot] == part.getTo().getNode()
-                && after.lives[slot] == part.getTo().getLife();
-        if (meant && after.epochs[slot] <= assign.getFrom() && !same) {
+                && after.generations[slot] == part.getTo().getLife();
+        if (selected && after.epochs[slot] <= assign.getFrom() && !same) {
           after.nodes[slot] = part.getTo().getNode();
-          after.lives[slot] = part.getTo().getLife();
+          after.generations[slot] = part.getTo().getLife();
           after.epochs[slot] = version;
           changed = true;
         }
@@ -106,7 +107,7 @@ final class OwnerHistory {
 
   /** Adds the slots of new types, initially without an owner. */
   private void addTypes(long term, List<WorkflowProto.TypeVersion> more) {
-    Table before = present();
+    Table before = current();
     List<WorkflowProto.TypeVersion> types = new ArrayList<>(before.types);
     more.stream().filter(type -> !types.contains(type)).forEach(types::add);
     if (types.size() > before.types.size()) {
@@ -118,7 +119,7 @@ final class OwnerHistory {
           version,
           new Table(
               Arrays.copyOf(before.nodes, length),
-              Arrays.copyOf(before.lives, length),
+              Arrays.copyOf(before.generations, length),
               epochs,
               types));
     }
@@ -128,7 +129,7 @@ final class OwnerHistory {
   @Override
   public String toString() {
     Map<Long, Integer> shares = new TreeMap<>();
-    for (long node : present().nodes) {
+    for (long node : current().nodes) {
       shares.merge(node, 1, Integer::sum);
     }
     return "version " + tables.lastKey() + ", " + shares;
@@ -147,7 +148,7 @@ final class OwnerHistory {
 
   /** Returns the epoch that a run's outcomes must currently have. */
   long epoch(long run) {
-    return present().epochs[slots.getOrDefault(run, 0)];
+    return current().epochs[slots.getOrDefault(run, 0)];
   }
 
   /**

@@ -24,7 +24,7 @@ final class PermitHolderModel {
    * How late a leader may act on a deadline. It is longer than an isolated leader takes to step
    * down.
    */
-  private static final long PATIENCE_MS = 1_500;
+  private static final long TOLERANCE_MS = 1_500;
 
   /**
    * The time of an event.
@@ -40,7 +40,7 @@ final class PermitHolderModel {
   /** The grant time of each request, by number; null while it waits. */
   private final Map<Long, @Nullable Moment> asked = new LinkedHashMap<>();
 
-  private Moment heard = new Moment(0, 0);
+  private Moment lastHeartbeat = new Moment(0, 0);
 
   PermitHolderModel(Report report, String name) {
     this.report = report;
@@ -53,8 +53,8 @@ final class PermitHolderModel {
   }
 
   void onHeartbeat(Moment when) {
-    if (when.groupMs() > heard.groupMs()) {
-      heard = when;
+    if (when.groupMs() > lastHeartbeat.groupMs()) {
+      lastHeartbeat = when;
     }
   }
 
@@ -75,13 +75,13 @@ final class PermitHolderModel {
   void onRevoked(List<Long> numbers, long nowMs, long keptForMs) {
     Moment late = firstLate();
     boolean absent = late != null && nowMs - late.groupMs() >= UNUSED_MS;
-    boolean silent = nowMs - heard.groupMs() >= silenceMs(keptForMs);
+    boolean unresponsive = nowMs - lastHeartbeat.groupMs() >= silenceMs(keptForMs);
     for (long number : numbers) {
-      if (!silent && !absent) {
+      if (!unresponsive && !absent) {
         violated(
             "a process to lose nothing until two seconds after a late permit",
             number + " is lost at " + nowMs);
-      } else if (!silent && mayBeInUse(asked.get(number))) {
+      } else if (!unresponsive && mayBeInUse(asked.get(number))) {
         violated("a permit that may be in use to be kept", number + " is lost at " + nowMs);
       }
       asked.remove(number);
@@ -94,16 +94,19 @@ final class PermitHolderModel {
   }
 
   /**
-   * Checks that no revocation is overdue under a leader that has led since {@code ledMs}. Valid
-   * only without clock faults and pauses.
+   * Checks that no revocation is overdue under a leader that has led since {@code leaderSinceMs}.
+   * Valid only without clock faults and pauses.
    */
-  void checkOverdue(long nowMs, long ledMs, long keptForMs) {
+  void checkOverdue(long nowMs, long leaderSinceMs, long keptForMs) {
     Moment late = firstLate();
     long silenceMs = silenceMs(keptForMs);
-    if (late != null && nowMs > Math.max(late.appliedMs(), ledMs) + UNUSED_MS + PATIENCE_MS) {
+    if (late != null
+        && nowMs > Math.max(late.appliedMs(), leaderSinceMs) + UNUSED_MS + TOLERANCE_MS) {
       violated("a late permit to be free after two seconds", "it is still held at " + nowMs);
     } else if (!asked.isEmpty()
-        && nowMs > Math.max(heard.appliedMs() + silenceMs, ledMs + silenceMs / 2) + PATIENCE_MS) {
+        && nowMs
+            > Math.max(lastHeartbeat.appliedMs() + silenceMs, leaderSinceMs + silenceMs / 2)
+                + TOLERANCE_MS) {
       violated(
           "the permits of an unresponsive process to be free after " + silenceMs + " ms",
           "they are still held at " + nowMs);
@@ -114,17 +117,17 @@ final class PermitHolderModel {
     return keptForMs * 3 / 2;
   }
 
-  private boolean mayBeInUse(@Nullable Moment given) {
-    return given != null && given.groupMs() - heard.groupMs() <= PROMPT_MS;
+  private boolean mayBeInUse(@Nullable Moment granted) {
+    return granted != null && granted.groupMs() - lastHeartbeat.groupMs() <= PROMPT_MS;
   }
 
   private @Nullable Moment firstLate() {
     Moment first = null;
-    for (Moment given : asked.values()) {
-      if (given != null
-          && !mayBeInUse(given)
-          && (first == null || given.groupMs() < first.groupMs())) {
-        first = given;
+    for (Moment granted : asked.values()) {
+      if (granted != null
+          && !mayBeInUse(granted)
+          && (first == null || granted.groupMs() < first.groupMs())) {
+        first = granted;
       }
     }
     return first;
@@ -139,7 +142,7 @@ final class PermitHolderModel {
             + "; "
             + name
             + " sent its last heartbeat at "
-            + heard.groupMs()
+            + lastHeartbeat.groupMs()
             + " and has "
             + asked);
   }

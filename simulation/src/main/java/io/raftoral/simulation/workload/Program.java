@@ -74,7 +74,7 @@ final class Program {
   static final String REFUSED = "refused";
   static final String NOTHING = "nothing";
   static final Duration LONG_SLEEP = Duration.ofSeconds(2);
-  static final Duration PATIENCE = Duration.ofMillis(400);
+  static final Duration WAIT_TIMEOUT = Duration.ofMillis(400);
   static final Duration TIMEOUT = Duration.ofMillis(60);
   static final Duration TOTAL_TIMEOUT = Duration.ofMillis(150);
 

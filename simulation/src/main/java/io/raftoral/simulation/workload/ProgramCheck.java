@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class ProgramCheck {
   /** Aborts a check with a description of the violation. */
-  static final class Wrong extends RuntimeException {
+  static final class CheckFailure extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    Wrong(String what) {
+    CheckFailure(String what) {
       super(what, null, false, false);
     }
   }
@@ -69,13 +69,13 @@ final class ProgramCheck {
 
   private final Finished run;
   private final String program;
-  private final ExternalInputs asked;
+  private final ExternalInputs inputs;
   private final Journals journals;
 
-  private ProgramCheck(Finished run, String program, ExternalInputs asked, boolean cooperative) {
+  private ProgramCheck(Finished run, String program, ExternalInputs inputs, boolean cooperative) {
     this.run = run;
     this.program = program;
-    this.asked = asked;
+    this.inputs = inputs;
     this.journals = new Journals(run.journal(), cooperative);
   }
 
@@ -89,9 +89,10 @@ final class ProgramCheck {
 
   /** Describes a violation in a finished run, or returns null. */
   static @Nullable String check(
-      Finished run, String program, ExternalInputs asked, EffectLedger.Seen seen) {
+      Finished run, String program, ExternalInputs inputs, EffectLedger.Seen seen) {
     ProgramCheck check =
-        new ProgramCheck(run, program, asked, seen.cooperativeRuns().contains(run.summary().run()));
+        new ProgramCheck(
+            run, program, inputs, seen.cooperativeRuns().contains(run.summary().run()));
     try {
       require(
           run.input().equals(program) || program.endsWith("~" + run.input()),
@@ -101,7 +102,7 @@ final class ProgramCheck {
       check.checkRequestsObserved();
       check.checkEffects(seen);
       return null;
-    } catch (Wrong wrong) {
+    } catch (CheckFailure wrong) {
       return wrong.getMessage() + "\nprogram " + program + "\njournal " + check.shown();
     }
   }
@@ -127,7 +128,7 @@ final class ProgramCheck {
     } catch (JournalCursor.Stopped stopped) {
       // The run may have been stopped after the program ended, but before its end was committed.
       kind = stopped.how();
-      require(asked.stopped(), "a run is " + kind + " without a request");
+      require(inputs.stopped(), "a run is " + kind + " without a request");
     }
     require(
         status.name().equalsIgnoreCase(kind.replace('-', '_')),
@@ -141,7 +142,7 @@ final class ProgramCheck {
         .answers()
         .forEach(
             (value, answer) -> {
-              String told = asked.answers().get(value);
+              String told = inputs.answers().get(value);
               require(
                   told == null || told.equals(answer),
                   "update " + value + " returned " + answer + ", not " + told);
@@ -162,14 +163,14 @@ final class ProgramCheck {
       return "failed";
     } catch (JournalCursor.Cancelled cancelled) {
       main.end("cancelled");
-      require(asked.cancelled(), "a run is cancelled without a request");
+      require(inputs.cancelled(), "a run is cancelled without a request");
       return "cancelled";
     }
   }
 
   static void require(boolean holds, String otherwise) {
     if (!holds) {
-      throw new Wrong(otherwise);
+      throw new CheckFailure(otherwise);
     }
   }
 
@@ -201,8 +202,8 @@ final class ProgramCheck {
 
   /** Whether a signal occurs in the log only before this run's start. */
   private boolean wentToAnotherRun(long signal) {
-    LogOrder order = asked.sent().order();
-    String workflowId = asked.sent().workflowId();
+    LogOrder order = inputs.sent().order();
+    String workflowId = inputs.sent().workflowId();
     String requestId = WorkflowRequests.signalId(signal);
     long begun = order.begun(workflowId, order.position(run.summary().run(), "", 1));
     return order.request(workflowId, requestId, 0) < begun
@@ -214,9 +215,9 @@ final class ProgramCheck {
    * continued runs are skipped, because their requests are split between two runs.
    */
   private void checkRequestsObserved() {
-    Sent sent = asked.sent();
+    Sent sent = inputs.sent();
     long number = run.summary().run();
-    if (asked.origin().exists() || !run.input().equals(program) || program.indexOf('~') >= 0) {
+    if (inputs.origin().exists() || !run.input().equals(program) || program.indexOf('~') >= 0) {
       return;
     }
     LogOrder order = sent.order();
@@ -228,7 +229,7 @@ final class ProgramCheck {
     for (Journals.PassedOver passed : journals.passedOver()) {
       boolean signal = passed.requestId().startsWith("s");
       boolean end = passed.requestId().equals(WorkflowRequests.END);
-      if (signal && !inOrder || end && asked.stopped()) {
+      if (signal && !inOrder || end && inputs.stopped()) {
         continue;
       }
       long known = order.position(number, journals.storedIn(passed.branch()), passed.known());
@@ -246,7 +247,7 @@ final class ProgramCheck {
               + known);
     }
     long stopped =
-        asked.stopped() && !asked.cancelled()
+        inputs.stopped() && !inputs.cancelled()
             ? order.request(sent.workflowId(), WorkflowRequests.END, begun)
             : LogOrder.NEVER;
     for (HistoryEntry entry : run.journal()) {
@@ -283,7 +284,7 @@ final class ProgramCheck {
       // nodes.
       EffectLedger.Place done = journals.done(place);
       require(
-          !asked.origin().has(journals.storedIn(done.branch()), done.position()),
+          !inputs.origin().has(journals.storedIn(done.branch()), done.position()),
           "an effect that a restart had copied ran again: " + call);
       require(
           call.known() < done.position() || journals.isStopAt(done),
@@ -293,17 +294,17 @@ final class ProgramCheck {
       boolean known = entry.kind().equals("effect") && !entry.value().equals(Program.UNKNOWN);
       EffectLedger.Place begun =
           journals.begun(new EffectLedger.Place(entry.branch(), entry.position()));
-      boolean takenOver = asked.origin().has(journals.storedIn(entry.branch()), entry.position());
-      boolean happened = takenOver || ran.containsKey(begun);
+      boolean copied = inputs.origin().has(journals.storedIn(entry.branch()), entry.position());
+      boolean happened = copied || ran.containsKey(begun);
       require(
-          !known || happened || cutBefore(entry),
+          !known || happened || mayHaveStoppedEarly(entry),
           "an effect has an outcome and was never run: position "
               + entry.branch()
               + entry.position());
       require(
           !entry.kind().equals("effect")
               || !isNumber(entry.value())
-              || wasAnswered(seen, takenOver ? asked.origin().run() : number, begun, entry.value()),
+              || wasAnswered(seen, copied ? inputs.origin().run() : number, begun, entry.value()),
           "the external service never returned the recorded outcome: position "
               + entry.branch()
               + entry.position());
@@ -325,7 +326,7 @@ final class ProgramCheck {
   }
 
   /** Whether a timeout or crash may have stopped the effect before it reached the service. */
-  private static boolean cutBefore(HistoryEntry entry) {
+  private static boolean mayHaveStoppedEarly(HistoryEntry entry) {
     return entry.value().startsWith(TimeoutException.class.getName())
         || entry.value().startsWith(Program.RULED_OUT);
   }

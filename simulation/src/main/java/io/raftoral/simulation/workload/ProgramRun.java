@@ -164,7 +164,7 @@ final class ProgramRun {
         case 's' ->
             see(
                 context
-                    .receive(Program.SIGNAL, Long.class, Program.PATIENCE)
+                    .receive(Program.SIGNAL, Long.class, Program.WAIT_TIMEOUT)
                     .map(String::valueOf)
                     .orElse(Program.NOTHING));
         case 'S' -> see(context.receive(Program.SIGNAL, Long.class));
@@ -176,7 +176,7 @@ final class ProgramRun {
                     .orElse(Program.NOTHING));
         case 'w' -> {
           long known = updates;
-          see(context.await(() -> updates > known, Program.PATIENCE));
+          see(context.await(() -> updates > known, Program.WAIT_TIMEOUT));
         }
         case 'W' -> {
           long known = updates;
@@ -201,10 +201,10 @@ final class ProgramRun {
   private int block(String program, int open) {
     Program.Block block = Program.Block.at(program, open);
     switch (program.charAt(open)) {
-      case '(' -> together(branches(block)).forEach(this::see);
+      case '(' -> runBranches(branches(block)).forEach(this::see);
       case '<' -> see(context.race(branches(block)));
       case '{' -> see(context.any(branches(block)));
-      case '[' -> undoable(block.parts().getFirst());
+      case '[' -> runSaga(block.parts().getFirst());
       case '+' -> {
         ChildWorkflow<Long> child = child(block.parts().getFirst());
         see(result(step % 2 == 0 ? child : context.child(child.id(), Long.class)));
@@ -215,7 +215,7 @@ final class ProgramRun {
     return block.end();
   }
 
-  private List<Long> together(List<Callable<Long>> branches) {
+  private List<Long> runBranches(List<Callable<Long>> branches) {
     return switch (step % 4) {
       case 1 -> context.all(branches, Callable::call);
       case 3 -> context.all(branches, 2, Callable::call);
@@ -233,7 +233,7 @@ final class ProgramRun {
     return branches;
   }
 
-  private void undoable(String steps) {
+  private void runSaga(String steps) {
     try {
       context.saga(
           saga -> {

@@ -34,11 +34,11 @@ final class QueueCheck {
    * Describes a violation, or returns null.
    *
    * @param running the concurrency limit
-   * @param freedNanos when the limit was lifted
+   * @param limitLiftedNanos when the limit was lifted
    * @param calls returns a workflow's calls to the service
    */
   static @Nullable String check(
-      List<Entry> entries, int running, long freedNanos, Function<String, List<Call>> calls) {
+      List<Entry> entries, int running, long limitLiftedNanos, Function<String, List<Call>> calls) {
     List<Seen> seen = new ArrayList<>();
     for (Entry entry : entries) {
       List<Call> all = calls.apply(entry.id());
@@ -58,9 +58,10 @@ final class QueueCheck {
           return one + " and then, of the same key, " + later;
         }
       }
-      List<Seen> beside = seen.stream().filter(other -> other.isDuring(one.fromNanos())).toList();
-      if (beside.size() > running && one.fromNanos() < freedNanos) {
-        return running + " may run concurrently, but these overlapped: " + beside;
+      List<Seen> overlapping =
+          seen.stream().filter(other -> other.isDuring(one.fromNanos())).toList();
+      if (overlapping.size() > running && one.fromNanos() < limitLiftedNanos) {
+        return running + " may run concurrently, but these overlapped: " + overlapping;
       }
     }
     return null;

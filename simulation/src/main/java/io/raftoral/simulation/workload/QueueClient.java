@@ -56,21 +56,21 @@ final class QueueClient implements QueueWorkload {
   private final boolean purges;
   private final int count;
   private final QueueLimits limits;
-  private final int places;
+  private final int permits;
 
   /** Whether workflows have several branches, so that many side effects wait at a time. */
-  private final boolean crowded;
+  private final boolean hasParallelEffects;
 
   /** Whether some workflows {@linkplain QueuedWork#hasKeys give their side effects keys}. */
   private final boolean keyed;
 
   private final List<QueueCheck.Entry> entries = new ArrayList<>();
   private int starts;
-  private boolean there;
+  private boolean created;
   private boolean healed;
-  private boolean freed;
-  private boolean over;
-  private long freedNanos = Long.MAX_VALUE;
+  private boolean limitLifted;
+  private boolean finished;
+  private long limitLiftedNanos = Long.MAX_VALUE;
 
   /** Creates a client that will create the queue and start {@code count} workflows in it. */
   QueueClient(WorkloadContext shared, int count, QueueModel model, ScheduleClient.Runs runs) {
@@ -83,19 +83,19 @@ final class QueueClient implements QueueWorkload {
     this.model = model;
     QueueLimits some = QueueLimits.atMost(random.pick(1, 2, 3, 3)).withRunningPerKey(1);
     SimRandom effects = world.random("queue.effects");
-    this.crowded = effects.chance(0.4);
-    this.keyed = crowded && effects.chance(0.4);
-    this.places = random.pick(1, 2) + (keyed ? 1 : 0);
+    this.hasParallelEffects = effects.chance(0.4);
+    this.keyed = hasParallelEffects && effects.chance(0.4);
+    this.permits = random.pick(1, 2) + (keyed ? 1 : 0);
     this.limits = random.chance(0.3) ? some.withRate(10, Duration.ofSeconds(1)).withBurst(1) : some;
     this.rush = world.random("queue.rush");
-    this.rushed = !crowded && rush.chance(0.8);
+    this.rushed = !hasParallelEffects && rush.chance(0.8);
     this.purges = rushed && rush.chance(0.5);
     this.count = count + (rushed ? MORE_IN_A_RUSH : 0);
     this.requests = new QueueRequests(shared, random, model, rushed);
   }
 
   void start(long withinNanos) {
-    QueueLimits ofEffects = QueueLimits.atMost(places).withRunningPerKey(1);
+    QueueLimits ofEffects = QueueLimits.atMost(permits).withRunningPerKey(1);
     world.after(
         random.between(0, withinNanos),
         World.NOBODY,
@@ -109,7 +109,7 @@ final class QueueClient implements QueueWorkload {
                   put(
                       limits,
                       () -> {
-                        there = true;
+                        created = true;
                         next();
                       });
                 }));
@@ -119,16 +119,16 @@ final class QueueClient implements QueueWorkload {
   public void heal() {
     healed = true;
     requests.giveUp();
-    if (there) {
-      free();
+    if (created) {
+      liftLimit();
     }
   }
 
-  private void free() {
+  private void liftLimit() {
     change(
         Kind.RESUME,
         () -> {
-          freedNanos = Math.min(freedNanos, world.nowNanos());
+          limitLiftedNanos = Math.min(limitLiftedNanos, world.nowNanos());
           ledger.limits(QueueLimits.NONE);
           // Lift the limit, because the permits of dead nodes stay taken for a minute.
           requests.put(
@@ -138,15 +138,15 @@ final class QueueClient implements QueueWorkload {
                   put(
                       QueueLimits.NONE.withRunningPerKey(1),
                       () -> {
-                        freed = true;
-                        look();
+                        limitLifted = true;
+                        poll();
                       }));
         });
   }
 
   @Override
   public @Nullable String waitsFor() {
-    return there && !over
+    return created && !finished
         ? "the queue, into which " + entries.size() + " workflows were started"
         : null;
   }
@@ -184,7 +184,7 @@ final class QueueClient implements QueueWorkload {
                                 change(Kind.RESUME, this::next);
                               }
                             }));
-            default -> enter(this::next);
+            default -> enqueue(this::next);
           }
         });
   }
@@ -199,20 +199,20 @@ final class QueueClient implements QueueWorkload {
                   .withRate(rush.pick(3, 7, 20), Duration.ofSeconds(1))
                   .withBurst(rush.pick(1, 1, 3)),
               this::next);
-      case 3, 4 -> enterDuring(Kind.PAUSE, (int) rush.between(3, 10));
-      case 5 -> enterDuring(Kind.DRAIN, 1);
+      case 3, 4 -> enqueueDuring(Kind.PAUSE, (int) rush.between(3, 10));
+      case 5 -> enqueueDuring(Kind.DRAIN, 1);
       case 6 -> change(purges ? Kind.PURGE : Kind.RESUME, this::next);
-      default -> enter(this::next);
+      default -> enqueue(this::next);
     }
   }
 
-  private void enterDuring(Kind kind, int workflows) {
-    change(kind, () -> enterAndResume(workflows));
+  private void enqueueDuring(Kind kind, int workflows) {
+    change(kind, () -> enqueueAndResume(workflows));
   }
 
-  private void enterAndResume(int workflows) {
+  private void enqueueAndResume(int workflows) {
     if (workflows > 0) {
-      enter(() -> enterAndResume(workflows - 1));
+      enqueue(() -> enqueueAndResume(workflows - 1));
     } else if (purges && rush.chance(0.5)) {
       // Purge now, while there is a backlog.
       change(Kind.PURGE, () -> change(Kind.RESUME, this::next));
@@ -221,7 +221,7 @@ final class QueueClient implements QueueWorkload {
     }
   }
 
-  private void enter(Runnable next) {
+  private void enqueue(Runnable next) {
     String id = (keyed && starts % 3 < 2 ? "qk" : "q") + (starts + 1);
     starts++;
     QueueEntry entry = entry();
@@ -265,7 +265,7 @@ final class QueueClient implements QueueWorkload {
       return Program.drawBusy(rush, 1, 2);
     }
     // Overlaps are observable only between workflows with several side effects.
-    if (crowded) {
+    if (hasParallelEffects) {
       return Program.drawParallel(random);
     }
     return random.chance(0.3)
@@ -274,18 +274,18 @@ final class QueueClient implements QueueWorkload {
   }
 
   /** Polls the queue until it is empty. */
-  private void look() {
+  private void poll() {
     int node = 1 + random.nextInt(cluster.nodes());
     cluster.onNode(
         node,
         engine -> {
           QueueDescription queue = queue(engine);
-          if (over || !freed || queue == null) {
+          if (finished || !limitLifted || queue == null) {
             return;
           }
           if (queue.waiting() + queue.running() == 0
               && model.counts().equals(new QueueModel.Counts(0, 0, queue.begun()))) {
-            judge(node, queue);
+            verify(node, queue);
           } else if (queue.paused()) {
             // A delayed pause may have been applied after the last resume.
             change(Kind.RESUME, () -> {});
@@ -296,8 +296,8 @@ final class QueueClient implements QueueWorkload {
         World.NOBODY,
         EventKind.CLIENT,
         () -> {
-          if (!over) {
-            look();
+          if (!finished) {
+            poll();
           }
         });
   }
@@ -309,8 +309,8 @@ final class QueueClient implements QueueWorkload {
         .orElse(null);
   }
 
-  private void judge(int node, QueueDescription queue) {
-    over = true;
+  private void verify(int node, QueueDescription queue) {
+    finished = true;
     marks.hit(Mark.QUEUE_FINISHED);
     world.note(queue.begun());
     // A start may have succeeded although its client gave up, or another attempt was rejected.
@@ -321,14 +321,15 @@ final class QueueClient implements QueueWorkload {
           "each workflow to be dispatched once, of " + starts,
           queue.begun() + " were dispatched");
     }
-    String wrong =
-        QueueCheck.check(entries, limits.running(), freedNanos, id -> ledger.seen(id).calls());
-    if (wrong != null && ledger.trustsLeases()) {
+    String violation =
+        QueueCheck.check(
+            entries, limits.running(), limitLiftedNanos, id -> ledger.seen(id).calls());
+    if (violation != null && ledger.trustsLeases()) {
       cluster.violated(
           Invariant.QUEUES,
           node,
           "a queue for " + limits + " to keep its order and concurrency limit",
-          wrong);
+          violation);
     }
   }
 }

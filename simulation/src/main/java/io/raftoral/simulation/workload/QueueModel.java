@@ -29,7 +29,7 @@ import java.util.Set;
  * continue-as-new chain. Each step scans all waiters, so the model suits only a few dozen.
  */
 final class QueueModel {
-  private static final int FOR_THE_OLDEST = 10;
+  private static final int OLDEST_FIRST_INTERVAL = 10;
 
   private record Subqueue(String key, int priority) {
     static Subqueue of(QueueEntry entry) {
@@ -44,7 +44,7 @@ final class QueueModel {
   private final Marks marks;
 
   /** All entries that were ever accepted, by ID. */
-  private final Map<String, QueueEntry> taken = new HashMap<>();
+  private final Map<String, QueueEntry> accepted = new HashMap<>();
 
   /** By workflow id, in the order of their starts. */
   private final Map<String, QueueEntry> waiting = new LinkedHashMap<>();
@@ -62,7 +62,7 @@ final class QueueModel {
   private final Map<Subqueue, Long> positions = new LinkedHashMap<>();
 
   /** When workflows have begun since the rate was last changed. */
-  private final List<Long> begunMs = new ArrayList<>();
+  private final List<Long> dispatchedMs = new ArrayList<>();
 
   private QueueLimits limits = QueueLimits.NONE;
   private PermitReuse reuseMode = PermitReuse.NONE;
@@ -82,7 +82,7 @@ final class QueueModel {
   }
 
   boolean hasTaken(String id) {
-    return taken.containsKey(id);
+    return accepted.containsKey(id);
   }
 
   boolean isWaiting(String id) {
@@ -116,7 +116,7 @@ final class QueueModel {
     if (changed.rate() != limits.rate()
         || changed.burst() != limits.burst()
         || !changed.period().equals(limits.period())) {
-      begunMs.clear();
+      dispatchedMs.clear();
     }
     limits = changed;
     updatePositions();
@@ -145,7 +145,7 @@ final class QueueModel {
 
   /** Checks and records an enqueued workflow. */
   void enqueue(String id, QueueEntry entry) {
-    if (taken.put(id, entry) != null) {
+    if (accepted.put(id, entry) != null) {
       violated("a workflow to be enqueued once", id + " is enqueued again");
     } else if (draining) {
       violated("a draining queue to accept nothing", id + " is accepted");
@@ -165,7 +165,7 @@ final class QueueModel {
     if (isOpen(id)) {
       violated("a workflow to be enqueued once", id + " is enqueued again");
     }
-    taken.put(id, entry);
+    accepted.put(id, entry);
     waiting.put(id, entry);
     updatePositions();
   }
@@ -174,7 +174,7 @@ final class QueueModel {
    * Moves a restarted workflow to the end of its subqueue, even if the queue is full or draining.
    */
   void requeue(String id) {
-    QueueEntry entry = taken.get(id);
+    QueueEntry entry = accepted.get(id);
     if (entry == null || isOpen(id) && !isWaiting(id)) {
       violated("a dispatched workflow to continue without waiting again", id + " waits");
       return;
@@ -269,10 +269,10 @@ final class QueueModel {
     if (limits.rate() == 0) {
       return;
     }
-    begunMs.add(nowMs);
-    for (int first = 0; first < begunMs.size(); first++) {
-      int count = begunMs.size() - first;
-      long withinMs = nowMs - begunMs.get(first);
+    dispatchedMs.add(nowMs);
+    for (int first = 0; first < dispatchedMs.size(); first++) {
+      int count = dispatchedMs.size() - first;
+      long withinMs = nowMs - dispatchedMs.get(first);
       if ((count - limits.burst()) * limits.period().toMillis() > limits.rate() * withinMs) {
         violated(
             "the rate of " + limits + " to hold",
@@ -294,7 +294,7 @@ final class QueueModel {
           "workflows of one key and priority to be dispatched in the order of their starts",
           id + " begins before " + first);
     }
-    boolean forTheOldest = (begun + 1) % FOR_THE_OLDEST == 0;
+    boolean forTheOldest = (begun + 1) % OLDEST_FIRST_INTERVAL == 0;
     long since = positions.getOrDefault(line, steps);
     positions.forEach(
         (other, otherSince) -> {
@@ -313,31 +313,31 @@ final class QueueModel {
   }
 
   /** Records that a workflow is suspended in a wait of up to {@code waitMs} in total. */
-  void sleeps(String id, long waitMs, boolean awaitsPlaces) {
+  void sleeps(String id, long waitMs, boolean awaitsPermits) {
     boolean isLong = !limits.longSleep().isZero() && waitMs >= limits.longSleep().toMillis();
-    if (isLong && !awaitsPlaces && running.remove(id) != null) {
+    if (isLong && !awaitsPermits && running.remove(id) != null) {
       withoutPermit.add(id);
     }
     updatePositions();
   }
 
   /** Checks the reuse mode of a permit that is about to be granted. */
-  void allowReuse(String id, PermitReuse lent) {
+  void allowReuse(String id, PermitReuse mode) {
     QueueEntry entry = waiting.get(id);
     if (entry != null
-        && lent != PermitReuse.NONE
+        && mode != PermitReuse.NONE
         && (limits.rate() > 0
             || !entry.key().isEmpty()
             || !waiting.values().stream().allMatch(entry::equals))) {
       violated(
           "no permit reuse with a rate limit, with a key, or ahead of another subqueue",
-          id + " gets one " + lent);
+          id + " gets one " + mode);
     }
   }
 
   /** Sets the reuse mode of cached permits. */
-  void allowReuse(PermitReuse lent) {
-    reuseMode = lent;
+  void allowReuse(PermitReuse mode) {
+    reuseMode = mode;
   }
 
   /** Counts side effects that have reused cached permits. */
@@ -371,7 +371,7 @@ final class QueueModel {
 
   /** Removes a side effect's permit or pending request. */
   void removeRequest(String id) {
-    taken.remove(id);
+    accepted.remove(id);
     stops(id);
   }
 

@@ -49,7 +49,7 @@ final class QueueObserver {
   /**
    * When the term's first entry was applied, or its leader last lagged. Deadlines count from then.
    */
-  private long ledMs;
+  private long leaderSinceMs;
 
   /** By index: when another node applied an entry that the leader has not applied yet. */
   private final TreeMap<Long, Long> aheadOfLeader = new TreeMap<>();
@@ -66,10 +66,10 @@ final class QueueObserver {
     ofRuns = new QueueModel(cluster::violated, marks);
     ofEffects = new QueueModel(cluster::violated, marks);
     runs = new RunsInQueue(ofRuns, cluster::violated);
-    effects = new EffectsInQueue(ofEffects, cluster::violated, this::turnsOf);
+    effects = new EffectsInQueue(ofEffects, cluster::violated, this::storedRequestsOf);
   }
 
-  private List<Long> turnsOf(RunInfo run) {
+  private List<Long> storedRequestsOf(RunInfo run) {
     RunHead head = applier.reader(store).headOrNull(run.slot(), run.run());
     return head == null ? List.of() : head.parkedWaiters();
   }
@@ -83,7 +83,7 @@ final class QueueObserver {
   void applying(int node, List<Committed> entries) {
     if (!aheadOfLeader.isEmpty()
         && cluster.nowMs() - aheadOfLeader.firstEntry().getValue() > FAR_BEHIND_MS) {
-      ledMs = cluster.nowMs();
+      leaderSinceMs = cluster.nowMs();
     }
     for (Committed entry : entries) {
       if (entry.index() > lastRead) {
@@ -91,7 +91,7 @@ final class QueueObserver {
         aheadOfLeader.put(lastRead, cluster.nowMs());
         if (entry.term() > term) {
           term = entry.term();
-          ledMs = cluster.nowMs();
+          leaderSinceMs = cluster.nowMs();
         }
         if (entry instanceof Committed.Commands commands) {
           commands.commands().forEach(this::apply);
@@ -155,7 +155,7 @@ final class QueueObserver {
     WorkflowProto.Command command = RandomWorkflows.command(bytes);
     clockMs = Math.max(clockMs, command.getTimeMs());
     if (timely) {
-      effects.checkOverdue(clockMs, ledMs);
+      effects.checkOverdue(clockMs, leaderSinceMs);
     }
     if (command.hasPutQueue()) {
       model(command.getPutQueue().getName())

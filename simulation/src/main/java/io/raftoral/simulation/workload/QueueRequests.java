@@ -109,7 +109,7 @@ final class QueueRequests {
   }
 
   /** Sends an additional request once, and ignores its response. */
-  void tell(Request.Command request) {
+  void sendOnce(Request.Command request) {
     cluster.onNode(
         1 + random.nextInt(cluster.nodes()),
         engine -> {
@@ -119,14 +119,14 @@ final class QueueRequests {
 
   /** Retries a request on random nodes until it succeeds. A rejected start completes with null. */
   private void repeat(Request.Command request, BiConsumer<@Nullable Answer, Integer> done) {
-    int mine = ++attempt;
+    int thisAttempt = ++attempt;
     int node = 1 + random.nextInt(cluster.nodes());
     world.after(
         ATTEMPT_NANOS,
         World.NOBODY,
         EventKind.CLIENT,
         () -> {
-          if (mine == attempt) {
+          if (thisAttempt == attempt) {
             repeat(request, done);
           }
         });
@@ -139,7 +139,7 @@ final class QueueRequests {
                   .execute(request)
                   .whenComplete(
                       (answer, refused) -> {
-                        if (mine == attempt) {
+                        if (thisAttempt == attempt) {
                           int next = ++attempt;
                           if (refused == null) {
                             done.accept(answer, node);

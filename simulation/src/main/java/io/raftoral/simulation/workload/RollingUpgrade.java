@@ -46,7 +46,7 @@ final class RollingUpgrade {
           new Release("0.3.0", Format.THIRD, 4),
           new Release("0.4.0", Format.FOURTH, 5));
 
-  private static final double AGAIN_NANOS = 100_000_000;
+  private static final double RETRY_NANOS = 100_000_000;
   private static final double CHECK_NANOS = 1_000_000_000;
 
   /** Lets the engine choose the newest version that every node has. */
@@ -67,7 +67,7 @@ final class RollingUpgrade {
   private long firstNewCommandIndex = Long.MAX_VALUE;
 
   /** The format upgrades, by log index. */
-  private final TreeMap<Long, Integer> raises = new TreeMap<>();
+  private final TreeMap<Long, Integer> formatUpgrades = new TreeMap<>();
 
   /** The last index that was scanned for format upgrades. */
   private long scannedIndex;
@@ -139,7 +139,7 @@ final class RollingUpgrade {
         for (byte[] bytes : commands.commands()) {
           WorkflowProto.Command command = RandomWorkflows.command(bytes);
           if (command.hasRaise() && command.getRaise().getFormat() > format(entry.index())) {
-            raises.put(entry.index(), command.getRaise().getFormat());
+            formatUpgrades.put(entry.index(), command.getRaise().getFormat());
           }
         }
       }
@@ -149,14 +149,14 @@ final class RollingUpgrade {
 
   /** The group's format once everything up to {@code index} is applied. */
   private int format(long index) {
-    Map.Entry<Long, Integer> raise = raises.floorEntry(index);
+    Map.Entry<Long, Integer> raise = formatUpgrades.floorEntry(index);
     return raise == null ? Format.FIRST : raise.getValue();
   }
 
   /** A node has written a record while it applies entries. */
   void written(int node, StateKey key, byte @Nullable [] value) {
     if (value != null) {
-      inTime(
+      checkFieldAllowed(
           node,
           "a stored record",
           applying.getOrDefault(node, 0L),
@@ -164,7 +164,8 @@ final class RollingUpgrade {
     }
   }
 
-  private void inTime(int node, String what, long index, IntFunction<@Nullable String> tooEarly) {
+  private void checkFieldAllowed(
+      int node, String what, long index, IntFunction<@Nullable String> tooEarly) {
     int format = format(index);
     String field = tooEarly.apply(format);
     if (field != null) {
@@ -178,7 +179,8 @@ final class RollingUpgrade {
 
   /** A command was applied for the first time. */
   void read(int node, Committed entry, WorkflowProto.Command command) {
-    inTime(node, "a command", entry.index(), format -> FormatFields.tooEarly(format, command));
+    checkFieldAllowed(
+        node, "a command", entry.index(), format -> FormatFields.tooEarly(format, command));
     if (command.getVersion() > older.commands()) {
       firstNewCommandIndex = Math.min(firstNewCommandIndex, entry.index());
     }
@@ -237,16 +239,16 @@ final class RollingUpgrade {
    */
   void announce(int node) {
     world.after(
-        random.exponential(settled.contains(node) ? CHECK_NANOS : AGAIN_NANOS),
+        random.exponential(settled.contains(node) ? CHECK_NANOS : RETRY_NANOS),
         World.NOBODY,
         EventKind.CLIENT,
         () -> {
-          cluster.onNode(node, engine -> look(node, engine));
+          cluster.onNode(node, engine -> poll(node, engine));
           announce(node);
         });
   }
 
-  private void look(int node, WorkflowEngine engine) {
+  private void poll(int node, WorkflowEngine engine) {
     NodeTypes own = new NodeTypes(node, "n" + node, engine.views().announcedTypes());
     if (engine.views().nodes().contains(own)) {
       known.add(node);

@@ -165,10 +165,10 @@ final class RunsInQueue {
     if (!model.hasTaken(id) || end.status() == RunStatus.CONTINUED_AS_NEW) {
       return;
     }
-    boolean withItsParent =
+    boolean endedWithParent =
         id.contains("/") && ended.contains(id.substring(0, id.lastIndexOf('/')));
-    boolean givesWay = command.hasScheduleDue() && id.equals(scheduled);
-    if (withItsParent || givesWay || command.getCancel().getWorkflowId().equals(id)) {
+    boolean replacedBySchedule = command.hasScheduleDue() && id.equals(scheduled);
+    if (endedWithParent || replacedBySchedule || command.getCancel().getWorkflowId().equals(id)) {
       model.stops(id);
     } else {
       model.ends(id, end.status() == RunStatus.TERMINATED);

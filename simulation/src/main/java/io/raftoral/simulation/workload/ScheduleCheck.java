@@ -53,14 +53,15 @@ final class ScheduleCheck {
   static @Nullable String check(Expectations expectations, List<RunSummary> started) {
     ScheduleCheck check = new ScheduleCheck(expectations, started);
     try {
-      long newest = check.times();
+      long newest = check.checkDueTimes();
       if (expectations.overlap() != OverlapPolicy.ALLOW) {
-        check.oneAtATime();
+        check.checkNoOverlap();
       }
-      check.nothingLeftOut(newest);
+      check.checkNoneSkipped(newest);
       return null;
-    } catch (ProgramCheck.Wrong wrong) {
-      StringBuilder text = new StringBuilder(wrong.getMessage()).append('\n').append(expectations);
+    } catch (ProgramCheck.CheckFailure violation) {
+      StringBuilder text =
+          new StringBuilder(violation.getMessage()).append('\n').append(expectations);
       check.runs.forEach(run -> text.append("\n  ").append(run));
       return text.toString();
     }
@@ -69,7 +70,7 @@ final class ScheduleCheck {
   /**
    * Checks that each run has a distinct due time and started on time. Returns the last due time.
    */
-  private long times() {
+  private long checkDueTimes() {
     long last = 0;
     for (RunSummary run : runs) {
       long timeMs =
@@ -97,7 +98,7 @@ final class ScheduleCheck {
     return last;
   }
 
-  private void oneAtATime() {
+  private void checkNoOverlap() {
     for (int i = 1; i < runs.size(); i++) {
       RunSummary before = runs.get(i - 1);
       RunSummary run = runs.get(i);
@@ -106,7 +107,7 @@ final class ScheduleCheck {
     }
   }
 
-  private void nothingLeftOut(long newest) {
+  private void checkNoneSkipped(long newest) {
     ScheduleModel.Decisions decisions = expectations.decisions();
     for (long timeMs = expectations.watchedFromMs();
         timeMs < expectations.watchedToMs();
@@ -127,7 +128,7 @@ final class ScheduleCheck {
                       + Instant.ofEpochMilli(timeMs)
                       + ", which is outside the catch-up window");
               ProgramCheck.require(
-                  started || missed || hadReason(timeMs, atMs, newest),
+                  started || missed || isSkipJustified(timeMs, atMs, newest),
                   "no run for "
                       + Instant.ofEpochMilli(timeMs)
                       + ", and no reason to skip it at "
@@ -136,7 +137,7 @@ final class ScheduleCheck {
   }
 
   /** Whether the overlap policy explains why a due time has no run. */
-  private boolean hadReason(long timeMs, long decidedMs, long newest) {
+  private boolean isSkipJustified(long timeMs, long decidedMs, long newest) {
     return switch (expectations.overlap()) {
       case ALLOW, TERMINATE_OTHER -> false;
       // It was still buffered when the schedule was deleted.

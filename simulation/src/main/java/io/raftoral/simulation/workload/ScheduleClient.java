@@ -40,7 +40,7 @@ final class ScheduleClient {
   private static final double THINK_NANOS = 5_000_000_000.0;
 
   /** Long enough for elections that the faults have caused to end. */
-  private static final long CALM_NANOS = 5_000_000_000L;
+  private static final long SETTLING_NANOS = 5_000_000_000L;
 
   private static final int WATCHED_PERIODS = 4;
   private static final int MAX_STEPS = 4;
@@ -112,7 +112,8 @@ final class ScheduleClient {
     healed = true;
     attempt++;
     if (begun && !over) {
-      world.after(CALM_NANOS, World.NOBODY, EventKind.CLIENT, () -> create(this::pauseAndWatch));
+      world.after(
+          SETTLING_NANOS, World.NOBODY, EventKind.CLIENT, () -> create(this::pauseAndWatch));
     }
   }
 
@@ -129,13 +130,13 @@ final class ScheduleClient {
    */
   private void ask(
       Function<WorkflowEngine, CompletableFuture<Answer>> request, Consumer<WorkflowEngine> done) {
-    int mine = ++attempt;
+    int thisAttempt = ++attempt;
     world.after(
         ATTEMPT_NANOS,
         World.NOBODY,
         EventKind.CLIENT,
         () -> {
-          if (mine == attempt) {
+          if (thisAttempt == attempt) {
             ask(request, done);
           }
         });
@@ -147,7 +148,7 @@ final class ScheduleClient {
                   .apply(engine)
                   .whenComplete(
                       (nothing, refused) -> {
-                        if (mine == attempt) {
+                        if (thisAttempt == attempt) {
                           attempt++;
                           if (refused == null) {
                             done.accept(engine);
@@ -300,12 +301,12 @@ final class ScheduleClient {
         },
         engine -> {
           deletedAt = engine.status().appliedIndex();
-          look();
+          poll();
         });
   }
 
   /** Polls until all of the schedule's runs have ended, and checks them. */
-  private void look() {
+  private void poll() {
     int node = 1 + random.nextInt(cluster.nodes());
     cluster.onNode(
         node,
@@ -315,7 +316,7 @@ final class ScheduleClient {
           if (!over && deleted && engine.status().appliedIndex() >= deletedAt) {
             List<RunSummary> started = started(engine);
             if (started.stream().allMatch(run -> run.status().ended())) {
-              judge(node, started);
+              verify(node, started);
             }
           }
         });
@@ -325,7 +326,7 @@ final class ScheduleClient {
         EventKind.CLIENT,
         () -> {
           if (!over) {
-            look();
+            poll();
           }
         });
   }
@@ -347,11 +348,11 @@ final class ScheduleClient {
     return List.copyOf(started.values());
   }
 
-  private void judge(int node, List<RunSummary> started) {
+  private void verify(int node, List<RunSummary> started) {
     over = true;
     marks.hit(Mark.SCHEDULE_FINISHED);
     world.note(started.size());
-    String wrong =
+    String violation =
         ScheduleCheck.check(
             new ScheduleCheck.Expectations(
                 schedule.id(),
@@ -364,12 +365,12 @@ final class ScheduleClient {
                 watchedToMs,
                 scheduleModel.of(schedule.id())),
             started);
-    if (wrong != null) {
+    if (violation != null) {
       cluster.violated(
           Invariant.I9_JOURNAL,
           node,
           "the runs that schedule " + schedule.id() + " has to start",
-          wrong);
+          violation);
     }
     started.stream()
         .map(RunSummary::workflowId)

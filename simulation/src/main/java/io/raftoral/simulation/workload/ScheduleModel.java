@@ -82,7 +82,7 @@ final class ScheduleModel {
     if (!entries.containsKey(schedule.getId())) {
       Entry entry = new Entry(schedule);
       entries.put(schedule.getId(), entry);
-      movesOn(node, schedule.getId(), entry, atMs, schedule.getNextMs());
+      checkNextDueTime(node, schedule.getId(), entry, atMs, schedule.getNextMs());
     }
   }
 
@@ -99,7 +99,7 @@ final class ScheduleModel {
       case ACTION_RESUME -> {
         if (entry.paused) {
           entry.paused = false;
-          movesOn(node, change.getId(), entry, atMs, change.getNextMs());
+          checkNextDueTime(node, change.getId(), entry, atMs, change.getNextMs());
         }
       }
       case ACTION_DELETE -> entry.deletedMs = clockMs;
@@ -117,7 +117,7 @@ final class ScheduleModel {
     if (lateMs > OUTAGE_MS) {
       marks.hit(lateMs > entry.catchUpMs ? Mark.SCHEDULE_TIME_MISSED : Mark.SCHEDULE_CAUGHT_UP);
     }
-    movesOn(
+    checkNextDueTime(
         node,
         due.getId(),
         entry,
@@ -131,7 +131,7 @@ final class ScheduleModel {
   }
 
   /** Checks that the next due time is the first one after {@code afterMs}. */
-  private void movesOn(int node, String schedule, Entry entry, long afterMs, long nextMs) {
+  private void checkNextDueTime(int node, String schedule, Entry entry, long afterMs, long nextMs) {
     long first = (Math.floorDiv(afterMs, entry.periodMs) + 1) * entry.periodMs;
     if (nextMs != first) {
       report.violated(

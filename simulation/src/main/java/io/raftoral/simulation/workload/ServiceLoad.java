@@ -17,7 +17,7 @@ import java.util.Map;
  */
 final class ServiceLoad {
   /** How long the service keeps working after its caller has disconnected. */
-  private static final long HUNG_UP_NANOS = 5_000_000_000L;
+  private static final long WORK_AFTER_DISCONNECT_NANOS = 5_000_000_000L;
 
   /** The queue counts from a little before a call arrives, and in whole milliseconds. */
   private static final long MARGIN_NANOS = 100_000_000;
@@ -98,6 +98,7 @@ final class ServiceLoad {
 
   /** The caller was interrupted, or has died. */
   void onDisconnect(Call call, long nowNanos) {
-    untilNanos.computeIfPresent(call, (_, until) -> Math.min(until, nowNanos + HUNG_UP_NANOS));
+    untilNanos.computeIfPresent(
+        call, (_, until) -> Math.min(until, nowNanos + WORK_AFTER_DISCONNECT_NANOS));
   }
 }

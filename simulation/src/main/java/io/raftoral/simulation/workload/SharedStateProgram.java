@@ -116,7 +116,7 @@ final class SharedStateProgram {
       case 0, 1 -> effect(handler);
       case 2, 3 -> context.sleep(Duration.ofMillis(draw(handler, 500)));
       case 4 -> {
-        boolean met = context.await(() -> hash % 3 == 0, Program.PATIENCE);
+        boolean met = context.await(() -> hash % 3 == 0, Program.WAIT_TIMEOUT);
         if (met != (hash % 3 == 0)) {
           environment.violated("a condition to hold when its branch resumes");
         }

@@ -275,14 +275,14 @@ final class TaskWorkload implements SimWorker.Environment {
           if (!healed) {
             workers.removeIf(each -> !each.process().isAlive());
             if (!workers.isEmpty()) {
-              strike(workers.get(random.nextInt(workers.size())));
+              injectFault(workers.get(random.nextInt(workers.size())));
             }
             planFault();
           }
         });
   }
 
-  private void strike(WorkerProcess victim) {
+  private void injectFault(WorkerProcess victim) {
     long durationNanos = random.between(0, 2 * leaseMs) * NANOS_PER_MS;
     String fault =
         random.pick("is killed", "shuts down", "is frozen", "is partitioned", "is partitioned");

@@ -34,8 +34,8 @@ import org.jspecify.annotations.Nullable;
 final class WorkflowClient {
   private static final long ATTEMPT_NANOS = 500_000_000L;
   private static final double RETRY_NANOS = 40_000_000;
-  private static final double ASK_AGAIN_NANOS = 2_000_000_000;
-  private static final int MAX_ASKED_AGAIN = 3;
+  private static final double REPEAT_NANOS = 2_000_000_000;
+  private static final int MAX_REPEATS = 3;
   private static final double RESTART_CHANCE = 0.15;
 
   /** Receives the children that a finished workflow has started. */
@@ -61,7 +61,7 @@ final class WorkflowClient {
   private final Children children;
   private @Nullable WorkflowRequests requests;
   private int attempt;
-  private int askedAgain;
+  private int repeats;
   private boolean begun;
   private boolean healed;
   private final IdGenerations generations = new IdGenerations();
@@ -74,7 +74,7 @@ final class WorkflowClient {
    * Whether a finished workflow is being started again, which either finds the old run or reuses
    * its ID.
    */
-  private boolean reviving;
+  private boolean startingAgain;
 
   private WorkflowClient(
       WorkloadContext shared,
@@ -119,7 +119,7 @@ final class WorkflowClient {
   /** Creates a client that awaits another workflow's child. */
   static WorkflowClient ofChild(
       WorkloadContext shared, String id, String program, Children children) {
-    return ofOthers(shared, id, program, id.endsWith("T"), id.endsWith("C"), children);
+    return awaiting(shared, id, program, id.endsWith("T"), id.endsWith("C"), children);
   }
 
   /** Creates a client that awaits a scheduled run. */
@@ -127,10 +127,10 @@ final class WorkflowClient {
       WorkloadContext shared, String id, String program, OverlapPolicy overlap, Children children) {
     boolean stoppable = overlap == OverlapPolicy.TERMINATE_OTHER;
     boolean cancellable = overlap == OverlapPolicy.CANCEL_OTHER;
-    return ofOthers(shared, id, program, stoppable, cancellable, children);
+    return awaiting(shared, id, program, stoppable, cancellable, children);
   }
 
-  private static WorkflowClient ofOthers(
+  private static WorkflowClient awaiting(
       WorkloadContext shared,
       String id,
       String program,
@@ -173,7 +173,7 @@ final class WorkflowClient {
     if (!begun && !healed) {
       begin();
     } else if (endsAtHandoff || !shared.busy()) {
-      ifItRuns(WorkflowRequests::end);
+      ifRunning(WorkflowRequests::end);
     }
     endsAtHandoff = shared.busy();
   }
@@ -190,13 +190,13 @@ final class WorkflowClient {
                   node,
                   engine -> {
                     if (slots.get(engine.requests().ownerSlot(id))) {
-                      ifItRuns(asking -> asking.end(node));
+                      ifRunning(asking -> asking.end(node));
                     }
                   }));
     }
   }
 
-  private void ifItRuns(Consumer<WorkflowRequests> action) {
+  private void ifRunning(Consumer<WorkflowRequests> action) {
     if (requests != null
         && started != null
         && ended == null
@@ -217,7 +217,7 @@ final class WorkflowClient {
 
   /** Describes the unfinished work, or returns null. */
   @Nullable String waitsFor() {
-    if (!begun || ended != null && !reviving) {
+    if (!begun || ended != null && !startingAgain) {
       return null;
     }
     boolean waits = started != null || requests == null;
@@ -241,7 +241,7 @@ final class WorkflowClient {
           }
         });
     boolean starting =
-        requests != null && (started == null || reviving || ended != null && startsAgain());
+        requests != null && (started == null || startingAgain || ended != null && startsAgain());
     cluster.onNode(
         node,
         engine -> {
@@ -264,7 +264,7 @@ final class WorkflowClient {
     if (!random.chance(0.3) || !may) {
       return false;
     }
-    reviving = finishedRuns.hasRetention();
+    startingAgain = finishedRuns.hasRetention();
     return true;
   }
 
@@ -442,11 +442,10 @@ final class WorkflowClient {
       return;
     }
     attempt++;
-    if (ended == null || reviving) {
+    if (ended == null || startingAgain) {
       world.after(random.exponential(RETRY_NANOS), World.NOBODY, EventKind.CLIENT, this::sendNext);
-    } else if (!healed && askedAgain++ < MAX_ASKED_AGAIN) {
-      world.after(
-          random.exponential(ASK_AGAIN_NANOS), World.NOBODY, EventKind.CLIENT, this::sendNext);
+    } else if (!healed && repeats++ < MAX_REPEATS) {
+      world.after(random.exponential(REPEAT_NANOS), World.NOBODY, EventKind.CLIENT, this::sendNext);
     }
   }
 
@@ -457,9 +456,9 @@ final class WorkflowClient {
     Answer.Started known = started;
     RunEnd last = ended;
     world.note(run.run());
-    boolean revived = finishedRuns.hasRetention() && last != null && run.run() > last.run();
-    reviving = false;
-    if (revived) {
+    boolean reusedId = finishedRuns.hasRetention() && last != null && run.run() > last.run();
+    startingAgain = false;
+    if (reusedId) {
       marks.hit(Mark.ID_USED_AGAIN);
       generations.next(Objects.requireNonNull(last).run());
       ended = null;
@@ -468,7 +467,7 @@ final class WorkflowClient {
       // The response may be so late that the client has stopped polling.
       sendNext();
     }
-    if (known == null || revived) {
+    if (known == null || reusedId) {
       started = run;
       WorkflowRequests asked = requests;
       if (asked != null) {
@@ -515,10 +514,10 @@ final class WorkflowClient {
         // copied.
         generations.restart(generations.origin().run(), 0);
       }
-      String wrong = wrong(run);
-      if (wrong != null) {
+      String violation = findViolation(run);
+      if (violation != null) {
         cluster.violated(
-            Invariant.I9_JOURNAL, node, "a run of " + id + " that matches its program", wrong);
+            Invariant.I9_JOURNAL, node, "a run of " + id + " that matches its program", violation);
       }
       for (HistoryEntry entry : run.journal()) {
         if (entry.kind().equals("child-start")) {
@@ -538,9 +537,9 @@ final class WorkflowClient {
     }
   }
 
-  private @Nullable String wrong(Finished run) {
+  private @Nullable String findViolation(Finished run) {
     WorkflowRequests asked = requests;
-    ExternalInputs circumstances =
+    ExternalInputs inputs =
         asked == null
             ? new ExternalInputs(
                 stoppable, cancellable, Map.of(), generations.origin(), Sent.NOTHING)
@@ -560,6 +559,6 @@ final class WorkflowClient {
         return "it timed out after " + tookMs + " ms, but its timeout is " + timeoutMs;
       }
     }
-    return ProgramCheck.check(run, program, circumstances, shared.ledger().seen(id));
+    return ProgramCheck.check(run, program, inputs, shared.ledger().seen(id));
   }
 }

@@ -167,13 +167,13 @@ final class WorkflowRequests {
     if (ended) {
       return;
     }
-    int mine = ++attempt;
+    int thisAttempt = ++attempt;
     world.after(
         ATTEMPT_NANOS,
         World.NOBODY,
         EventKind.CLIENT,
         () -> {
-          if (mine == attempt) {
+          if (thisAttempt == attempt) {
             // An update may wait for a branch that waits for the next signal.
             if (step == Step.ANSWER && random.chance(0.3)) {
               next();
@@ -182,10 +182,10 @@ final class WorkflowRequests {
             }
           }
         });
-    cluster.onNode(node, engine -> ask(engine, step, mine));
+    cluster.onNode(node, engine -> ask(engine, step, thisAttempt));
   }
 
-  private void ask(WorkflowEngine engine, Step step, int mine) {
+  private void ask(WorkflowEngine engine, Step step, int thisAttempt) {
     if (ended) {
       // The node was paused for so long that another run may have the ID.
       return;
@@ -198,26 +198,26 @@ final class WorkflowRequests {
                   .execute(
                       new Request.Signal(
                           id, signalId(signalled + 1), Program.SIGNAL, json(signalled + 1), false))
-                  .whenComplete((taken, refused) -> answered(step, mine, refused, null));
+                  .whenComplete((taken, refused) -> answered(step, thisAttempt, refused, null));
           case NOTE ->
               engine
                   .requests()
                   .execute(
                       new Request.Signal(
                           id, noteId(noted + 1), Program.NOTE, json(noted + 1), false))
-                  .whenComplete((taken, refused) -> answered(step, mine, refused, null));
+                  .whenComplete((taken, refused) -> answered(step, thisAttempt, refused, null));
           case UPDATE ->
               engine
                   .requests()
                   .execute(
                       new Request.Signal(
                           id, updateId(updated + 1), Program.UPDATE, json(updated + 1), true))
-                  .whenComplete((taken, refused) -> answered(step, mine, refused, null));
+                  .whenComplete((taken, refused) -> answered(step, thisAttempt, refused, null));
           case ANSWER ->
-              (knowsTheRun(engine)
+              (hasCurrentRun(engine)
                       ? engine.waits().awaitUpdate(id, updateId(updated))
-                      : nothingYet())
-                  .whenComplete((answer, refused) -> answered(step, mine, refused, answer));
+                      : noResponse())
+                  .whenComplete((answer, refused) -> answered(step, thisAttempt, refused, answer));
           case END ->
               engine
                   .requests()
@@ -227,7 +227,7 @@ final class WorkflowRequests {
                         if (refused == null && terminates) {
                           terminated(engine);
                         }
-                        answered(step, mine, refused, null);
+                        answered(step, thisAttempt, refused, null);
                       });
         };
   }
@@ -245,16 +245,16 @@ final class WorkflowRequests {
    * Whether a node has the current run. A lagging one may have an earlier run with the same request
    * IDs.
    */
-  private boolean knowsTheRun(WorkflowEngine engine) {
+  private boolean hasCurrentRun(WorkflowEngine engine) {
     RunDescription known = engine.views().describe(id);
     return known != null && known.summary().run() >= run;
   }
 
-  private static CompletableFuture<Result> nothingYet() {
+  private static CompletableFuture<Result> noResponse() {
     return new CompletableFuture<>();
   }
 
-  private static String told(@Nullable Result answer) {
+  private static String resultText(@Nullable Result answer) {
     if (answer instanceof Result.Value value) {
       return new String(value.json(), StandardCharsets.UTF_8);
     }
@@ -268,11 +268,12 @@ final class WorkflowRequests {
     return Long.toString(value).getBytes(StandardCharsets.UTF_8);
   }
 
-  private void answered(Step step, int mine, @Nullable Throwable refused, @Nullable Result answer) {
+  private void answered(
+      Step step, int thisAttempt, @Nullable Throwable refused, @Nullable Result answer) {
     later(
         300_000,
         () -> {
-          if (mine != attempt) {
+          if (thisAttempt != attempt) {
             return;
           }
           attempt++;
@@ -282,12 +283,12 @@ final class WorkflowRequests {
             marks.hit(Mark.COMMAND_REFUSED);
             later(RETRY_NANOS, () -> attempt(step));
           } else {
-            taken(step, answer);
+            onAccepted(step, answer);
           }
         });
   }
 
-  private void taken(Step step, @Nullable Result answer) {
+  private void onAccepted(Step step, @Nullable Result answer) {
     switch (step) {
       case SIGNAL -> {
         signals--;
@@ -309,7 +310,7 @@ final class WorkflowRequests {
       }
       case ANSWER -> {
         marks.hit(Mark.UPDATE_ANSWERED);
-        String told = told(answer);
+        String told = resultText(answer);
         String before = answers.putIfAbsent(updated, told);
         if (before != null && !before.equals(told)) {
           cluster.violated(

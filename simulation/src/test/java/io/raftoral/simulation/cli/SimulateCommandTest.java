@@ -91,7 +91,7 @@ class SimulateCommandTest {
   }
 
   @Test
-  void planFileKeepsThePolicyOfItsSeed(@TempDir Path directory) {
+  void planFileKeepsTheOwnerPolicyOfItsSeed(@TempDir Path directory) {
     SimPlan drawn = PlanGenerator.generate(1, Profile.WORKFLOW, 0);
     Path file = directory.resolve("plan.json");
     PlanJson.write(file, drawn.withWorkload(drawn.workload().withOwners(OwnerPolicy.EVERY_NODE)));
@@ -115,7 +115,7 @@ class SimulateCommandTest {
   }
 
   @Test
-  void wrongUsageIsOneLineAndExitCodeFive(@TempDir Path directory) {
+  void invalidUsagePrintsOneLineAndExitsWithFive(@TempDir Path directory) {
     assertThat(run("--seeds", "ten")).isEqualTo(5);
     assertThat(run("--seeds", "5..1")).isEqualTo(5);
     assertThat(run("--profile", "chaos")).isEqualTo(5);

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class PlanTest {
 
   @Test
-  void plansOfAllProfilesSurviveJson() {
+  void plansOfAllProfilesRoundTripThroughJson() {
     for (Profile profile : Profile.values()) {
       for (long seed = 0; seed < 50; seed++) {
         SimPlan plan = PlanGenerator.generate(seed, profile, 0);

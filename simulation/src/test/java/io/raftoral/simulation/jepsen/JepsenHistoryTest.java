@@ -58,7 +58,7 @@ class JepsenHistoryTest {
         // Any other error implies nothing about the value.
         "[5 7] :error :timeout | LINEARIZABLE"
       })
-  void compareAndSetThatFailsHasFoundAnotherValue(String answer, Verdict verdict) {
+  void aFailedComparisonImpliesADifferentRegisterValue(String answer, Verdict verdict) {
     String cas = answer.substring(0, 5);
     String history =
         """
@@ -70,7 +70,7 @@ class JepsenHistoryTest {
   }
 
   @Test
-  void logSaysWhyACompareAndSetFailed() {
+  void theReasonForAFailedCompareAndSetIsReadFromLogLines() {
     String log = "INFO  jepsen.util - 1 :invoke :cas [nil 7]\nINFO  jepsen.util - 1 :fail :cas ";
     assertThat(check(log + "[nil 7]", 10_000).verdict()).isEqualTo(Verdict.ILLEGAL);
     assertThat(check(log + ":timed-out", 10_000).verdict()).isEqualTo(Verdict.LINEARIZABLE);

@@ -130,7 +130,7 @@ class SealedTasksTest {
 
   @Test
   @SuppressWarnings("unchecked")
-  void aPlainInputIsNoticed() throws ReflectiveOperationException {
+  void anUnencryptedTaskInputIsDetected() throws ReflectiveOperationException {
     Object scenario =
         new PatchingLoader().loadClass(Scenario.class.getName()).getConstructor().newInstance();
     assertThat(((Supplier<List<String>>) scenario).get())

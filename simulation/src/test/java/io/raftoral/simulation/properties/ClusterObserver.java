@@ -30,24 +30,24 @@ final class ClusterObserver implements Consumer<ClusterControl> {
   private final SimPlan plan;
   private final RunResult result;
   private final TreeMap<Long, SortedSet<Integer>> leaders = new TreeMap<>();
-  private long picture = -1;
+  private long connectivity = -1;
   private int majority;
   private int minorities;
   private boolean hadLeader;
   private long ledUntil;
   private long progress;
-  private long movedAt;
+  private long lastProgressAt;
   private long newestEntry;
 
   private int leadersLost;
-  private long longestSearch;
-  private long longestSuccession;
-  private long longestStandstill;
-  private long askedOfMinorities;
-  private long doneByMinorities;
+  private long longestLeaderless;
+  private long longestFailover;
+  private long longestStall;
+  private long appendedByMinorities;
+  private long committedByMinorities;
   private long missingInLeaders;
   private long committedUnderFaults;
-  private boolean agreed;
+  private boolean converged;
 
   private ClusterObserver(SimPlan plan) {
     this.plan = plan;
@@ -56,14 +56,14 @@ final class ClusterObserver implements Consumer<ClusterControl> {
 
   /** Runs a plan, and asserts that at least one fault occurred and no invariant was violated. */
   static ClusterObserver of(SimPlan plan) {
-    ClusterObserver onlooker = new ClusterObserver(plan);
-    assertThat(onlooker.result.counts().faults()).as("faults that happened").isPositive();
-    assertThat(onlooker.result.violation()).as(onlooker::howToReplay).isNull();
-    return onlooker;
+    ClusterObserver observer = new ClusterObserver(plan);
+    assertThat(observer.result.counts().faults()).as("faults that happened").isPositive();
+    assertThat(observer.result.violation()).as(observer::replayCommand).isNull();
+    return observer;
   }
 
   /** Saves the plan and returns the replay command. Each shrinking attempt overwrites the file. */
-  private String howToReplay() {
+  private String replayCommand() {
     Path file = Path.of("target", "simulation-failures", "property-" + plan.seed() + ".json");
     PlanJson.write(file, plan);
     return "replay: ./raftoral simulate --plan simulation/" + file;
@@ -85,33 +85,35 @@ final class ClusterObserver implements Consumer<ClusterControl> {
   }
 
   /** The longest time for which a majority had no leader, in election timeouts. */
-  double longestSearch() {
-    return timeouts(longestSearch);
+  double longestLeaderless() {
+    return timeouts(longestLeaderless);
   }
 
-  /** Like {@link #longestSearch}, but only between the first election and the end of the faults. */
-  double longestSuccession() {
-    return timeouts(longestSuccession);
+  /**
+   * Like {@link #longestLeaderless}, but only between the first election and the end of the faults.
+   */
+  double longestFailover() {
+    return timeouts(longestFailover);
   }
 
   /**
    * The longest time in which a majority committed nothing, in election timeouts. Clients generate
    * load throughout.
    */
-  double longestStandstill() {
-    return timeouts(longestStandstill);
+  double longestStall() {
+    return timeouts(longestStall);
   }
 
   /**
    * The most entries that a minority appended beyond the longest log at the time of its isolation.
    */
-  long askedOfMinorities() {
-    return askedOfMinorities;
+  long appendedByMinorities() {
+    return appendedByMinorities;
   }
 
-  /** How many of the {@link #askedOfMinorities} entries a minority committed. */
-  long doneByMinorities() {
-    return doneByMinorities;
+  /** How many of the {@link #appendedByMinorities} entries a minority committed. */
+  long committedByMinorities() {
+    return committedByMinorities;
   }
 
   /** How many committed entries a node did not have when it became leader. */
@@ -123,8 +125,8 @@ final class ClusterObserver implements Consumer<ClusterControl> {
    * Whether the cluster committed a new entry after the faults, and all remaining nodes applied the
    * same log.
    */
-  boolean agreed() {
-    return agreed;
+  boolean converged() {
+    return converged;
   }
 
   private double timeouts(long nanos) {
@@ -133,26 +135,28 @@ final class ClusterObserver implements Consumer<ClusterControl> {
 
   @Override
   public void accept(ClusterControl cluster) {
-    if (agreed) {
+    if (converged) {
       return;
     }
-    long seen = picture(cluster);
-    if (seen != picture) {
-      picture = seen;
+    long seen = connectivity(cluster);
+    if (seen != connectivity) {
+      connectivity = seen;
       begin(cluster);
     }
     watchLeaders(cluster);
     watchMajority(cluster);
     for (int node = 1; node <= cluster.nodes(); node++) {
       if ((minorities & 1 << node) != 0) {
-        askedOfMinorities = Math.max(askedOfMinorities, cluster.lastIndex(node) - newestEntry);
-        doneByMinorities = Math.max(doneByMinorities, cluster.applied(node) - newestEntry);
+        appendedByMinorities =
+            Math.max(appendedByMinorities, cluster.lastIndex(node) - newestEntry);
+        committedByMinorities =
+            Math.max(committedByMinorities, cluster.applied(node) - newestEntry);
       }
     }
     if (cluster.nowNanos() <= plan.faultMs() * 1_000_000) {
       committedUnderFaults = cluster.committed();
     } else {
-      agreed = hadLeader && cluster.committed() > committedUnderFaults && agree(cluster);
+      converged = hadLeader && cluster.committed() > committedUnderFaults && agree(cluster);
     }
   }
 
@@ -181,21 +185,21 @@ final class ClusterObserver implements Consumer<ClusterControl> {
       return;
     }
     long now = cluster.nowNanos();
-    longestSearch = Math.max(longestSearch, now - ledUntil);
+    longestLeaderless = Math.max(longestLeaderless, now - ledUntil);
     if (!leaders.isEmpty() && now <= plan.faultMs() * 1_000_000) {
-      longestSuccession = Math.max(longestSuccession, now - ledUntil);
+      longestFailover = Math.max(longestFailover, now - ledUntil);
     }
     long applied = applied(cluster, majority);
     if (applied > progress) {
       progress = applied;
-      movedAt = now;
+      lastProgressAt = now;
     }
-    longestStandstill = Math.max(longestStandstill, now - movedAt);
+    longestStall = Math.max(longestStall, now - lastProgressAt);
   }
 
   private void begin(ClusterControl cluster) {
     ledUntil = cluster.nowNanos();
-    movedAt = ledUntil;
+    lastProgressAt = ledUntil;
     majority = 0;
     minorities = 0;
     newestEntry = 0;
@@ -203,10 +207,10 @@ final class ClusterObserver implements Consumer<ClusterControl> {
     for (int node = 1; node <= cluster.nodes(); node++) {
       newestEntry = Math.max(newestEntry, cluster.lastIndex(node));
       if (cluster.isAwake(node)) {
-        int heard = whoGetsThroughTo(cluster, node);
+        int heard = nodesThatReach(cluster, node);
         if (Integer.bitCount(heard) < quorum) {
           minorities |= 1 << node;
-        } else if (areAmongThemselves(cluster, heard)) {
+        } else if (isIsolatedClique(cluster, heard)) {
           majority = heard;
         }
       }
@@ -217,15 +221,15 @@ final class ClusterObserver implements Consumer<ClusterControl> {
   // The methods below represent sets of nodes as bit masks.
 
   /** Encodes which nodes are running, and which nodes each can receive from. */
-  private static long picture(ClusterControl cluster) {
+  private static long connectivity(ClusterControl cluster) {
     long bits = 1;
     for (int to = 1; to <= cluster.nodes(); to++) {
-      bits = bits << cluster.nodes() | heardBy(cluster, to) >> 1;
+      bits = bits << cluster.nodes() | sendersTo(cluster, to) >> 1;
     }
     return bits;
   }
 
-  private static int heardBy(ClusterControl cluster, int node) {
+  private static int sendersTo(ClusterControl cluster, int node) {
     int heard = 0;
     for (int from = 1; from <= cluster.nodes() && cluster.isAwake(node); from++) {
       heard |= cluster.isAwake(from) && cluster.reaches(from, node) ? 1 << from : 0;
@@ -233,13 +237,13 @@ final class ClusterObserver implements Consumer<ClusterControl> {
     return heard;
   }
 
-  private static int whoGetsThroughTo(ClusterControl cluster, int node) {
+  private static int nodesThatReach(ClusterControl cluster, int node) {
     int before = 0;
     int heard = 1 << node;
     while (heard != before) {
       before = heard;
       for (int via = 1; via <= cluster.nodes(); via++) {
-        heard |= (before & 1 << via) == 0 ? 0 : heardBy(cluster, via);
+        heard |= (before & 1 << via) == 0 ? 0 : sendersTo(cluster, via);
       }
     }
     return heard;
@@ -248,9 +252,9 @@ final class ClusterObserver implements Consumer<ClusterControl> {
   /**
    * Whether the nodes in {@code set} are fully connected to each other and isolated from the rest.
    */
-  private static boolean areAmongThemselves(ClusterControl cluster, int set) {
+  private static boolean isIsolatedClique(ClusterControl cluster, int set) {
     for (int node = 1; node <= cluster.nodes(); node++) {
-      int heard = heardBy(cluster, node) & ~(1 << node);
+      int heard = sendersTo(cluster, node) & ~(1 << node);
       boolean inside = (set & 1 << node) != 0;
       if (inside ? heard != (set & ~(1 << node)) : (heard & set) != 0) {
         return false;

@@ -27,9 +27,9 @@ class ElectionProperties {
     assertThat(run.leaders().values())
         .as("leaders of each term")
         .allSatisfy(nodes -> assertThat(nodes).hasSize(1));
-    assertThat(run.longestSearch())
+    assertThat(run.longestLeaderless())
         .as("election timeouts without a leader")
-        .isLessThan(Plans.patience(plan));
+        .isLessThan(Plans.recoveryTimeouts(plan));
     assertThat(run.missingInLeaders()).as("committed entries that a leader lacked").isZero();
   }
 
@@ -42,7 +42,7 @@ class ElectionProperties {
     ClusterObserver run = ClusterObserver.of(plan);
     Assume.that(run.leadersLost() > 0);
 
-    assertThat(run.longestSuccession()).as("election timeouts without a leader").isLessThan(1.6);
+    assertThat(run.longestFailover()).as("election timeouts without a leader").isLessThan(1.6);
   }
 
   /**
@@ -58,6 +58,6 @@ class ElectionProperties {
   @Provide
   Arbitrary<SimPlan> lostLeaders() {
     return Plans.of(
-        Arbitraries.oneOf(Plans.crash(), Plans.pause(), Plans.transfer(), Plans.overthrow()));
+        Arbitraries.oneOf(Plans.crash(), Plans.pause(), Plans.transfer(), Plans.partitionLeader()));
   }
 }

@@ -19,19 +19,19 @@ import net.jqwik.api.lifecycle.AddLifecycleHook;
 @AddLifecycleHook(Tries.class)
 class FailoverProperties {
   @Property(edgeCases = EdgeCasesMode.NONE)
-  void failoverKeepsCommittedEntriesAndResumesProgress(@ForAll("deaths") SimPlan plan) {
+  void failoverKeepsCommittedEntriesAndResumesProgress(@ForAll("crashes") SimPlan plan) {
     ClusterObserver run = ClusterObserver.of(plan);
     Assume.that(run.leadersLost() > 0);
 
     assertThat(run.missingInLeaders()).as("committed entries that a leader lacked").isZero();
-    assertThat(run.longestStandstill())
+    assertThat(run.longestStall())
         .as("election timeouts without progress")
-        .isLessThan(Plans.patience(plan));
-    assertThat(run.agreed()).as("all logs are the same in the end").isTrue();
+        .isLessThan(Plans.recoveryTimeouts(plan));
+    assertThat(run.converged()).as("all logs are the same in the end").isTrue();
   }
 
   @Provide
-  Arbitrary<SimPlan> deaths() {
+  Arbitrary<SimPlan> crashes() {
     Arbitrary<List<Fault>> powerCut =
         Combinators.combine(Plans.time(), Plans.duration())
             .as((at, ms) -> List.of(new Fault.PowerCut(at, ms)));
@@ -53,6 +53,7 @@ class FailoverProperties {
                         && (trigger.reaction() == Fault.Reaction.KILL
                             || trigger.reaction() == Fault.Reaction.POWER_CUT));
     return Plans.of(
-        Arbitraries.oneOf(Plans.deathOfAWriter(), atAStep, Plans.crash(), atTheDisk, powerCut));
+        Arbitraries.oneOf(
+            Plans.leaderCrashDuringWrites(), atAStep, Plans.crash(), atTheDisk, powerCut));
   }
 }

@@ -20,25 +20,25 @@ import net.jqwik.api.lifecycle.AddLifecycleHook;
 @AddLifecycleHook(Tries.class)
 class PartitionProperties {
   @Property(edgeCases = EdgeCasesMode.NONE)
-  void onlyTheMajorityCommitsDuringAPartition(@ForAll("overthrows") SimPlan plan) {
+  void onlyTheMajorityCommitsDuringAPartition(@ForAll("leaderPartitions") SimPlan plan) {
     ClusterObserver run = ClusterObserver.of(plan);
-    Assume.that(run.askedOfMinorities() > 0);
+    Assume.that(run.appendedByMinorities() > 0);
 
-    assertThat(run.doneByMinorities()).as("entries that a minority committed").isZero();
-    assertThat(run.longestStandstill())
+    assertThat(run.committedByMinorities()).as("entries that a minority committed").isZero();
+    assertThat(run.longestStall())
         .as("election timeouts without progress")
-        .isLessThan(Plans.patience(plan));
-    assertThat(run.agreed()).as("all logs are the same in the end").isTrue();
+        .isLessThan(Plans.recoveryTimeouts(plan));
+    assertThat(run.converged()).as("all logs are the same in the end").isTrue();
   }
 
   @Property(edgeCases = EdgeCasesMode.NONE)
   void logsConvergeAfterNetworkFaults(@ForAll("badLinks") SimPlan plan) {
-    assertThat(ClusterObserver.of(plan).agreed()).isTrue();
+    assertThat(ClusterObserver.of(plan).converged()).isTrue();
   }
 
   @Provide
-  Arbitrary<SimPlan> overthrows() {
-    return Plans.of(Plans.overthrow());
+  Arbitrary<SimPlan> leaderPartitions() {
+    return Plans.of(Plans.partitionLeader());
   }
 
   /**
@@ -66,6 +66,7 @@ class PartitionProperties {
                         new Fault.Links(at, ms, loss, duplicate, reorder, 0, 10),
                         new Fault.Rush(at + 1, Target.LEADER, writes)));
     return Plans.of(
-        Arbitraries.oneOf(cut, quality, Plans.overthrow(), Plans.messageFaults(), Plans.trigger()));
+        Arbitraries.oneOf(
+            cut, quality, Plans.partitionLeader(), Plans.messageFaults(), Plans.trigger()));
   }
 }

@@ -96,7 +96,7 @@ final class Plans {
    * make progress. With pre-vote, two or three suffice. Without it, a candidate with a stale log
    * resets the other nodes' timers, possibly many times before an electable node campaigns.
    */
-  static double patience(SimPlan plan) {
+  static double recoveryTimeouts(SimPlan plan) {
     return plan.knobs().preVote() ? 10 : 40;
   }
 
@@ -140,7 +140,7 @@ final class Plans {
   }
 
   /** The leader is partitioned, alone or with a minority, while clients keep writing to it. */
-  static Arbitrary<List<Fault>> overthrow() {
+  static Arbitrary<List<Fault>> partitionLeader() {
     return Combinators.combine(
             time(), duration(), Arbitraries.of(Fault.Cut.ISOLATE, Fault.Cut.HALVES), writes())
         .as(
@@ -151,7 +151,7 @@ final class Plans {
   }
 
   /** The leader crashes or loses power during a burst of writes. */
-  static Arbitrary<List<Fault>> deathOfAWriter() {
+  static Arbitrary<List<Fault>> leaderCrashDuringWrites() {
     return Combinators.combine(
             time(),
             duration(),

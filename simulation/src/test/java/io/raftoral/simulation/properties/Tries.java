@@ -13,7 +13,7 @@ import net.jqwik.api.lifecycle.PropertyLifecycleContext;
  */
 final class Tries implements AroundPropertyHook {
   private static final String TRIES = "raftoral.tries";
-  private static final int USUAL = 100;
+  private static final int DEFAULT_TRIES = 100;
 
   @Override
   public PropertyExecutionResult aroundProperty(
@@ -21,8 +21,8 @@ final class Tries implements AroundPropertyHook {
     if (System.getProperty(TRIES) == null) {
       property.attributes().setSeed("1");
     }
-    long wanted = Integer.getInteger(TRIES, USUAL);
-    long tries = property.attributes().tries().orElse(USUAL) * wanted / USUAL;
+    long wanted = Integer.getInteger(TRIES, DEFAULT_TRIES);
+    long tries = property.attributes().tries().orElse(DEFAULT_TRIES) * wanted / DEFAULT_TRIES;
     property.attributes().setTries(Math.clamp(tries, 1, Integer.MAX_VALUE));
     return execution.execute();
   }

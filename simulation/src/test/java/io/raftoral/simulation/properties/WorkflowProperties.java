@@ -37,7 +37,7 @@ class WorkflowProperties {
       LOSES_POWER_WITH_ALL_OTHERS
     }
 
-    void strike(SimulatedCluster cluster) {
+    void inject(SimulatedCluster cluster) {
       switch (kind) {
         case DIES -> cluster.killLeader();
         case IS_CUT_OFF -> cluster.partition(cluster.leader());
@@ -52,7 +52,7 @@ class WorkflowProperties {
    * A workflow that runs side effects in sequence, the odd-numbered ones at most once. It returns
    * the steps whose outcome is unknown.
    */
-  private static WorkflowType<Integer, int[]> steps(List<Integer> world) {
+  private static WorkflowType<Integer, int[]> steps(List<Integer> executed) {
     return WorkflowType.of(
         "steps",
         1,
@@ -64,7 +64,7 @@ class WorkflowProperties {
             int number = step;
             try {
               context
-                  .<Boolean>sideEffect("step", Boolean.class, effect -> world.add(number))
+                  .<Boolean>sideEffect("step", Boolean.class, effect -> executed.add(number))
                   .withDelivery(step % 2 == 1 ? Delivery.AT_MOST_ONCE : Delivery.AT_LEAST_ONCE)
                   .call();
             } catch (OutcomeUnknownException lost) {
@@ -80,28 +80,30 @@ class WorkflowProperties {
   @Property(tries = 25, edgeCases = EdgeCasesMode.NONE)
   void resumesFromTheLastCheckpointAndKeepsDeliveryGuarantees(
       @ForAll("faults") List<NodeFault> faults, @ForAll long seed) {
-    List<Integer> world = new ArrayList<>();
-    WorkflowType<Integer, int[]> type = steps(world);
+    List<Integer> executed = new ArrayList<>();
+    WorkflowType<Integer, int[]> type = steps(executed);
     SimulatedCluster cluster = SimulatedCluster.of(3).seed(seed).register(type).build().open();
     SimulatedRun<int[]> run = cluster.start(type, "w", STEPS);
-    int struck = 0;
+    int faultsDuringRun = 0;
     for (NodeFault fault : faults) {
       cluster.leader();
       cluster.advance(Duration.ofMillis(fault.afterMs()));
-      struck += run.isDone() ? 0 : 1;
-      fault.strike(cluster);
+      faultsDuringRun += run.isDone() ? 0 : 1;
+      fault.inject(cluster);
     }
     List<Integer> unknown = Arrays.stream(run.result()).boxed().toList();
     cluster.close();
-    Assume.that(struck > 0);
+    Assume.that(faultsDuringRun > 0);
 
-    assertThat(world).as("steps in execution order").isSorted();
-    assertThat(world.size() - world.stream().distinct().count())
+    assertThat(executed).as("steps in execution order").isSorted();
+    assertThat(executed.size() - executed.stream().distinct().count())
         .as("steps that were repeated")
-        .isLessThanOrEqualTo(struck);
-    assertThat(unknown.size()).as("effects with an unknown outcome").isLessThanOrEqualTo(struck);
+        .isLessThanOrEqualTo(faultsDuringRun);
+    assertThat(unknown.size())
+        .as("effects with an unknown outcome")
+        .isLessThanOrEqualTo(faultsDuringRun);
     for (int step = 0; step < STEPS; step++) {
-      int times = Collections.frequency(world, step);
+      int times = Collections.frequency(executed, step);
       if (step % 2 == 0) {
         assertThat(times).as("executions of at-least-once step %s", step).isPositive();
       } else if (unknown.contains(step)) {
@@ -151,7 +153,7 @@ class WorkflowProperties {
                 Plans.crash(),
                 Plans.pause(),
                 Plans.transfer(),
-                Plans.overthrow(),
+                Plans.partitionLeader(),
                 clockJump,
                 Plans.messageFaults(),
                 Plans.trigger())));

@@ -59,17 +59,17 @@ class DeterminismTest {
                 DeterminismTest.class.getName())
             .redirectError(ProcessBuilder.Redirect.DISCARD)
             .start();
-    List<String> theirs = new ArrayList<>();
+    List<String> otherJvmHashes = new ArrayList<>();
     try (BufferedReader lines =
         new BufferedReader(new InputStreamReader(other.getInputStream(), StandardCharsets.UTF_8))) {
-      lines.lines().forEach(theirs::add);
+      lines.lines().forEach(otherJvmHashes::add);
     }
     assertThat(other.waitFor(60, TimeUnit.SECONDS)).isTrue();
-    assertThat(theirs).containsExactlyElementsOf(HASHES);
+    assertThat(otherJvmHashes).containsExactlyElementsOf(HASHES);
   }
 
   @Test
-  void otherSeedsGiveOtherRuns() {
+  void differentSeedsGiveDifferentRuns() {
     assertThat(HASHES).doesNotHaveDuplicates();
   }
 }

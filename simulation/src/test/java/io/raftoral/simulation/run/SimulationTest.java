@@ -37,7 +37,7 @@ class SimulationTest {
   }
 
   @Test
-  void withoutFaultsOneLeaderStays() {
+  void theLeaderDoesNotChangeWithoutFaults() {
     // Skip the liveness check, which transfers leadership.
     RunResult result = passes(SimPlan.calm(7, 5, 20_000).withTimes(20_000, 0));
     assertThat(result.counts().elections()).isEqualTo(1);
@@ -95,7 +95,7 @@ class SimulationTest {
 
   @ParameterizedTest
   @EnumSource(Profile.class)
-  void everyProfileHoldsOnAFewSeeds(Profile profile) {
+  void everyProfilePassesOnAFewSeeds(Profile profile) {
     for (long seed = 1; seed <= 3; seed++) {
       passes(PlanGenerator.generate(seed, profile, 0));
     }

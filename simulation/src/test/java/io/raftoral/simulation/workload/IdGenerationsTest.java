@@ -6,27 +6,27 @@ import io.raftoral.simulation.workload.ProgramCheck.Origin;
 import org.junit.jupiter.api.Test;
 
 class IdGenerationsTest {
-  private final IdGenerations lives = new IdGenerations();
+  private final IdGenerations generations = new IdGenerations();
 
   @Test
   void aLateResponseFromAnEarlierGenerationIsStale() {
-    assertThat(lives.isPast(13)).isFalse();
-    lives.next(13);
-    assertThat(lives.isPast(13)).isTrue();
-    assertThat(lives.isPast(21)).isFalse();
+    assertThat(generations.isPast(13)).isFalse();
+    generations.next(13);
+    assertThat(generations.isPast(13)).isTrue();
+    assertThat(generations.isPast(21)).isFalse();
   }
 
   @Test
   void anUnacknowledgedRestartCountsEvenIfItsOriginIsRemoved() {
-    lives.restart(5, 3);
-    assertThat(lives.wasRestarted(8)).isTrue();
-    assertThat(lives.origin()).isEqualTo(new Origin(5, 3));
+    generations.restart(5, 3);
+    assertThat(generations.wasRestarted(8)).isTrue();
+    assertThat(generations.origin()).isEqualTo(new Origin(5, 3));
   }
 
   @Test
   void aRemovedRunIsNoLongerRestarted() {
-    lives.restart(5, 3);
-    assertThat(lives.wasRestarted(5)).isFalse();
-    assertThat(lives.origin()).isEqualTo(Origin.NONE);
+    generations.restart(5, 3);
+    assertThat(generations.wasRestarted(5)).isFalse();
+    assertThat(generations.origin()).isEqualTo(Origin.NONE);
   }
 }

@@ -46,7 +46,7 @@ class LanguageTest {
           Saga.class);
 
   /** The classes that call the API on behalf of programs. */
-  private static final List<Class<?>> SPEAKERS =
+  private static final List<Class<?>> CALLERS =
       List.of(
           TaskProgram.class,
           LongTaskProgram.class,
@@ -58,7 +58,7 @@ class LanguageTest {
           EffectLedger.class);
 
   /** The methods that programs do not call, each with the reason. */
-  private static final Map<String, String> LEFT_OUT =
+  private static final Map<String, String> EXCLUDED =
       Map.ofEntries(
           Map.entry("WorkflowContext.onUpdate/4", "its default calls the one with a validator"),
           Map.entry("WorkflowContext.sleepUntil/1", "its default sleeps for the remaining time"),
@@ -83,13 +83,14 @@ class LanguageTest {
         + parameters;
   }
 
-  private static Set<String> spoken() {
-    Set<String> spoken = new TreeSet<>();
-    for (Class<?> speaker : SPEAKERS) {
-      spoken.addAll(calls(speaker));
-      Arrays.stream(speaker.getDeclaredClasses()).forEach(inner -> spoken.addAll(calls(inner)));
+  private static Set<String> calledMethods() {
+    Set<String> calledMethods = new TreeSet<>();
+    for (Class<?> speaker : CALLERS) {
+      calledMethods.addAll(calls(speaker));
+      Arrays.stream(speaker.getDeclaredClasses())
+          .forEach(inner -> calledMethods.addAll(calls(inner)));
     }
-    return spoken;
+    return calledMethods;
   }
 
   /** Every method that a class refers to, by a call or as a method reference. */
@@ -129,25 +130,25 @@ class LanguageTest {
   @Test
   void randomProgramsCoverTheWorkflowApi() {
     Set<String> missing = api();
-    missing.removeAll(spoken());
+    missing.removeAll(calledMethods());
     missing.removeIf(
         method ->
-            LEFT_OUT.containsKey(method)
-                || LEFT_OUT.containsKey(method.substring(0, method.indexOf('.'))));
+            EXCLUDED.containsKey(method)
+                || EXCLUDED.containsKey(method.substring(0, method.indexOf('.'))));
     assertThat(missing).as("add them to Program and ProgramRun, or say why not").isEmpty();
   }
 
   @Test
   void excludedMethodsExistAndAreUnused() {
     Set<String> api = api();
-    api.removeAll(spoken());
+    api.removeAll(calledMethods());
     assertThat(
             api.stream()
                 .map(
                     method ->
-                        LEFT_OUT.containsKey(method)
+                        EXCLUDED.containsKey(method)
                             ? method
                             : method.substring(0, method.indexOf('.'))))
-        .containsAll(LEFT_OUT.keySet());
+        .containsAll(EXCLUDED.keySet());
   }
 }

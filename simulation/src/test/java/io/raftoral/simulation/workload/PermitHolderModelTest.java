@@ -14,12 +14,13 @@ class PermitHolderModelTest {
   private static final long LATE = 2;
   private static final long WAITING = 3;
 
-  private final List<String> broken = new ArrayList<>();
+  private final List<String> violations = new ArrayList<>();
   private final PermitHolderModel model =
-      new PermitHolderModel((invariant, node, expected, actual) -> broken.add(expected), "process");
+      new PermitHolderModel(
+          (invariant, node, expected, actual) -> violations.add(expected), "process");
 
   @BeforeEach
-  void getsTwoOfThreePlaces() {
+  void grantTwoOfThreePermits() {
     model.onHeartbeat(at(1_000));
     List.of(PROMPT, LATE, WAITING).forEach(model::onRequested);
     model.onGranted(PROMPT, at(1_100));
@@ -31,11 +32,11 @@ class PermitHolderModelTest {
   }
 
   /** Asserts that no rule was violated so far, and that the step violates exactly this one. */
-  private void breaks(String rule, Runnable step) {
-    assertThat(broken).isEmpty();
+  private void assertViolates(String rule, Runnable step) {
+    assertThat(violations).isEmpty();
     step.run();
-    assertThat(broken).hasSize(1);
-    assertThat(broken.removeFirst()).contains(rule);
+    assertThat(violations).hasSize(1);
+    assertThat(violations.removeFirst()).contains(rule);
   }
 
   @Test
@@ -43,22 +44,22 @@ class PermitHolderModelTest {
     assertThat(model.usable()).isEqualTo(1);
     model.onHeartbeat(at(1_200));
     assertThat(model.usable()).isEqualTo(2);
-    breaks("to lose nothing", () -> model.onRevoked(List.of(LATE), 5_000, KEPT_FOR_MS));
+    assertViolates("to lose nothing", () -> model.onRevoked(List.of(LATE), 5_000, KEPT_FOR_MS));
   }
 
   @Test
   void aLatePermitIsRetainedForTwoSeconds() {
-    breaks("to lose nothing", () -> model.onRevoked(List.of(LATE), 3_100, KEPT_FOR_MS));
+    assertViolates("to lose nothing", () -> model.onRevoked(List.of(LATE), 3_100, KEPT_FOR_MS));
   }
 
   @Test
   void queuePositionsAreRevokedWithLatePermits() {
-    breaks("its turns", () -> model.onRevoked(List.of(LATE), 3_101, KEPT_FOR_MS));
+    assertViolates("and queue positions", () -> model.onRevoked(List.of(LATE), 3_101, KEPT_FOR_MS));
   }
 
   @Test
   void aPromptPermitIsNotRevokedWithLateOnes() {
-    breaks(
+    assertViolates(
         "to be kept", () -> model.onRevoked(List.of(PROMPT, LATE, WAITING), 15_999, KEPT_FOR_MS));
   }
 
@@ -66,14 +67,15 @@ class PermitHolderModelTest {
   void aPromptPermitIsRevokedAfterOneAndAHalfTimeouts() {
     model.onRevoked(List.of(LATE, WAITING), 3_101, KEPT_FOR_MS);
     model.checkOverdue(16_000, 0, KEPT_FOR_MS);
-    breaks("silent process", () -> model.checkOverdue(18_000, 0, KEPT_FOR_MS));
+    assertViolates(
+        "permits of an unresponsive process", () -> model.checkOverdue(18_000, 0, KEPT_FOR_MS));
     model.onRevoked(List.of(PROMPT), 16_000, KEPT_FOR_MS);
-    assertThat(broken).isEmpty();
+    assertThat(violations).isEmpty();
   }
 
   @Test
   void aNewLeaderGetsTwoMoreSecondsToRevokeALatePermit() {
     model.checkOverdue(5_000, 3_000, KEPT_FOR_MS);
-    breaks("free after two seconds", () -> model.checkOverdue(5_000, 0, KEPT_FOR_MS));
+    assertViolates("free after two seconds", () -> model.checkOverdue(5_000, 0, KEPT_FOR_MS));
   }
 }

@@ -35,7 +35,7 @@ class ProgramCheckTest {
   }
 
   @Test
-  void aRunReturnsWhatItHasSeen() {
+  void aRunMustReturnTheHashOfItsObservedValues() {
     assertThat(
             check(
                 "a",
@@ -142,22 +142,22 @@ class ProgramCheckTest {
    * request went to a deleted run with the same ID.
    */
   private static @Nullable String secondAlone(
-      String program, String requestId, HistoryEntry... heard) {
+      String program, String requestId, HistoryEntry... received) {
     LogOrder order = new LogOrder();
     order.requested("w1", requestId + 1, 3);
     order.started("w1", 5);
     order.requested("w1", requestId + 2, 7);
-    order.filled(1, "", 1, heard.length, 10);
-    order.filled(1, "", heard.length + 1, 1, 20);
-    List<HistoryEntry> journal = new ArrayList<>(List.of(heard));
+    order.filled(1, "", 1, received.length, 10);
+    order.filled(1, "", received.length + 1, 1, 20);
+    List<HistoryEntry> journal = new ArrayList<>(List.of(received));
     long seen = Program.see(0, "2");
     if (program.startsWith("s")) {
-      journal.add(entry(heard.length + 1, "timer-set", "1970-01-01T00:00:10Z"));
-      journal.add(entry(heard.length + 2, "timer-fired", "1970-01-01T00:00:10Z"));
+      journal.add(entry(received.length + 1, "timer-set", "1970-01-01T00:00:10Z"));
+      journal.add(entry(received.length + 2, "timer-fired", "1970-01-01T00:00:10Z"));
       seen = Program.see(seen, "" + Program.NOTHING);
-      order.filled(1, "", heard.length + 2, 1, 30);
+      order.filled(1, "", received.length + 2, 1, 30);
     } else {
-      journal.add(entry(heard.length + 1, "timer-fired", "1970-01-01T00:00:01Z"));
+      journal.add(entry(received.length + 1, "timer-fired", "1970-01-01T00:00:01Z"));
     }
     journal.add(entry(journal.size() + 1, "completed", "" + seen));
     RunSummary summary =

@@ -17,11 +17,11 @@ class ProgramTest {
   }
 
   /** Parses a program and its nested blocks. Throws if a bracket is not closed. */
-  private static void takeApart(String program) {
+  private static void parseRecursively(String program) {
     for (int i = 0; i < program.length(); i++) {
       if ("(<{[+*".indexOf(program.charAt(i)) >= 0) {
         Block block = Block.at(program, i);
-        block.parts().forEach(ProgramTest::takeApart);
+        block.parts().forEach(ProgramTest::parseRecursively);
         i = block.end();
       }
       assertThat(program.charAt(i)).isNotEqualTo('|');
@@ -31,7 +31,7 @@ class ProgramTest {
   @Test
   void everyGeneratedProgramParses() {
     for (long seed = 1; seed <= 2_000; seed++) {
-      takeApart(Program.draw(SimRandom.named(seed, "program")));
+      parseRecursively(Program.draw(SimRandom.named(seed, "program")));
     }
   }
 

@@ -26,9 +26,10 @@ class QueueCheckTest {
         .toList();
   }
 
-  private static @Nullable String check(int running, long freedMs, Map<String, List<Call>> calls) {
+  private static @Nullable String check(
+      int running, long limitLiftedMs, Map<String, List<Call>> calls) {
     return QueueCheck.check(
-        THREE, running, freedMs * 1_000_000, id -> Objects.requireNonNull(calls.get(id)));
+        THREE, running, limitLiftedMs * 1_000_000, id -> Objects.requireNonNull(calls.get(id)));
   }
 
   @Test

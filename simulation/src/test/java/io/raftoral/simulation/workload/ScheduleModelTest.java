@@ -11,10 +11,10 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ScheduleModelTest {
-  private final List<String> wrong = new ArrayList<>();
+  private final List<String> violations = new ArrayList<>();
   private final Marks marks = new Marks();
   private final ScheduleModel scheduleModel =
-      new ScheduleModel((invariant, node, expected, actual) -> wrong.add(expected), marks);
+      new ScheduleModel((invariant, node, expected, actual) -> violations.add(expected), marks);
 
   private void read(long timeMs, WorkflowProto.Command.Builder command) {
     scheduleModel.read(
@@ -52,20 +52,20 @@ class ScheduleModelTest {
     create(500);
     due(4_000, 1_000, 2_000);
     due(4_001, 2_000, 3_000);
-    assertThat(wrong).isEmpty();
+    assertThat(violations).isEmpty();
     assertThat(scheduleModel.of("s1").decidedMs())
         .containsEntry(1_000L, 4_000L)
         .containsEntry(2_000L, 4_001L);
     assertThat(marks.count(Mark.SCHEDULE_CAUGHT_UP)).isEqualTo(2);
     due(4_002, 3_000, 5_000);
-    assertThat(wrong).singleElement().asString().contains("to wait for 1970-01-01T00:00:04Z");
+    assertThat(violations).singleElement().asString().contains("to wait for 1970-01-01T00:00:04Z");
   }
 
   @Test
   void fireTimesOutsideTheCatchUpWindowAreSkipped() {
     create(500);
     due(9_500, 1_000, 5_000);
-    assertThat(wrong).isEmpty();
+    assertThat(violations).isEmpty();
     assertThat(marks.count(Mark.SCHEDULE_TIME_MISSED)).isOne();
   }
 
@@ -74,7 +74,7 @@ class ScheduleModelTest {
     create(500);
     due(999, 1_000, 9_000);
     due(2_000, 2_000, 9_000);
-    assertThat(wrong).isEmpty();
+    assertThat(violations).isEmpty();
     assertThat(scheduleModel.of("s1").decidedMs()).isEmpty();
   }
 }

@@ -13,9 +13,9 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class ServiceLoadTest {
-  private final List<String> broken = new ArrayList<>();
+  private final List<String> violations = new ArrayList<>();
   private final ServiceLoad service =
-      new ServiceLoad((invariant, node, expected, actual) -> broken.add(expected));
+      new ServiceLoad((invariant, node, expected, actual) -> violations.add(expected));
   private long runs;
 
   private Call call(String id, long ms) {
@@ -31,26 +31,26 @@ class ServiceLoadTest {
     service.limits(QueueLimits.atMost(1).withKeptFor(Duration.ofSeconds(5)));
     service.onDisconnect(call("q1", 0), 3_000_000_000L);
     service.onDisconnect(call("q2", 5_000), 5_000_000_000L);
-    assertThat(broken).isEmpty();
+    assertThat(violations).isEmpty();
     call("q3", 9_000);
-    assertThat(broken).containsExactly("1 effects at a time");
+    assertThat(violations).containsExactly("1 effects at a time");
   }
 
   @Test
   void onlyEffectsWithKeysAreLimitedByKey() {
     service.limits(QueueLimits.NONE.withRunningPerKey(1));
     List.of("q1", "q2", "qk3").forEach(id -> call(id, 0));
-    assertThat(broken).isEmpty();
+    assertThat(violations).isEmpty();
     call("qk4", 0);
-    assertThat(broken).containsExactly("1 effects of a key at a time");
+    assertThat(violations).containsExactly("1 effects of a key at a time");
   }
 
   @Test
   void theRateCheckAllowsTheBurstPlusAllPermitHolders() {
     service.limits(QueueLimits.atMost(2).withRate(1, Duration.ofSeconds(1)).withBurst(1));
     List.of(0, 0, 0, 1_000).forEach(ms -> service.ends(call("q1", ms)));
-    assertThat(broken).isEmpty();
+    assertThat(violations).isEmpty();
     call("q1", 1_500);
-    assertThat(broken).singleElement().asString().contains("the rate");
+    assertThat(violations).singleElement().asString().contains("the rate");
   }
 }

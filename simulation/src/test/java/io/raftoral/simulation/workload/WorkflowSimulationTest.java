@@ -44,7 +44,7 @@ class WorkflowSimulationTest {
    */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-  void workflowsWithOwnersEndOnNodesThatCanRunThem(long seed) {
+  void workflowsFinishWhenOnlySomeNodesCanRunThem(long seed) {
     RunResult result =
         Simulation.run(PlanGenerator.generate(seed, Profile.OWNERS, 0), Trace.full());
     assertThat(result.violation()).isNull();

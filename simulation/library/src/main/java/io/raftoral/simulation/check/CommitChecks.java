@@ -129,11 +129,11 @@ final class CommitChecks {
   private int holder(long index, long wanted, long leaderTerm) {
     for (int holder = 1; holder <= scope.nodes(); holder++) {
       LogImage media = scope.media(holder);
-      boolean fits =
+      boolean matches =
           wanted == LogImage.NO_HASH
               ? media.termAt(index) == leaderTerm
               : media.hashAt(index) == wanted;
-      if (fits && media.startIndex() <= committed.last() && index > media.startIndex()) {
+      if (matches && media.startIndex() <= committed.last() && index > media.startIndex()) {
         return holder;
       }
     }
@@ -176,7 +176,7 @@ final class CommitChecks {
             "" + configuration);
       }
     }
-    sameDigest(node, index, digest);
+    checkDigest(node, index, digest);
   }
 
   private void configurationChanged(ConfState configuration) {
@@ -196,14 +196,14 @@ final class CommitChecks {
           "configuration " + inForce + " in a snapshot at " + snapshot.index(),
           "" + snapshot.confState());
     }
-    sameDigest(node, snapshot.index(), digest);
+    checkDigest(node, snapshot.index(), digest);
   }
 
   /**
    * Checks a node's state at {@code index}, whether applied or restored. A digest of 0 means
    * unknown.
    */
-  private void sameDigest(int node, long index, long digest) {
+  private void checkDigest(int node, long index, long digest) {
     if (index > committed.last()) {
       scope.violated(
           Invariant.I5_SAME_STATE,

@@ -47,7 +47,7 @@ final class ElectionChecks {
     return leaders.size();
   }
 
-  void asks(int node, Message.VoteRequest request) {
+  void onVoteRequest(int node, Message.VoteRequest request) {
     requests[node] = request;
   }
 
@@ -57,7 +57,7 @@ final class ElectionChecks {
    *
    * @param log the voter's log; the check is skipped if it already has entries of the vote's term
    */
-  void decides(int node, HardState state, LogImage log) {
+  void checkVoteDecision(int node, HardState state, LogImage log) {
     Message.VoteRequest asked =
         state.votedFor() == Message.NOBODY ? null : requests[(int) state.votedFor()];
     if (asked == null
@@ -82,9 +82,9 @@ final class ElectionChecks {
   }
 
   /** Records a durable vote. */
-  void cast(int node, HardState state) {
+  void recordVote(int node, HardState state) {
     if (state.votedFor() != Message.NOBODY) {
-      cast(node, state.term(), state.votedFor());
+      recordVote(node, state.term(), state.votedFor());
     }
   }
 
@@ -92,7 +92,7 @@ final class ElectionChecks {
    * Records a vote that is final: either the vote is durable, or a later term from the same write
    * is.
    */
-  void cast(int node, long term, long candidate) {
+  void recordVote(int node, long term, long candidate) {
     long[] cast = votes.computeIfAbsent(term, key -> new long[scope.nodes() + 1]);
     if (cast[node] != Message.NOBODY && cast[node] != candidate) {
       scope.violated(
@@ -176,7 +176,7 @@ final class ElectionChecks {
         && predecessor.getValue() != node
         && scope.issued(predecessor.getValue()) != null) {
       scope.mark(Mark.LEADER_REPLACED_WHILE_ALIVE);
-      if (hasOpenChange(scope.issued(predecessor.getValue()))) {
+      if (hasUncommittedChange(scope.issued(predecessor.getValue()))) {
         scope.mark(Mark.DEPOSED_WITH_OPEN_CHANGE);
       }
     }
@@ -195,7 +195,7 @@ final class ElectionChecks {
   }
 
   /** Whether a log ends with an uncommitted membership change. */
-  private boolean hasOpenChange(@Nullable LogImage log) {
+  private boolean hasUncommittedChange(@Nullable LogImage log) {
     long committed = log == null ? 0 : Math.max(scope.committed().last(), log.startIndex());
     return log != null
         && log.lastIndex() > committed

@@ -111,7 +111,7 @@ final class GroupChecks {
       }
       issuedCommit[node] = state.commit();
       if (state.vote() != durableState[node].vote() || state.term() != durableState[node].term()) {
-        elections.decides(node, state, issued);
+        elections.checkVoteDecision(node, state, issued);
       }
       commitment.commits(node, state.commit(), "hard state");
     }
@@ -176,7 +176,7 @@ final class GroupChecks {
         || state.commit() < before.commit()) {
       scope.violated(Invariant.I6_MONOTONE, node, "nothing before " + before, "" + state);
     }
-    elections.cast(node, state);
+    elections.recordVote(node, state);
     if (before.amnesic() && !state.amnesic() && scope.formerMedia(node).lastIndex() > 0) {
       scope.mark(Mark.NODE_BACK_AFTER_DATA_LOSS);
     }
@@ -222,7 +222,7 @@ final class GroupChecks {
       case Message.AppendAccepted accepted -> acknowledged(node, accepted);
       case Message.AppendRejected ignored -> {}
       case Message.HeartbeatResponse ignored -> {}
-      case Message.VoteRequest request -> elections.asks(node, request);
+      case Message.VoteRequest request -> elections.onVoteRequest(node, request);
       case Message.PreVoteRequest ignored -> {}
       case Message.PreVoteResponse ignored -> {}
       case Message.SnapshotRequest ignored -> {}
@@ -249,7 +249,7 @@ final class GroupChecks {
               + " durable before it is sent",
           "on its disk: " + state);
     }
-    elections.cast(node, response.term(), response.to());
+    elections.recordVote(node, response.term(), response.to());
   }
 
   private void acknowledged(int node, Message.AppendAccepted accepted) {

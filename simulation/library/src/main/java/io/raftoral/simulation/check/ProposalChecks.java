@@ -10,17 +10,17 @@ import java.util.Set;
  * is applied at the reported index and term, or not at all.
  */
 public final class ProposalChecks {
-  private record Place(long group, long index) {}
+  private record LogPosition(long group, long index) {}
 
-  private record Promise(long group, long index, long term) {}
+  private record ReportedAppend(long group, long index, long term) {}
 
   /** The scope within which proposals keep their order. */
   private record Proposer(int node, long group, long term) {}
 
   private final ClusterChecks checks;
-  private final Map<Long, Promise> appended = new HashMap<>();
+  private final Map<Long, ReportedAppend> appended = new HashMap<>();
   private final Set<Long> refused = new HashSet<>();
-  private final Map<Long, Place> applied = new HashMap<>();
+  private final Map<Long, LogPosition> applied = new HashMap<>();
   private final Map<Proposer, Long> lastAppended = new HashMap<>();
 
   ProposalChecks(ClusterChecks checks) {
@@ -29,15 +29,15 @@ public final class ProposalChecks {
 
   /** Records that a node has appended the proposal with this unique number. */
   public void appended(int node, long proposal, long group, long term, long index) {
-    appended.put(proposal, new Promise(group, index, term));
+    appended.put(proposal, new ReportedAppend(group, index, term));
     Long before = lastAppended.put(new Proposer(node, group, term), proposal);
     if (before != null && before > proposal) {
       violated(
           node, proposal, "after earlier proposals", "proposal " + before + " was appended first");
     }
-    Place place = applied.get(proposal);
-    if (place != null && (place.group() != group || place.index() != index)) {
-      violated(node, proposal, "at index " + index + " of group " + group, "" + place);
+    LogPosition position = applied.get(proposal);
+    if (position != null && (position.group() != group || position.index() != index)) {
+      violated(node, proposal, "at index " + index + " of group " + group, "" + position);
     }
   }
 
@@ -51,18 +51,18 @@ public final class ProposalChecks {
 
   /** A node applied a proposal. */
   public void applied(int node, long proposal, long group, long term, long index) {
-    Place place = new Place(group, index);
-    Place before = applied.putIfAbsent(proposal, place);
-    if (before != null && !before.equals(place)) {
-      violated(node, proposal, "once, at " + before, "also at " + place);
+    LogPosition position = new LogPosition(group, index);
+    LogPosition before = applied.putIfAbsent(proposal, position);
+    if (before != null && !before.equals(position)) {
+      violated(node, proposal, "once, at " + before, "also at " + position);
     }
     if (before == null) {
-      Promise promise = appended.get(proposal);
-      if (promise != null && !promise.equals(new Promise(group, index, term))) {
-        violated(node, proposal, "" + promise, place + " of term " + term);
+      ReportedAppend reported = appended.get(proposal);
+      if (reported != null && !reported.equals(new ReportedAppend(group, index, term))) {
+        violated(node, proposal, "" + reported, position + " of term " + term);
       }
       if (refused.contains(proposal)) {
-        violated(node, proposal, "nowhere, because it was refused", "" + place);
+        violated(node, proposal, "nowhere, because it was refused", "" + position);
       }
     }
   }

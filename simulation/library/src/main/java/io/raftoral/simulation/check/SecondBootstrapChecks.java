@@ -39,11 +39,11 @@ final class SecondBootstrapChecks {
    * committed entries. Returns null for any other transition.
    */
   static @Nullable SecondBootstrapChecks of(GroupScope scope, TraceEvent event) {
-    boolean founds =
+    boolean bootstraps =
         event.kind() == TraceEvent.Kind.BECOME_LEADER
             && event.logLength() == 0
             && scope.committed().last() > 0;
-    if (!founds
+    if (!bootstraps
         || !ClusterChecks.quorum(
             scope.committed().configuration(0), id -> scope.media((int) id).lastIndex() == 0)) {
       return null; // The leader completeness check reports any other empty leader.

@@ -51,7 +51,7 @@ final class CheckedGroup implements Group {
   }
 
   /** Checks the grant of an owner lease. */
-  void permitted(Holder holder) {
+  void checkLeaseGrant(Holder holder) {
     Revocation revocation = revocations.get(holder);
     OwnerTable owners = engine.ownership().owners();
     if (revocation != null

@@ -18,14 +18,14 @@ final class Congestion {
   private final SimCluster cluster;
   private final World world;
   private final int[] faults;
-  private final long[][] heardNanos;
+  private final long[][] notifiedNanos;
 
   Congestion(SimCluster cluster, World world, int nodes) {
     this.cluster = cluster;
     this.world = world;
     this.faults = new int[nodes + 1];
-    this.heardNanos = new long[nodes + 1][nodes + 1];
-    for (long[] row : heardNanos) {
+    this.notifiedNanos = new long[nodes + 1][nodes + 1];
+    for (long[] row : notifiedNanos) {
       Arrays.fill(row, FREE);
     }
   }
@@ -33,14 +33,14 @@ final class Congestion {
   /** Congests all links to a node. Overlapping faults are counted. */
   void begin(int to) {
     if (faults[to]++ == 0) {
-      tellAll(to);
+      notifySenders(to);
     }
   }
 
   /** Ends one congestion fault. */
   void end(int to) {
     if (--faults[to] == 0) {
-      tellAll(to);
+      notifySenders(to);
     }
   }
 
@@ -48,26 +48,26 @@ final class Congestion {
     for (int to = 1; to < faults.length; to++) {
       if (faults[to] > 0) {
         faults[to] = 0;
-        tellAll(to);
+        notifySenders(to);
       }
     }
   }
 
   /** Notifies a new process of the links that are congested. */
   void started(SimProcess process) {
-    Arrays.fill(heardNanos[process.nodeId()], FREE);
+    Arrays.fill(notifiedNanos[process.nodeId()], FREE);
     for (int to = 1; to < faults.length; to++) {
       if (faults[to] > 0) {
-        tell(process, to);
+        notifySender(process, to);
       }
     }
   }
 
-  private void tellAll(int to) {
+  private void notifySenders(int to) {
     for (int from = 1; from < faults.length; from++) {
       SimProcess process = cluster.node(from).process;
       if (process != null) {
-        tell(process, to);
+        notifySender(process, to);
       }
     }
   }
@@ -76,14 +76,14 @@ final class Congestion {
    * Notifies a process of a link's state as of delivery. A paused process handles pending events in
    * any order, so an older state could otherwise overwrite a newer one.
    */
-  private void tell(SimProcess process, int to) {
+  private void notifySender(SimProcess process, int to) {
     int from = process.nodeId();
     if (from != to) {
       process.congested(
           to,
           () -> {
             boolean congested = faults[to] > 0;
-            heardNanos[from][to] = congested ? world.nowNanos() : FREE;
+            notifiedNanos[from][to] = congested ? world.nowNanos() : FREE;
             return congested;
           });
     }
@@ -91,10 +91,11 @@ final class Congestion {
 
   /** Checks I12: no appends accumulate for a congested peer. */
   void sending(int from, Message message) {
-    long heard = heardNanos[from][(int) message.to()];
-    if (heard != FREE
+    long notified = notifiedNanos[from][(int) message.to()];
+    if (notified != FREE
         && message instanceof Message.AppendRequest
-        && world.nowNanos() > Math.max(heard, cluster.node(from).pausedUntilNanos) + GRACE_NANOS) {
+        && world.nowNanos()
+            > Math.max(notified, cluster.node(from).pausedUntilNanos) + GRACE_NANOS) {
       cluster.violated(
           Invariant.I12_BOUNDS,
           from,

@@ -21,7 +21,7 @@ final class EngineChecks {
   final ReferenceModel reference;
   final OwnerRules owners;
   private final SimCluster cluster;
-  private final boolean clocksAreRight;
+  private final boolean clocksAreAccurate;
 
   /** When an engine last had a legitimate reason to delay runs. */
   private long excusedMs;
@@ -30,7 +30,7 @@ final class EngineChecks {
     this.cluster = cluster;
     this.reference = reference;
     owners = new OwnerRules(cluster);
-    clocksAreRight =
+    clocksAreAccurate =
         cluster.plan().faults().stream()
             .noneMatch(
                 fault ->
@@ -40,7 +40,7 @@ final class EngineChecks {
   }
 
   void sample() {
-    if (!clocksAreRight || cluster.responsiveMs() == 0) {
+    if (!clocksAreAccurate || cluster.responsiveMs() == 0) {
       return;
     }
     long nowMs = cluster.nowMs();

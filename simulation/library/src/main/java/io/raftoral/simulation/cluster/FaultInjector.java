@@ -22,11 +22,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class FaultInjector {
   /** Higher than the session number of any ordinary client. */
-  private static final int FIRST_RUSHING_CLIENT = 1 << 30;
+  private static final int FIRST_BURST_CLIENT = 1 << 30;
 
   private final SimCluster cluster;
   private final World world;
-  private int rushes;
+  private int bursts;
 
   FaultInjector(SimCluster cluster, World world) {
     this.cluster = cluster;
@@ -233,7 +233,7 @@ final class FaultInjector {
 
   /** Submits a burst of writes in a session of their own, and ignores the responses. */
   private void rush(SimNode node, int writes, SimRandom random) {
-    int client = FIRST_RUSHING_CLIENT + rushes++;
+    int client = FIRST_BURST_CLIENT + bursts++;
     for (int sequence = 1; sequence <= writes; sequence++) {
       int key = random.nextInt(cluster.plan().workload().keys());
       Input.Write write = new Input.Write(key, client * 1_000L + sequence);
@@ -311,8 +311,8 @@ final class FaultInjector {
               new ConfChange(ConfChange.Transition.JOINT_IMPLICIT, changes),
               ProposalListener.IGNORE);
     }
-    long againMs = 2 * cluster.knobs().electionTimeoutMs();
-    after(againMs, () -> replace(group, lost));
+    long retryMs = 2 * cluster.knobs().electionTimeoutMs();
+    after(retryMs, () -> replace(group, lost));
   }
 
   private long anyGroup(SimRandom random) {

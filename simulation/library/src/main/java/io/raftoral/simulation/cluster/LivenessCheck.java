@@ -24,21 +24,21 @@ import org.jspecify.annotations.Nullable;
  * transfer leadership, change its membership, and replace a leader that is isolated or removed.
  */
 public final class LivenessCheck {
-  private static final long REST_ELECTION_TIMEOUTS = 4;
+  private static final long IDLE_ELECTION_TIMEOUTS = 4;
 
   /** The maximum number of heartbeat rounds for owner leases per election timeout. */
-  private static final long ROUNDS_FOR_PERMITS = 10;
+  private static final long OWNER_LEASE_ROUNDS = 10;
 
   /** Allows for the response, and for probes of a member that is down. */
   private static final long MESSAGES_PER_HEARTBEAT = 4;
 
-  private static final int SOME_MESSAGES = 100;
+  private static final int EXTRA_MESSAGES = 100;
 
   private final SimCluster cluster;
   private final World world;
   private final ClusterChecks checks;
   private final SimRandom random;
-  private final List<Long> groupsLeftAlone = new ArrayList<>();
+  private final List<Long> undisturbedGroups = new ArrayList<>();
   private final long elections;
   private final long messages;
 
@@ -63,8 +63,8 @@ public final class LivenessCheck {
     this.checks = cluster.checks();
     this.random = world.random("exam");
     for (long group = 1; group <= cluster.groups(); group++) {
-      if (!hasOutsiders(group)) {
-        groupsLeftAlone.add(group);
+      if (!hasRunningNonMembers(group)) {
+        undisturbedGroups.add(group);
       }
     }
     this.elections = campaigns();
@@ -75,7 +75,7 @@ public final class LivenessCheck {
    * Whether a node that was removed from this group is still running for another group. It may
    * campaign forever, which is disruptive without pre-vote.
    */
-  private boolean hasOutsiders(long group) {
+  private boolean hasRunningNonMembers(long group) {
     for (int id = 1; id <= cluster.nodes(); id++) {
       if (cluster.node(id).isUp() && !cluster.isMember(id, group)) {
         return true;
@@ -86,7 +86,7 @@ public final class LivenessCheck {
 
   /** Counts the elections that were not caused by a leadership transfer. */
   private long campaigns() {
-    return groupsLeftAlone.stream().mapToLong(checks::elections).sum()
+    return undisturbedGroups.stream().mapToLong(checks::elections).sum()
         - cluster.marks().count(Mark.LEADERSHIP_TRANSFERRED);
   }
 
@@ -95,8 +95,8 @@ public final class LivenessCheck {
   }
 
   /** Returns the length of the idle period. */
-  public long restNanos() {
-    return REST_ELECTION_TIMEOUTS * timeoutNanos();
+  public long idleNanos() {
+    return IDLE_ELECTION_TIMEOUTS * timeoutNanos();
   }
 
   /** Describes unexpected activity during the idle period, or returns null. */
@@ -105,13 +105,13 @@ public final class LivenessCheck {
       return campaigns() - elections + " elections without a fault";
     }
     long heartbeats =
-        REST_ELECTION_TIMEOUTS * cluster.knobs().electionTicks() / cluster.knobs().heartbeatTicks()
+        IDLE_ELECTION_TIMEOUTS * cluster.knobs().electionTicks() / cluster.knobs().heartbeatTicks()
             + 1;
     if (cluster.engines() != null) {
-      heartbeats += REST_ELECTION_TIMEOUTS * ROUNDS_FOR_PERMITS;
+      heartbeats += IDLE_ELECTION_TIMEOUTS * OWNER_LEASE_ROUNDS;
     }
     long bound =
-        MESSAGES_PER_HEARTBEAT * heartbeats * cluster.nodes() * cluster.groups() + SOME_MESSAGES;
+        MESSAGES_PER_HEARTBEAT * heartbeats * cluster.nodes() * cluster.groups() + EXTRA_MESSAGES;
     long sent = cluster.messagesSent() - messages;
     return sent > bound ? sent + " messages in an idle cluster; " + bound + " is the limit" : null;
   }

@@ -36,21 +36,25 @@ final class NodeConfigs {
   /**
    * Configures a run.
    *
-   * @param asInProduction whether to use the default limits instead of random ones
+   * @param usesDefaultLimits whether to use the default limits instead of random ones
    */
   NodeConfigs(
-      SimCluster cluster, World world, Knobs knobs, List<Long> bootstrap, boolean asInProduction) {
+      SimCluster cluster,
+      World world,
+      Knobs knobs,
+      List<Long> bootstrap,
+      boolean usesDefaultLimits) {
     this.cluster = cluster;
     this.knobs = knobs;
     this.bootstrap = bootstrap;
-    this.logBytes = asInProduction ? 1L << 30 : 1024L * knobs.snapshotEntries();
+    this.logBytes = usesDefaultLimits ? 1L << 30 : 1024L * knobs.snapshotEntries();
     DriverLimits drawn =
-        asInProduction ? DriverLimits.DEFAULTS : drawLimits(world.random("limits"));
+        usesDefaultLimits ? DriverLimits.DEFAULTS : drawLimits(world.random("limits"));
     // The driver admits a server's forwarded batch as a whole, so the largest one must fit.
     this.limits =
         cluster.plan().profile() == Profile.SERVER ? drawn.withProposals(4_096, 1L << 20) : drawn;
     this.maxUncommittedBytes =
-        asInProduction
+        usesDefaultLimits
             ? RaftConfig.defaults(1).maxUncommittedSizeBytes()
             : world.random("limits.uncommitted").pick(2_048L, 16_384L, 1L << 20);
   }
@@ -107,14 +111,14 @@ final class NodeConfigs {
 
   /** Checks the number of pending proposals and reads, right after a submission. */
   void waiting(int node, int proposals, int reads) {
-    hold(node, "pending proposals", proposals, limits.maxProposals());
-    hold(node, "pending reads", reads, limits.maxReads());
+    checkBound(node, "pending proposals", proposals, limits.maxProposals());
+    checkBound(node, "pending reads", reads, limits.maxReads());
   }
 
   /** Checks the size of an append. A single entry may exceed the limit. */
   void sending(int node, Message message) {
     if (message instanceof Message.AppendRequest append && append.entries().size() > 1) {
-      hold(
+      checkBound(
           node,
           "bytes in a message",
           append.entries().stream().mapToLong(Entry::sizeBytes).sum(),
@@ -131,11 +135,11 @@ final class NodeConfigs {
           bytes += commands.commands().stream().mapToLong(command -> command.length).sum();
         }
       }
-      hold(node, "bytes to apply at once", bytes, limits.maxApplyBatchBytes());
+      checkBound(node, "bytes to apply at once", bytes, limits.maxApplyBatchBytes());
     }
   }
 
-  private void hold(int node, String what, long actual, long max) {
+  private void checkBound(int node, String what, long actual, long max) {
     if (actual > max) {
       cluster.violated(Invariant.I12_BOUNDS, node, max + " " + what + " at most", "" + actual);
     }

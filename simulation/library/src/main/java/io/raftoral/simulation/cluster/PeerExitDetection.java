@@ -12,26 +12,26 @@ final class PeerExitDetection {
   private static final long MEAN_NANOS = 5_000_000;
 
   /** The probability that a node detects a peer's exit. */
-  private static final double HEARS = 0.8;
+  private static final double DETECTION_CHANCE = 0.8;
 
   /** The probability that a cut link refuses connections instead of dropping packets. */
-  private static final double REJECTS = 0.2;
+  private static final double REJECT_CHANCE = 0.2;
 
   /** How likely all links of a partition refuse connections, as when a node's proxy has died. */
-  private static final double ALL_REJECT = 0.25;
+  private static final double ALL_REJECT_CHANCE = 0.25;
 
   private final SimCluster cluster;
   private final World world;
   private final SimRandom random;
 
   /** By observer and node: whether the observer was notified of that node's latest exit. */
-  private final boolean[][] toldOfDeath;
+  private final boolean[][] notifiedOfExit;
 
   /** By both ends: whether a link refuses connections while it is cut. Both ends see that. */
   private final boolean[][] rejects;
 
   PeerExitDetection(SimCluster cluster, World world, int nodes) {
-    this.toldOfDeath = new boolean[nodes + 1][nodes + 1];
+    this.notifiedOfExit = new boolean[nodes + 1][nodes + 1];
     this.rejects = new boolean[nodes + 1][nodes + 1];
     this.cluster = cluster;
     this.world = world;
@@ -42,31 +42,32 @@ final class PeerExitDetection {
   void died(int node) {
     SimNetwork network = cluster.network();
     for (int other = 1; other <= cluster.nodes(); other++) {
-      toldOfDeath[other][node] =
+      notifiedOfExit[other][node] =
           other != node
-              && random.chance(HEARS)
+              && random.chance(DETECTION_CHANCE)
               && !network.isCut(other, node)
               && !network.isCut(node, other);
-      if (toldOfDeath[other][node]) {
-        tell(other, node);
+      if (notifiedOfExit[other][node]) {
+        notifyObserver(other, node);
       }
     }
   }
 
   /** Decides which of the newly cut links, indexed by sender and receiver, refuse connections. */
   void cut(boolean[][] links) {
-    boolean all = random.chance(ALL_REJECT);
+    boolean all = random.chance(ALL_REJECT_CHANCE);
     for (int one = 1; one < links.length; one++) {
       for (int other = 1; other < one; other++) {
         if (!links[one][other] && !links[other][one]) {
           continue;
         }
-        boolean refuses = links[one][other] && links[other][one] && (all || random.chance(REJECTS));
+        boolean refuses =
+            links[one][other] && links[other][one] && (all || random.chance(REJECT_CHANCE));
         rejects[one][other] = refuses;
         rejects[other][one] = refuses;
         if (refuses) {
-          tell(one, other);
-          tell(other, one);
+          notifyObserver(one, other);
+          notifyObserver(other, one);
         }
       }
     }
@@ -75,13 +76,13 @@ final class PeerExitDetection {
   /** Whether {@code node}'s port refuses the connections of {@code observer} at present. */
   boolean appearsGone(int observer, int node) {
     SimNetwork network = cluster.network();
-    return toldOfDeath[observer][node] && cluster.node(node).process == null
+    return notifiedOfExit[observer][node] && cluster.node(node).process == null
         || rejects[observer][node]
             && network.isCut(observer, node)
             && network.isCut(node, observer);
   }
 
-  private void tell(int to, int gone) {
+  private void notifyObserver(int to, int gone) {
     SimProcess process = cluster.node(to).process;
     if (process != null) {
       world.after(random.exponential(MEAN_NANOS), to, EventKind.DELIVER, () -> process.gone(gone));

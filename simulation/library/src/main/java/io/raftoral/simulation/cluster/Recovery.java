@@ -268,7 +268,7 @@ final class Recovery {
       }
       for (ConfState configuration : checks.configurations(group, oldest)) {
         if (!ClusterChecks.quorum(
-            configuration, voter -> alive.contains(voter) && remembers((int) voter, number))) {
+            configuration, voter -> alive.contains(voter) && canVote((int) voter, number))) {
           return false;
         }
       }
@@ -281,13 +281,13 @@ final class Recovery {
    * be waiting for an uncommitted entry, so it counts as caught up only when its commit index
    * covers the longest log.
    */
-  private boolean remembers(int node, long group) {
+  private boolean canVote(int node, long group) {
     HardState state = cluster.media(node, group).hardState();
-    boolean founder = node <= cluster.plan().nodes();
-    boolean amnesic =
+    boolean initialMember = node <= cluster.plan().nodes();
+    boolean mayHaveLostData =
         state.amnesic()
-            || state.equals(HardState.EMPTY) && (founder || cluster.node(node).lostData);
-    return !amnesic
+            || state.equals(HardState.EMPTY) && (initialMember || cluster.node(node).lostData);
+    return !mayHaveLostData
         || (checks.committed(group) > 0 ? state.commit() >= lastIndex(group) : isBlank(group));
   }
 }

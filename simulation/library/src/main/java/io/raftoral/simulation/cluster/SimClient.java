@@ -140,17 +140,17 @@ final class SimClient {
       think();
       return;
     }
-    int mine = ++attempt;
+    int thisAttempt = ++attempt;
     int node = target;
     timeout =
         world.after(
             ATTEMPT_NANOS,
             World.NOBODY,
             EventKind.CLIENT,
-            () -> retry(mine, Mark.REQUEST_TIMED_OUT));
+            () -> retry(thisAttempt, Mark.REQUEST_TIMED_OUT));
     long delay = latency();
     // Created now, because the client may have started another operation when the request arrives.
-    Attempt answer = new Attempt(mine);
+    Attempt answer = new Attempt(thisAttempt);
     world.after(
         delay, node, EventKind.CLIENT, () -> cluster.clients().request(node, current, answer));
   }
@@ -159,8 +159,8 @@ final class SimClient {
     return 100_000 + random.exponential(300_000);
   }
 
-  private void retry(int mine, Mark why) {
-    if (mine != attempt || call == null) {
+  private void retry(int thisAttempt, Mark why) {
+    if (thisAttempt != attempt || call == null) {
       return;
     }
     cluster.marks().hit(why);
@@ -204,11 +204,11 @@ final class SimClient {
 
   /** One attempt. Its refusal is ignored once another attempt has started. */
   private final class Attempt implements Answer {
-    private final int mine;
+    private final int thisAttempt;
     private final int asked = operation;
 
-    private Attempt(int mine) {
-      this.mine = mine;
+    private Attempt(int thisAttempt) {
+      this.thisAttempt = thisAttempt;
     }
 
     @Override
@@ -223,7 +223,7 @@ final class SimClient {
           World.NOBODY,
           EventKind.CLIENT,
           () -> {
-            if (mine == attempt && call != null) {
+            if (thisAttempt == attempt && call != null) {
               cluster.marks().hit(why);
               cancelTimeout();
               target = leader > 0 ? leader : anyNode();

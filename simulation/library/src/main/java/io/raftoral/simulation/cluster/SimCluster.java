@@ -40,7 +40,7 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
   private static final double TRUSTED_CLOCK_ERROR = 0.045;
 
   /** The fraction of nodes that use the RocksDB log layout. */
-  private static final double PLAIN_LOGS = 0.2;
+  private static final double ROCKSDB_LOG_CHANCE = 0.2;
 
   private final World world;
   private final SimPlan plan;
@@ -86,7 +86,7 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
       SimPlan plan,
       Trace trace,
       Marks marks,
-      @Nullable EngineSetup given,
+      @Nullable EngineSetup applicationSetup,
       EngineWorkload.@Nullable Factory workloads) {
     this.world = world;
     this.plan = plan;
@@ -95,9 +95,9 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
     this.marks = marks;
     this.health = new Health(this, knobs);
     this.triggers = new Triggers(this, world);
-    this.checksDecisions = given == null;
+    this.checksDecisions = applicationSetup == null;
     List<Long> bootstrap = LongStream.rangeClosed(1, plan.nodes()).boxed().toList();
-    this.configs = new NodeConfigs(this, world, knobs, bootstrap, given != null);
+    this.configs = new NodeConfigs(this, world, knobs, bootstrap, applicationSetup != null);
     this.nodes = new SimNode[plan.allNodes() + 1];
     boolean leasesHold =
         plan.faults().stream()
@@ -116,11 +116,11 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
     this.congestion = new Congestion(this, world, plan.allNodes());
     this.peerExits = new PeerExitDetection(this, world, plan.allNodes());
     SimRandom random = world.random("cluster");
-    SimRandom luck = world.random("processes");
+    SimRandom processRandom = world.random("processes");
     for (int id = 1; id < nodes.length; id++) {
       // The nodes of a cluster may differ.
       LogLayout type =
-          world.random("disk.type." + id).chance(PLAIN_LOGS)
+          world.random("disk.type." + id).chance(ROCKSDB_LOG_CHANCE)
               ? LogLayout.ROCKSDB
               : LogLayout.SEGMENTS;
       SimDisk disk = new SimDisk(world, id, type, knobs.writeMicros(), knobs.syncMicros(), checks);
@@ -128,7 +128,7 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
           new SimNode(
               this,
               world,
-              luck,
+              processRandom,
               id,
               disk,
               new NodeClock(world, random.between(0, 1_000_000_000_000L)));
@@ -142,7 +142,7 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
             : null;
     this.engineChecks = workload == null ? null : new EngineChecks(this, workload.reference());
     this.servers = plan.profile() == Profile.SERVER ? new ServerWorkload(this, world, plan) : null;
-    this.engines = given != null ? given : workload;
+    this.engines = applicationSetup != null ? applicationSetup : workload;
   }
 
   NodeConfigs configs() {

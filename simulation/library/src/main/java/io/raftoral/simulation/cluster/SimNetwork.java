@@ -257,7 +257,7 @@ final class SimNetwork {
   }
 
   /** Detects a vote request to a node that has restarted since it confirmed a lease. */
-  private void asksForVote(int to, int candidate, long group) {
+  private void markVoteRequest(int to, int candidate, long group) {
     long promisedNanos = cluster.knobs().electionTimeoutMs() * 1_000_000;
     for (int id = 1; id <= cluster.nodes(); id++) {
       boolean other = id != to && id != candidate;
@@ -290,8 +290,8 @@ final class SimNetwork {
     }
     switch (message) {
       case Message.AppendRequest append -> conflicts(to, group, append);
-      case Message.VoteRequest ignored -> asksForVote(to, from, group);
-      case Message.PreVoteRequest ignored -> asksForVote(to, from, group);
+      case Message.VoteRequest ignored -> markVoteRequest(to, from, group);
+      case Message.PreVoteRequest ignored -> markVoteRequest(to, from, group);
       default -> {}
     }
     cluster.trace(TraceLine.Kind.RECEIVE, to, from, message);

@@ -38,7 +38,7 @@ final class SimPeerChannel implements PeerChannel, PeerConnections {
         node,
         EventKind.CLIENT,
         () ->
-            here(
+            onRequester(
                 () ->
                     answer.completeExceptionally(new TimeoutException("no answer of node " + to))));
     long sentNanos = cluster.nanoTime(node);
@@ -60,13 +60,14 @@ final class SimPeerChannel implements PeerChannel, PeerConnections {
         given -> {
           CheckedGroup serving = cluster.node(to).watched;
           if (serving != null && given instanceof Answer.Permit lease) {
-            serving.permitted(request.holder());
+            serving.checkLeaseGrant(request.holder());
             EngineChecks checks = cluster.engineChecks();
             if (checks != null) {
               checks.owners.onGranted(to, request.holder(), arrivedNanos, lease);
             }
           }
-          network.carry(to, node, Fault.Traffic.RESPONSES, () -> here(() -> respond.accept(given)));
+          network.carry(
+              to, node, Fault.Traffic.RESPONSES, () -> onRequester(() -> respond.accept(given)));
         },
         failure -> {});
   }
@@ -98,7 +99,7 @@ final class SimPeerChannel implements PeerChannel, PeerConnections {
   }
 
   /** Runs an action in the requesting process, if it is still alive. */
-  private void here(Runnable action) {
+  private void onRequester(Runnable action) {
     if (cluster.node(node).incarnation == generation) {
       cluster.onNode(node, engine -> action.run());
     }

@@ -32,8 +32,8 @@ import java.util.function.LongConsumer;
  */
 final class SimRegisterReplica implements StateMachine {
   private static final double FLUSH_CHANCE = 0.1;
-  private static final int HUNDREDS = 200;
-  private static final long A_MOMENT_NANOS = 100_000_000;
+  private static final int MANY_PENDING = 200;
+  private static final long SHORT_DELAY_NANOS = 100_000_000;
 
   private record CommandId(int client, long sequence) {}
 
@@ -83,11 +83,11 @@ final class SimRegisterReplica implements StateMachine {
         .propose(
             bytes,
             new ProposalListener() {
-              private boolean told;
+              private boolean notified;
 
               @Override
               public void appended(long appendTerm, long index) {
-                told = once(told, "a proposal");
+                notified = checkNotifiedOnce(notified, "a proposal");
                 proposals--;
                 cluster
                     .checks()
@@ -97,7 +97,7 @@ final class SimRegisterReplica implements StateMachine {
 
               @Override
               public void refused(ProposalResult.Reason reason, long leader) {
-                told = once(told, "a proposal");
+                notified = checkNotifiedOnce(notified, "a proposal");
                 proposals--;
                 cluster.checks().proposals().refused(home.node(), proposal);
                 if (home.leads()
@@ -120,7 +120,7 @@ final class SimRegisterReplica implements StateMachine {
     int key = call.input().key();
     if (home.leads()
         && cluster.checks().newestLeader(home.id()) != home.node()
-        && cluster.pausedSince(home.node(), cluster.nowNanos() - A_MOMENT_NANOS)) {
+        && cluster.pausedSince(home.node(), cluster.nowNanos() - SHORT_DELAY_NANOS)) {
       cluster.marks().hit(Mark.READ_BY_PAUSED_LEADER);
     }
     long committed = cluster.checks().committed(home.id());
@@ -130,11 +130,11 @@ final class SimRegisterReplica implements StateMachine {
     home.handle()
         .read(
             new ReadListener() {
-              private boolean told;
+              private boolean notified;
 
               @Override
               public void confirmed(long index) {
-                told = once(told, "a read");
+                notified = checkNotifiedOnce(notified, "a read");
                 reads--;
                 if (!cluster.knobs().leaseReads()) {
                   cluster.rules(home.id()).checkConfirmed(home.node(), arrivedNanos, "a read");
@@ -161,7 +161,7 @@ final class SimRegisterReplica implements StateMachine {
 
               @Override
               public void failed() {
-                told = once(told, "a read");
+                notified = checkNotifiedOnce(notified, "a read");
                 reads--;
                 if (admissible && cluster.health().isStableSince(arrivedNanos)) {
                   cluster.violated(
@@ -177,8 +177,8 @@ final class SimRegisterReplica implements StateMachine {
   }
 
   /** Checks that a listener is called only once. */
-  private boolean once(boolean told, String what) {
-    if (told) {
+  private boolean checkNotifiedOnce(boolean notified, String what) {
+    if (notified) {
       cluster
           .checks()
           .violated(Invariant.PROPOSALS, home.node(), "one response to " + what, "a second one");
@@ -259,7 +259,7 @@ final class SimRegisterReplica implements StateMachine {
 
   @Override
   public void roleChanged(RoleChange change) {
-    if (home.leads() && !change.leads() && waiting.size() >= HUNDREDS) {
+    if (home.leads() && !change.leads() && waiting.size() >= MANY_PENDING) {
       cluster.marks().hit(Mark.DEPOSED_WITH_HUNDREDS_OF_COMMANDS);
     }
     home.roleChanged(change);

@@ -163,12 +163,14 @@ public final class LogImage {
     for (StoredChange change : changes) {
       switch (change) {
         case StoredChange.Put put -> put(put.entry(), beyond);
-        case StoredChange.Cut cut -> {
+        case StoredChange.Deleted cut -> {
           beyond.subMap(cut.from(), Math.max(cut.from(), cut.to())).clear();
           cut(cut.from(), cut.to(), beyond);
         }
-        case StoredChange.Hard hard -> hardState = hard.state().withFounding(hardState.founding());
-        case StoredChange.Founded founded -> hardState = hardState.withFounding(founded.founding());
+        case StoredChange.HardStateWritten hard ->
+            hardState = hard.state().withFounding(hardState.founding());
+        case StoredChange.Bootstrapped bootstrapped ->
+            hardState = hardState.withFounding(bootstrapped.founding());
         case StoredChange.Start begin -> begin(begin, beyond, committedHash);
         case StoredChange.Replaced replaced -> start = replaced.snapshot();
       }

@@ -19,10 +19,11 @@ abstract class LogMedium {
   /**
    * Opens the backend for a new process.
    *
-   * @param mortal wraps the table that stands in for RocksDB in a segmented log, to inject crashes
+   * @param crashInjector wraps the table that stands in for RocksDB in a segmented log, to inject
+   *     crashes
    * @param mover runs background tasks
    */
-  abstract LogBackend open(UnaryOperator<Table> mortal, SimMover mover);
+  abstract LogBackend open(UnaryOperator<Table> crashInjector, SimMover mover);
 
   /** Records that the log store exists, so that later processes must find it. */
   final void markCreated() {

@@ -38,7 +38,7 @@ final class SegmentedMedium extends LogMedium {
   private static final int PREFIX_BYTES = 24;
 
   /** A record and its location. */
-  private record Found(long place, byte[] payload) {}
+  private record LocatedRecord(long place, byte[] payload) {}
 
   /** The newest record that a later record marks as durable. */
   private long known;
@@ -51,9 +51,14 @@ final class SegmentedMedium extends LogMedium {
   }
 
   @Override
-  LogBackend open(UnaryOperator<Table> mortal, SimMover mover) {
+  LogBackend open(UnaryOperator<Table> crashInjector, SimMover mover) {
     return SegmentBackend.open(
-        files, name, new TableBackend(mortal.apply(tables.attach())), limits, mover, created());
+        files,
+        name,
+        new TableBackend(crashInjector.apply(tables.attach())),
+        limits,
+        mover,
+        created());
   }
 
   @Override
@@ -109,7 +114,7 @@ final class SegmentedMedium extends LogMedium {
    * as durable, or in an entry that was moved to the tables. Returns false if there is neither.
    */
   private boolean flip(Map<Long, LogImage> media) throws IOException {
-    List<Found> records = new ArrayList<>();
+    List<LocatedRecord> records = new ArrayList<>();
     TreeMap<Long, Long> firstInLog = new TreeMap<>();
     try (TableBackend moved = new TableBackend(tables.attach())) {
       WriteAheadLog.read(
@@ -118,7 +123,7 @@ final class SegmentedMedium extends LogMedium {
           LogRecords.newestRecord(moved),
           (sequence, place, payload) -> {
             if (sequence <= known) {
-              records.add(new Found(place, payload));
+              records.add(new LocatedRecord(place, payload));
             }
             for (LogRecords.Change change : LogRecords.changes(payload, payload.length, place)) {
               if (change instanceof LogRecords.Change.Written entry) {
@@ -148,7 +153,7 @@ final class SegmentedMedium extends LogMedium {
   }
 
   /** Flips a bit of a record, whose file is identified by its content. */
-  private void flip(Found record) throws IOException {
+  private void flip(LocatedRecord record) throws IOException {
     int at = (int) record.place();
     int end = at + record.payload().length;
     for (int i = 0; files.exists("segment-" + i); i++) {

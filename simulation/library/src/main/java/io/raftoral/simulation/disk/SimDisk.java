@@ -91,7 +91,7 @@ public final class SimDisk {
     String name = "log store of node " + node;
     return switch (type) {
       case SEGMENTS -> new SegmentedMedium(name, segmentBytes, random);
-      case ROCKSDB -> new PlainMedium(name, random);
+      case ROCKSDB -> new RocksDbMedium(name, random);
     };
   }
 
@@ -264,7 +264,7 @@ public final class SimDisk {
     private final SimBackend backend;
     private final TreeMap<Long, LogImage> issued = new TreeMap<>();
     private final TreeMap<Long, VerifiedLog> logs = new TreeMap<>();
-    private final Deque<Runnable> answers = new ArrayDeque<>();
+    private final Deque<Runnable> callbacks = new ArrayDeque<>();
     private final TreeMap<Long, Expected> promised = new TreeMap<>();
     private final GroupCommitLog log;
     private int outstanding;
@@ -347,7 +347,7 @@ public final class SimDisk {
         sync |= write.sync();
       }
       observer.outstanding(node, ++outstanding);
-      log.write(writes, new Answer(done, after, sync));
+      log.write(writes, new PendingCallback(done, after, sync));
     }
 
     @Override
@@ -417,7 +417,11 @@ public final class SimDisk {
       if (synced && crashesAt(DiskPoint.AFTER_SYNC)) {
         return;
       }
-      world.after(synced ? random.exponential(5_000) : 0, node, EventKind.DISK_DONE, this::told);
+      world.after(
+          synced ? random.exponential(5_000) : 0,
+          node,
+          EventKind.DISK_DONE,
+          this::deliverCallbacks);
     }
 
     private void compare(long group, Expected expected) {
@@ -430,12 +434,12 @@ public final class SimDisk {
       }
     }
 
-    private void told() {
+    private void deliverCallbacks() {
       if (closed) {
         return;
       }
-      List<Runnable> now = new ArrayList<>(answers);
-      answers.clear();
+      List<Runnable> now = new ArrayList<>(callbacks);
+      callbacks.clear();
       busy = false;
       if (log.hasWaiting()) {
         wake();
@@ -465,16 +469,16 @@ public final class SimDisk {
       @Override
       public void append(RawBatch batch) {
         super.append(batch);
-        dieIfDue(DiskPoint.AFTER_WRITE);
+        crashIfDue(DiskPoint.AFTER_WRITE);
       }
 
       @Override
       public void sync() {
         super.sync();
-        dieIfDue(DiskPoint.AFTER_SYNC);
+        crashIfDue(DiskPoint.AFTER_SYNC);
       }
 
-      private void dieIfDue(DiskPoint point) {
+      private void crashIfDue(DiskPoint point) {
         if (!closed && session == Session.this && mover.isMoving() && crashesAt(point)) {
           throw new StorageException(StorageException.Kind.CLOSED, "the process has died");
         }
@@ -482,12 +486,12 @@ public final class SimDisk {
     }
 
     /** Buffers a write's completion until it is delivered to the process. */
-    private final class Answer implements Completion {
+    private final class PendingCallback implements Completion {
       private final Completion done;
       private final Map<Long, Expected> after;
       private final boolean sync;
 
-      Answer(Completion done, Map<Long, Expected> after, boolean sync) {
+      PendingCallback(Completion done, Map<Long, Expected> after, boolean sync) {
         this.done = done;
         this.after = after;
         this.sync = sync;
@@ -498,14 +502,14 @@ public final class SimDisk {
         outstanding--;
         promised.putAll(after);
         durabilityPromised |= sync;
-        answers.add(done::written);
+        callbacks.add(done::written);
       }
 
       @Override
       public void failed(Throwable cause) {
         outstanding--;
         if (busy) {
-          answers.add(() -> done.failed(cause));
+          callbacks.add(() -> done.failed(cause));
         } else {
           world.after(
               0,

@@ -24,13 +24,13 @@ sealed interface StoredChange {
   record Put(long group, Entry entry) implements StoredChange {}
 
   /** The entries {@code [from, to)} were deleted. */
-  record Cut(long group, long from, long to) implements StoredChange {}
+  record Deleted(long group, long from, long to) implements StoredChange {}
 
   /** The hard state was written. */
-  record Hard(long group, HardState state) implements StoredChange {}
+  record HardStateWritten(long group, HardState state) implements StoredChange {}
 
   /** The ID of the bootstrap from which the log descends. */
-  record Founded(long group, long founding) implements StoredChange {}
+  record Bootstrapped(long group, long founding) implements StoredChange {}
 
   /** The log begins after this entry. */
   record Start(long group, long index, long term) implements StoredChange {}
@@ -51,11 +51,11 @@ sealed interface StoredChange {
         case PUT -> Reader.put(at.family(), at.key(), at.second(), changes);
         case DELETE -> {
           long index = Reader.entryIndex(at.family(), at.key());
-          changes.add(new Cut(Reader.group(at.key()), index, index + 1));
+          changes.add(new Deleted(Reader.group(at.key()), index, index + 1));
         }
         case DELETE_RANGE ->
             changes.add(
-                new Cut(
+                new Deleted(
                     Reader.group(at.key()),
                     Reader.entryIndex(at.family(), at.key()),
                     Reader.entryIndex(at.family(), at.second())));
@@ -91,10 +91,12 @@ sealed interface StoredChange {
       }
       switch (at.get()) {
         case HARD_STATE ->
-            changes.add(new Hard(group, new HardState(in.getLong(), in.getLong(), in.getLong())));
+            changes.add(
+                new HardStateWritten(
+                    group, new HardState(in.getLong(), in.getLong(), in.getLong())));
         case START -> changes.add(new Start(group, in.getLong(), in.getLong()));
         case SNAPSHOT -> changes.add(new Replaced(group, snapshot(in)));
-        case FOUNDING -> changes.add(new Founded(group, in.getLong()));
+        case FOUNDING -> changes.add(new Bootstrapped(group, in.getLong()));
         default -> {}
       }
     }

@@ -18,13 +18,13 @@ final class VerifiedLog implements GroupLog {
   private final GroupLog log;
 
   /** Receives the expected and actual values of a mismatch. */
-  private final BiConsumer<String, String> wrong;
+  private final BiConsumer<String, String> onMismatch;
 
   private final LogImage written;
 
-  VerifiedLog(GroupLog log, LogImage stored, BiConsumer<String, String> wrong) {
+  VerifiedLog(GroupLog log, LogImage stored, BiConsumer<String, String> onMismatch) {
     this.log = log;
-    this.wrong = wrong;
+    this.onMismatch = onMismatch;
     this.written = new LogImage(stored);
   }
 
@@ -47,7 +47,7 @@ final class VerifiedLog implements GroupLog {
 
   private <T> T verified(String what, T expected, T actual) {
     if (!expected.equals(actual)) {
-      wrong.accept(what + ": " + expected, "" + actual);
+      onMismatch.accept(what + ": " + expected, "" + actual);
     }
     return actual;
   }

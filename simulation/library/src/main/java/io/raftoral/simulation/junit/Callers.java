@@ -43,7 +43,7 @@ final class Callers {
       return true;
     }
     if (Current.CONTEXT.isBound()) {
-      throw mistaken(
+      throw illegalCall(
           "the code of workflow "
               + Current.CONTEXT.get().workflowId()
               + " uses the cluster at "
@@ -54,7 +54,7 @@ final class Callers {
     return false;
   }
 
-  private IllegalStateException mistaken(String what) {
+  private IllegalStateException illegalCall(String what) {
     mistake = what;
     return new IllegalStateException(what);
   }
@@ -64,7 +64,7 @@ final class Callers {
     Thread me = Thread.currentThread();
     Thread before = running.compareAndExchange(null, me);
     if (before != null && before != me) {
-      throw mistaken(
+      throw illegalCall(
           "thread "
               + me.getName()
               + " uses the simulated cluster at "
@@ -109,7 +109,7 @@ final class Callers {
   }
 
   /** Wakes the waiters whose conditions hold. */
-  void look() {
+  void wakeWaiters() {
     if (!waiting.isEmpty()) {
       waiting.removeIf(
           each -> {

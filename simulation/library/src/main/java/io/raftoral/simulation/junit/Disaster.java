@@ -22,19 +22,19 @@ public enum Disaster {
   SNAPSHOT_CATCH_UP(3, "a follower restored from a snapshot takes over");
 
   private final int nodes;
-  private final String words;
+  private final String description;
 
-  Disaster(int nodes, String words) {
+  Disaster(int nodes, String description) {
     this.nodes = nodes;
-    this.words = words;
+    this.description = description;
   }
 
   int nodes() {
     return nodes;
   }
 
-  String words() {
-    return words;
+  String description() {
+    return description;
   }
 
   /** Returns the points within a step at which this fault is injected. */
@@ -49,14 +49,14 @@ public enum Disaster {
     OUTCOME_IS_LOST(
         "after the leader had announced and run the next side effect, but before its outcome was replicated");
 
-    private final String words;
+    private final String description;
 
-    Moment(String words) {
-      this.words = words;
+    Moment(String description) {
+      this.description = description;
     }
 
-    String words() {
-      return words;
+    String description() {
+      return description;
     }
   }
 }

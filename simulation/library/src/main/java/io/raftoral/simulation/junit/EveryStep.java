@@ -115,7 +115,7 @@ public final class EveryStep<I, O extends @Nullable Object> {
     if (cluster.nodes().size() < disaster.nodes()) {
       throw new IllegalArgumentException(
           "the failure in which "
-              + disaster.words()
+              + disaster.description()
               + " requires "
               + disaster.nodes()
               + " nodes, but the cluster has "
@@ -123,13 +123,18 @@ public final class EveryStep<I, O extends @Nullable Object> {
     }
     Session first = open(disaster);
     finish(first, start(first));
-    RunDescription calm = cluster.describe(id);
+    RunDescription baseline = cluster.describe(id);
     List<Step> steps = first.steps(first.control().active());
-    verify("without any disaster", calm, calm);
+    verify("without any disaster", baseline, baseline);
     for (int step = 1; step < steps.size(); step++) {
       for (Moment moment : disaster.moments()) {
         String when =
-            "when " + disaster.words() + " at " + words(steps, step, calm) + ", " + moment.words();
+            "when "
+                + disaster.description()
+                + " at "
+                + description(steps, step, baseline)
+                + ", "
+                + moment.description();
         RunDescription run;
         try {
           run = replay(step, disaster, moment);
@@ -142,13 +147,13 @@ public final class EveryStep<I, O extends @Nullable Object> {
               endless);
         }
         if (run != null) {
-          verify(when, run, calm);
+          verify(when, run, baseline);
         }
       }
     }
   }
 
-  private String words(List<Step> steps, int number, RunDescription calm) {
+  private String description(List<Step> steps, int number, RunDescription baseline) {
     Step step = steps.get(number - 1);
     String place = "position " + step.position();
     if (!step.workflowId().equals(id)) {
@@ -158,7 +163,7 @@ public final class EveryStep<I, O extends @Nullable Object> {
     if (steps.stream().filter(step::equals).count() > 1) {
       return place + " (step " + number + " of " + steps.size() + ")";
     }
-    for (Checkpoint checkpoint : calm.journal()) {
+    for (Checkpoint checkpoint : baseline.journal()) {
       if (checkpoint.position() == step.position()) {
         return place + " (" + (checkpoint.kind() + " " + checkpoint.name()).strip() + ")";
       }
@@ -178,23 +183,23 @@ public final class EveryStep<I, O extends @Nullable Object> {
     Session session = open(disaster);
     DisasterInjector injector = new DisasterInjector(session);
     injector.prepare(disaster);
-    LaterRequests.Course course = start(session);
-    course.await(() -> isAt(session, step));
+    LaterRequests.Playback playback = start(session);
+    playback.await(() -> isAt(session, step));
     session.await("step " + step, () -> isAt(session, step));
-    if (moment == Moment.OUTCOME_IS_LOST && !isAnnounced(session, step)) {
+    if (moment == Moment.OUTCOME_IS_LOST && !awaitIntent(session, step)) {
       return null;
     }
-    injector.strike(disaster, moment, id);
+    injector.inject(disaster, moment, id);
     send(requests);
-    finish(session, course);
+    finish(session, playback);
     return cluster.describe(id);
   }
 
-  private LaterRequests.Course start(Session session) {
-    LaterRequests.Course course = later.begin(session, this::send);
+  private LaterRequests.Playback start(Session session) {
+    LaterRequests.Playback playback = later.begin(session, this::send);
     var ignored = cluster.client().start(type, id, input, options);
     send(requests);
-    return course;
+    return playback;
   }
 
   private void send(Consumer<RaftoralClient> sent) {
@@ -216,7 +221,7 @@ public final class EveryStep<I, O extends @Nullable Object> {
    * Waits for the leader's next applied entry, and returns whether it is an intent and not a step.
    * Returns false if the run has already ended, because its last steps were applied together.
    */
-  private boolean isAnnounced(Session session, int step) {
+  private boolean awaitIntent(Session session, int step) {
     if (cluster.describe(id).summary().status() != RunStatus.RUNNING) {
       return false;
     }
@@ -227,16 +232,16 @@ public final class EveryStep<I, O extends @Nullable Object> {
   }
 
   /** Waits until the run has ended on every node. */
-  private void finish(Session session, LaterRequests.Course course) {
-    course.await(() -> false);
+  private void finish(Session session, LaterRequests.Playback playback) {
+    playback.await(() -> false);
     cluster.awaitEnd(id);
     cluster.heal();
     session.awaitCatchUp();
     session.awaitShadows();
   }
 
-  private void verify(String when, RunDescription run, RunDescription calm) {
-    String expected = end(calm);
+  private void verify(String when, RunDescription run, RunDescription baseline) {
+    String expected = end(baseline);
     String actual = end(run);
     if (!expected.equals(actual)) {
       throw new AssertionError(
@@ -251,8 +256,8 @@ public final class EveryStep<I, O extends @Nullable Object> {
     }
     try {
       check.accept(run);
-    } catch (RuntimeException | AssertionError disliked) {
-      throw new AssertionError(failure(when, run) + "\n" + disliked.getMessage(), disliked);
+    } catch (RuntimeException | AssertionError checkFailure) {
+      throw new AssertionError(failure(when, run) + "\n" + checkFailure.getMessage(), checkFailure);
     }
   }
 
@@ -289,15 +294,15 @@ public final class EveryStep<I, O extends @Nullable Object> {
 
   /** Injects a {@link Disaster} into one cluster. */
   static final class DisasterInjector {
-    private static final Duration DOWN = Duration.ofSeconds(2);
+    private static final Duration DOWNTIME = Duration.ofSeconds(2);
 
     /** Longer than the lease of an isolated leader, which can do no more work after it. */
-    private static final Duration ALONE = Duration.ofMillis(300);
+    private static final Duration ISOLATION_TIME = Duration.ofMillis(300);
 
     private final Session session;
 
     /** The offline follower, or 0. */
-    private int away;
+    private int offlineFollower;
 
     DisasterInjector(Session session) {
       this.session = session;
@@ -306,26 +311,27 @@ public final class EveryStep<I, O extends @Nullable Object> {
     /** Stops a follower before the workflow starts, if the fault needs one that lags. */
     void prepare(Disaster disaster) {
       if (disaster == Disaster.SNAPSHOT_CATCH_UP) {
-        away = other(session.control().active(), 0);
-        session.control().kill(away);
+        offlineFollower = other(session.control().active(), 0);
+        session.control().kill(offlineFollower);
         // A new leader applies and compacts its initial entry before the first step. The offline
         // follower then lacks entries that are in no node's log.
         int leader = session.control().active();
         session.control().kill(leader);
         session.control().restart(leader);
-        session.await("a leader without n" + away, () -> session.control().active() != 0);
+        session.await(
+            "a leader without n" + offlineFollower, () -> session.control().active() != 0);
       }
     }
 
     /** Injects the fault into the workflow's owner, at the step that was just committed. */
-    void strike(Disaster disaster, Moment moment, String id) {
+    void inject(Disaster disaster, Moment moment, String id) {
       int leader =
           disaster == Disaster.SNAPSHOT_CATCH_UP
               ? session.control().active()
               : session.control().ownerOf(id);
       if (moment != Moment.COMMITTED) {
         isolate(leader);
-        session.runFor(ALONE, () -> session.control().hasUncommitted(leader));
+        session.runFor(ISOLATION_TIME, () -> session.control().hasUncommitted(leader));
       }
       switch (disaster) {
         case LEADER_CRASH -> {
@@ -333,7 +339,7 @@ public final class EveryStep<I, O extends @Nullable Object> {
           session.control().kill(leader);
           session.control().restoreLinks();
           session.runFor(
-              DOWN,
+              DOWNTIME,
               () -> session.control().ownerOf(id) != 0 && session.control().ownerOf(id) != leader);
           session.control().restart(leader);
         }
@@ -358,19 +364,20 @@ public final class EveryStep<I, O extends @Nullable Object> {
      * node can win the next election.
      */
     private void catchUp(int leader) {
-      int witness = other(leader, away);
+      int witness = other(leader, offlineFollower);
       long snapshots = session.snapshotsInstalled();
       session.control().kill(leader);
-      session.control().restart(away);
+      session.control().restart(offlineFollower);
       session.await(
-          "a leader to bring n" + away + " up to date",
+          "a leader to bring n" + offlineFollower + " up to date",
           () -> session.control().active() == witness);
       if (session.snapshotsInstalled() == snapshots) {
-        throw new IllegalStateException("n" + away + " caught up without a snapshot");
+        throw new IllegalStateException("n" + offlineFollower + " caught up without a snapshot");
       }
       session.control().kill(witness);
       session.control().restart(leader);
-      session.await("n" + away + " to lead", () -> session.control().active() == away);
+      session.await(
+          "n" + offlineFollower + " to lead", () -> session.control().active() == offlineFollower);
       session.control().restart(witness);
     }
 

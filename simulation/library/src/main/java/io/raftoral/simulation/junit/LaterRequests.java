@@ -25,12 +25,12 @@ record LaterRequests(List<Event> events) {
   }
 
   /** Starts the schedule at the current time. */
-  Course begin(Session session, Consumer<Consumer<RaftoralClient>> sends) {
-    return new Course(session, sends, session.nowMs(), new ArrayDeque<>(events));
+  Playback begin(Session session, Consumer<Consumer<RaftoralClient>> sends) {
+    return new Playback(session, sends, session.nowMs(), new ArrayDeque<>(events));
   }
 
   /** One execution of the schedule. */
-  record Course(
+  record Playback(
       Session session, Consumer<Consumer<RaftoralClient>> sends, long beganMs, Queue<Event> left) {
     /** Advances time and sends due requests, until the condition holds or none are left. */
     void await(BooleanSupplier done) {

@@ -61,37 +61,37 @@ import org.jspecify.annotations.Nullable;
  */
 final class Session {
   /** The timeout of every wait, in Raft time. Skipped time does not count. */
-  static final Duration PATIENCE = Duration.ofMinutes(10);
+  static final Duration WAIT_TIMEOUT = Duration.ofMinutes(10);
 
   /**
    * Shorter idle periods are not skipped: the timer may be waiting for Raft, whose time does not
    * advance in a skip.
    */
-  private static final long MIN_LEAP_NANOS = 500_000_000L;
+  private static final long MIN_SKIP_NANOS = 500_000_000L;
 
   /**
    * The minimum time between skips if every node owns workflows. A follower's work starts with
    * messages to its peers, so it does not appear in the log immediately.
    */
-  private static final long OWNERS_NANOS = 100_000_000L;
+  private static final long SKIP_INTERVAL_WITH_OWNERS_NANOS = 100_000_000L;
 
   /**
    * After this many skips without a commit, time skipping pauses so that waiting runs can be
    * evicted.
    */
-  private static final int FIRST_REST_LEAPS = 50_000;
+  private static final int SKIPS_BEFORE_FIRST_PAUSE = 50_000;
 
   /** Longer than it takes to evict a waiting run. */
-  private static final long REST_NANOS = 25_000_000_000L;
+  private static final long SKIP_PAUSE_NANOS = 25_000_000_000L;
 
   /** The time allowed for shadows to catch up, including an election. */
-  private static final Duration LAST = Duration.ofSeconds(3);
+  private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(3);
 
   /** The log compaction threshold, unless a test needs snapshots. */
   static final int SNAPSHOT_ENTRIES = 1_000;
 
   /** The fraction of an equal share of the slots that each node must own. */
-  private static final double LEAST_SHARE = 0.7;
+  private static final double MIN_SHARE = 0.7;
 
   /** The downtime of a node that crashes at a side effect. It is long enough for a failover. */
   private static final long DOWN_NANOS = 2_000_000_000L;
@@ -106,22 +106,22 @@ final class Session {
   private final Envelopes envelopes;
   private final Marks marks = new Marks();
   private final Map<Integer, List<Step>> steps = new TreeMap<>();
-  private final EffectCrashes deaths = new EffectCrashes();
+  private final EffectCrashes effectCrashes = new EffectCrashes();
   private final Callers callers = new Callers();
 
   private final Setup setup;
-  private final Mistakes mistakes;
+  private final UserErrors userErrors;
   private final SimulatedWorkers workers;
 
   /** For each deployment, newest first, the types that its nodes had before. */
   private final Deque<Map<Integer, List<WorkflowType<?, ?>>>> rollbacks = new ArrayDeque<>();
 
-  // The commit index at which {@code leaps} was last reset.
+  // The commit index at which {@code skips} was last reset.
 
   private long committed;
-  private int leaps;
-  private int restAfter = FIRST_REST_LEAPS;
-  private long restUntilNanos;
+  private int skips;
+  private int pauseAfterSkips = SKIPS_BEFORE_FIRST_PAUSE;
+  private long pausedUntilNanos;
 
   Session(
       int size,
@@ -171,7 +171,7 @@ final class Session {
             envelopes);
     cluster = new SimCluster(world, plan, Trace.recent(), marks, setup);
     control = new ClusterControl(cluster);
-    mistakes = new Mistakes(control, types);
+    userErrors = new UserErrors(control, types);
     workers = new SimulatedWorkers(this, world, threads, envelopes);
     cluster.start();
     await("a leader", () -> control.active() != 0);
@@ -181,7 +181,7 @@ final class Session {
         () ->
             IntStream.rangeClosed(1, size)
                 .allMatch(node -> engine(node).views().format() == Format.NEWEST));
-    if (setup.everyNode && !runFor(PATIENCE, this::isShared)) {
+    if (setup.everyNode && !runFor(WAIT_TIMEOUT, this::areSlotsDistributed)) {
       throw new AssertionError("the nodes do not share the workflows" + cluster.describeNodes());
     }
   }
@@ -233,7 +233,7 @@ final class Session {
   private void restartWith(int node, List<WorkflowType<?, ?>> types) {
     flushState(node);
     setup.deployed.put(node, types);
-    mistakes.deployed(types);
+    userErrors.deployed(types);
     control.kill(node);
     control.restart(node);
     announce(node);
@@ -265,9 +265,9 @@ final class Session {
     return control.isUp(node) && (leader == 0 || leader == node || control.reaches(leader, node));
   }
 
-  private boolean isShared() {
+  private boolean areSlotsDistributed() {
     return IntStream.rangeClosed(1, size)
-        .allMatch(node -> engine(node).ownership().share() > LEAST_SHARE / size);
+        .allMatch(node -> engine(node).ownership().share() > MIN_SHARE / size);
   }
 
   private WorkflowEngine engine(int node) {
@@ -296,8 +296,8 @@ final class Session {
     return steps.getOrDefault(node, List.of());
   }
 
-  EffectCrashes deaths() {
-    return deaths;
+  EffectCrashes effectCrashes() {
+    return effectCrashes;
   }
 
   /** Returns the number of snapshots that all nodes have installed. */
@@ -342,7 +342,7 @@ final class Session {
   void awaitEnd(String workflowId, BooleanSupplier done) {
     await(
         () -> "workflow " + workflowId + " has not ended",
-        () -> mistakes.unfinished(workflowId),
+        () -> userErrors.unfinished(workflowId),
         done);
   }
 
@@ -352,13 +352,13 @@ final class Session {
   }
 
   private void await(Supplier<String> what, Supplier<String> why, BooleanSupplier done) {
-    long deadline = world.nowNanos() + PATIENCE.toNanos();
+    long deadline = world.nowNanos() + WAIT_TIMEOUT.toNanos();
     pass(Long.MAX_VALUE, () -> done.getAsBoolean() || world.nowNanos() > deadline);
     if (!done.getAsBoolean()) {
       throw new AssertionError(
           what.get()
               + " within "
-              + PATIENCE.toMinutes()
+              + WAIT_TIMEOUT.toMinutes()
               + " simulated minutes"
               + why.get()
               + cluster.describeNodes());
@@ -415,14 +415,15 @@ final class Session {
     if (control.isIdle()) {
       long alarm = control.nextAlarmNanos();
       long most = untilMs == Long.MAX_VALUE ? Long.MAX_VALUE : (untilMs - nowMs()) * 1_000_000;
-      long leap = Math.min(alarm < 0 ? Long.MAX_VALUE : alarm, most);
-      if (leap >= MIN_LEAP_NANOS
-          && leap < Long.MAX_VALUE
+      long skip = Math.min(alarm < 0 ? Long.MAX_VALUE : alarm, most);
+      if (skip >= MIN_SKIP_NANOS
+          && skip < Long.MAX_VALUE
           && !workers.isBusy()
           && !isSkippingPaused()) {
-        control.skipTime(leap);
+        control.skipTime(skip);
         if (setup.everyNode) {
-          restUntilNanos = Math.max(restUntilNanos, world.nowNanos() + OWNERS_NANOS);
+          pausedUntilNanos =
+              Math.max(pausedUntilNanos, world.nowNanos() + SKIP_INTERVAL_WITH_OWNERS_NANOS);
         }
       }
     }
@@ -437,14 +438,14 @@ final class Session {
   private boolean isSkippingPaused() {
     if (control.committed() != committed) {
       committed = control.committed();
-      leaps = 0;
-      restAfter = FIRST_REST_LEAPS;
+      skips = 0;
+      pauseAfterSkips = SKIPS_BEFORE_FIRST_PAUSE;
     }
-    if (++leaps == restAfter) {
-      restAfter *= 8;
-      restUntilNanos = world.nowNanos() + REST_NANOS;
+    if (++skips == pauseAfterSkips) {
+      pauseAfterSkips *= 8;
+      pausedUntilNanos = world.nowNanos() + SKIP_PAUSE_NANOS;
     }
-    return world.nowNanos() < restUntilNanos;
+    return world.nowNanos() < pausedUntilNanos;
   }
 
   private void event(long untilNanos) {
@@ -454,22 +455,22 @@ final class Session {
       if (world.isIntruded()) {
         // The code may have been waiting for a thread whose call was rejected.
         String refused = callers.mistake();
-        throw new AssertionError(refused != null ? refused : mistakes.blocking(), stopped);
+        throw new AssertionError(refused != null ? refused : userErrors.blocking(), stopped);
       }
       throw stopped;
     }
-    int dying = deaths.next();
+    int dying = effectCrashes.next();
     if (dying != 0) {
       control.kill(dying);
       world.after(DOWN_NANOS, dying, EventKind.PROCESS, () -> control.restart(dying));
     }
-    callers.look();
+    callers.wakeWaiters();
     check();
   }
 
   /** Lets the shadows catch up. */
   void awaitShadows() {
-    runFor(LAST, control::isIdle);
+    runFor(CATCH_UP_TIMEOUT, control::isIdle);
   }
 
   /**
@@ -493,14 +494,14 @@ final class Session {
     WorkflowEngine engine = control.engine(node);
     if (engine != null) {
       engine.setDivergenceReporter(
-          report -> mistakes.diverged(node, report.workflowId(), report.divergence().problem()));
+          report -> userErrors.diverged(node, report.workflowId(), report.divergence().problem()));
     }
   }
 
   /** Fails on an error in the user's code, or if Raftoral has violated an invariant. */
   void check() {
-    String wrong = callers.mistake() == null ? mistakes.divergence() : callers.mistake();
-    wrong = wrong == null ? mistakes.forbiddenMutation() : wrong;
+    String wrong = callers.mistake() == null ? userErrors.divergence() : callers.mistake();
+    wrong = wrong == null ? userErrors.forbiddenMutation() : wrong;
     if (wrong != null) {
       throw new AssertionError(envelopes.showText(wrong));
     }
@@ -510,8 +511,8 @@ final class Session {
     }
   }
 
-  Mistakes mistakes() {
-    return mistakes;
+  UserErrors userErrors() {
+    return userErrors;
   }
 
   /** The user's workflows on every node. */
@@ -620,13 +621,13 @@ final class Session {
     @Override
     public void atEffect(
         int node, SimRuntime runtime, EngineRuntime.EffectRun effect, boolean over) {
-      deaths.at(node, runtime, effect, over);
+      effectCrashes.at(node, runtime, effect, over);
     }
 
     @Override
     public void recordWritten(
         int node, StateKey key, byte @Nullable [] before, byte @Nullable [] value) {
-      deaths.written(node, key, value);
+      effectCrashes.written(node, key, value);
     }
 
     @Override
@@ -634,7 +635,7 @@ final class Session {
       return new MutationListener() {
         @Override
         public void changedInPlace(String workflowType, String variable) {
-          mistakes.changedInPlace(workflowType, variable);
+          userErrors.changedInPlace(workflowType, variable);
         }
 
         @Override
@@ -665,7 +666,7 @@ final class Session {
   /** Handles a blocked replica. A divergence is reported as an error in the user's code. */
   private void blocked(int node, String workflowId, RunProblem problem) {
     if (problem.kind() == RunProblem.Kind.DIVERGED) {
-      mistakes.diverged(node, workflowId, problem);
+      userErrors.diverged(node, workflowId, problem);
     } else if (!Envelopes.reportsCodecFailure(problem.message())
         && !LargeValues.reportsFailure(problem.message())
         && !Suspension.isCauseOf(problem)) {

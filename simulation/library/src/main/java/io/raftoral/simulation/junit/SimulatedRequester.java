@@ -22,7 +22,7 @@ import java.util.function.Supplier;
  */
 final class SimulatedRequester implements Requester {
   /** The default client timeout. It is effectively infinite, so the session's timeout applies. */
-  static final Duration PATIENCE = Duration.ofDays(36_500);
+  static final Duration DEFAULT_TIMEOUT = Duration.ofDays(36_500);
 
   private static final Duration ATTEMPT = Duration.ofSeconds(2);
   private static final Duration RETRY = Duration.ofMillis(50);
@@ -136,7 +136,7 @@ final class SimulatedRequester implements Requester {
       session.await("a leader", () -> session.control().active() != 0);
       int node = session.control().active();
       CompletableFuture<Answer> future = cluster.engine(node).waits().await(wait);
-      if (leftMs > PATIENCE.toMillis() / 2) {
+      if (leftMs > DEFAULT_TIMEOUT.toMillis() / 2) {
         BooleanSupplier over = () -> future.isDone() || session.control().active() != node;
         if (wait instanceof Request.AwaitEnd end) {
           session.awaitEnd(end.workflowId(), over);

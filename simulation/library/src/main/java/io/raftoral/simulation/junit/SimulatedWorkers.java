@@ -128,6 +128,6 @@ final class SimulatedWorkers implements SimWorker.Environment {
 
   @Override
   public void await(BooleanSupplier condition) {
-    session.runFor(Session.PATIENCE, condition);
+    session.runFor(Session.WAIT_TIMEOUT, condition);
   }
 }

@@ -124,7 +124,7 @@ public class VirtualCluster implements AutoCloseable {
             settings.owners,
             envelopes());
     if (settings.failOnInPlaceMutation) {
-      open.mistakes().forbidMutations();
+      open.userErrors().forbidMutations();
     }
     settings.workers.forEach(open.workers()::supervise);
   }
@@ -141,10 +141,10 @@ public class VirtualCluster implements AutoCloseable {
     open = null;
     if (ending != null) {
       ending.end();
-      if (!ending.deaths().left().isEmpty()) {
+      if (!ending.effectCrashes().left().isEmpty()) {
         throw new AssertionError(
             "the leader was set to crash at a side effect that no workflow reached: "
-                + ending.deaths().left());
+                + ending.effectCrashes().left());
       }
     }
   }
@@ -176,7 +176,7 @@ public class VirtualCluster implements AutoCloseable {
   public RaftoralClient client() {
     return new ProtocolClient(
             new SimulatedRequester(this),
-            SimulatedRequester.PATIENCE,
+            SimulatedRequester.DEFAULT_TIMEOUT,
             settings.clientInterceptors,
             settings.valueCodec)
         .withPayloadStore(settings.payloadStore);
@@ -577,7 +577,7 @@ public class VirtualCluster implements AutoCloseable {
    *     unless its annotation sets another
    */
   public void killLeader(EffectMoment moment, String effect) {
-    session().deaths().add(moment, effect);
+    session().effectCrashes().add(moment, effect);
   }
 
   /** Kills a node, which loses its unsynced writes and stays down until it is restarted. */

@@ -19,13 +19,13 @@ import java.util.List;
  * are split at random, which must not affect the result.
  */
 public final class EngineMachine implements StateMachine {
-  private static final double CUT_CHANCE = 0.3;
+  private static final double SPLIT_CHANCE = 0.3;
 
   /**
    * The chance of writing applied state immediately. Otherwise the engine writes lazily, usually on
    * a read.
    */
-  private static final double AT_ONCE_CHANCE = 0.3;
+  private static final double EAGER_WRITE_CHANCE = 0.3;
 
   /** Receives the state machine's events. */
   public interface Observer {
@@ -142,14 +142,14 @@ public final class EngineMachine implements StateMachine {
   public void apply(List<Committed> batch) {
     for (int from = 0; from < batch.size(); ) {
       int to = from + 1;
-      while (to < batch.size() && !random.chance(CUT_CHANCE)) {
+      while (to < batch.size() && !random.chance(SPLIT_CHANCE)) {
         to++;
       }
       List<Committed> piece = batch.subList(from, to);
       long last = piece.getLast().index();
       state.next(last);
       setup.applying(node, piece);
-      engine.apply(piece, setup.watchesWrites(piece) || random.chance(AT_ONCE_CHANCE));
+      engine.apply(piece, setup.watchesWrites(piece) || random.chance(EAGER_WRITE_CHANCE));
       setup.applied(node, piece, engine);
       for (Committed entry : piece) {
         observer.applied(entry, entry.index() == state.writtenIndex() ? state.digest() : 0);

@@ -21,11 +21,11 @@ final class HandedOverThreads implements EngineThreads {
   private static final Logger LOG = LoggerFactory.getLogger(HandedOverThreads.class);
 
   /** Generous, because side effects may be allowed to block. */
-  private static final long PATIENCE_MS = 10_000;
+  private static final long WARN_AFTER_MS = 10_000;
 
   private final Turns turns;
-  private final long patienceMs;
-  private final Consumer<String> told;
+  private final long warnAfterMs;
+  private final Consumer<String> onWarning;
   private @Nullable BatonThread running;
 
   /**
@@ -35,20 +35,20 @@ final class HandedOverThreads implements EngineThreads {
   private @Nullable String lost;
 
   HandedOverThreads(Turns turns) {
-    this(turns, PATIENCE_MS, LOG::warn);
+    this(turns, WARN_AFTER_MS, LOG::warn);
   }
 
   /** Creates a scheduler that warns of threads that keep the baton for this long, in real time. */
-  HandedOverThreads(Turns turns, long patienceMs, Consumer<String> told) {
+  HandedOverThreads(Turns turns, long warnAfterMs, Consumer<String> onWarning) {
     this.turns = turns;
-    this.patienceMs = patienceMs;
-    this.told = told;
+    this.warnAfterMs = warnAfterMs;
+    this.onWarning = onWarning;
   }
 
   @Override
   public EngineRuntime.EngineThread spawn(String name, Runnable body) {
     BatonThread thread = new BatonThread();
-    thread.thread = Thread.ofVirtual().name(name).start(() -> thread.live(body));
+    thread.thread = Thread.ofVirtual().name(name).start(() -> thread.runBody(body));
     turns.soon(thread);
     return thread;
   }
@@ -84,7 +84,7 @@ final class HandedOverThreads implements EngineThreads {
     private boolean permit;
     private boolean ended;
 
-    private void live(Runnable body) {
+    private void runBody(Runnable body) {
       baton.acquireUninterruptibly();
       try {
         body.run();
@@ -103,27 +103,27 @@ final class HandedOverThreads implements EngineThreads {
       if (!ended) {
         running = this;
         baton.release();
-        boolean isTold = false;
+        boolean warned = false;
         while (!hasReturned()) {
-          String place = isTold ? "" : place();
-          if (!place.isEmpty()) {
-            isTold = true;
-            told.accept(waitingAt(place));
+          String location = warned ? "" : location();
+          if (!location.isEmpty()) {
+            warned = true;
+            onWarning.accept(waitingAt(location));
           }
         }
         running = null;
       }
     }
 
-    private String waitingAt(String place) {
+    private String waitingAt(String location) {
       return "the simulated cluster waits for "
           + Objects.requireNonNull(thread).getName()
           + ", which loops or blocks at "
-          + place;
+          + location;
     }
 
     /** Returns the topmost stack frame outside the JDK, or an empty string. */
-    private String place() {
+    private String location() {
       return Arrays.stream(stackTrace())
           .filter(each -> !each.getClassName().startsWith("java."))
           .map(StackTraceElement::toString)
@@ -138,10 +138,10 @@ final class HandedOverThreads implements EngineThreads {
      */
     private boolean hasReturned() {
       try {
-        return returned.tryAcquire(patienceMs, TimeUnit.MILLISECONDS);
+        return returned.tryAcquire(warnAfterMs, TimeUnit.MILLISECONDS);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        lost = waitingAt(place());
+        lost = waitingAt(location());
         throw new AssertionError(lost, e);
       }
     }

@@ -21,7 +21,7 @@ public final class World {
   static final int MAX_PENDING_EVENTS = 4_000_000;
 
   /** Cancelled events are purged at this queue size, and again whenever it has doubled. */
-  private static final int MIN_FULL = 10_000;
+  private static final int MIN_PURGE_SIZE = 10_000;
 
   static {
     QueuedLog.writeAtOnce();
@@ -30,7 +30,7 @@ public final class World {
   private final long seed;
   private final SimRandom ties;
   private final PriorityQueue<Event> queue = new PriorityQueue<>(1024);
-  private int fullAt = MIN_FULL;
+  private int purgeAtSize = MIN_PURGE_SIZE;
   private long nowNanos;
   private long sequence;
   private long executed;
@@ -94,10 +94,10 @@ public final class World {
     if (timeNanos < nowNanos) {
       throw new IllegalArgumentException("event in the past: " + timeNanos + " < " + nowNanos);
     }
-    if (queue.size() >= fullAt) {
+    if (queue.size() >= purgeAtSize) {
       // Cancelled timers would otherwise stay until their deadlines, which may be years away.
       queue.removeIf(event -> !event.isPending());
-      fullAt = Math.max(MIN_FULL, 2 * queue.size());
+      purgeAtSize = Math.max(MIN_PURGE_SIZE, 2 * queue.size());
     }
     if (queue.size() >= MAX_PENDING_EVENTS) {
       throw new IllegalStateException(

@@ -10,11 +10,11 @@ class NodeClockTest {
   private final NodeClock clock = new NodeClock(world, 0);
   private final long bootedMs = clock.nowMs();
 
-  private void passes(long ms) {
+  private void advance(long ms) {
     world.step(world.nowNanos() + ms * 1_000_000);
   }
 
-  private long steadyMs() {
+  private long monotonicMs() {
     return clock.nanoTime() / 1_000_000;
   }
 
@@ -24,28 +24,28 @@ class NodeClockTest {
 
   @Test
   void onlyTheWallClockAdvancesWhileTheMachineIsSuspended() {
-    passes(100);
+    advance(100);
     clock.suspend(1_000_000_000);
-    passes(400);
-    assertThat(steadyMs()).isEqualTo(100);
+    advance(400);
+    assertThat(monotonicMs()).isEqualTo(100);
     assertThat(wallMs()).isEqualTo(500);
-    passes(800);
-    assertThat(steadyMs()).isEqualTo(300);
+    advance(800);
+    assertThat(monotonicMs()).isEqualTo(300);
     assertThat(wallMs()).isEqualTo(1_300);
   }
 
   @Test
   void overlappingSuspensionsAreMerged() {
     clock.suspend(1_000_000_000);
-    passes(500);
+    advance(500);
     clock.suspend(100_000_000);
-    passes(1_000);
-    assertThat(steadyMs()).isEqualTo(500);
+    advance(1_000);
+    assertThat(monotonicMs()).isEqualTo(500);
     clock.suspend(50_000_000);
-    passes(10);
+    advance(10);
     clock.resume();
-    passes(90);
-    assertThat(steadyMs()).isEqualTo(590);
+    advance(90);
+    assertThat(monotonicMs()).isEqualTo(590);
     assertThat(wallMs()).isEqualTo(1_600);
   }
 
@@ -53,7 +53,7 @@ class NodeClockTest {
   void clockDriftAppliesOnlyWhileTheMachineIsAwake() {
     clock.runAt(0.5);
     clock.suspend(1_000_000_000);
-    passes(1_200);
-    assertThat(steadyMs()).isEqualTo(100);
+    advance(1_200);
+    assertThat(monotonicMs()).isEqualTo(100);
   }
 }

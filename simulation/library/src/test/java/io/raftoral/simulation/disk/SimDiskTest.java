@@ -61,7 +61,7 @@ class SimDiskTest {
     }
   }
 
-  private static final class Told implements LogStore.Completion {
+  private static final class RecordingCallback implements LogStore.Completion {
     boolean written;
     boolean failed;
 
@@ -96,14 +96,14 @@ class SimDiskTest {
 
   @Test
   void writeIsDurableBeforeItIsAcknowledged() {
-    Told told = new Told();
-    opened(disk).write(List.of(write(1, 1, true)), told);
+    RecordingCallback callback = new RecordingCallback();
+    opened(disk).write(List.of(write(1, 1, true)), callback);
     while (disk.media(1).lastIndex() == 0) {
-      assertThat(told.written).isFalse();
+      assertThat(callback.written).isFalse();
       assertThat(world.step(Long.MAX_VALUE - 1)).isTrue();
     }
     runAll(world);
-    assertThat(told.written).isTrue();
+    assertThat(callback.written).isTrue();
     assertThat(disk.media(1).hardState()).isEqualTo(new HardState(1, 1, 0));
   }
 
@@ -115,7 +115,7 @@ class SimDiskTest {
       SimDisk cut = newDisk(other);
       SimDisk.Session session = opened(cut);
       for (long index = 1; index <= 3; index++) {
-        session.write(List.of(write(index, 1, false)), new Told());
+        session.write(List.of(write(index, 1, false)), new RecordingCallback());
         runAll(other);
       }
       cut.crash(true);
@@ -130,12 +130,12 @@ class SimDiskTest {
     for (long seed = 0; seed < 100; seed++) {
       World other = new World(seed);
       SimDisk cut = newDisk(other);
-      Told told = new Told();
+      RecordingCallback callback = new RecordingCallback();
       cut.onCrash(() -> cut.crash(true));
       cut.crashAt(DiskPoint.AFTER_WRITE, 1);
-      opened(cut).write(List.of(write(1, 1, true), write(2, 1, true), write(3, 1, true)), told);
+      opened(cut).write(List.of(write(1, 1, true), write(2, 1, true), write(3, 1, true)), callback);
       runAll(other);
-      assertThat(told.written).isFalse();
+      assertThat(callback.written).isFalse();
       left.add(cut.media(1).lastIndex());
     }
     assertThat(left).containsExactly(0L, 3L);
@@ -148,37 +148,37 @@ class SimDiskTest {
         .isEqualTo(LogLayout.SEGMENTS);
     disk.onCrash(() -> disk.crash(false));
     disk.crashAt(DiskPoint.AFTER_WRITE, 1);
-    opened(disk).write(List.of(write(1, 1, true), write(2, 1, true)), new Told());
+    opened(disk).write(List.of(write(1, 1, true), write(2, 1, true)), new RecordingCallback());
     runAll(world);
     assertThat(disk.media(1).lastIndex()).isEqualTo(2);
   }
 
   @Test
-  void crashBeforeTheWriteLeavesNothingOfItAcknowledged() {
-    Told told = new Told();
+  void aCrashBeforeAWritePreventsItsAcknowledgement() {
+    RecordingCallback callback = new RecordingCallback();
     disk.onCrash(() -> disk.crash(true));
     disk.crashAt(DiskPoint.BEFORE_WRITE, 1);
-    opened(disk).write(List.of(write(1, 1, true)), told);
+    opened(disk).write(List.of(write(1, 1, true)), callback);
     runAll(world);
-    assertThat(told.written).isFalse();
+    assertThat(callback.written).isFalse();
   }
 
   @Test
   void aCrashAfterTheSyncKeepsTheDataWithoutAcknowledgingIt() {
-    Told told = new Told();
+    RecordingCallback callback = new RecordingCallback();
     disk.onCrash(() -> disk.crash(true));
     disk.crashAt(DiskPoint.AFTER_SYNC, 1);
-    opened(disk).write(List.of(write(1, 1, true)), told);
+    opened(disk).write(List.of(write(1, 1, true)), callback);
     runAll(world);
-    assertThat(told.written).isFalse();
+    assertThat(callback.written).isFalse();
     assertThat(disk.media(1).lastIndex()).isEqualTo(1);
   }
 
   @Test
   void afterAFailedSyncNothingIsEverAcknowledged() {
     SimDisk.Session session = opened(disk);
-    Told first = new Told();
-    Told second = new Told();
+    RecordingCallback first = new RecordingCallback();
+    RecordingCallback second = new RecordingCallback();
     disk.failNext(true);
     session.write(List.of(write(1, 1, true)), first);
     runAll(world);
@@ -195,7 +195,7 @@ class SimDiskTest {
     for (long seed = 0; seed < 200; seed++) {
       World other = new World(seed);
       SimDisk flipped = newDisk(other);
-      opened(flipped).write(List.of(write(1, 1, true), write(2, 1, true)), new Told());
+      opened(flipped).write(List.of(write(1, 1, true), write(2, 1, true)), new RecordingCallback());
       runAll(other);
       flipped.crash(false);
       flipped.damage();
@@ -204,37 +204,37 @@ class SimDiskTest {
   }
 
   @Test
-  void syncThatSucceedsAfterOneThatFailedMakesNothingDurable() {
+  void retryingAFailedSyncDoesNotMakeTheDataDurable() {
     SimDisk.Session session = opened(disk);
-    session.write(List.of(write(1, 1, true)), new Told());
+    session.write(List.of(write(1, 1, true)), new RecordingCallback());
     disk.failNext(true);
     runAll(world);
     disk.heal();
-    session.write(List.of(write(2, 1, true)), new Told());
+    session.write(List.of(write(2, 1, true)), new RecordingCallback());
     runAll(world);
     assertThat(disk.media(1).lastIndex()).isZero();
   }
 
   @Test
-  void writesThatWaitShareOneSync() {
+  void pendingWritesShareOneSync() {
     SimDisk.Session session = opened(disk);
-    List<Told> told = new ArrayList<>();
+    List<RecordingCallback> callback = new ArrayList<>();
     for (int i = 1; i <= 10; i++) {
-      told.add(new Told());
-      session.write(List.of(write(i, 1, true)), told.getLast());
+      callback.add(new RecordingCallback());
+      session.write(List.of(write(i, 1, true)), callback.getLast());
     }
     runAll(world);
-    assertThat(told).allMatch(t -> t.written);
+    assertThat(callback).allMatch(t -> t.written);
     // One batch: a write and a sync.
     assertThat(disk.operations()).isEqualTo(2);
   }
 
   @Test
-  void readersSeeOnlyWhatTheyWereToldIsDurable() {
+  void readersSeeOnlyEntriesReportedAsPersisted() {
     SimDisk.Session session = disk.open();
     GroupLog log = session.open(1);
     LogWrite write = write(1, 1, true);
-    session.write(List.of(write), new Told());
+    session.write(List.of(write), new RecordingCallback());
     runAll(world);
     assertThat(log.lastIndex()).isZero();
     log.persisted(write);

@@ -151,7 +151,7 @@ class CodecOutageTest {
   }
 
   @Test
-  void aNewOwnerWithoutKeysResumesWhenTheyReturn() {
+  void aNewOwnerResumesOnceTheKeyServiceRecovers() {
     WorkflowType<String, String> type =
         WorkflowType.of(
             "pay",

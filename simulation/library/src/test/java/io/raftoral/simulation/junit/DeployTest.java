@@ -69,12 +69,12 @@ class DeployTest {
       world.clear();
       try (SimulatedCluster cluster =
           SimulatedCluster.of(3).owners(owners).register(Before.class, world).build().open()) {
-        var old = cluster.start(Before::run, "old", "a");
+        var oldRun = cluster.start(Before::run, "old", "a");
         cluster.advance(Duration.ofDays(1));
         cluster.deploy(After.class, world);
-        var young = cluster.start(After::run, "young", "b");
-        assertThat(old.result()).isEqualTo("mail and send a");
-        assertThat(young.result()).isEqualTo("mail and send b");
+        var newRun = cluster.start(After::run, "young", "b");
+        assertThat(oldRun.result()).isEqualTo("mail and send a");
+        assertThat(newRun.result()).isEqualTo("mail and send b");
         assertThat(world)
             .containsExactly(
                 "charge a", "check b", "charge b", "mail and send a", "mail and send b");
@@ -95,7 +95,7 @@ class DeployTest {
           });
 
   @Test
-  void aNewVersionTakesOverWhereTheOldOneContinuesAsNew() {
+  void continueAsNewSwitchesToTheNewVersion() {
     try (SimulatedCluster cluster = SimulatedCluster.of(3).register(SLEEPS).build().open()) {
       SimulatedRun<String> run = cluster.start(SLEEPS, "r", "x");
       cluster.deploy(type(2, (context, text) -> "version 2 of " + text));
@@ -104,8 +104,8 @@ class DeployTest {
   }
 
   @Test
-  void aChangeThatOpenRunsDoNotSurviveFailsTheTest() {
-    WorkflowType<String, String> careless =
+  void aDeploymentThatBreaksOpenRunsFailsTheTest() {
+    WorkflowType<String, String> incompatible =
         type(
             1,
             (context, text) -> {
@@ -119,7 +119,7 @@ class DeployTest {
                   SimulatedCluster.of(3).register(SLEEPS).build().open()) {
                 cluster.start(SLEEPS, "r", "x");
                 cluster.advance(Duration.ofHours(1));
-                cluster.deploy(careless);
+                cluster.deploy(incompatible);
                 cluster.advance(Duration.ofDays(2));
               }
             })

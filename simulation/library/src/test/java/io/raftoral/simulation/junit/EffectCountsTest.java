@@ -73,7 +73,7 @@ class EffectCountsTest {
 
   @Test
   void tooManyCountersAreRejected() {
-    WorkflowType<String, String> careless =
+    WorkflowType<String, String> tooManyCounters =
         WorkflowType.of(
             "careless",
             1,
@@ -91,8 +91,8 @@ class EffectCountsTest {
                           return "done";
                         })
                     .call());
-    try (VirtualCluster other = SimulatedCluster.of(1).register(careless).open()) {
-      assertThatThrownBy(() -> other.start(careless, "c", "").result())
+    try (VirtualCluster other = SimulatedCluster.of(1).register(tooManyCounters).open()) {
+      assertThatThrownBy(() -> other.start(tooManyCounters, "c", "").result())
           .hasMessageContaining(
               "a run can have at most 64 counters, so counter thing 64 cannot be added");
     }

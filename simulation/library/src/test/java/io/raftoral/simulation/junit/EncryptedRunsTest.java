@@ -87,7 +87,7 @@ class EncryptedRunsTest {
   @Test
   void divergenceIsStillDetected() {
     // Each replica increments the shared counter, so their values differ.
-    WorkflowType<String, String> moody =
+    WorkflowType<String, String> nondeterministic =
         WorkflowType.of(
             "moody",
             1,
@@ -100,10 +100,10 @@ class EncryptedRunsTest {
               return context.receive("never", String.class);
             });
     SimulatedCluster cluster =
-        SimulatedCluster.of(3).register(moody).valueCodec(CODEC).build().open();
+        SimulatedCluster.of(3).register(nondeterministic).valueCodec(CODEC).build().open();
     assertThatThrownBy(
             () -> {
-              cluster.start(moody, "m", "Ada");
+              cluster.start(nondeterministic, "m", "Ada");
               cluster.close();
             })
         .isInstanceOf(AssertionError.class)

@@ -58,7 +58,7 @@ final class Features {
           });
 
   /** Returns the headers that the run and its effects see. */
-  private final WorkflowType<String, String> heir =
+  private final WorkflowType<String, String> headerReporter =
       WorkflowType.of(
           "heir",
           1,
@@ -77,11 +77,12 @@ final class Features {
 
   /** Returns the child workflow types that the features need. */
   List<WorkflowType<?, ?>> children() {
-    return List.of(child, heir);
+    return List.of(child, headerReporter);
   }
 
   List<Feature> all() {
-    return Stream.of(state(), effects(), time(), messages(), branches(), offspring(), lives())
+    return Stream.of(
+            state(), effects(), time(), messages(), branches(), childWorkflows(), lifecycle())
         .flatMap(List::stream)
         .toList();
   }
@@ -303,9 +304,9 @@ final class Features {
         Feature.of(
             "deadlines",
             (context, none) -> {
-              boolean came = context.receive("answer", String.class, HOUR).isPresent();
+              boolean received = context.receive("answer", String.class, HOUR).isPresent();
               boolean held = context.await(() -> false, HOUR);
-              return act(context, "remind") + " " + came + held;
+              return act(context, "remind") + " " + received + held;
             },
             "remind falsefalse",
             "remind"),
@@ -442,7 +443,7 @@ final class Features {
             "tidy"));
   }
 
-  private List<Feature> offspring() {
+  private List<Feature> childWorkflows() {
     return List.of(
         Feature.of(
             "children",
@@ -483,7 +484,7 @@ final class Features {
                 }));
   }
 
-  private List<Feature> lives() {
+  private List<Feature> lifecycle() {
     return List.of(
         Feature.of(
                 "saga",
@@ -521,7 +522,7 @@ final class Features {
                   act(context, context.headers() + round);
                   return round.isEmpty()
                       ? context.continueAsNew("2")
-                      : context.startChild(heir, "heir", "").result();
+                      : context.startChild(headerReporter, "heir", "").result();
                 },
                 "{tenant=blue} {tenant=blue}",
                 "{tenant=blue}",

@@ -33,7 +33,7 @@ class InPlaceMutationTest {
   }
 
   @Test
-  void aMutationFailsTheTestOnlyOnRequest() {
+  void anInPlaceMutationFailsTheTestOnlyIfConfigured() {
     assertThat(run(SimulatedCluster.of(1), false)).isEqualTo(1);
     assertThatThrownBy(() -> run(SimulatedCluster.of(1).failOnInPlaceMutation(), false))
         .isInstanceOf(AssertionError.class)

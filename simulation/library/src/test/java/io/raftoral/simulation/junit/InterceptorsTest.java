@@ -57,11 +57,11 @@ class InterceptorsTest {
   }
 
   /** Records live events, and ignores replayed ones. */
-  private final class Log implements WorkflowInterceptor {
+  private final class RecordingInterceptor implements WorkflowInterceptor {
     private final String name;
     private int threads;
 
-    private Log(String name) {
+    private RecordingInterceptor(String name) {
       this.name = name;
     }
 
@@ -95,8 +95,8 @@ class InterceptorsTest {
 
   @Test
   void interceptorsSeeEachThreadAndAttemptOnceInRegistrationOrder() {
-    Log outer = new Log("outer");
-    try (SimulatedCluster cluster = cluster(work, outer, new Log("inner"))) {
+    RecordingInterceptor outer = new RecordingInterceptor("outer");
+    try (SimulatedCluster cluster = cluster(work, outer, new RecordingInterceptor("inner"))) {
       assertThat(cluster.start(work, "w", "").result()).isEqualTo("abc");
     }
     assertThat(seen)
@@ -117,7 +117,7 @@ class InterceptorsTest {
 
   @Test
   void stepsReplayedAfterAFailoverAreNotReportedAsLive() {
-    try (SimulatedCluster cluster = cluster(work, new Log("log"))) {
+    try (SimulatedCluster cluster = cluster(work, new RecordingInterceptor("log"))) {
       SimulatedRun<String> run = cluster.start(work, "w", "");
       cluster.advance(Duration.ofMinutes(1));
       cluster.restartAll();
@@ -127,7 +127,7 @@ class InterceptorsTest {
   }
 
   /** Violates the interceptor contract in every way. */
-  private static final class Nuisance implements WorkflowInterceptor {
+  private static final class MisbehavingInterceptor implements WorkflowInterceptor {
     private int calls;
 
     @Override
@@ -161,7 +161,8 @@ class InterceptorsTest {
 
   @Test
   void failingInterceptorsDoNotAffectTheRun() {
-    try (SimulatedCluster cluster = cluster(work, new Nuisance(), new Log("log"))) {
+    try (SimulatedCluster cluster =
+        cluster(work, new MisbehavingInterceptor(), new RecordingInterceptor("log"))) {
       for (int i = 0; i < 4; i++) {
         assertThat(cluster.start(work, "w" + i, "").result()).isEqualTo("abc");
       }

@@ -303,7 +303,7 @@ class LargeValuesTest {
   }
 
   @Test
-  void theRestartPointDoesNotTakeALargeResultForAFailure() {
+  void theRestartPointDoesNotMistakeALargeResultForAFailure() {
     WorkflowType<String, String> type =
         type(
             "w",

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * any divergence.
  */
 class MarkerRolloutTest {
-  private static final Duration MOMENT = Duration.ofMillis(300);
+  private static final Duration SHORT_WAIT = Duration.ofMillis(300);
   private static final List<String> CANARY = List.of("n1");
 
   private final List<String> effects = new ArrayList<>();
@@ -88,7 +88,7 @@ class MarkerRolloutTest {
   }
 
   /** Makes a node the leader, and waits for the slots to be distributed. */
-  static void lead(SimulatedCluster cluster, int node) {
+  static void makeLeader(SimulatedCluster cluster, int node) {
     if (!cluster.leader().equals("n" + node)) {
       cluster.engine(cluster.session().control().active()).transferLeadership(node);
     }
@@ -100,7 +100,7 @@ class MarkerRolloutTest {
   private List<SimulatedRun<String>> start(SimulatedCluster cluster, String prefix) {
     List<SimulatedRun<String>> runs =
         IntStream.range(0, 6).mapToObj(i -> cluster.start(unmarked, prefix + i, "")).toList();
-    cluster.advance(MOMENT);
+    cluster.advance(SHORT_WAIT);
     return runs;
   }
 
@@ -111,11 +111,11 @@ class MarkerRolloutTest {
 
   @ParameterizedTest
   @MethodSource("owners")
-  void runsThatWaitPastANewMarkerKeepTheOldPathAndNewRunsTakeIt(Owners owners) {
+  void runsAlreadyPastANewMarkerKeepTheOldPathAndNewRunsTakeTheNewPath(Owners owners) {
     try (SimulatedCluster cluster = open(owners, unmarked)) {
       List<SimulatedRun<String>> old = start(cluster, "old");
       cluster.deploy(marked);
-      List<SimulatedRun<String>> young = start(cluster, "young");
+      List<SimulatedRun<String>> newRuns = start(cluster, "young");
       cluster.restartAll();
       cluster.advance(Duration.ofSeconds(5));
 
@@ -124,23 +124,23 @@ class MarkerRolloutTest {
           .hasSize(old.size())
           .allMatch(run -> run.workflowId().startsWith("old"));
       assertThat(finish(old)).containsOnly("fee 0");
-      assertThat(finish(young)).containsOnly("fee 1");
+      assertThat(finish(newRuns)).containsOnly("fee 1");
       assertThat(effects).noneMatch(effect -> effect.startsWith("fee1 old"));
     }
   }
 
   @ParameterizedTest
   @MethodSource("owners")
-  void aPartialRolloutTakesNoMarkerSoOldNodesTakeOverAndItCanBeRolledBack(Owners owners) {
+  void aPartialRolloutKeepsTheOldPathSoFailoverAndRollbackWork(Owners owners) {
     try (SimulatedCluster cluster = open(owners, unmarked)) {
       cluster.deployTo(List.of("n1", "n2"), marked);
-      lead(cluster, 1);
+      makeLeader(cluster, 1);
       List<SimulatedRun<String>> failedOver = start(cluster, "a");
       List<SimulatedRun<String>> rolledBack = start(cluster, "b");
       assertThat(cluster.engine(3).views().deployments().pendingMarkers())
           .containsExactly(new PendingMarker("order", 1, "fee", List.of("n3")));
 
-      lead(cluster, 3);
+      makeLeader(cluster, 3);
       assertThat(finish(failedOver)).containsOnly("fee 0");
       cluster.rollBack();
       assertThat(finish(rolledBack)).containsOnly("fee 0");
@@ -199,7 +199,7 @@ class MarkerRolloutTest {
 
   @ParameterizedTest
   @MethodSource("owners")
-  void runsThatAreQueuedOrDelayedDuringTheRolloutTakeTheMarker(Owners owners) {
+  void runsQueuedOrDelayedDuringTheRolloutTakeTheNewPath(Owners owners) {
     WorkflowType<String, String> before = order((context, id) -> "old");
     WorkflowType<String, String> after =
         order((context, id) -> context.changed("first") ? "new" : "old");
@@ -215,7 +215,7 @@ class MarkerRolloutTest {
               .client()
               .start(before, "delayed", "", StartOptions.DEFAULT.withDelay(Duration.ofDays(1)));
       cluster.deploy(after);
-      cluster.advance(MOMENT);
+      cluster.advance(SHORT_WAIT);
       cluster.client().queues().resume("orders");
 
       assertThat(queued.result(Duration.ofDays(2))).isEqualTo("new");
@@ -352,18 +352,18 @@ class MarkerRolloutTest {
         order((context, id) -> shipInBranches(context, () -> 0)).withScheduling(scheduling);
     try (SimulatedCluster cluster = open(owners, before)) {
       SimulatedRun<String> old = cluster.start(before, "old", "");
-      cluster.advance(MOMENT);
+      cluster.advance(SHORT_WAIT);
       cluster.deploy(
           order((context, id) -> shipInBranches(context, () -> context.version("fee", 1)))
               .withScheduling(scheduling));
-      SimulatedRun<String> young = cluster.start(before, "young", "");
+      SimulatedRun<String> newRuns = cluster.start(before, "young", "");
       for (String parcel : List.of("a", "b")) {
         old.signal("paid " + parcel, parcel);
-        young.signal("paid " + parcel, parcel);
+        newRuns.signal("paid " + parcel, parcel);
         cluster.killLeader();
         cluster.restartAll();
       }
-      assertThat(young.result()).isEqualTo("a1, b1");
+      assertThat(newRuns.result()).isEqualTo("a1, b1");
       return old.result();
     }
   }
@@ -390,12 +390,12 @@ class MarkerRolloutTest {
         open(owners, order((context, id) -> refundIfCancelled(context, () -> false)))) {
       SimulatedRun<String> early = cluster.start(unmarked, "early", "");
       SimulatedRun<String> late = cluster.start(unmarked, "late", "");
-      cluster.advance(MOMENT);
+      cluster.advance(SHORT_WAIT);
       early.cancel("too slow");
-      cluster.advance(MOMENT);
+      cluster.advance(SHORT_WAIT);
       cluster.deploy(
           order((context, id) -> refundIfCancelled(context, () -> context.changed("apology"))));
-      cluster.advance(MOMENT);
+      cluster.advance(SHORT_WAIT);
       late.cancel("too slow");
       for (SimulatedRun<String> run : List.of(late, early)) {
         run.signal("returned", "");
@@ -422,10 +422,10 @@ class MarkerRolloutTest {
 
   @ParameterizedTest
   @MethodSource("owners")
-  void anOldRunThatIsRestartedBeforeTheMarkerTakesIt(Owners owners) {
+  void anOldRunRestartedBeforeTheMarkerTakesTheNewPath(Owners owners) {
     try (SimulatedCluster cluster = open(owners, unmarked)) {
       SimulatedRun<String> run = cluster.start(unmarked, "old", "");
-      cluster.advance(MOMENT);
+      cluster.advance(SHORT_WAIT);
       cluster.deploy(marked);
       cluster.client().restart("old", 1);
       assertThat(finish(List.of(run))).containsExactly("fee 1");

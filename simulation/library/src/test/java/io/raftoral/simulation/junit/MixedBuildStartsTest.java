@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Starts of runs, children and schedules while only some members have the workflow type or version.
  */
 class MixedBuildStartsTest {
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final ScheduleTiming EVERY_TEN_SECONDS =
       ScheduleTiming.every(Duration.ofSeconds(10));
   private static final WorkflowType<String, String> V1 = greeting(1);
@@ -59,7 +59,7 @@ class MixedBuildStartsTest {
     SimulatedCluster cluster =
         SimulatedCluster.of(3).owners(owners).register(common).build().open();
     cluster.deployTo(List.of("n1", "n2"), added);
-    MarkerRolloutTest.lead(cluster, leaderIsNew ? 1 : 3);
+    MarkerRolloutTest.makeLeader(cluster, leaderIsNew ? 1 : 3);
     return cluster;
   }
 
@@ -69,21 +69,20 @@ class MixedBuildStartsTest {
     for (boolean leaderIsNew : List.of(true, false)) {
       try (SimulatedCluster cluster = mixed(owners, leaderIsNew, V1, V2)) {
         for (int i = 0; i < 6; i++) {
-          assertThat(cluster.client().start(V2, "r" + i, "ann").result(PATIENCE))
+          assertThat(cluster.client().start(V2, "r" + i, "ann").result(TIMEOUT))
               .isEqualTo("v1 ann");
-          assertThat(cluster.client().start(V2, "r" + i, "ann").result(PATIENCE))
+          assertThat(cluster.client().start(V2, "r" + i, "ann").result(TIMEOUT))
               .as("a retry")
               .isEqualTo("v1 ann");
         }
         StartOptions again =
             StartOptions.DEFAULT.withIdReuse(IdReuse.IF_ENDED).withSignal("hello", "");
-        assertThat(cluster.client().start(V2, "r0", "bob", again).result(PATIENCE))
+        assertThat(cluster.client().start(V2, "r0", "bob", again).result(TIMEOUT))
             .isEqualTo("v1 bob");
 
         cluster.deployTo(List.of("n3"), V2);
-        assertThat(cluster.client().start(V2, "new", "ann").result(PATIENCE)).isEqualTo("v2 ann");
-        assertThat(cluster.client().start(V1, "pinned", "ann").result(PATIENCE))
-            .isEqualTo("v1 ann");
+        assertThat(cluster.client().start(V2, "new", "ann").result(TIMEOUT)).isEqualTo("v2 ann");
+        assertThat(cluster.client().start(V1, "pinned", "ann").result(TIMEOUT)).isEqualTo("v1 ann");
       }
     }
   }
@@ -146,7 +145,7 @@ class MixedBuildStartsTest {
 
   @ParameterizedTest
   @MethodSource("owners")
-  void aMarkedChildOfANewTypeFailsNoParent(Owners owners) {
+  void aNewChildTypeBehindAVersionMarkerDoesNotFailItsParent(Owners owners) {
     WorkflowType<String, String> before =
         WorkflowType.of("parent", 1, String.class, String.class, (context, text) -> "none");
     WorkflowType<String, String> after =
@@ -266,7 +265,7 @@ class MixedBuildStartsTest {
     try (SimulatedCluster cluster =
         SimulatedCluster.of(3).owners(owners).register(parent, V1).build().open()) {
       cluster.deployTo(List.of("n1", "n2"), V2);
-      MarkerRolloutTest.lead(cluster, 1);
+      MarkerRolloutTest.makeLeader(cluster, 1);
       assertThat(
               IntStream.range(0, 6).mapToObj(i -> cluster.start(parent, "p" + i, "ann").result()))
           .containsOnly("v1 ann");

@@ -370,7 +370,7 @@ class QueryFreshnessTest {
   }
 
   @Test
-  void aRunThatIsNeverIdleAnswers() {
+  void aRunThatIsNeverIdleStillAnswersQueries() {
     for (int branches : List.of(0, 40)) {
       var busy = cluster.start(Import::run, "i" + branches, branches);
       busy.signal(Import::limitTo, 1_000);
@@ -428,7 +428,7 @@ class QueryFreshnessTest {
   }
 
   @Test
-  void aNodeReadsItsOwnStateOnlyIfTheOwnerDoesNotKnowTheRequest() {
+  void aNodeReadsLocalStateOnlyIfTheOwnerDoesNotSupportTheRequest() {
     assertThat(cluster.start(Account::run, "a", 7).update(Account::payNow)).isEqualTo(8);
     cluster.session().awaitCatchUp();
     QueryTask task = beginQuery(cluster.ownerOf("a") % 3 + 1);

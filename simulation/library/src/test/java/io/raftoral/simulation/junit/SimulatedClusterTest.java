@@ -87,7 +87,7 @@ class SimulatedClusterTest {
                   .withDelivery(Delivery.AT_MOST_ONCE)
                   .call();
             } catch (OutcomeUnknownException unknown) {
-              // The test checks the recorded posts instead.
+              // The workflow continues whether or not the post was made.
             }
             return "done";
           });
@@ -168,23 +168,23 @@ class SimulatedClusterTest {
           String.class,
           String.class,
           (context, text) -> {
-            var heard = context.replicated("heard", String.class, "");
+            var received = context.replicated("heard", String.class, "");
             context.<String>onSignal(
-                "heard", String.class, more -> heard.update(before -> before + " " + more));
+                "heard", String.class, more -> received.update(before -> before + " " + more));
             String whileBranchesRan =
                 context
                         .all(
                             List.of(
                                 () -> {
                                   call(context, context.workflowId(), "branch");
-                                  return heard.get();
+                                  return received.get();
                                 }))
                         .getFirst()
-                    + heard.get();
+                    + received.get();
             context
                 .startChild(caller, context.workflowId() + "-child", context.workflowId())
                 .result();
-            return whileBranchesRan + "," + heard.get();
+            return whileBranchesRan + "," + received.get();
           });
 
   @RegisterExtension
@@ -292,7 +292,7 @@ class SimulatedClusterTest {
   }
 
   @Test
-  void disasterThatNoClusterOfThisSizeSurvivesIsRefused() {
+  void aFaultThatNeedsMoreNodesIsRejected() {
     SimulatedCluster one = SimulatedCluster.of(1).register(reminder).build();
     assertThatThrownBy(() -> one.everyStepOf(reminder, "r", "milk").survives(Disaster.LEADER_CRASH))
         .isInstanceOf(IllegalArgumentException.class)

@@ -56,7 +56,7 @@ class SimulatedOwnersTest {
   }
 
   @Test
-  void workflowsThatNeedALabelAreTestedWithoutIt() {
+  void simulatedNodesIgnorePlacementLabels() {
     assertThat(cluster.start(render, "page", "a").result()).isEqualTo("A");
   }
 

@@ -26,12 +26,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SimulatedQueuesTest {
   private static final int ORDERS = 60;
   private static final int CUSTOMERS = 9;
-  private static final int AT_A_TIME = 4;
+  private static final int CONCURRENCY = 4;
 
-  /** The orders in progress. {@code most} is their peak number. */
+  /** The orders in progress. {@code maxOpen} is their peak number. */
   private final Set<String> open = new HashSet<>();
 
-  private int most;
+  private int maxOpen;
 
   /** Each customer's orders, in arrival order. */
   private final Map<String, Set<String>> seen = new LinkedHashMap<>();
@@ -55,7 +55,7 @@ class SimulatedQueuesTest {
 
   private boolean begin(String customer, String id) {
     open.add(id);
-    most = Math.max(most, open.size());
+    maxOpen = Math.max(maxOpen, open.size());
     return seen.computeIfAbsent(customer, _ -> new LinkedHashSet<>()).add(id);
   }
 
@@ -75,7 +75,7 @@ class SimulatedQueuesTest {
           .queues()
           .put(
               "sale",
-              QueueLimits.atMost(AT_A_TIME)
+              QueueLimits.atMost(CONCURRENCY)
                   .withRunningPerKey(1)
                   .withRate(20, Duration.ofSeconds(1)));
       cluster.client().queues().put("bank", QueueLimits.atMost(2));
@@ -88,7 +88,7 @@ class SimulatedQueuesTest {
         orders.add(cluster.client().start(order, "o-" + i, customer, options));
         expected.computeIfAbsent(customer, _ -> new ArrayList<>()).add("o-" + i);
       }
-      for (int limit : new int[] {AT_A_TIME, 1, AT_A_TIME}) {
+      for (int limit : new int[] {CONCURRENCY, 1, CONCURRENCY}) {
         cluster.client().queues().put("sale", QueueLimits.atMost(limit).withRunningPerKey(1));
         cluster.advance(Duration.ofSeconds(5));
         String dead = cluster.killLeader();
@@ -98,7 +98,7 @@ class SimulatedQueuesTest {
       for (WorkflowHandle<String> each : orders) {
         assertThat(each.result(Duration.ofHours(1))).isEqualTo(each.id());
       }
-      assertThat(most).isEqualTo(AT_A_TIME);
+      assertThat(maxOpen).isEqualTo(CONCURRENCY);
       seen.forEach(
           (customer, ids) ->
               assertThat(ids).as(customer).containsExactlyElementsOf(expected.get(customer)));

@@ -68,7 +68,7 @@ class SimulatedRunTest {
           });
 
   @Test
-  void aRunOfAClassIsCalledByItsMethods() {
+  void anAnnotatedRunAcceptsRequestsByMethodReference() {
     try (SimulatedCluster cluster =
         SimulatedCluster.of(3).register(Subscription.class).build().open()) {
       var run = cluster.start(Subscription::run, "s", "silver", 0);
@@ -92,7 +92,7 @@ class SimulatedRunTest {
   }
 
   @Test
-  void aRunOfThePlainApiIsCalledByNames() {
+  void aPlainApiRunAcceptsRequestsByName() {
     try (SimulatedCluster cluster = SimulatedCluster.of(3).register(SUM).build().open()) {
       SimulatedRun<Integer> run = cluster.start(SUM, "s", 50);
       run.signal("add", 20);

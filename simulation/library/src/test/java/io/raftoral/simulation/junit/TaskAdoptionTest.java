@@ -127,7 +127,7 @@ class TaskAdoptionTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void tasksInBranchesSurviveTwoOwners(boolean everyNode) {
+  void tasksInBranchesSurviveTwoFailovers(boolean everyNode) {
     builder.owners(everyNode ? Owners.EVERY_NODE : Owners.LEADER);
     open(
         (context, _) ->

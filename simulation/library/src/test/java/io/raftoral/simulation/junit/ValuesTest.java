@@ -91,7 +91,7 @@ class ValuesTest {
   }
 
   @Test
-  void aListOfRecordsKeepsItsElementsWhereItsTypeIsNamed() {
+  void aListOfRecordsKeepsItsDeclaredElementType() {
     TypeRef<List<Item>> items = new TypeRef<>() {};
     WorkflowType<List<Item>, String> type =
         WorkflowType.of(
@@ -259,7 +259,7 @@ class ValuesTest {
   }
 
   @Test
-  void aQueryNeverSeesARunThatHasOnlyJustContinuedAnother() {
+  void aQueryNeverSeesUninitializedStateAfterContinueAsNew() {
     WorkflowType<Integer, Integer> type =
         type(
                 Integer.class,

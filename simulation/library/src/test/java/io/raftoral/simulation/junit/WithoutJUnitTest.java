@@ -24,7 +24,7 @@ class WithoutJUnitTest {
   }
 
   @Test
-  void aClusterIsOpenedByAProgramThatHasNoJUnit()
+  void aVirtualClusterWorksWithoutJUnit()
       throws IOException, InterruptedException, URISyntaxException {
     Process program =
         new ProcessBuilder(
@@ -35,8 +35,8 @@ class WithoutJUnitTest {
                     .toString())
             .redirectErrorStream(true)
             .start();
-    String said = new String(program.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    assertThat(program.waitFor()).as(said).isZero();
-    assertThat(said).contains("remember: milk");
+    String output = new String(program.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(program.waitFor()).as(output).isZero();
+    assertThat(output).contains("remember: milk");
   }
 }

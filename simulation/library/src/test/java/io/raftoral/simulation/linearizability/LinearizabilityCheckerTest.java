@@ -100,7 +100,7 @@ class LinearizabilityCheckerTest {
   }
 
   @Test
-  void compareAndSetMustAgreeWithWhatItFound() {
+  void compareAndSetResultMustMatchTheRegisterValue() {
     Operation<Input, Output> set =
         new Operation<>(1, new Input.Cas(0, 0, 7), new Output(7, true), 0, 1);
     Operation<Input, Output> missed =
@@ -125,7 +125,7 @@ class LinearizabilityCheckerTest {
   }
 
   @Test
-  void usedUpBudgetIsUnknownAndNeverASuccess() {
+  void anExhaustedSearchBudgetGivesAnUnknownVerdict() {
     List<Operation<Input, Output>> history = new ArrayList<>();
     for (int i = 1; i <= 14; i++) {
       history.add(write(i, i, 0, 100));
@@ -152,7 +152,9 @@ class LinearizabilityCheckerTest {
   @Test
   void historiesOfARealRegisterAreAlwaysLinearizable() {
     for (int seed = 0; seed < 100; seed++) {
-      assertThat(verdict(drawn(seed, false))).as("seed %d", seed).isEqualTo(Verdict.LINEARIZABLE);
+      assertThat(verdict(randomHistory(seed, false)))
+          .as("seed %d", seed)
+          .isEqualTo(Verdict.LINEARIZABLE);
     }
   }
 
@@ -160,7 +162,7 @@ class LinearizabilityCheckerTest {
   void oneWrongAnswerInARealHistoryIsFound() {
     int refuted = 0;
     for (int seed = 0; seed < 100; seed++) {
-      refuted += verdict(drawn(seed, true)) == Verdict.ILLEGAL ? 1 : 0;
+      refuted += verdict(randomHistory(seed, true)) == Verdict.ILLEGAL ? 1 : 0;
     }
     assertThat(refuted).isEqualTo(100);
   }
@@ -169,7 +171,7 @@ class LinearizabilityCheckerTest {
    * Generates a history in which each operation takes effect between its call and its response.
    * Optionally, one read returns a value that was never written.
    */
-  private static List<Operation<Input, Output>> drawn(long seed, boolean spoil) {
+  private static List<Operation<Input, Output>> randomHistory(long seed, boolean corrupt) {
     SimRandom random = new SimRandom(seed);
     List<Operation<Input, Output>> history = new ArrayList<>();
     long[] values = new long[3];
@@ -187,7 +189,7 @@ class LinearizabilityCheckerTest {
         call = instant;
       }
       freeAt[process] = answer + 1;
-      long value = spoil && i == 150 ? -1 : values[key];
+      long value = corrupt && i == 150 ? -1 : values[key];
       boolean pending = i != 150 && random.chance(0.02);
       history.add(
           new Operation<>(

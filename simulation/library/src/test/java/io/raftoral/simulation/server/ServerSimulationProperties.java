@@ -162,7 +162,7 @@ class ServerSimulationProperties {
   }
 
   @Example
-  void capturedStateThatLaterCommandsChangeIsFound() {
+  void aSnapshotCaptureThatSharesMutableStateIsDetected() {
     Supplier<Counters> notCopying =
         () ->
             new Counters() {

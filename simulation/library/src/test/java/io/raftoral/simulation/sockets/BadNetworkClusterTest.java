@@ -21,8 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 @Order(2)
 class BadNetworkClusterTest {
-  private static final long USUAL_LOG = 64 << 20;
-  private static final int SERVES = 30;
+  private static final long DEFAULT_LOG_BYTES = 64 << 20;
+  private static final int PROGRESS_CALLS = 30;
 
   /** How large the snapshot is: {@code -Draftoral.snapshot.megabytes=N}. */
   private static final int MEGABYTES = Integer.getInteger("raftoral.snapshot.megabytes", 6);
@@ -30,7 +30,7 @@ class BadNetworkClusterTest {
   private static final int BALLAST = 5 * MEGABYTES;
 
   /** A low bandwidth at which the transfer still ends within twenty seconds. */
-  private static final int SLOW_LINE = Math.max(3, MEGABYTES / 20) << 20;
+  private static final int SLOW_LINK = Math.max(3, MEGABYTES / 20) << 20;
 
   private static final int BALLAST_BYTES = 200_000;
 
@@ -39,11 +39,11 @@ class BadNetworkClusterTest {
   @Test
   void aPartitionedLeaderIsReplacedAndServesNoStaleReads() {
     try (ProxiedCluster cluster =
-            new ProxiedCluster(directory, USUAL_LOG, RegisterClients.REGISTER);
+            new ProxiedCluster(directory, DEFAULT_LOG_BYTES, RegisterClients.REGISTER);
         RegisterClients clients = new RegisterClients(cluster)) {
       String leader = "";
       for (int round = 0; round < 3; round++) {
-        clients.awaitProgress(SERVES);
+        clients.awaitProgress(PROGRESS_CALLS);
         leader = cluster.leader("");
         if (round == 1) {
           cluster.links(leader, FaultProxy::cut);
@@ -51,10 +51,10 @@ class BadNetworkClusterTest {
           cluster.silence(leader);
         }
         cluster.leader(leader);
-        clients.awaitProgress(SERVES);
+        clients.awaitProgress(PROGRESS_CALLS);
         cluster.heal();
       }
-      clients.awaitProgress(SERVES);
+      clients.awaitProgress(PROGRESS_CALLS);
       clients.check();
       cluster.awaitEqualStates();
     }
@@ -63,9 +63,9 @@ class BadNetworkClusterTest {
   @Test
   void aLeaderThatCanSendButNotReceiveStepsDown() {
     try (ProxiedCluster cluster =
-            new ProxiedCluster(directory, USUAL_LOG, RegisterClients.REGISTER);
+            new ProxiedCluster(directory, DEFAULT_LOG_BYTES, RegisterClients.REGISTER);
         RegisterClients clients = new RegisterClients(cluster)) {
-      clients.awaitProgress(SERVES);
+      clients.awaitProgress(PROGRESS_CALLS);
       String leader = cluster.leader("");
       for (String other : ProxiedCluster.NAMES) {
         if (!other.equals(leader)) {
@@ -73,9 +73,9 @@ class BadNetworkClusterTest {
         }
       }
       cluster.leader(leader);
-      clients.awaitProgress(SERVES);
+      clients.awaitProgress(PROGRESS_CALLS);
       cluster.heal();
-      clients.awaitProgress(SERVES);
+      clients.awaitProgress(PROGRESS_CALLS);
       clients.check();
       cluster.awaitEqualStates();
     }
@@ -84,17 +84,17 @@ class BadNetworkClusterTest {
   @Test
   void flappingAndSlowLinksDoNotStopProgress() {
     try (ProxiedCluster cluster =
-            new ProxiedCluster(directory, USUAL_LOG, RegisterClients.REGISTER);
+            new ProxiedCluster(directory, DEFAULT_LOG_BYTES, RegisterClients.REGISTER);
         RegisterClients clients = new RegisterClients(cluster)) {
       for (int round = 0; round < 9; round++) {
         String from = ProxiedCluster.NAMES.get(round % 3);
         String to = ProxiedCluster.NAMES.get((round + 1) % 3);
         cluster.links(from, link -> link.both(Faults.delay(2, 10)));
         cluster.link(from, to).cut();
-        clients.awaitProgress(SERVES / 3);
+        clients.awaitProgress(PROGRESS_CALLS / 3);
         cluster.link(to, from).reset();
         cluster.heal();
-        clients.awaitProgress(SERVES / 3);
+        clients.awaitProgress(PROGRESS_CALLS / 3);
       }
       clients.check();
       cluster.awaitEqualStates();
@@ -105,8 +105,8 @@ class BadNetworkClusterTest {
   void aFollowerCatchesUpBySnapshotOverASlowUnreliableLink() {
     try (ProxiedCluster cluster = new ProxiedCluster(directory, 1 << 20, RegisterClients.REGISTER);
         RegisterClients clients = new RegisterClients(cluster);
-        RaftoralClient client = cluster.client(ProxiedCluster.PATIENCE)) {
-      clients.awaitProgress(SERVES);
+        RaftoralClient client = cluster.client(ProxiedCluster.WAIT_TIMEOUT)) {
+      clients.awaitProgress(PROGRESS_CALLS);
       String leader = cluster.leader("");
       String slow =
           ProxiedCluster.NAMES.stream()
@@ -121,15 +121,15 @@ class BadNetworkClusterTest {
         client.handle("k0").signal("ballast", ballast);
       }
       await()
-          .atMost(ProxiedCluster.PATIENCE)
+          .atMost(ProxiedCluster.WAIT_TIMEOUT)
           .until(() -> measured(cluster, leader, m -> m.raft().firstIndex()) > applied + 1);
 
       cluster.heal();
-      cluster.links(slow, link -> link.forward(Faults.rate(SLOW_LINE)));
-      await().atMost(ProxiedCluster.PATIENCE).until(() -> partsReceived(cluster, slow) > 5);
+      cluster.links(slow, link -> link.forward(Faults.rate(SLOW_LINK)));
+      await().atMost(ProxiedCluster.WAIT_TIMEOUT).until(() -> partsReceived(cluster, slow) > 5);
       cluster.links(slow, FaultProxy::reset);
       await()
-          .atMost(ProxiedCluster.PATIENCE)
+          .atMost(ProxiedCluster.WAIT_TIMEOUT)
           .until(() -> cluster.node(slow).status().appliedIndex() > applied + BALLAST);
       assertThat(partsReceived(cluster, slow))
           .isGreaterThan(BALLAST * (long) BALLAST_BYTES / (512 << 10));
@@ -141,7 +141,7 @@ class BadNetworkClusterTest {
                   m -> m.transport().messagesDropped().getOrDefault("queue_full", 0L)))
           .isZero();
       cluster.heal();
-      clients.awaitProgress(SERVES);
+      clients.awaitProgress(PROGRESS_CALLS);
       clients.check();
       cluster.awaitEqualStates();
     }

@@ -30,7 +30,7 @@ import java.util.function.Consumer;
  */
 final class ProxiedCluster implements AutoCloseable {
   static final List<String> NAMES = List.of("n1", "n2", "n3");
-  static final Duration PATIENCE = Duration.ofSeconds(60);
+  static final Duration WAIT_TIMEOUT = Duration.ofSeconds(60);
 
   private final SortedMap<String, String> addresses = new TreeMap<>();
 
@@ -69,14 +69,14 @@ final class ProxiedCluster implements AutoCloseable {
               .electionTimeout(Duration.ofMillis(300))
               .logBytes(logBytes)
               .logStore(name.equals("n2") ? LogStoreType.ROCKSDB : LogStoreType.SEGMENTS)
-              .listener(new Watch())
+              .listener(new ActivationListener())
               .register(type)
               .start());
     }
   }
 
   /** Tracks which nodes are active. */
-  private final class Watch implements NodeListener {
+  private final class ActivationListener implements NodeListener {
     @Override
     public void activated(String node, long term) {
       active.put(node, term);
@@ -127,16 +127,18 @@ final class ProxiedCluster implements AutoCloseable {
     return node;
   }
 
-  /** Waits until a node other than {@code not} is active in the newest term, and returns it. */
-  String leader(String not) {
+  /**
+   * Waits until a node other than {@code excluded} is active in the newest term, and returns it.
+   */
+  String leader(String excluded) {
     return await()
-        .atMost(PATIENCE)
+        .atMost(WAIT_TIMEOUT)
         .until(
             () ->
                 active.entrySet().stream()
                     .max(Map.Entry.comparingByValue())
                     .map(Map.Entry::getKey)
-                    .filter(name -> !name.equals(not))
+                    .filter(name -> !name.equals(excluded))
                     .orElse(""),
             name -> !name.isEmpty());
   }
@@ -150,7 +152,7 @@ final class ProxiedCluster implements AutoCloseable {
   /** Waits until all nodes have the same state. */
   void awaitEqualStates() {
     await()
-        .atMost(PATIENCE)
+        .atMost(WAIT_TIMEOUT)
         .ignoreExceptions()
         .until(
             () -> node("n1").client().clusterStatus(),

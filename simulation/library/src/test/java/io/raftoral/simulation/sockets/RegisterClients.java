@@ -34,7 +34,7 @@ final class RegisterClients implements AutoCloseable {
   record Change(@Nullable Long expected, long to) {}
 
   /** The register's new value, and whether the update succeeded. */
-  record Held(long value, boolean ok) {}
+  record ChangeResult(long value, boolean ok) {}
 
   static final WorkflowType<Integer, Integer> REGISTER =
       WorkflowType.of(
@@ -45,17 +45,17 @@ final class RegisterClients implements AutoCloseable {
           (context, input) -> {
             var value = context.replicated("value", Long.class, 0L);
             value.set(0L);
-            context.<Change, Held>onUpdate(
+            context.<Change, ChangeResult>onUpdate(
                 "change",
                 Change.class,
-                Held.class,
+                ChangeResult.class,
                 change -> {
                   Long expected = change.expected();
                   boolean ok = expected == null || expected.equals(value.get());
                   if (ok) {
                     value.set(expected == null ? value.get() + change.to() : change.to());
                   }
-                  return new Held(value.get(), ok);
+                  return new ChangeResult(value.get(), ok);
                 });
             return context.receive("stop", Integer.class);
           });
@@ -71,7 +71,7 @@ final class RegisterClients implements AutoCloseable {
   private volatile boolean stopped;
 
   RegisterClients(ProxiedCluster cluster) {
-    try (RaftoralClient client = cluster.client(ProxiedCluster.PATIENCE)) {
+    try (RaftoralClient client = cluster.client(ProxiedCluster.WAIT_TIMEOUT)) {
       for (int key = 0; key < REGISTERS; key++) {
         WorkflowHandle<Integer> register = client.start(REGISTER, "k" + key, key);
         await().ignoreExceptions().until(() -> register.query("value", Long.class) == 0);
@@ -116,7 +116,7 @@ final class RegisterClients implements AutoCloseable {
             };
         history.add(new Operation<>(process, input, output, callNs, System.nanoTime()));
         answered.incrementAndGet();
-      } catch (RefusedException surelyNotCarriedOut) {
+      } catch (RefusedException notApplied) {
         // A call without any effect is left out of the history.
       } catch (RaftoralException unknown) {
         if (!(input instanceof Register.Input.Read)) {
@@ -128,7 +128,7 @@ final class RegisterClients implements AutoCloseable {
   }
 
   private static Register.Output change(WorkflowHandle<Integer> register, Change change) {
-    Held held = register.update("change", Held.class, change);
+    ChangeResult held = register.update("change", ChangeResult.class, change);
     return new Register.Output(held.value(), held.ok());
   }
 
@@ -136,7 +136,7 @@ final class RegisterClients implements AutoCloseable {
   void awaitProgress(int calls) {
     int from = answered.get();
     await("calls answered")
-        .atMost(ProxiedCluster.PATIENCE)
+        .atMost(ProxiedCluster.WAIT_TIMEOUT)
         .until(() -> answered.get() >= from + calls);
   }
 

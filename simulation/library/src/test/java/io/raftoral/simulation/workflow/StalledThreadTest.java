@@ -17,19 +17,19 @@ class StalledThreadTest {
   @Test
   void aHangingThreadIsReportedWithItsLocation() {
     Deque<Runnable> turns = new ArrayDeque<>();
-    List<String> told = new CopyOnWriteArrayList<>();
-    HandedOverThreads threads = new HandedOverThreads(turns::add, 1, told::add);
+    List<String> warnings = new CopyOnWriteArrayList<>();
+    HandedOverThreads threads = new HandedOverThreads(turns::add, 1, warnings::add);
     threads.spawn(
         "order-42",
         () -> {
-          while (told.isEmpty()) {
+          while (warnings.isEmpty()) {
             Thread.onSpinWait();
           }
         });
 
     Objects.requireNonNull(turns.poll()).run();
 
-    assertThat(told)
+    assertThat(warnings)
         .singleElement()
         .asString()
         .contains("order-42", "loops or blocks at ", "StalledThreadTest.java:");

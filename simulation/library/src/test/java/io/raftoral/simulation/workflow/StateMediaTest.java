@@ -13,14 +13,14 @@ class StateMediaTest {
   private final StateMedia media = new StateMedia();
 
   /** An action that runs during a flush. */
-  private Runnable meanwhile = () -> {};
+  private Runnable duringFlush = () -> {};
 
   private final ObservedState state =
-      new ObservedState(media, (key, before, after) -> {}, key -> {}, () -> meanwhile.run());
+      new ObservedState(media, (key, before, after) -> {}, key -> {}, () -> duringFlush.run());
   private final TableStateStore store = new TableStateStore(state, "state store in memory");
 
   @Test
-  void anObservedDiskFailureExcusesACrashEvenAfterHealing() {
+  void anObservedDiskFailureExplainsACrashEvenAfterHealing() {
     media.fail(true);
     assertThatExceptionOfType(StorageException.class).isThrownBy(store::flush);
     media.heal();
@@ -32,7 +32,7 @@ class StateMediaTest {
   }
 
   @Test
-  void anUnobservedDiskFailureExcusesNoCrashAfterHealing() {
+  void anUnobservedDiskFailureDoesNotExplainACrashAfterHealing() {
     media.fail(true);
     media.heal();
     store.flush();
@@ -43,11 +43,11 @@ class StateMediaTest {
   @Test
   void writesDuringAFlushAreNotYetDurable() {
     write(1);
-    meanwhile = () -> write(2);
+    duringFlush = () -> write(2);
     store.flush();
     assertThat(media.durableIndex()).isEqualTo(1);
 
-    meanwhile = () -> {};
+    duringFlush = () -> {};
     store.flush();
     assertThat(media.durableIndex()).isEqualTo(2);
   }

@@ -64,7 +64,7 @@ class WorldTest {
   }
 
   @Test
-  void hashTellsRunsApart() {
+  void differentRunsHaveDifferentHashes() {
     World one = new World(1);
     World two = new World(1);
     one.after(10, 1, EventKind.TICK, () -> one.note(7));

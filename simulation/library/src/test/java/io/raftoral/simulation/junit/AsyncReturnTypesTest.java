@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** An effect whose return type cannot be recorded is rejected before it runs. */
-class PromisesTest {
+class AsyncReturnTypesTest {
   private final AtomicInteger begun = new AtomicInteger();
 
   /** A custom future type, as a library might define. */

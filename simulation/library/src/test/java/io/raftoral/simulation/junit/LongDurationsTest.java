@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /** Virtual time advances by years without skipping any due work. */
-class LongTimesTest {
+class LongDurationsTest {
   private static final WorkflowType<Integer, String> SLEEPER =
       WorkflowType.of(
           "sleeper",

@@ -13,7 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-class EffectDeathsTest {
+class EffectCrashesTest {
   /** Which node charged, and under which key. */
   private record Charge(String node, String key) {}
 

@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class OldWaysTest {
+class OldCodePathSearchTest {
   private final AtomicBoolean released = new AtomicBoolean();
 
   private final WorkflowType<String, String> reminder =

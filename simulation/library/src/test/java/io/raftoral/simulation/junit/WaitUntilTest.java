@@ -14,7 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Workflows that wait until an instant instead of for a duration. */
-class MomentsTest {
+class WaitUntilTest {
   /** An offer with a deadline that can be changed. */
   @DistributedWorkflow
   static class Offer {
@@ -42,7 +42,7 @@ class MomentsTest {
   }
 
   @Test
-  void aDeadlineIsMetAndMoved() {
+  void aWaitEndsAtItsDeadlineEvenIfTheDeadlineChanges() {
     try (SimulatedCluster cluster = SimulatedCluster.of(3).register(Offer.class).build().open()) {
       Instant noon = cluster.now().plus(Duration.ofHours(12));
       var over = cluster.client().start(Offer::run, "over", noon);

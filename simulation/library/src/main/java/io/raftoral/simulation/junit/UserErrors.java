@@ -25,8 +25,8 @@ import org.slf4j.LoggerFactory;
  * Explains errors in a user's workflow or test. Each message gives the problem, its location and
  * the fix, in that order.
  */
-final class Mistakes {
-  private static final Logger LOG = LoggerFactory.getLogger(Mistakes.class);
+final class UserErrors {
+  private static final Logger LOG = LoggerFactory.getLogger(UserErrors.class);
 
   private final ClusterControl control;
   private final SequencedSet<String> mutations = new LinkedHashSet<>();
@@ -40,7 +40,7 @@ final class Mistakes {
   private @Nullable Diverged first;
   private @Nullable String divergence;
 
-  Mistakes(ClusterControl control, List<WorkflowType<?, ?>> types) {
+  UserErrors(ClusterControl control, List<WorkflowType<?, ?>> types) {
     this.control = control;
     this.types = List.copyOf(types);
   }
@@ -53,13 +53,13 @@ final class Mistakes {
   /** Describes the first divergence, or returns null. */
   @Nullable String divergence() {
     if (divergence == null && first != null) {
-      divergence = words(first);
+      divergence = explain(first);
     }
     return divergence;
   }
 
   /** Lists the lint's findings first, because they name the call to replace. */
-  private String words(Diverged wrong) {
+  private String explain(Diverged wrong) {
     RunProblem problem = wrong.problem;
     // If only a side effect's arguments differ, the expected and actual operations are equal.
     boolean isArgument = problem.message().contains(" of @SideEffect ");
@@ -86,7 +86,7 @@ final class Mistakes {
                         && each.version() == run.summary().version())
             .flatMap(each -> Calls.suspects(each).stream())
             // Findings on the line of the divergence come first.
-            .sorted(Comparator.comparing(each -> !each.contains(place(problem.line()))))
+            .sorted(Comparator.comparing(each -> !each.contains(location(problem.line()))))
             .toList();
     if (deployed && suspects.isEmpty()) {
       return "workflow "
@@ -106,7 +106,7 @@ final class Mistakes {
   }
 
   /** Formats a file and line as in stack traces and lint findings. */
-  private static String place(String line) {
+  private static String location(String line) {
     return line.substring(Math.max(0, line.lastIndexOf('(')));
   }
 

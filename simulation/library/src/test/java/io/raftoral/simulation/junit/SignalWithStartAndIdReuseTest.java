@@ -16,7 +16,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Signal-with-start, and reuse of the IDs of finished runs. */
-class StartAgainTest {
+class SignalWithStartAndIdReuseTest {
   /** Adds two signalled numbers, and fails on a negative one. */
   private static final WorkflowType<String, Integer> SUM =
       type(
@@ -96,15 +96,15 @@ class StartAgainTest {
   void anIdCanBeReusedAfterItsRunHasEnded() {
     start(add(1));
     start(add(2)).result();
-    StartOptions anew = add(10).withIdReuse(IdReuse.IF_ENDED).withRequestId("anew");
+    StartOptions reuseId = add(10).withIdReuse(IdReuse.IF_ENDED).withRequestId("anew");
 
-    start(anew);
-    start(anew);
+    start(reuseId);
+    start(reuseId);
     WorkflowHandle<Integer> run = start(add(20).withIdReuse(IdReuse.IF_ENDED));
 
     assertThat(run.result()).isEqualTo(30);
     // A repeated start request finds its original run, even if that has ended.
-    assertThat(start(anew).result()).isEqualTo(30);
+    assertThat(start(reuseId).result()).isEqualTo(30);
   }
 
   @Test
@@ -122,7 +122,7 @@ class StartAgainTest {
   }
 
   @Test
-  void aChildStaysAsLongAsItsParentMayAskForIt() {
+  void aChildIsKeptWhileItsParentMayReadItsResult() {
     WorkflowHandle<Integer> parent = client.start(PARENT, "p", "");
     cluster.advance(Duration.ofSeconds(1));
     WorkflowHandle<Integer> child = client.handle("child", Integer.class);
@@ -130,8 +130,8 @@ class StartAgainTest {
     child.signal("add", 2);
     assertThat(child.result()).isEqualTo(3);
 
-    StartOptions anew = StartOptions.DEFAULT.withIdReuse(IdReuse.IF_ENDED);
-    assertThat(client.start(SUM, "child", "", anew).result(Duration.ofMinutes(1))).isEqualTo(3);
+    StartOptions reuseId = StartOptions.DEFAULT.withIdReuse(IdReuse.IF_ENDED);
+    assertThat(client.start(SUM, "child", "", reuseId).result(Duration.ofMinutes(1))).isEqualTo(3);
     parent.signal("go", "on");
     assertThat(parent.result()).isEqualTo(3);
   }

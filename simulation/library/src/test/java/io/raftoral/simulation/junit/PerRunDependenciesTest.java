@@ -11,7 +11,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-class PerRunTest {
+class PerRunDependenciesTest {
   /** Mutates its constructor argument. */
   @DistributedWorkflow
   public static class Greeting {

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Error messages for common mistakes in workflows and their tests. */
-class MistakesTest {
+class UserErrorsTest {
   private static final AtomicInteger RUNS = new AtomicInteger();
 
   private @Nullable RaftoralClient client;
@@ -80,7 +80,7 @@ class MistakesTest {
     assertThatThrownBy(() -> run(clock))
         .isInstanceOf(AssertionError.class)
         .hasMessageMatching(
-            "(?s)workflow w is not deterministic: \\[clock] System.nanoTime\\(\\) in .*\\(MistakesTest.java:\\d+\\): .*; use"
+            "(?s)workflow w is not deterministic: \\[clock] System.nanoTime\\(\\) in .*\\(UserErrorsTest.java:\\d+\\): .*; use"
                 + " context.now\\(\\).*\nat .*")
         .hasMessageContaining("assign at = ");
   }
@@ -121,7 +121,7 @@ class MistakesTest {
         .isInstanceOf(AssertionError.class)
         .hasMessageStartingWith("workflow w is not deterministic")
         .hasMessageContaining("argument what of @SideEffect Payout.pay")
-        .hasMessageContaining("MistakesTest$Payout.run(MistakesTest.java:");
+        .hasMessageContaining("UserErrorsTest$Payout.run(UserErrorsTest.java:");
   }
 
   @Test
@@ -163,7 +163,7 @@ class MistakesTest {
     assertThatThrownBy(() -> run(code(() -> client().start(OTHER, "other", ""))))
         .isInstanceOf(AssertionError.class)
         .hasMessageStartingWith("the code of workflow w uses the cluster at ")
-        .hasMessageContaining("(MistakesTest.java:")
+        .hasMessageContaining("(UserErrorsTest.java:")
         .hasMessageContaining("do it in a side effect");
   }
 
@@ -178,7 +178,7 @@ class MistakesTest {
                                 .join())))
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining("uses the simulated cluster at ")
-        .hasMessageContaining("(MistakesTest.java:");
+        .hasMessageContaining("(UserErrorsTest.java:");
   }
 
   /** Blocks on another thread, which responds as soon as the caller is waiting. */
@@ -197,15 +197,15 @@ class MistakesTest {
   @Test
   void waitingForAnotherThreadIsReportedWithItsLocationAndAFix() {
     if (EngineThreads.Kind.best() == EngineThreads.Kind.SCHEDULED) {
-      assertThatThrownBy(() -> run(effect(MistakesTest::answer)))
+      assertThatThrownBy(() -> run(effect(UserErrorsTest::answer)))
           .isInstanceOf(AssertionError.class)
           .hasMessageStartingWith("side effect call of workflow w waits for another thread, at ")
-          .hasMessageContaining("(MistakesTest.java:")
+          .hasMessageContaining("(UserErrorsTest.java:")
           .hasMessageContaining("effectsMayBlock()");
-      assertThatThrownBy(() -> run(code(MistakesTest::answer)))
+      assertThatThrownBy(() -> run(code(UserErrorsTest::answer)))
           .isInstanceOf(AssertionError.class)
           .hasMessageStartingWith("the code of workflow w blocks, at ")
-          .hasMessageContaining("(MistakesTest.java:");
+          .hasMessageContaining("(UserErrorsTest.java:");
     }
   }
 
@@ -264,7 +264,7 @@ class MistakesTest {
     try (SimulatedCluster cluster = SimulatedCluster.of(1).register(endless).build().open()) {
       cluster.start(endless, "w", "");
       cluster.advance(Duration.ofDays(100));
-      assertThat(new Mistakes(cluster.session().control(), List.of(endless)).unfinished("w"))
+      assertThat(new UserErrors(cluster.session().control(), List.of(endless)).unfinished("w"))
           .startsWith(": it waits for a condition, since 2026-04-01")
           .endsWith(
               "; if it runs forever, end it from the test with cancel or a signal (in everyStepOf, use withRequestsAfter(…))");

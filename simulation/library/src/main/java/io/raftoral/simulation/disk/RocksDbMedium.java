@@ -20,7 +20,7 @@ import java.util.function.UnaryOperator;
  * A RocksDB log, modelled by a table in memory. The model is stricter than RocksDB: a process
  * crash, like a power cut, loses any number of the newest unsynced batches.
  */
-final class PlainMedium extends LogMedium {
+final class RocksDbMedium extends LogMedium {
   private final MemoryDisk disk = new MemoryDisk();
   private final String name;
   private final SimRandom random;
@@ -28,13 +28,13 @@ final class PlainMedium extends LogMedium {
   private boolean failNextSync;
   private boolean failed;
 
-  PlainMedium(String name, SimRandom random) {
+  RocksDbMedium(String name, SimRandom random) {
     this.name = name;
     this.random = random;
   }
 
   @Override
-  LogBackend open(UnaryOperator<Table> mortal, SimMover mover) {
+  LogBackend open(UnaryOperator<Table> crashInjector, SimMover mover) {
     Table table = disk.attach();
     TableBackend sound = new TableBackend(table);
     if (LogFormat.version(sound, name) != LogFormat.PLAIN) {
