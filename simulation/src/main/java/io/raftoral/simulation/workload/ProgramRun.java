@@ -201,10 +201,10 @@ final class ProgramRun {
   private int block(String program, int open) {
     Program.Block block = Program.Block.at(program, open);
     switch (program.charAt(open)) {
-      case '(' -> runBranches(branches(block)).forEach(this::see);
+      case '(' -> forkJoin(branches(block)).forEach(this::see);
       case '<' -> see(context.race(branches(block)));
       case '{' -> see(context.any(branches(block)));
-      case '[' -> runSaga(block.parts().getFirst());
+      case '[' -> sagaStep(block.parts().getFirst());
       case '+' -> {
         ChildWorkflow<Long> child = child(block.parts().getFirst());
         see(result(step % 2 == 0 ? child : context.child(child.id(), Long.class)));
@@ -215,7 +215,7 @@ final class ProgramRun {
     return block.end();
   }
 
-  private List<Long> runBranches(List<Callable<Long>> branches) {
+  private List<Long> forkJoin(List<Callable<Long>> branches) {
     return switch (step % 4) {
       case 1 -> context.all(branches, Callable::call);
       case 3 -> context.all(branches, 2, Callable::call);
@@ -233,7 +233,7 @@ final class ProgramRun {
     return branches;
   }
 
-  private void runSaga(String steps) {
+  private void sagaStep(String steps) {
     try {
       context.saga(
           saga -> {
