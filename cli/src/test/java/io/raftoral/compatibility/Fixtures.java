@@ -1,5 +1,6 @@
 package io.raftoral.compatibility;
 
+import io.raftoral.benchmarks.load.OtherJvm;
 import io.raftoral.server.RaftServerBuilder.LogStorageType;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -81,7 +82,7 @@ final class Fixtures {
     List<String> compile =
         new ArrayList<>(
             List.of(
-                Jvm.tool("javac"),
+                OtherJvm.tool("javac"),
                 "-parameters",
                 "-proc:none",
                 "-d",

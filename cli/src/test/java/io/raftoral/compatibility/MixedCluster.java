@@ -2,8 +2,9 @@ package io.raftoral.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftoral.benchmarks.load.FreePorts;
-import io.raftoral.cli.process.NodeProcess;
+import io.raftoral.benchmarks.load.ChildProcess;
+import io.raftoral.benchmarks.load.ClusterProcesses;
+import io.raftoral.benchmarks.load.OtherJvm;
 import io.raftoral.workflow.ClusterStatus;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.Owners;
@@ -15,26 +16,20 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
 import java.io.File;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
 /**
  * Three processes that run the program of a release, each with that release's jars or with today's
  * classes.
  */
-final class MixedCluster implements AutoCloseable {
-  static final List<String> NAMES = List.of("n1", "n2", "n3");
+final class MixedCluster extends ClusterProcesses {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
@@ -44,9 +39,7 @@ final class MixedCluster implements AutoCloseable {
   }
 
   private final Release release;
-  private final Path directory;
-  private final Map<String, String> addresses = new TreeMap<>();
-  private final Map<String, NodeProcess> processes = new TreeMap<>();
+
   private final RaftoralClient client;
 
   /** Starts all nodes with the release's jars. */
@@ -56,18 +49,14 @@ final class MixedCluster implements AutoCloseable {
 
   MixedCluster(Release release, Path directory, Owners owners)
       throws IOException, InterruptedException {
+    super(directory);
     this.release = release;
-    this.directory = directory;
-    List<Integer> ports = Stream.generate(FreePorts::next).limit(NAMES.size()).toList();
-    NAMES.forEach(name -> addresses.put(name, "127.0.0.1:" + ports.get(addresses.size())));
-    client = RaftoralClient.connect(List.copyOf(addresses.values()), PATIENCE);
+    client = RaftoralClient.connect(addresses(), PATIENCE);
     String old = Jvm.classPath(release) + File.pathSeparator + Jvm.testClasses();
     for (String name : NAMES) {
       start(name, old, owners == Owners.LEADER ? Program.MAIN : ShopWithOwners.class.getName());
     }
-    for (String name : NAMES) {
-      process(name).awaitReady();
-    }
+    awaitReady(NAMES);
     // A founder that is late has no vote at first, and until then the others need each other.
     awaitEachNode("all nodes vote", node -> !node.role().equals("learner"));
   }
@@ -79,7 +68,7 @@ final class MixedCluster implements AutoCloseable {
   /** Returns the result of a query without an argument on each node. */
   List<Integer> queryEachNode(String workflowId, String query) {
     List<Integer> results = new ArrayList<>();
-    for (String address : addresses.values()) {
+    for (String address : addresses()) {
       try (RaftoralClient single = RaftoralClient.connect(List.of(address), PATIENCE)) {
         results.add(single.handle(workflowId).query(query, Integer.class));
       }
@@ -88,30 +77,17 @@ final class MixedCluster implements AutoCloseable {
   }
 
   /** A node with the release's jars, which need not get ready. */
-  NodeProcess startOld(String name) throws IOException {
+  ChildProcess startOld(String name) throws IOException {
     return start(name, Jvm.classPath(release), Program.MAIN);
   }
 
   void startToday(String name) throws IOException, InterruptedException {
-    start(name, Jvm.classPath(), Program.MAIN).awaitReady();
+    start(name, OtherJvm.CLASS_PATH, Program.MAIN).awaitReady();
   }
 
   /** A node with today's classes that asks for every node to act. */
   void startWithOwners(String name) throws IOException, InterruptedException {
-    start(name, Jvm.classPath(), ShopWithOwners.class.getName()).awaitReady();
-  }
-
-  NodeProcess process(String name) {
-    return Objects.requireNonNull(processes.get(name), name);
-  }
-
-  /** The disk of a node that does not run is replaced by an empty one. */
-  void loseData(String name) throws IOException {
-    try (Stream<Path> files = Files.walk(data(name))) {
-      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(file);
-      }
-    }
+    start(name, OtherJvm.CLASS_PATH, ShopWithOwners.class.getName()).awaitReady();
   }
 
   /** Waits until a node has said {@code text}. */
@@ -128,7 +104,7 @@ final class MixedCluster implements AutoCloseable {
   }
 
   Path data(String name) {
-    return directory.resolve(name);
+    return directory().resolve(name);
   }
 
   /** The node that leads, and is active. */
@@ -179,10 +155,10 @@ final class MixedCluster implements AutoCloseable {
   /** Has a client of the release use all that there is; returns what became of its runs. */
   Map<String, String> serveOldClient(String prefix) throws IOException, InterruptedException {
     List<String> arguments = new ArrayList<>(List.of(prefix));
-    arguments.addAll(addresses.values());
+    arguments.addAll(addresses());
     String said =
         Jvm.run(
-            directory,
+            directory(),
             Jvm.command(
                 Jvm.classPath(release),
                 Program.jar(release),
@@ -206,30 +182,14 @@ final class MixedCluster implements AutoCloseable {
     }
   }
 
-  private NodeProcess start(String name, String classPath, String main) throws IOException {
-    String peers =
-        addresses.entrySet().stream()
-            .map(node -> node.getKey() + "=" + node.getValue())
-            .collect(Collectors.joining(","));
-    NodeProcess process =
-        NodeProcess.start(
-            name,
-            directory,
-            Jvm.command(
-                classPath,
-                Program.jar(release),
-                main,
-                name,
-                Objects.requireNonNull(addresses.get(name)),
-                peers,
-                data(name).toString()));
-    processes.put(name, process);
-    return process;
+  private ChildProcess start(String name, String classPath, String main) throws IOException {
+    String[] arguments = {name, address(name), peers(), data(name).toString()};
+    return launch(name, Jvm.command(classPath, Program.jar(release), main, arguments));
   }
 
   @Override
   public void close() {
     client.close();
-    processes.values().forEach(NodeProcess::close);
+    super.close();
   }
 }

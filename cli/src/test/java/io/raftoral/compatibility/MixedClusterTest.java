@@ -2,7 +2,7 @@ package io.raftoral.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftoral.cli.process.NodeProcess;
+import io.raftoral.benchmarks.load.ChildProcess;
 import io.raftoral.storage.log.LogReport;
 import io.raftoral.storage.rocksdb.Inspector;
 import io.raftoral.workflow.Owners;
@@ -188,7 +188,7 @@ class MixedClusterTest {
   private static void assertThatTheOldReleaseStopsAndTodaysGoesOn(MixedCluster cluster)
       throws Exception {
     cluster.process("n3").terminate();
-    NodeProcess old = cluster.startOld("n3");
+    ChildProcess old = cluster.startOld("n3");
 
     assertThat(old.awaitExit()).isNotZero();
     assertThat(old.output()).contains("run a release at least as new");
@@ -227,7 +227,7 @@ class MixedClusterTest {
       List<String> others =
           MixedCluster.NAMES.stream().filter(name -> !name.equals(leader)).toList();
       cluster.process(others.getFirst()).kill();
-      cluster.loseData(others.getFirst());
+      cluster.wipe(others.getFirst());
 
       cluster.startToday(others.getFirst());
       cluster.awaitEqualStates();
@@ -255,7 +255,7 @@ class MixedClusterTest {
           MixedCluster.NAMES.stream().filter(name -> !name.equals(leader)).toList();
       String lost = others.getFirst();
       cluster.process(lost).kill();
-      cluster.loseData(lost);
+      cluster.wipe(lost);
 
       cluster.startToday(lost);
       cluster.awaitOutput(lost, "does not vote until it has them");

@@ -1,20 +1,19 @@
 package io.raftoral.compatibility;
 
 import static io.raftoral.compatibility.CountingServer.execute;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.raftoral.benchmarks.load.ChildProcess;
 import io.raftoral.server.CommandContext;
 import io.raftoral.server.RaftServer;
 import io.raftoral.server.RaftServerBuilder;
 import io.raftoral.server.RaftServerMetrics;
 import io.raftoral.transport.testing.FreePorts;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,16 +38,12 @@ class MixedServerClusterTest {
           .map(name -> name + "=127.0.0.1:" + FreePorts.next())
           .collect(Collectors.joining(","));
   private final List<RaftServer> servers = new ArrayList<>();
-  private final List<Process> processes = new ArrayList<>();
+  private final List<ChildProcess> processes = new ArrayList<>();
 
   @AfterEach
   void stopAll() {
-    processes.forEach(MixedServerClusterTest::kill);
+    processes.forEach(ChildProcess::close);
     servers.forEach(RaftServer::close);
-  }
-
-  private static void kill(Process process) {
-    process.destroyForcibly().onExit().join();
   }
 
   private RaftServerBuilder builder(String name, String directory) {
@@ -60,7 +55,7 @@ class MixedServerClusterTest {
     return servers.getLast();
   }
 
-  private Process startOld(String name, String directory) throws IOException {
+  private ChildProcess startOld(String name, String directory) throws IOException {
     List<String> command =
         Jvm.command(
             Jvm.classPath(new Release("0.4.0")),
@@ -69,20 +64,17 @@ class MixedServerClusterTest {
             name,
             peers,
             root.resolve(directory).toString());
-    Process process =
-        new ProcessBuilder(command).redirectError(root.resolve("old.log").toFile()).start();
+    ChildProcess process = ChildProcess.startPiped(name, root, command);
     processes.add(process);
     assertThat(ask(process, "ready")).isEqualTo("ready");
     return process;
   }
 
-  private String ask(Process process, String line) throws IOException {
-    process.outputWriter(UTF_8).append(line).append('\n').flush();
+  private static String ask(ChildProcess process, String line) throws IOException {
+    process.stdin().append(line).append('\n').flush();
     Optional<String> response =
-        process.inputReader(UTF_8).lines().filter(each -> each.startsWith("> ")).findFirst();
-    return response.isPresent()
-        ? response.get().substring(2)
-        : Files.readString(root.resolve("old.log"));
+        process.stdout().lines().filter(each -> each.startsWith("> ")).findFirst();
+    return response.isPresent() ? response.get().substring(2) : process.output();
   }
 
   private static double format(RaftServer server) {
@@ -97,7 +89,7 @@ class MixedServerClusterTest {
 
   @Test
   void oldRulesApplyUntilTheLastMemberIsUpgraded() throws IOException {
-    Process old = startOld("n1", "n1");
+    ChildProcess old = startOld("n1", "n1");
     RaftServer n2 = start(builder("n2", "n2"));
     n2.transferLeadership("n1").join();
     RaftServer n3 = start(builder("n3", "n3"));
@@ -109,7 +101,7 @@ class MixedServerClusterTest {
         .as("both releases evict the same IDs")
         .containsOnly("35");
 
-    kill(old);
+    old.kill();
     n2.transferLeadership("n3").join();
     execute(n2, "retained");
     assertThat(format(n2)).as("a member that is down counts as old").isOne();
@@ -127,7 +119,7 @@ class MixedServerClusterTest {
 
   @Test
   void releasesExchangeSnapshotsAndAServerCanBeRolledBack() throws IOException {
-    Process old = startOld("n1", "n1");
+    ChildProcess old = startOld("n1", "n1");
     RaftServer n2 = start(builder("n2", "n2"));
     n2.transferLeadership("n1").join();
     execute(n2, "id");
@@ -140,7 +132,7 @@ class MixedServerClusterTest {
     execute(n3, "id");
     n2.transferLeadership("n3").join();
 
-    kill(old);
+    old.kill();
     old = startOld("n1", "new-disk");
     assertThat(ask(old, "restores")).containsOnlyDigits().isNotEqualTo("0");
     assertThat(ask(old, "id")).isEqualTo("done");

@@ -1,5 +1,7 @@
 package io.raftoral.benchmarks.cluster;
 
+import static io.raftoral.benchmarks.cluster.EngineCluster.ELECTION_TIMEOUT;
+
 import io.raftoral.benchmarks.load.SampleOrder;
 import io.raftoral.benchmarks.load.SampleOrders;
 import io.raftoral.workflow.LogStoreType;
@@ -30,9 +32,6 @@ import org.jspecify.annotations.Nullable;
 public final class AssigningWorkflows implements AutoCloseable {
   private static final int NODES = 3;
   private static final String ID = "run";
-
-  /** So long that a machine which is busy to the last does not elect in between. */
-  private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(2);
 
   /**
    * A workflow without end begins a new journal now and then, and a service removes the old ones.

@@ -1,12 +1,19 @@
 package io.raftoral.benchmarks.cluster;
 
+import io.raftoral.benchmarks.load.ChildProcess;
 import io.raftoral.benchmarks.load.Computing;
-import java.util.ArrayList;
+import io.raftoral.benchmarks.load.QuotaProcesses;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Computes what side effects of {@link BurningNode} do, without a cluster. Arguments: for how many seconds, and those before it counts. */
+/**
+ * Computes what side effects of {@link BurningNode} do, without a cluster. Arguments: for how many
+ * seconds, and those before it counts.
+ */
 public final class BareBurning {
   private static final int MICROS = 1_000;
 
@@ -14,23 +21,37 @@ public final class BareBurning {
 
   public static void main(String[] args) throws InterruptedException {
     LongAdder done = new LongAdder();
-    List<Thread> threads = new ArrayList<>();
+    Runnable compute =
+        () -> {
+          while (true) {
+            Computing.take(MICROS);
+            done.increment();
+          }
+        };
     for (int i = 0; i < Runtime.getRuntime().availableProcessors(); i++) {
-      threads.add(
-          Thread.ofPlatform()
-              .daemon()
-              .start(
-                  () -> {
-                    while (!Thread.currentThread().isInterrupted()) {
-                      Computing.take(MICROS);
-                      done.increment();
-                    }
-                  }));
+      Thread.ofPlatform().daemon().start(compute);
     }
-    TimeUnit.SECONDS.sleep(Long.parseLong(args[1]));
+    TimeUnit.SECONDS.sleep(BurningCluster.SETTLING_SECONDS);
     long before = done.sum();
     TimeUnit.SECONDS.sleep(Long.parseLong(args[0]));
     System.out.println(done.sum() - before);
-    threads.forEach(Thread::interrupt);
+  }
+
+  /** Returns the milliseconds of work that {@code count} such processes complete together. */
+  public static long measure(Path directory, int count, double cores, int seconds)
+      throws IOException, InterruptedException {
+    try (QuotaProcesses processes = new QuotaProcesses(directory)) {
+      for (int i = 0; i < count; i++) {
+        processes.launch("bare-" + i, BareBurning.class, List.of("" + seconds));
+        processes.quota("bare-" + i).cap(cores);
+      }
+      long done = 0;
+      for (String name : processes.names()) {
+        ChildProcess process = processes.process(name);
+        process.awaitExit(Duration.ofMinutes(10).plusSeconds(seconds));
+        done += Long.parseLong(process.output().lines().toList().getLast());
+      }
+      return done;
+    }
   }
 }

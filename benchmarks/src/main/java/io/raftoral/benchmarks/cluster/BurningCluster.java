@@ -1,9 +1,10 @@
 package io.raftoral.benchmarks.cluster;
 
+import static io.raftoral.benchmarks.load.ClusterProcesses.NAMES;
+
 import io.raftoral.benchmarks.cluster.BurningNode.Began;
 import io.raftoral.benchmarks.cluster.BurningNode.Timed;
-import io.raftoral.benchmarks.cluster.BurningNode.Work;
-import io.raftoral.benchmarks.load.CappedProcess;
+import io.raftoral.benchmarks.load.QuotaProcesses;
 import io.raftoral.benchmarks.load.ScratchDirectories;
 import io.raftoral.workflow.ClientOptions;
 import io.raftoral.workflow.NodeStatus;
@@ -15,23 +16,21 @@ import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
 import java.io.IOException;
-import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Collection;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,8 +38,6 @@ import org.jspecify.annotations.Nullable;
  * in which they are measured.
  */
 public final class BurningCluster implements AutoCloseable {
-  /** The nodes. */
-  public static final List<String> NAMES = List.of("n1", "n2", "n3");
 
   /**
    * A series goes on for so long before it counts: until every node has as much to do as it can.
@@ -49,46 +46,42 @@ public final class BurningCluster implements AutoCloseable {
 
   private static final Duration PATIENCE = Duration.ofMinutes(5);
 
-  private final Owners policy;
-  private final Path directory;
-  private final Map<String, CappedProcess> nodes = new TreeMap<>();
-  private final List<String> addresses;
+  private final QuotaProcesses processes;
   private final RaftoralClient client;
   private final AtomicLong ids = new AtomicLong();
 
-  /** What a node has done: so many side effects with so much processor. */
-  public record Done(double effects, double cpuSeconds) {}
+  /** The side effects or tasks that one process completed per second, and its CPU usage. */
+  public record Throughput(double perSecond, double cores) {}
 
-  /**
-   * A workflow that has had the cluster to itself.
-   *
-   * @param onLeader whether the leader has run its effects, rather than a follower
-   * @param effectNanos from the beginning of each effect to that of the next one
-   */
-  public record Lone(boolean onLeader, List<Long> effectNanos) {}
-
-  private BurningCluster(Owners policy, Path directory, List<String> addresses) {
-    this.policy = policy;
-    this.directory = directory;
-    this.addresses = addresses;
-    client = RaftoralClient.connect(ClientOptions.of(addresses).withTimeout(PATIENCE));
+  private record Counters(long completed, double cpuSeconds) {
+    Throughput since(Counters earlier, double seconds) {
+      return new Throughput(
+          (completed - earlier.completed) / seconds, (cpuSeconds - earlier.cpuSeconds) / seconds);
+    }
   }
 
-  /**
-   * Starts the processes, and waits until those act that are to. {@code directory} goes with them.
-   */
-  public static BurningCluster start(Owners policy, Path directory)
+  /** Step latencies in nanoseconds, by the role of the workflow's owner. */
+  public record Latencies(Histogram onLeader, Histogram onFollower) {
+    public Latencies() {
+      this(new Histogram(3), new Histogram(3));
+    }
+
+    public boolean isComplete() {
+      return onLeader.getTotalCount() > 0 && onFollower.getTotalCount() > 0;
+    }
+  }
+
+  private BurningCluster(Path directory) throws IOException {
+    processes = new QuotaProcesses(ScratchDirectories.create(directory));
+    client = RaftoralClient.connect(ClientOptions.of(processes.addresses()).withTimeout(PATIENCE));
+  }
+
+  /** Starts the processes, and waits until ownership is balanced and the workers are connected. */
+  public static BurningCluster start(Owners policy, int workers, Path directory)
       throws IOException, InterruptedException {
-    NodeArguments nodes = NodeArguments.of(NAMES.size(), _ -> "127.0.0.1", directory, policy);
-    BurningCluster cluster = new BurningCluster(policy, directory, nodes.addresses());
+    BurningCluster cluster = new BurningCluster(directory);
     try {
-      for (String name : NAMES) {
-        List<String> arguments = nodes.forNode(NAMES.indexOf(name) + 1);
-        Redirect log = Redirect.appendTo(directory.resolve(name + ".log").toFile());
-        cluster.nodes.put(
-            name, CappedProcess.start(policy + "-" + name, BurningNode.class, arguments, log));
-      }
-      cluster.awaitShares();
+      cluster.launch(policy, workers);
       return cluster;
     } catch (IOException | InterruptedException | RuntimeException failed) {
       cluster.close();
@@ -96,84 +89,107 @@ public final class BurningCluster implements AutoCloseable {
     }
   }
 
-  private void awaitShares() throws InterruptedException {
-    int acting = policy.equals(Owners.EVERY_NODE) ? NAMES.size() : 1;
-    while (true) {
-      try {
-        if (client.clusterStatus().nodes().stream()
-                .map(NodeStatus::share)
-                .filter(share -> share > 0.9 / acting)
-                .count()
-            == acting) {
-          return;
-        }
-      } catch (RaftoralException starting) {
-        // Nobody leads yet.
+  private void launch(Owners policy, int workers) throws IOException, InterruptedException {
+    for (String name : NAMES) {
+      processes.launch(name, BurningNode.class, NodeArguments.of(processes, name, policy));
+    }
+    await(
+        "balanced ownership", () -> hasOwners(policy.equals(Owners.EVERY_NODE) ? NAMES.size() : 1));
+    String addresses = String.join(",", processes.addresses());
+    for (String name : BurningWorker.pool(workers)) {
+      processes.launch(
+          name, BurningWorker.class, List.of(name, addresses, processes.directory().toString()));
+    }
+    await("the workers", () -> workers == 0 || client.tasks().status().workers().size() >= workers);
+  }
+
+  private void await(String what, BooleanSupplier condition) throws InterruptedException {
+    long endNanos = System.nanoTime() + PATIENCE.toNanos();
+    while (!condition.getAsBoolean()) {
+      requireAlive();
+      if (System.nanoTime() - endNanos > 0) {
+        throw new IllegalStateException("timed out after " + PATIENCE + " waiting for " + what);
       }
       TimeUnit.MILLISECONDS.sleep(100);
     }
   }
 
-  /** Keeps so many workflows open for a while, for the compilers. */
-  public void warm(Work work, int workflows, int seconds) throws IOException, InterruptedException {
-    try (var _ = load(BurningNode.TYPE, work, workflows)) {
-      TimeUnit.SECONDS.sleep(seconds);
+  private void requireAlive() {
+    processes.names().forEach(name -> processes.process(name).requireAlive());
+  }
+
+  private boolean hasOwners(int count) {
+    try {
+      List<NodeStatus> nodes = client.clusterStatus().nodes();
+      return nodes.stream().filter(node -> node.share() > 0.9 / count).count() == count;
+    } catch (RaftoralException noLeaderYet) {
+      return false;
     }
   }
 
-  /**
-   * The same with so much of a core for each node. Returns what each has done in a second, by name.
-   */
-  public Map<String, Done> measure(Work work, int workflows, double cores, int seconds)
+  /** Runs concurrent workflows without CPU quotas, to warm up the JIT compilers. */
+  public <I> void warm(WorkflowType<I, String> type, I input, int workflows, int seconds)
       throws IOException, InterruptedException {
-    for (CappedProcess node : nodes.values()) {
-      node.cap(cores);
-    }
-    try (var _ = load(BurningNode.TYPE, work, workflows)) {
-      TimeUnit.SECONDS.sleep(SETTLING_SECONDS);
-      Map<String, Done> before = done();
-      long begun = System.nanoTime();
+    try (var _ = new Callers(id -> client.start(type, id, input), workflows)) {
       TimeUnit.SECONDS.sleep(seconds);
-      Map<String, Done> done = done();
-      double took = (System.nanoTime() - begun) / 1e9;
-      before.forEach(
-          (name, first) ->
-              done.computeIfPresent(
-                  name,
-                  (_, last) ->
-                      new Done(
-                          (last.effects() - first.effects()) / took,
-                          (last.cpuSeconds() - first.cpuSeconds()) / took)));
-      return done;
     }
   }
 
-  /**
-   * Runs one workflow of so many effects that do nothing, without a cap. Empty if its owner or the
-   * leader has changed meanwhile.
-   */
-  public Optional<Lone> lone(int count) {
-    return lone(BurningNode.TIMED, count);
+  /** Sets the CPU quota of each of these processes until the end of the next measurement. */
+  public void limit(List<String> names, double cores) throws IOException {
+    for (String name : names) {
+      processes.quota(name).cap(cores);
+    }
   }
 
-  Optional<Lone> lone(WorkflowType<Integer, Timed> type, int count) {
+  /** Runs concurrent workflows, and returns the throughput of the nodes followed by the workers. */
+  public <I> List<Throughput> measure(
+      WorkflowType<I, String> type, I input, int workflows, int seconds)
+      throws IOException, InterruptedException {
+    try (var _ = new Callers(id -> client.start(type, id, input), workflows)) {
+      TimeUnit.SECONDS.sleep(SETTLING_SECONDS);
+      List<Counters> first = counters();
+      long startNanos = System.nanoTime();
+      TimeUnit.SECONDS.sleep(seconds);
+      List<Counters> last = counters();
+      double elapsed = (System.nanoTime() - startNanos) / 1e9;
+      requireAlive();
+      return IntStream.range(0, last.size())
+          .mapToObj(i -> last.get(i).since(first.get(i), elapsed))
+          .toList();
+    } finally {
+      for (String name : processes.names()) {
+        processes.quota(name).uncap();
+      }
+    }
+  }
+
+  private List<Counters> counters() throws IOException {
+    List<Counters> counters = new ArrayList<>();
+    for (String name : processes.names()) {
+      long completed = BurningNode.effects(processes.directory(), name);
+      counters.add(new Counters(completed, processes.process(name).cpuSeconds()));
+    }
+    return counters;
+  }
+
+  /** Times the steps of one workflow. Records nothing if its owner or the leader changes. */
+  public void time(WorkflowType<Integer, Timed> type, int count, Latencies latencies) {
     List<String> leaders = leaders();
-    List<Began> effects =
+    List<Began> steps =
         client.start(type, "lone-" + ids.incrementAndGet(), count).result().effects();
-    String owner = effects.getFirst().node();
-    if (leaders.size() != 1
-        || !leaders.equals(leaders())
-        || !effects.stream().allMatch(effect -> effect.node().equals(owner))) {
-      return Optional.empty();
+    String owner = steps.getFirst().node();
+    if (leaders.size() == 1
+        && leaders.equals(leaders())
+        && steps.stream().allMatch(step -> step.node().equals(owner))) {
+      Histogram nanos = leaders.contains(owner) ? latencies.onLeader() : latencies.onFollower();
+      for (int i = 1; i < count; i++) {
+        nanos.recordValue(steps.get(i).nanos() - steps.get(i - 1).nanos());
+      }
     }
-    List<Long> nanos =
-        IntStream.range(1, count)
-            .mapToObj(i -> effects.get(i).nanos() - effects.get(i - 1).nanos())
-            .toList();
-    return Optional.of(new Lone(leaders.contains(owner), nanos));
   }
 
-  /** Asks without digests, which would keep the nodes busy beside the next workflow. */
+  /** Omits the state digests, whose computation would disturb the next workflow. */
   private List<String> leaders() {
     return client.clusterStatus(false).nodes().stream()
         .filter(NodeStatus::active)
@@ -181,43 +197,11 @@ public final class BurningCluster implements AutoCloseable {
         .toList();
   }
 
-  private Map<String, Done> done() throws IOException {
-    Map<String, Done> done = new TreeMap<>();
-    for (Map.Entry<String, CappedProcess> node : nodes.entrySet()) {
-      done.put(
-          node.getKey(),
-          new Done(
-              (double) BurningNode.effects(directory, node.getKey()),
-              node.getValue().cpuSeconds()));
-    }
-    return done;
-  }
-
-  List<String> addresses() {
-    return addresses;
-  }
-
-  RaftoralClient client() {
-    return client;
-  }
-
-  Collection<CappedProcess> processes() {
-    return nodes.values();
-  }
-
-  /**
-   * Keeps a number of workflows open until the result is closed, which also removes the nodes' CPU
-   * quotas.
-   */
-  <I> Callers load(WorkflowType<I, String> type, I input, int workflows) {
-    return new Callers(id -> client.start(type, id, input), workflows);
-  }
-
   /**
    * Each starts a workflow when its last one has ended. Those that are open in the end are
    * terminated: they might take minutes.
    */
-  final class Callers implements AutoCloseable {
+  private final class Callers implements AutoCloseable {
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private final Set<WorkflowHandle<String>> open = ConcurrentHashMap.newKeySet();
     private final AtomicReference<@Nullable RuntimeException> failure = new AtomicReference<>();
@@ -265,16 +249,16 @@ public final class BurningCluster implements AutoCloseable {
     @Override
     public void close() throws IOException {
       over = true;
-      for (CappedProcess node : nodes.values()) {
+      for (String name : NAMES) {
         // Favored nodes without a cap would leave this process no processor to end their workflows
         // with.
-        node.favor(false);
-        node.uncap();
+        processes.quota(name).favor(false);
+        processes.quota(name).uncap();
       }
       open.forEach(run -> threads.execute(() -> terminate(run)));
       threads.close();
-      for (CappedProcess node : nodes.values()) {
-        node.favor(true);
+      for (String name : NAMES) {
+        processes.quota(name).favor(true);
       }
       RuntimeException failed = failure.get();
       if (failed != null) {
@@ -284,11 +268,8 @@ public final class BurningCluster implements AutoCloseable {
   }
 
   @Override
-  public void close() throws IOException {
+  public void close() {
     client.close();
-    for (CappedProcess node : nodes.values()) {
-      node.close();
-    }
-    ScratchDirectories.delete(directory);
+    processes.close();
   }
 }

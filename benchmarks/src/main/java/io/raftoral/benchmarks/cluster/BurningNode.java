@@ -1,8 +1,8 @@
 package io.raftoral.benchmarks.cluster;
 
 import io.raftoral.benchmarks.load.Computing;
-import io.raftoral.workflow.NodeStatus;
-import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.EffectContext;
+import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -33,33 +33,9 @@ public final class BurningNode {
    */
   public record Work(int effects, int micros, long sleepMs) {}
 
-  /** Returns the name of the node that has run the last of its effects. */
+  /** Returns the name of the node that executed the last side effect. */
   public static final WorkflowType<Work, String> TYPE =
-      WorkflowType.of(
-          "burn",
-          1,
-          Work.class,
-          String.class,
-          (context, work) -> {
-            String node = "";
-            for (int i = 0; i < work.effects(); i++) {
-              node =
-                  context
-                      .sideEffect(
-                          "burn",
-                          String.class,
-                          effect -> {
-                            Computing.take(work.micros());
-                            if (work.sleepMs() > 0) {
-                              Thread.sleep(work.sleepMs());
-                            }
-                            EFFECTS.increment();
-                            return effect.node();
-                          })
-                      .call();
-            }
-            return node;
-          });
+      WorkflowType.of("burn", 1, Work.class, String.class, BurningNode::runEffects);
 
   /** Where and when a side effect began, by the monotonic clock of that node's process. */
   public record Began(String node, long nanos) {}
@@ -67,31 +43,40 @@ public final class BurningNode {
   /** The side effects of one workflow, in their order. */
   public record Timed(List<Began> effects) {}
 
-  /**
-   * Runs so many side effects that do nothing. Each begins when the one before is committed: the
-   * time between two is what one takes.
-   */
+  /** Runs empty side effects sequentially, so the interval between two starts is the latency. */
   public static final WorkflowType<Integer, Timed> TIMED =
-      WorkflowType.of(
-          "timed",
-          1,
-          Integer.class,
-          Timed.class,
-          (context, count) -> {
-            List<Began> effects = new ArrayList<>();
-            for (int i = 0; i < count; i++) {
-              effects.add(
-                  context
-                      .sideEffect(
-                          "timed",
-                          Began.class,
-                          effect -> new Began(effect.node(), System.nanoTime()))
-                      .call());
-            }
-            return new Timed(effects);
-          });
+      WorkflowType.of("timed", 1, Integer.class, Timed.class, BurningNode::timeEffects);
 
   private BurningNode() {}
+
+  private static String runEffects(WorkflowContext context, Work work) {
+    String node = "";
+    for (int i = 0; i < work.effects(); i++) {
+      node = context.sideEffect("burn", String.class, effect -> execute(work, effect)).call();
+    }
+    return node;
+  }
+
+  private static String execute(Work work, EffectContext effect) throws InterruptedException {
+    Computing.take(work.micros());
+    if (work.sleepMs() > 0) {
+      Thread.sleep(work.sleepMs());
+    }
+    EFFECTS.increment();
+    return effect.node();
+  }
+
+  private static Timed timeEffects(WorkflowContext context, int count) {
+    List<Began> effects = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      effects.add(
+          context
+              .sideEffect(
+                  "timed", Began.class, effect -> new Began(effect.node(), System.nanoTime()))
+              .call());
+    }
+    return new Timed(effects);
+  }
 
   /** How many side effects a node has run, by what it has left in its directory. */
   public static long effects(Path directory, String name) throws IOException {
@@ -104,16 +89,15 @@ public final class BurningNode {
 
   /** Runs until it is killed. */
   public static void main(String[] args) throws IOException, InterruptedException {
-    RaftoralNode node =
-        NodeArguments.builder(args)
-            .register(TYPE)
-            .register(TIMED)
-            .register(BurningWorker.TYPE)
-            .register(BurningWorker.TIMED)
-            .start();
-    NodeStatus status = node.status();
-    System.out.println(status.node() + " runs");
-    publishForever(EFFECTS, Path.of(args[2]), args[0]);
+
+    NodeArguments.builder(args)
+        .register(TYPE)
+        .register(TIMED)
+        .register(BurningWorker.TYPE)
+        .register(BurningWorker.TIMED)
+        .start();
+
+    publishForever(EFFECTS, Path.of(args[3]), args[0]);
   }
 
   /** Keeps the count that {@link #effects} reads up to date. */

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.IntStream;
 
 /**
  * A worker process whose tasks compute, and the workflows that call them. Arguments: its number
@@ -37,7 +38,7 @@ public final class BurningWorker {
   public record TaskLoad(int workers, int micros) {}
 
   /** Calls tasks sequentially. */
-  static final WorkflowType<TaskLoad, String> TYPE =
+  public static final WorkflowType<TaskLoad, String> TYPE =
       WorkflowType.of(
           "burn-tasks",
           1,
@@ -57,7 +58,7 @@ public final class BurningWorker {
       TaskType.of("timed", Integer.class, Began.class).withRetry(RetryPolicy.NONE);
 
   /** Like {@link BurningNode#TIMED}, with tasks instead of local side effects. */
-  static final WorkflowType<Integer, Timed> TIMED =
+  public static final WorkflowType<Integer, Timed> TIMED =
       WorkflowType.of(
           "timed-tasks",
           1,
@@ -79,20 +80,20 @@ public final class BurningWorker {
         .withRetry(RetryPolicy.NONE);
   }
 
-  static String name(int number) {
-    return "worker-" + number;
+  /** Returns the names of the workers in the pool of the given size. */
+  public static List<String> pool(int size) {
+    return IntStream.rangeClosed(1, size).mapToObj(number -> "worker-" + number).toList();
   }
 
   /** Runs until it is killed. */
   public static void main(String[] args) throws IOException, InterruptedException {
-    int number = Integer.parseInt(args[0]);
-    String name = name(number);
+    String name = args[0];
     LongAdder completed = new LongAdder();
     RaftoralClient client =
         RaftoralClient.connect(List.of(args[1].split(",", -1)), Duration.ofMinutes(1));
     Worker.Builder builder = client.worker().name(name);
     for (int poolSize : POOL_SIZES) {
-      if (number <= poolSize) {
+      if (pool(poolSize).contains(name)) {
         builder.handle(
             computeTask(poolSize),
             (micros, _) -> {
@@ -102,7 +103,7 @@ public final class BurningWorker {
             });
       }
     }
-    if (number == 1) {
+    if (pool(1).contains(name)) {
       builder.handle(TIMED_TASK, (_, effect) -> new Began(effect.node(), System.nanoTime()));
     }
     builder.start();

@@ -33,6 +33,9 @@ public final class EngineCluster implements AutoCloseable {
    */
   public static final String TRACKED = "tracked-";
 
+  /** An election timeout long enough that a saturated machine causes no election. */
+  public static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(2);
+
   /** For what grows with the amount of data. */
   private static final Duration LONG = Duration.ofMinutes(10);
 
@@ -58,20 +61,7 @@ public final class EngineCluster implements AutoCloseable {
    */
   public static EngineCluster start(
       int nodeCount, Duration electionTimeout, Path directory, List<WorkflowType<?, ?>> types) {
-    return start(nodeCount, electionTimeout, directory, types, node -> {});
-  }
-
-  /**
-   * Starts nodes, each after {@code settings} was given its builder, and waits until one is active.
-   */
-  public static EngineCluster start(
-      int nodeCount,
-      Duration electionTimeout,
-      Path directory,
-      List<WorkflowType<?, ?>> types,
-      Consumer<NodeBuilder> settings) {
-    List<WorkflowType<?, ?>> all = List.copyOf(types);
-    return start(nodeCount, electionTimeout, directory, active -> all, settings);
+    return start(nodeCount, electionTimeout, directory, _ -> types, _ -> {});
   }
 
   /**
@@ -121,17 +111,13 @@ public final class EngineCluster implements AutoCloseable {
   }
 
   /** Starts a node that does not run, with whatever is in its directory. */
-  public void startNode(String name) {
-    String address = addresses.get(name);
-    if (address == null) {
-      throw new IllegalArgumentException(
-          "unknown node " + name + "; the nodes are " + addresses.keySet());
-    }
+  private void startNode(String name) {
+
     NodeBuilder builder =
         Raftoral.node(name)
             .bootstrapWait(Duration.ZERO)
             .cluster("bench")
-            .listen(address)
+            .listen(Objects.requireNonNull(addresses.get(name), name))
             .peers(addresses)
             .dataDir(directory.resolve(name))
             .electionTimeout(electionTimeout)
@@ -143,6 +129,14 @@ public final class EngineCluster implements AutoCloseable {
     settings.accept(builder);
     watch.started(name);
     running.put(name, builder.start());
+  }
+
+  /** Restarts a killed node, and returns the milliseconds that it took to catch up. */
+  public long restart(String node) {
+    long startNanos = System.nanoTime();
+    startNode(node);
+    awaitCaughtUp(node);
+    return (System.nanoTime() - startNanos) / 1_000_000;
   }
 
   /** Waits until a node that runs is active, and returns its name. */
@@ -240,7 +234,7 @@ public final class EngineCluster implements AutoCloseable {
   }
 
   /** Waits until {@code node} has applied what the active node had applied when this was called. */
-  public void awaitCaughtUp(String node) {
+  private void awaitCaughtUp(String node) {
     long target = measurements(awaitActive()).engine().appliedIndex();
     Await.until(
         node + " to catch up",

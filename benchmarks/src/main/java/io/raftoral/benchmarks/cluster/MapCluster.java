@@ -4,6 +4,7 @@ import io.raftoral.benchmarks.load.Assignments;
 import io.raftoral.benchmarks.load.Await;
 import io.raftoral.benchmarks.load.ClosedLoop;
 import io.raftoral.benchmarks.load.FreePorts;
+import io.raftoral.benchmarks.load.Workload;
 import io.raftoral.raft.ProposalResult;
 import io.raftoral.raft.driver.Group;
 import io.raftoral.raft.driver.Group.ProposalListener;
@@ -17,12 +18,13 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A replicated map on several nodes in this JVM, and its client. Each group has a part of the keys.
  */
-public final class MapCluster implements AutoCloseable {
+public final class MapCluster implements Workload.Paced {
   /** Without the end of an assignment for so long, something is broken. */
   private static final long STUCK_SECONDS = 30;
 
@@ -141,16 +143,13 @@ public final class MapCluster implements AutoCloseable {
     }
   }
 
-  /** Assigns values as fast as they are taken, and measures. */
+  @Override
   public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
       throws InterruptedException {
     return measure(loop(outstanding), warmSeconds, seconds);
   }
 
-  /**
-   * Begins {@code perSecond} assignments, as long as no more than {@code outstanding} are under
-   * way, and measures.
-   */
+  @Override
   public ClosedLoop.Outcome runPaced(int outstanding, double perSecond, double seconds)
       throws InterruptedException {
     return measure(loop(outstanding).pace(perSecond), 0, seconds);
@@ -224,23 +223,19 @@ public final class MapCluster implements AutoCloseable {
     }
   }
 
-  /** What all nodes have done. */
+  /** Returns the totals of all nodes. */
   public Work work() {
-    long commands = 0;
-    long entries = 0;
-    long syncs = 0;
-    long bytes = 0;
-    long frames = 0;
-    long sentBytes = 0;
-    for (MapNode node : nodes) {
-      commands += node.driverStats().commands();
-      entries += node.driverStats().entries();
-      syncs += node.logStats().syncs();
-      bytes += node.logStats().bytes();
-      frames += node.transportStats().framesSent();
-      sentBytes += node.transportStats().bytesSent();
-    }
-    return new Work(commands, entries, syncs, bytes, frames, sentBytes);
+    return new Work(
+        sum(node -> node.driverStats().commands()),
+        sum(node -> node.driverStats().entries()),
+        sum(node -> node.logStats().syncs()),
+        sum(node -> node.logStats().bytes()),
+        sum(node -> node.transportStats().framesSent()),
+        sum(node -> node.transportStats().bytesSent()));
+  }
+
+  private long sum(ToLongFunction<MapNode> counter) {
+    return nodes.stream().mapToLong(counter).sum();
   }
 
   @Override

@@ -1,48 +1,33 @@
 package io.raftoral.benchmarks.cluster;
 
-import io.raftoral.benchmarks.load.FreePorts;
+import io.raftoral.benchmarks.load.ClusterProcesses;
 import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.Raftoral;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.function.IntFunction;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
-/**
- * Passes a cluster's configuration to its node processes, as their first four arguments. Nodes are
- * numbered from 1.
- */
-record NodeArguments(List<String> addresses, Path directory, Owners owners) {
-  /** Chooses a free port on each node's host. */
-  static NodeArguments of(int nodes, IntFunction<String> host, Path directory, Owners owners) {
-    return new NodeArguments(
-        IntStream.rangeClosed(1, nodes)
-            .mapToObj(node -> host.apply(node) + ":" + FreePorts.next())
-            .toList(),
-        directory,
-        owners);
+/** Passes a node's name, address, peers, parent directory and owner policy to its process. */
+public final class NodeArguments {
+  /** The index of the first argument that is specific to the main class. */
+  static final int EXTRA = 5;
+
+  private NodeArguments() {}
+
+  public static List<String> of(
+      ClusterProcesses nodes, String name, Owners owners, Object... extra) {
+    Stream<Object> common =
+        Stream.of(name, nodes.address(name), nodes.peers(), nodes.directory(), owners);
+    return Stream.concat(common, Stream.of(extra)).map(String::valueOf).toList();
   }
 
-  List<String> forNode(int node, String... more) {
-    String peers =
-        IntStream.range(0, addresses.size())
-            .mapToObj(i -> "n" + (i + 1) + "=" + addresses.get(i))
-            .collect(Collectors.joining(","));
-    List<String> arguments =
-        new ArrayList<>(List.of("n" + node, peers, directory.toString(), owners.toString()));
-    arguments.addAll(List.of(more));
-    return arguments;
-  }
-
-  /** Configures the node of this process from the result of {@link #forNode}. */
-  static NodeBuilder builder(String[] args) {
+  /** Configures the node of this process from the result of {@link #of}. */
+  public static NodeBuilder builder(String[] args) {
     return Raftoral.node(args[0])
-        .listen(args[1].replaceAll("(^|.*,)" + args[0] + "=([^,]*).*", "$2"))
-        .peers(args[1])
-        .dataDir(Path.of(args[2], args[0]))
-        .owners(Owners.of(args[3]));
+        .listen(args[1])
+        .peers(args[2])
+        .dataDir(Path.of(args[3], args[0]))
+        .owners(Owners.of(args[4]));
   }
 }

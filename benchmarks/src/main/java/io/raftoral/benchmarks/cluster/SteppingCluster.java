@@ -1,6 +1,10 @@
 package io.raftoral.benchmarks.cluster;
 
+import static io.raftoral.benchmarks.load.ClusterProcesses.NAMES;
+
 import io.raftoral.benchmarks.load.Await;
+import io.raftoral.benchmarks.load.ChildProcess;
+import io.raftoral.benchmarks.load.ClusterProcesses;
 import io.raftoral.benchmarks.load.OtherJvm;
 import io.raftoral.benchmarks.load.PrivateNetwork;
 import io.raftoral.workflow.Owners;
@@ -25,12 +29,9 @@ public final class SteppingCluster implements AutoCloseable {
 
   private static final int WORKFLOWS = 24;
   private static final int HEAP_MIB = 256;
-
-  private final Path directory;
   private final Owners policy;
   private final @Nullable PrivateNetwork network;
-  private final NodeArguments arguments;
-  private final Map<Integer, Process> processes = new HashMap<>();
+  private final ClusterProcesses processes;
 
   /** By workflow, in the order in which they were read. Guarded by itself. */
   private final Map<String, List<Step>> steps = new HashMap<>();
@@ -47,19 +48,23 @@ public final class SteppingCluster implements AutoCloseable {
    */
   public SteppingCluster(Path directory, Owners policy, @Nullable PrivateNetwork network)
       throws IOException {
-    this.directory = directory;
+
     this.policy = policy;
     this.network = network;
-    arguments =
-        NodeArguments.of(
-            NODES,
-            node -> network == null ? "127.0.0.1" : network.address(node),
-            directory,
-            policy);
-    for (int node = 1; node <= NODES; node++) {
-      start(node, node == 1 ? WORKFLOWS : 0);
+    processes =
+        network == null
+            ? new ClusterProcesses(directory)
+            : new ClusterProcesses(
+                directory, NAMES, name -> network.address(NAMES.indexOf(name) + 1));
+    try {
+      for (int node = 1; node <= NODES; node++) {
+        start(node, node == 1 ? WORKFLOWS : 0);
+      }
+      awaitShares();
+    } catch (IOException | RuntimeException failed) {
+      processes.close();
+      throw failed;
     }
-    awaitShares();
   }
 
   /** Starts a node that does not run. */
@@ -68,22 +73,17 @@ public final class SteppingCluster implements AutoCloseable {
   }
 
   private void start(int node, int workflows) throws IOException {
-    List<String> command =
-        OtherJvm.command(HEAP_MIB, SteppingNode.class, arguments.forNode(node, "" + workflows));
-    Process process =
-        new ProcessBuilder(network == null ? command : network.around(node, command))
-            .redirectError(
-                ProcessBuilder.Redirect.appendTo(directory.resolve("n" + node + ".log").toFile()))
-            .start();
-    processes.put(node, process);
-    Thread.ofPlatform()
-        .daemon()
-        .name("reads-n" + node)
-        .start(() -> read(node, process)); // Pipes block carriers.
+    String name = NAMES.get(node - 1);
+    List<String> arguments = NodeArguments.of(processes, name, policy, workflows);
+    List<String> command = OtherJvm.command(HEAP_MIB, SteppingNode.class, arguments);
+    ChildProcess process =
+        processes.launchPiped(name, network == null ? command : network.around(node, command));
+    // Reading a pipe would block a virtual thread's carrier.
+    Thread.ofPlatform().daemon().name("output-" + name).start(() -> read(node, process));
   }
 
-  private void read(int node, Process process) {
-    try (BufferedReader lines = process.inputReader()) {
+  private void read(int node, ChildProcess process) {
+    try (BufferedReader lines = process.stdout()) {
       for (String line = lines.readLine(); line != null; line = lines.readLine()) {
         String[] words = line.split(" ", 3);
         if (words[0].equals(SteppingNode.LEADS)) {
@@ -152,18 +152,6 @@ public final class SteppingCluster implements AutoCloseable {
         .collect(Collectors.groupingBy(steps -> steps.getLast().node(), Collectors.counting()));
   }
 
-  /** Kills a node's process, which cannot say anything any more. */
-  public void kill(int node) throws InterruptedException {
-    process(node).destroyForcibly().waitFor();
-  }
-
-  /** Stops a node's process in its tracks, or has it go on. */
-  public void freeze(int node, boolean frozen) throws IOException, InterruptedException {
-    new ProcessBuilder("kill", frozen ? "-STOP" : "-CONT", "" + process(node).pid())
-        .start()
-        .waitFor();
-  }
-
   /** What this node sends is lost, and what is sent to it. */
   public void cut(int node, boolean sends, boolean hears, boolean lost) throws IOException {
     PrivateNetwork there = network;
@@ -180,16 +168,12 @@ public final class SteppingCluster implements AutoCloseable {
     }
   }
 
-  private Process process(int node) {
-    Process process = processes.get(node);
-    if (process == null) {
-      throw new IllegalArgumentException("no node " + node);
-    }
-    return process;
+  public ChildProcess process(int node) {
+    return processes.process(NAMES.get(node - 1));
   }
 
   @Override
   public void close() {
-    processes.values().forEach(process -> process.destroyForcibly().onExit().join());
+    processes.close();
   }
 }

@@ -63,7 +63,7 @@ public final class SteppingNode {
                   }
                 })
             .start();
-    for (int i = 0; i < Integer.parseInt(args[4]); i++) {
+    for (int i = 0; i < Integer.parseInt(args[NodeArguments.EXTRA]); i++) {
       node.client().start(type, "w" + i, "w" + i);
     }
     while (System.in.read() >= 0) {}

@@ -1,6 +1,9 @@
 package io.raftoral.benchmarks.cluster;
 
+import static io.raftoral.benchmarks.cluster.EngineCluster.ELECTION_TIMEOUT;
+
 import io.raftoral.benchmarks.load.ClosedLoop;
+import io.raftoral.benchmarks.load.Workload;
 import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RaftoralClient;
@@ -10,12 +13,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /** A cluster whose embedded client starts workflows, awaits their results, and starts others. */
-public final class WorkflowLoad implements AutoCloseable {
-  /** So long that a machine which is busy to the last does not elect in between. */
-  private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(2);
+public final class WorkflowLoad implements Workload.Paced {
 
   /** So long that a client that waits for a result does not miss it. */
   private static final Duration RETENTION = Duration.ofSeconds(20);
@@ -29,7 +31,7 @@ public final class WorkflowLoad implements AutoCloseable {
   private final WorkflowType<Integer, Integer> type;
   private final int steps;
   private final ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor();
-  private long runs;
+  private final AtomicLong runs = new AtomicLong();
 
   /**
    * Starts the nodes.
@@ -56,27 +58,22 @@ public final class WorkflowLoad implements AutoCloseable {
       WorkflowType<Integer, Integer> type,
       int steps,
       Consumer<NodeBuilder> settings) {
-    cluster = EngineCluster.start(nodes, ELECTION_TIMEOUT, directory, List.of(type), settings);
+    cluster = EngineCluster.start(nodes, ELECTION_TIMEOUT, directory, _ -> List.of(type), settings);
     this.type = type;
     this.steps = steps;
   }
 
-  /**
-   * Begins {@code perSecond} workflows, as long as no more than {@code concurrent} are open, and
-   * measures as soon as the first of them have ended: until then it would look like a stall.
-   */
+  /** Skips the time until the first workflows complete, which would look like a stall. */
+  @Override
   public ClosedLoop.Outcome runPaced(int concurrent, double perSecond, double seconds)
       throws InterruptedException {
-    return measure(loop(concurrent).pace(perSecond), FIRST_ENDS_SECONDS, seconds);
+    return loop(concurrent).pace(perSecond).run(FIRST_ENDS_SECONDS, seconds);
   }
 
-  /**
-   * Keeps {@code concurrent} workflows going, and measures; the outcome's steps are theirs. May be
-   * called again.
-   */
+  @Override
   public ClosedLoop.Outcome run(int concurrent, double warmSeconds, double seconds)
       throws InterruptedException {
-    return measure(loop(concurrent), warmSeconds, seconds);
+    return loop(concurrent).run(warmSeconds, seconds);
   }
 
   /**
@@ -85,34 +82,14 @@ public final class WorkflowLoad implements AutoCloseable {
    */
   public ClosedLoop.Outcome runLast(int concurrent, double warmSeconds, double seconds)
       throws InterruptedException {
-    return measure(loop(concurrent).leaving(), warmSeconds, seconds);
+    return loop(concurrent).leaving().run(warmSeconds, seconds);
   }
 
   private ClosedLoop loop(int concurrent) {
     RaftoralClient client = cluster.client();
-    long first = runs;
-    return new ClosedLoop(
-            concurrent,
-            (number, self) ->
-                clients.execute(
-                    () -> {
-                      try {
-                        client.start(type, "run-" + (first + number), steps).result();
-                        self.completed(number);
-                      } catch (RuntimeException e) {
-                        self.failed(e);
-                      }
-                    }))
+    Runnable workflow = () -> client.start(type, "run-" + runs.getAndIncrement(), steps).result();
+    return ClosedLoop.blocking(concurrent, clients, workflow)
         .counting(() -> cluster.activeCheckpoints() * steps / (steps + OTHER_CHECKPOINTS));
-  }
-
-  private ClosedLoop.Outcome measure(ClosedLoop loop, double warmSeconds, double seconds)
-      throws InterruptedException {
-    try {
-      return loop.run(warmSeconds, seconds);
-    } finally {
-      runs += loop.begun();
-    }
   }
 
   /** Connects a client over TCP. The caller closes it. */
@@ -127,7 +104,7 @@ public final class WorkflowLoad implements AutoCloseable {
 
   /** How many workflows have been started. */
   public long runs() {
-    return runs;
+    return runs.get();
   }
 
   @Override

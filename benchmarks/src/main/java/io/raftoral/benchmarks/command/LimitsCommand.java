@@ -1,11 +1,13 @@
 package io.raftoral.benchmarks.command;
 
+import static io.raftoral.benchmarks.command.ResultRow.HUNDREDTHS;
+import static io.raftoral.benchmarks.command.ResultRow.TENTHS;
+import static io.raftoral.benchmarks.command.ResultRow.WHOLE;
+
 import io.raftoral.benchmarks.cluster.LimitedLoad;
 import io.raftoral.benchmarks.cluster.LimitedLoad.Limit;
 import io.raftoral.benchmarks.cluster.LimitedLoad.Turn;
 import io.raftoral.benchmarks.load.EchoService;
-import io.raftoral.benchmarks.load.ScratchDirectories;
-import io.raftoral.benchmarks.load.TextTable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -13,21 +15,17 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
-import java.util.concurrent.Callable;
 import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** What queues cost side effects. */
 @Command(
     name = "limits",
-    mixinStandardHelpOptions = true,
     description =
         "Measure the CPU time of side effects with each kind of limit, compared with no limit.",
     footer = {
@@ -35,13 +33,11 @@ import picocli.CommandLine.Option;
       "Limits: running (concurrency 100), rate (a rate limit that is never reached), key (concurrency 1"
           + " per key), both (running and key).",
     })
-final class LimitsCommand implements Callable<Integer> {
+final class LimitsCommand extends InProcessCommand {
   /** Until those that have asked under the limit before are through, and places are passed on. */
   private static final Duration SETTLING = Duration.ofMillis(200);
 
   private static final Duration TURN = Duration.ofMillis(400);
-
-  @Mixin private ClusterOptions common = new ClusterOptions();
 
   @Option(
       names = "--concurrent",
@@ -75,26 +71,19 @@ final class LimitsCommand implements Callable<Integer> {
   private int warmRounds;
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
-    common.checked("--concurrent", concurrent, 1, 10_000);
-    common.checked("--value-bytes", valueBytes, 2, 1 << 19);
-    common.checked("--rounds", rounds, 1, 1_000);
-    common.checked("--warm-rounds", warmRounds, 0, 1_000);
-    common.introduce(
-        concurrent
-            + " workflows whose side effects "
-            + (http ? "call an HTTP service" : "do nothing")
-            + ", "
-            + common.nodes()
-            + " nodes and their client in one JVM, synced");
-    Path directory = common.newDirectory();
-    try (EchoService service = http ? EchoService.start() : null;
-        LimitedLoad load =
-            new LimitedLoad(common.nodes(), directory, concurrent, valueBytes, service)) {
+  int run() throws IOException, InterruptedException {
+    checkRange("--concurrent", concurrent, 1, 10_000);
+    checkRange("--value-bytes", valueBytes, 2, 1 << 19);
+    checkRange("--rounds", rounds, 1, 1_000);
+    checkRange("--warm-rounds", warmRounds, 0, 1_000);
+    printTitle(
+        "%d workflows whose side effects %s, %d nodes and their client in one JVM, synced"
+            .formatted(concurrent, http ? "call an HTTP service" : "do nothing", nodes()));
+    Path directory = freshDirectory();
+    try (EchoService service = http ? new EchoService(directory) : null;
+        LimitedLoad load = new LimitedLoad(nodes(), directory, concurrent, valueBytes, service)) {
       takeTurns(load, "warming up, round ", warmRounds);
       report(takeTurns(load, "round ", rounds));
-    } finally {
-      ScratchDirectories.delete(directory);
     }
     return 0;
   }
@@ -109,21 +98,16 @@ final class LimitsCommand implements Callable<Integer> {
     List<Limit> order = new ArrayList<>(List.of(Limit.values()));
     Random random = new Random(1);
     for (int round = 1; round <= count; round++) {
-      common.progress().now(what + round + " of " + count);
+      progress(what + round + " of " + count);
       Collections.shuffle(order, random);
       for (Limit limit : order) {
         turns.computeIfAbsent(limit, _ -> new ArrayList<>()).add(load.turn(limit, SETTLING, TURN));
       }
     }
-    common.progress().clear();
     return turns;
   }
 
   private void report(Map<Limit, List<Turn>> turns) throws IOException {
-    TextTable table =
-        new TextTable(
-            8, "limit", "effects/s", "CPU us/op", "alloc B/op", "ratio", "interquartile range");
-    common.print(table.header());
     List<Turn> free = Objects.requireNonNull(turns.get(Limit.NONE));
     for (Map.Entry<Limit, List<Turn>> each : turns.entrySet()) {
       List<Turn> own = each.getValue();
@@ -135,29 +119,17 @@ final class LimitsCommand implements Callable<Integer> {
               .toArray();
       double perSecond = 1e9 / perEffect(own, turn -> turn.usage().nanos());
       double bytes = perEffect(own, turn -> turn.usage().allocatedBytes());
-      double times = cpuMicros(own) / cpuMicros(free);
-      common.print(
-          table.row(
-              each.getKey().label(),
-              CommonOptions.count(perSecond),
-              CommonOptions.tenths(cpuMicros(own)),
-              CommonOptions.count(bytes),
-              String.format(Locale.ROOT, "%.2f", times),
-              String.format(
-                  Locale.ROOT,
-                  "%.2f to %.2f",
-                  ratios[rounds / 4],
-                  ratios[rounds - 1 - rounds / 4])));
-      common.record(
-          CommonOptions.figures("limits")
-              .put("nodes", common.nodes())
-              .put("limit", each.getKey().label())
-              .put("http", http)
-              .put("concurrent", concurrent)
-              .put("effects_per_s", perSecond)
-              .put("cpu_us_per_effect", cpuMicros(own))
-              .put("alloc_bytes_per_effect", bytes)
-              .put("times", times));
+      String range = "%.2f to %.2f".formatted(ratios[rounds / 4], ratios[rounds - 1 - rounds / 4]);
+      report(
+          result("limits")
+              .add("limit", "limit", each.getKey().label())
+              .field("http", http)
+              .field("concurrent", concurrent)
+              .add("effects/s", "effects_per_s", WHOLE, perSecond)
+              .add("CPU us/op", "cpu_us_per_effect", TENTHS, cpuMicros(own))
+              .add("alloc B/op", "alloc_bytes_per_effect", WHOLE, bytes)
+              .add("ratio", "times", HUNDREDTHS, cpuMicros(own) / cpuMicros(free))
+              .cell("interquartile range", range));
     }
   }
 

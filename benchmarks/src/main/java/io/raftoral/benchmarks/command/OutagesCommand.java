@@ -1,36 +1,33 @@
 package io.raftoral.benchmarks.command;
 
+import static io.raftoral.benchmarks.command.ResultRow.WHOLE;
+
 import io.raftoral.benchmarks.cluster.SteppingCluster;
 import io.raftoral.benchmarks.cluster.SteppingCluster.Step;
 import io.raftoral.benchmarks.load.PrivateNetwork;
-import io.raftoral.benchmarks.load.ScratchDirectories;
-import io.raftoral.benchmarks.load.TextTable;
 import io.raftoral.workflow.Owners;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
 /** For how long workflows stand still when something happens to a node. */
 @Command(
     name = "outages",
-    mixinStandardHelpOptions = true,
     description = {
       "Measure outages: kill, freeze or partition one of three processes, and time how long its workflows and the"
           + " other nodes' workflows take to resume.",
       "Partitions require Linux and permission to create network namespaces."
     })
-final class OutagesCommand implements Callable<Integer> {
+final class OutagesCommand extends MeasuringCommand {
   private static final long NANOS_PER_MS = TimeUnit.MILLISECONDS.toNanos(1);
   private static final long PATIENCE_MS = 30_000;
 
@@ -68,8 +65,6 @@ final class OutagesCommand implements Callable<Integer> {
     }
   }
 
-  @Mixin private CommonOptions common = new CommonOptions();
-
   @Option(
       names = "--times",
       defaultValue = "5",
@@ -93,28 +88,20 @@ final class OutagesCommand implements Callable<Integer> {
   private String owners = "";
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
-    common.checked("--times", times, 1, 1_000);
-    common.introduce(
-        "Milliseconds until workflows take their next step, three processes, "
-            + times
-            + " outages of each kind");
-    Path directory = common.newDirectory();
-    try (PrivateNetwork network = network()) {
-      try (SteppingCluster cluster = new SteppingCluster(directory, Owners.of(owners), network)) {
-        TextTable table =
-            new TextTable(
-                8, "outage  ", "of      ", "its p50", "its max", "others' p50", "others' max");
-        common.print(table.header());
-        for (Outage outage : outages) {
-          if (network != null || outage.compareTo(Outage.CUT_OFF) < 0) {
-            series(cluster, table, outage, true);
-            series(cluster, table, outage, false);
-          }
+  int run() throws IOException, InterruptedException {
+    checkRange("--times", times, 1, 1_000);
+    printTitle(
+        "Milliseconds until workflows take their next step, three processes, %d outages of each kind"
+            .formatted(times));
+    Path directory = freshDirectory();
+    try (PrivateNetwork network = network();
+        SteppingCluster cluster = new SteppingCluster(directory, Owners.of(owners), network)) {
+      for (Outage outage : outages) {
+        if (network != null || outage.compareTo(Outage.CUT_OFF) < 0) {
+          series(cluster, outage, true);
+          series(cluster, outage, false);
         }
       }
-    } finally {
-      ScratchDirectories.delete(directory);
     }
     return 0;
   }
@@ -123,7 +110,7 @@ final class OutagesCommand implements Callable<Integer> {
     try {
       return PrivateNetwork.of(SteppingCluster.NODES);
     } catch (IOException missing) {
-      common.print(
+      print(
           "Partitions are skipped: cannot create a network namespace ("
               + missing.getMessage()
               + ").");
@@ -131,38 +118,25 @@ final class OutagesCommand implements Callable<Integer> {
     }
   }
 
-  private void series(SteppingCluster cluster, TextTable table, Outage outage, boolean leads)
+  private void series(SteppingCluster cluster, Outage outage, boolean leads)
       throws IOException, InterruptedException {
     Histogram own = new Histogram(TimeUnit.MINUTES.toMillis(5), 3);
     Histogram others = new Histogram(TimeUnit.MINUTES.toMillis(5), 3);
     String who = leads ? "leader" : "another";
     for (int i = 1; i <= times; i++) {
-      common.progress().now(outage + ", " + who + ": " + i + " of " + times);
-      once(
-          cluster,
-          outage,
-          leads ? cluster.leader() : 1 + cluster.leader() % SteppingCluster.NODES,
-          own,
-          others);
+      progress(outage + ", " + who + ": " + i + " of " + times);
+      int victim = leads ? cluster.leader() : 1 + cluster.leader() % SteppingCluster.NODES;
+      once(cluster, outage, victim, own, others);
     }
-    common.progress().clear();
-    common.print(
-        table.row(
-            outage.toString(),
-            who,
-            CommonOptions.count(own.getValueAtPercentile(50)),
-            CommonOptions.count(own.getMaxValue()),
-            CommonOptions.count(others.getValueAtPercentile(50)),
-            CommonOptions.count(others.getMaxValue())));
-    common.record(
-        CommonOptions.figures("outages")
-            .put("outage", outage.toString())
-            .put("of", who)
-            .put("owners", owners)
-            .put("its_p50_ms", own.getValueAtPercentile(50))
-            .put("its_max_ms", own.getMaxValue())
-            .put("others_p50_ms", others.getValueAtPercentile(50))
-            .put("others_max_ms", others.getMaxValue()));
+    report(
+        new ResultRow("outages")
+            .add("outage", "outage", outage.toString())
+            .add("of", "of", who)
+            .field("owners", owners)
+            .add("its p50", "its_p50_ms", WHOLE, own.getValueAtPercentile(50))
+            .add("its max", "its_max_ms", WHOLE, own.getMaxValue())
+            .add("others' p50", "others_p50_ms", WHOLE, others.getValueAtPercentile(50))
+            .add("others' max", "others_max_ms", WHOLE, others.getMaxValue()));
   }
 
   private static void once(
@@ -182,22 +156,17 @@ final class OutagesCommand implements Callable<Integer> {
       Thread.sleep(50);
       steps = cluster.since(at);
     }
-    cluster
-        .since(at - TimeUnit.MINUTES.toNanos(1))
-        .forEach(
-            (workflow, all) -> {
-              List<Step> before = all.stream().filter(step -> step.nanos() - at < 0).toList();
-              List<Step> after =
-                  all.stream()
-                      .filter(step -> step.nanos() - at >= 0 && step.node() != victim)
-                      .toList();
-              if (!before.isEmpty() && before.getLast().node() == victim) {
-                own.recordValue(
-                    after.isEmpty() ? PATIENCE_MS : (after.getFirst().nanos() - at) / NANOS_PER_MS);
-              } else {
-                others.recordValue(longestPause(at, after) / NANOS_PER_MS);
-              }
-            });
+    for (List<Step> all : cluster.since(at - TimeUnit.MINUTES.toNanos(1)).values()) {
+      List<Step> before = all.stream().filter(step -> step.nanos() - at < 0).toList();
+      List<Step> after =
+          all.stream().filter(step -> step.nanos() - at >= 0 && step.node() != victim).toList();
+      if (!before.isEmpty() && before.getLast().node() == victim) {
+        own.recordValue(
+            after.isEmpty() ? PATIENCE_MS : (after.getFirst().nanos() - at) / NANOS_PER_MS);
+      } else {
+        others.recordValue(longestPause(at, after) / NANOS_PER_MS);
+      }
+    }
     happens(cluster, outage, victim, false);
   }
 
@@ -216,12 +185,12 @@ final class OutagesCommand implements Callable<Integer> {
     switch (outage) {
       case KILLED -> {
         if (begins) {
-          cluster.kill(node);
+          cluster.process(node).kill();
         } else {
           cluster.start(node);
         }
       }
-      case FROZEN -> cluster.freeze(node, begins);
+      case FROZEN -> cluster.process(node).freeze(begins);
       case CUT_OFF -> cluster.cut(node, true, true, begins);
       case DEAF -> cluster.cut(node, false, true, begins);
       case MUTE -> cluster.cut(node, true, false, begins);

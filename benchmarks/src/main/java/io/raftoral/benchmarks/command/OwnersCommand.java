@@ -1,30 +1,28 @@
 package io.raftoral.benchmarks.command;
 
+import static io.raftoral.benchmarks.command.ResultRow.HUNDREDTHS;
+import static io.raftoral.benchmarks.command.ResultRow.WHOLE;
+import static io.raftoral.benchmarks.load.ClusterProcesses.NAMES;
+
 import io.raftoral.benchmarks.cluster.BareBurning;
 import io.raftoral.benchmarks.cluster.BurningCluster;
-import io.raftoral.benchmarks.cluster.BurningCluster.Done;
+import io.raftoral.benchmarks.cluster.BurningCluster.Latencies;
+import io.raftoral.benchmarks.cluster.BurningCluster.Throughput;
+import io.raftoral.benchmarks.cluster.BurningNode;
 import io.raftoral.benchmarks.cluster.BurningNode.Work;
-import io.raftoral.benchmarks.load.CappedProcess;
-import io.raftoral.benchmarks.load.ProcessorShare;
-import io.raftoral.benchmarks.load.TextTable;
 import io.raftoral.workflow.Owners;
 import java.io.IOException;
-import java.lang.ProcessBuilder.Redirect;
-import java.util.ArrayList;
+import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** What it brings that each node acts for a share of the workflows. */
 @Command(
     name = "owners",
-    mixinStandardHelpOptions = true,
     description = {
       "Compare side effect throughput with the leader as the only owner and with every node as an owner,"
           + " on three processes with equal CPU quotas.",
@@ -32,7 +30,7 @@ import picocli.CommandLine.Option;
           + " follower, and owned by the leader.",
       "Requires Linux and permission to create cgroups."
     })
-final class OwnersCommand implements Callable<Integer> {
+final class OwnersCommand extends MeasuringCommand {
   /** How many a workflow has; another one begins when it has ended. */
   private static final int EFFECTS = 100;
 
@@ -59,8 +57,6 @@ final class OwnersCommand implements Callable<Integer> {
    * some.
    */
   private static final int MIN_TURNS = 30;
-
-  @Mixin private CommonOptions common = new CommonOptions();
 
   @Option(
       names = "--cores",
@@ -112,72 +108,41 @@ final class OwnersCommand implements Callable<Integer> {
           new Body("computes 10 ms", 10_000, 0, COMPUTING_WORKFLOWS),
           new Body("waits 10 ms", 0, 10, WAITING_WORKFLOWS));
 
-  /** What lone effects took, in nanoseconds, by who ran them. */
-  private record LoneTimes(Histogram leaderOnly, Histogram followerOwns, Histogram leaderOwns) {}
-
-  /** What a cluster has made of one body: the mean of the rounds, by node. */
-  private final class Series {
-    private final Map<String, Double> byNode = new TreeMap<>();
-
-    void add(Map<String, Done> round) {
-      round.forEach((node, done) -> byNode.merge(node, done.effects() / rounds, Double::sum));
-    }
-
-    double perSecond() {
-      return byNode.values().stream().mapToDouble(Double::doubleValue).sum();
-    }
-  }
-
   @Override
-  public Integer call() throws IOException, InterruptedException {
-    common.checked("--workflows", workflows, 1, 10_000);
-    common.checked("--seconds", seconds, 1, 3_600);
-    common.checked("--rounds", rounds, 1, 100);
-    common.checked("--prewarm", prewarm, 0, 3_600);
-    try (ProcessorShare trial = ProcessorShare.of("trial")) {
-      trial.cap(cores);
-    } catch (IOException missing) {
-      common.print("Benchmark skipped: cannot set CPU quotas (" + missing + ").");
+  int run() throws IOException, InterruptedException {
+    checkRange("--workflows", workflows, 1, 10_000);
+    checkRange("--seconds", seconds, 1, 3_600);
+    checkRange("--rounds", rounds, 1, 100);
+    checkRange("--prewarm", prewarm, 0, 3_600);
+    if (!canLimitCpu(cores)) {
       return 1;
     }
-    common.introduce(
-        "Side effects per second on three processes with " + cores + " of a core each");
-    double ceiling = (double) bare(BurningCluster.NAMES.size()) / bare(1);
-    try (BurningCluster leader = BurningCluster.start(Owners.LEADER, common.newDirectory());
-        BurningCluster everyNode = BurningCluster.start(Owners.EVERY_NODE, common.newDirectory())) {
-      common.progress().now("warming up");
+    printTitle("Side effects per second on three processes with " + cores + " of a core each");
+    Path directory = freshDirectory();
+    progress("without Raftoral");
+    double ceiling =
+        (double) BareBurning.measure(directory, NAMES.size(), cores, rounds * seconds)
+            / BareBurning.measure(directory, 1, cores, rounds * seconds);
+    try (BurningCluster leader = BurningCluster.start(Owners.LEADER, 0, directory);
+        BurningCluster everyNode = BurningCluster.start(Owners.EVERY_NODE, 0, directory)) {
+      progress("warming up");
       warm(leader);
       warm(everyNode);
-      TextTable table =
-          new TextTable(
-              10,
-              "         effect",
-              "workflows",
-              "leader only",
-              "every node",
-              "speedup",
-              "per second by node");
-      common.progress().clear();
-      common.print(table.header());
       for (Body body : BODIES) {
-        common.progress().now(body.what());
-        Work work = new Work(EFFECTS, body.micros(), body.sleepMs());
-        Series before = new Series();
-        Series after = new Series();
+        progress(body.what());
+        double[] leaderRates = new double[NAMES.size()];
+        double[] everyNodeRates = new double[NAMES.size()];
         for (int round = 0; round < rounds; round++) {
-          before.add(leader.measure(work, workflowsOf(body), cores, seconds));
-          after.add(everyNode.measure(work, workflowsOf(body), cores, seconds));
+          measureRound(leader, body, leaderRates);
+          measureRound(everyNode, body, everyNodeRates);
         }
-        report(table, body, before, after, ceiling);
+        report(body, leaderRates, everyNodeRates, ceiling);
       }
-      common.print(
+      print(
           String.format(
               "Without Raftoral, three such processes compute %.2f times as much as one, which is the maximum speedup here.",
               ceiling));
-      common.progress().now("sequential side effects");
-      lone(
-          leader, everyNode, BurningCluster.SETTLING_SECONDS, 1); // Warms up their workflow's code.
-      report(lone(leader, everyNode, rounds * seconds, MIN_TURNS));
+      measureLatency(leader, everyNode);
     }
     return 0;
   }
@@ -186,65 +151,57 @@ final class OwnersCommand implements Callable<Integer> {
     return Math.min(workflows, body.maxWorkflows());
   }
 
-  /**
-   * The clusters take turns, a workflow each, so that both meet the same moods of disk and machine.
-   */
-  private static LoneTimes lone(
-      BurningCluster leader, BurningCluster everyNode, int forSeconds, int minTurns) {
-    LoneTimes times = new LoneTimes(new Histogram(3), new Histogram(3), new Histogram(3));
-    long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(forSeconds);
-    for (int turn = 0; turn < minTurns || System.nanoTime() - endNanos < 0; turn++) {
-      leader
-          .lone(EFFECTS)
-          .ifPresent(run -> run.effectNanos().forEach(times.leaderOnly()::recordValue));
-      everyNode
-          .lone(EFFECTS)
-          .ifPresent(
-              run ->
-                  run.effectNanos()
-                      .forEach(
-                          (run.onLeader() ? times.leaderOwns() : times.followerOwns())
-                              ::recordValue));
+  /** Adds one round's contribution to the mean throughput of each node. */
+  private void measureRound(BurningCluster cluster, Body body, double[] meanRates)
+      throws IOException, InterruptedException {
+    Work work = new Work(EFFECTS, body.micros(), body.sleepMs());
+    cluster.limit(NAMES, cores);
+    List<Throughput> nodes = cluster.measure(BurningNode.TYPE, work, workflowsOf(body), seconds);
+    Arrays.setAll(meanRates, i -> meanRates[i] + nodes.get(i).perSecond() / rounds);
+  }
+
+  private void measureLatency(BurningCluster leader, BurningCluster everyNode) throws IOException {
+    progress("sequential side effects");
+    var _ = time(leader, everyNode, BurningCluster.SETTLING_SECONDS, 1); // Warm-up.
+    PolicyLatencies times = time(leader, everyNode, rounds * seconds, MIN_TURNS);
+    Histogram leaderOnly = times.leader().onLeader();
+    print(
+        "",
+        "Latency of an empty side effect, from its start to the start of the next: one workflow, no CPU quota");
+    report("leader only", leaderOnly, leaderOnly);
+    report("a follower as its owner", times.everyNode().onFollower(), leaderOnly);
+    report("the leader as its owner", times.everyNode().onLeader(), leaderOnly);
+  }
+
+  private record PolicyLatencies(Latencies leader, Latencies everyNode) {}
+
+  /** Alternates between the clusters, so that drift of the disk and machine affects both. */
+  private static PolicyLatencies time(
+      BurningCluster leader, BurningCluster everyNode, int minSeconds, int minWorkflows) {
+    PolicyLatencies times = new PolicyLatencies(new Latencies(), new Latencies());
+    long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(minSeconds);
+    for (int i = 0; i < minWorkflows || System.nanoTime() - endNanos < 0; i++) {
+      leader.time(BurningNode.TIMED, EFFECTS, times.leader());
+      everyNode.time(BurningNode.TIMED, EFFECTS, times.everyNode());
     }
     return times;
   }
 
-  private void report(LoneTimes times) throws IOException {
-    TextTable table =
-        new TextTable(8, "                  run by", "effects", "p50 ms", "p99 ms", "p50 later ms");
-    common.progress().clear();
-    common.print("");
-    common.print(
-        "Latency of an empty side effect, from its start to the start of the next: one workflow, no CPU quota");
-    common.print(table.header());
-    report(table, "leader only", times.leaderOnly(), times.leaderOnly());
-    report(table, "a follower as its owner", times.followerOwns(), times.leaderOnly());
-    report(table, "the leader as its owner", times.leaderOwns(), times.leaderOnly());
-  }
-
-  private void report(TextTable table, String who, Histogram nanos, Histogram leaderOnly)
-      throws IOException {
+  private void report(String who, Histogram nanos, Histogram leaderOnly) throws IOException {
     if (nanos.getTotalCount() == 0 || leaderOnly.getTotalCount() == 0) {
-      common.print(table.row(who, CommonOptions.count(nanos.getTotalCount()), "-", "-", "-"));
+      print(who + ": no undisturbed samples");
       return;
     }
     double p50 = nanos.getValueAtPercentile(50) / 1e6;
     double p99 = nanos.getValueAtPercentile(99) / 1e6;
     double later = p50 - leaderOnly.getValueAtPercentile(50) / 1e6;
-    common.print(
-        table.row(
-            who,
-            CommonOptions.count(nanos.getTotalCount()),
-            String.format("%.2f", p50),
-            String.format("%.2f", p99),
-            String.format("%+.2f", later)));
-    common.record(
-        CommonOptions.figures("owners-lone")
-            .put("run_by", who)
-            .put("effects", nanos.getTotalCount())
-            .put("p50_ms", p50)
-            .put("p99_ms", p99)
-            .put("p50_later_ms", later));
+    report(
+        new ResultRow("owners-lone")
+            .add("                  run by", "run_by", who)
+            .add("effects", "effects", WHOLE, nanos.getTotalCount())
+            .add("p50 ms", "p50_ms", HUNDREDTHS, p50)
+            .add("p99 ms", "p99_ms", HUNDREDTHS, p99)
+            .add("p50 later ms", "p50_later_ms", "%+.2f", later));
   }
 
   /**
@@ -256,59 +213,27 @@ final class OwnersCommand implements Callable<Integer> {
     for (int i = 0; System.nanoTime() - endNanos < 0; i++) {
       Body body = BODIES.get(i % BODIES.size());
       cluster.warm(
+          BurningNode.TYPE,
           new Work(EFFECTS, Math.min(1, body.micros()), body.sleepMs()),
           i % 2 == 0 ? workflowsOf(body) : FEW,
           2);
     }
   }
 
-  private void report(TextTable table, Body body, Series before, Series after, double ceiling)
+  private void report(Body body, double[] leaderRates, double[] everyNodeRates, double ceiling)
       throws IOException {
-    double times = after.perSecond() / before.perSecond();
-    common.progress().clear();
-    common.print(
-        table.row(
-            body.what(),
-            CommonOptions.count(workflowsOf(body)),
-            CommonOptions.count(before.perSecond()),
-            CommonOptions.count(after.perSecond()),
-            String.format("%.2f", times),
-            String.join(", ", after.byNode.values().stream().map(CommonOptions::count).toList())));
-    common.record(
-        CommonOptions.figures("owners")
-            .put("effect", body.what())
-            .put("workflows", workflowsOf(body))
-            .put("cores", cores)
-            .put("leader_only", before.perSecond())
-            .put("every_node", after.perSecond())
-            .put("times", times)
-            .put("times_without_raftoral", ceiling));
-  }
-
-  /**
-   * How much so many capped processes compute together that do nothing else: they get in each
-   * other's way on few processors.
-   */
-  private long bare(int count) throws IOException {
-    common.progress().now(count + " without Raftoral");
-    List<String> arguments =
-        List.of(String.valueOf(rounds * seconds), String.valueOf(BurningCluster.SETTLING_SECONDS));
-    List<CappedProcess> processes = new ArrayList<>();
-    try {
-      for (int i = 0; i < count; i++) {
-        processes.add(
-            CappedProcess.start("bare-" + i, BareBurning.class, arguments, Redirect.PIPE));
-        processes.getLast().cap(cores);
-      }
-      long done = 0;
-      for (CappedProcess process : processes) {
-        done += Long.parseLong(process.lastLine());
-      }
-      return done;
-    } finally {
-      for (CappedProcess process : processes) {
-        process.close();
-      }
-    }
+    double leaderOnly = Arrays.stream(leaderRates).sum();
+    double everyNode = Arrays.stream(everyNodeRates).sum();
+    List<String> byNode = Arrays.stream(everyNodeRates).mapToObj(WHOLE::formatted).toList();
+    report(
+        new ResultRow("owners")
+            .add("         effect", "effect", body.what())
+            .add("workflows", "workflows", WHOLE, workflowsOf(body))
+            .field("cores", cores)
+            .add("leader only", "leader_only", WHOLE, leaderOnly)
+            .add("every node", "every_node", WHOLE, everyNode)
+            .add("speedup", "times", HUNDREDTHS, everyNode / leaderOnly)
+            .cell("per second by node", String.join(", ", byNode))
+            .field("times_without_raftoral", ceiling));
   }
 }

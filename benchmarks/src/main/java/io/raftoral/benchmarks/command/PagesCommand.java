@@ -1,5 +1,10 @@
 package io.raftoral.benchmarks.command;
 
+import static io.raftoral.benchmarks.cluster.EngineCluster.ELECTION_TIMEOUT;
+import static io.raftoral.benchmarks.command.ResultRow.HUNDREDTHS;
+import static io.raftoral.benchmarks.command.ResultRow.TENTHS;
+import static io.raftoral.benchmarks.command.ResultRow.WHOLE;
+
 import io.raftoral.benchmarks.cluster.Crowd;
 import io.raftoral.benchmarks.cluster.EngineCluster;
 import io.raftoral.benchmarks.cluster.Orders;
@@ -9,10 +14,7 @@ import io.raftoral.benchmarks.cluster.StepWorkflows;
 import io.raftoral.benchmarks.load.ClosedLoop;
 import io.raftoral.benchmarks.load.FreePorts;
 import io.raftoral.benchmarks.load.OpenPage;
-import io.raftoral.benchmarks.load.OpenPage.Load;
-import io.raftoral.benchmarks.load.ScratchDirectories;
-import io.raftoral.benchmarks.load.StatusLine;
-import io.raftoral.benchmarks.load.TextTable;
+import io.raftoral.benchmarks.load.OpenPage.View;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.ScheduleOptions;
@@ -27,14 +29,13 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -43,15 +44,13 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "pages",
-    mixinStandardHelpOptions = true,
     description = {
       "Fill a cluster with healthy and failing runs, then measure console list latency, and workflow"
           + " throughput with and without open console pages.",
       "",
       "With --stay, the consoles remain available afterwards, until Ctrl-C."
     })
-final class PagesCommand implements Callable<Integer> {
-  private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(2);
+final class PagesCommand extends InProcessCommand {
   private static final int CONCURRENT = 64;
   private static final int STEPS = 100;
   private static final int ASKED = 5;
@@ -62,8 +61,6 @@ final class PagesCommand implements Callable<Integer> {
   private static final Fate[] TROUBLES = {
     Fate.DECLINED, Fate.UNANSWERED, Fate.UNDECIDED, Fate.DECLINED, Fate.UNANSWERED
   };
-
-  @Mixin private ClusterOptions common = new ClusterOptions();
 
   @Option(
       names = "--runs",
@@ -119,21 +116,17 @@ final class PagesCommand implements Callable<Integer> {
   private final AtomicInteger numbers = new AtomicInteger();
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
-    common.checked("--runs", runs, 0, 10_000_000);
-    common.checked("--troubled", troubled, 0, 10_000);
-    common.checked("--pages", pages, 1, 50);
-    common.checked("--rounds", rounds, 0, 100);
-    common.introduce(
-        "The console of "
-            + common.nodes()
-            + " nodes in one JVM, with "
-            + CommonOptions.count((long) runs + troubled)
-            + " runs");
-    Path directory = common.newDirectory();
+  int run() throws IOException, InterruptedException {
+    checkRange("--runs", runs, 0, 10_000_000);
+    checkRange("--troubled", troubled, 0, 10_000);
+    checkRange("--pages", pages, 1, 50);
+    checkRange("--rounds", rounds, 0, 100);
+    printTitle(
+        "The console of %d nodes in one JVM, with %,d runs".formatted(nodes(), runs + troubled));
+    Path directory = freshDirectory();
     try (EngineCluster cluster =
         EngineCluster.start(
-            common.nodes(),
+            nodes(),
             ELECTION_TIMEOUT,
             directory,
             active -> {
@@ -153,18 +146,14 @@ final class PagesCommand implements Callable<Integer> {
         compare(cluster, consoles);
       }
       if (stay) {
-        common.print("");
-        common.print("The consoles are at " + String.join(", ", consoles));
+        print("", "The consoles are at " + String.join(", ", consoles));
         new CountDownLatch(1).await();
       }
-    } finally {
-      ScratchDirectories.delete(directory);
     }
     return 0;
   }
 
   private void fill(EngineCluster cluster) throws InterruptedException {
-    StatusLine progress = common.progress();
     RaftoralClient client = cluster.client();
     WorkflowType<Order, String> type = orders.type(() -> false);
     long begun = System.nanoTime();
@@ -173,18 +162,14 @@ final class PagesCommand implements Callable<Integer> {
             type,
             done -> {
               if (done % 50_000 == 0) {
-                progress.now(
-                    "ran "
-                        + CommonOptions.count((long) done)
-                        + " of "
-                        + CommonOptions.count((long) runs));
+                progress("ran %,d of %,d".formatted(done, runs));
               }
             })
         .runEach("order", runs, i -> new Order(i % 100_000, Fate.FINE));
     double perSecond = runs / ((System.nanoTime() - begun) / 1e9);
     for (int i = 0; i < troubled; i++) {
       // One in ten is misread, which needs a follower.
-      Fate fate = i % 10 == 9 && common.nodes() > 1 ? Fate.MISREAD : TROUBLES[i % TROUBLES.length];
+      Fate fate = i % 10 == 9 && nodes() > 1 ? Fate.MISREAD : TROUBLES[i % TROUBLES.length];
       var _ = client.start(type, "trouble-" + i, new Order(1_000 + i, fate));
     }
     client
@@ -195,17 +180,12 @@ final class PagesCommand implements Callable<Integer> {
             type.name(),
             "{\"cents\": 5, \"fate\": \"FINE\"}",
             ScheduleOptions.DEFAULT);
-    progress.clear();
     if (runs > 0) {
-      common.print("Filled with " + CommonOptions.count(perSecond) + " runs per second.");
-      common.print("");
+      print("Filled with %,.0f runs per second.".formatted(perSecond), "");
     }
   }
 
   private void lists(String console) throws IOException {
-    TextTable table =
-        new TextTable(8, "                                      list", "first ms", "then ms");
-    common.print(table.header());
     for (String query :
         List.of(
             "",
@@ -228,19 +208,15 @@ final class PagesCommand implements Callable<Integer> {
       }
       double first = ms[0];
       Arrays.sort(ms);
-      common.print(
-          table.row(
-              query.isEmpty() ? "all" : query,
-              CommonOptions.tenths(first),
-              CommonOptions.tenths(ms[ASKED / 2])));
-      common.record(
-          CommonOptions.figures("list")
-              .put("runs", runs)
-              .put("query", query)
-              .put("first_ms", first)
-              .put("median_ms", ms[ASKED / 2]));
+      report(
+          new ResultRow("list")
+              .cell(" ".repeat(38) + "list", query.isEmpty() ? "all" : query)
+              .field("runs", runs)
+              .field("query", query)
+              .add("first ms", "first_ms", TENTHS, first)
+              .add("then ms", "median_ms", TENTHS, ms[ASKED / 2]));
     }
-    common.print("");
+    print("");
   }
 
   /** What workflows did in all rounds of a kind. */
@@ -269,21 +245,20 @@ final class PagesCommand implements Callable<Integer> {
       return latencies.getValueAtPercentile(percentile) / 1e6;
     }
 
-    String row(TextTable table, String name) {
-      return table.row(
-          name,
-          CommonOptions.count(perSecond()),
-          String.format("%.2f", cores()),
-          CommonOptions.tenths(millis(50)),
-          CommonOptions.tenths(millis(99)));
+    ResultRow row(String name) {
+      return new ResultRow("pages")
+          .cell("   workflows", name)
+          .cell("steps/s", WHOLE, perSecond())
+          .cell("cores", HUNDREDTHS, cores())
+          .cell("p50 ms", TENTHS, millis(50))
+          .cell("p99 ms", TENTHS, millis(99));
     }
   }
 
   /** Workflows with and without pages, in turn, so that both see the same machine. */
   private void compare(EngineCluster cluster, List<String> consoles)
       throws IOException, InterruptedException {
-    StatusLine progress = common.progress();
-    progress.now("warming up");
+    progress("warming up");
     // With pages, so that no compiler works for them later.
     List<OpenPage> first = open(consoles);
     var _ = load(cluster, warmSeconds);
@@ -292,7 +267,7 @@ final class PagesCommand implements Callable<Integer> {
     Sum with = new Sum();
     double[] ratios = new double[rounds];
     for (int i = 0; i < rounds; i++) {
-      progress.now("round " + (i + 1) + " of " + rounds);
+      progress("round " + (i + 1) + " of " + rounds);
       // The second of a pair may find a larger state: they take turns.
       ClosedLoop.Outcome alone = i % 2 == 0 ? load(cluster, seconds) : null;
       List<OpenPage> open = open(consoles);
@@ -303,22 +278,20 @@ final class PagesCommand implements Callable<Integer> {
       with.add(watched);
       ratios[i] = watched.stepsPerSecond() / alone.stepsPerSecond();
     }
-    progress.clear();
     Arrays.sort(ratios);
-    TextTable table = new TextTable(12, "workflows", "steps/s", "cores", "p50 ms", "p99 ms");
-    common.print(table.header());
-    common.print(without.row(table, "alone"));
-    common.print(with.row(table, "with " + pages + " pages"));
-    common.print("");
-    common.print(
+    print(without.row("alone"));
+    print(with.row("with " + pages + " pages"));
+    print(
+        "",
         String.format(
             "Throughput with open pages is %.3f times that without; the interquartile range of %d rounds is %.3f to %.3f.",
             with.perSecond() / without.perSecond(),
             rounds,
             ratios[rounds / 4],
             ratios[rounds - 1 - rounds / 4]));
-    common.record(
-        CommonOptions.figures("pages")
+    save(
+        new ResultRow("pages")
+            .json()
             .put("runs", runs)
             .put("pages", pages)
             .put("steps_per_s", without.perSecond())
@@ -333,66 +306,34 @@ final class PagesCommand implements Callable<Integer> {
     RaftoralClient client = cluster.client();
     WorkflowType<Integer, Integer> type = steps.type(StepWorkflows.Kind.MIXED);
     try (ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor()) {
-      ClosedLoop loop =
-          new ClosedLoop(
-              CONCURRENT,
-              (number, self) ->
-                  clients.execute(
-                      () -> {
-                        try {
-                          var _ =
-                              client
-                                  .start(type, "steps-" + numbers.incrementAndGet(), STEPS)
-                                  .result();
-                          self.completed(number);
-                        } catch (RuntimeException e) {
-                          self.failed(e);
-                        }
-                      }));
+      Runnable workflow =
+          () -> client.start(type, "steps-" + numbers.incrementAndGet(), STEPS).result();
+      ClosedLoop loop = ClosedLoop.blocking(CONCURRENT, clients, workflow);
       return (pace == 0 ? loop : loop.pace(pace))
           .counting(cluster::activeCheckpoints)
           .run(SETTLE_SECONDS, measured);
     }
   }
 
-  /** What the page's views ask for: the overview, lists, a run that is busy, schedules. */
+  /** Opens the overview, two run lists, a run's details and the schedules, in rotation. */
   private List<OpenPage> open(List<String> consoles) {
     String run = "steps-" + numbers.get();
-    List<OpenPage> open = new ArrayList<>();
-    for (int i = 0; i < pages; i++) {
-      String console = consoles.get(i % consoles.size());
-      open.add(
-          switch (i % 5) {
-            case 0 ->
-                new OpenPage(
-                    console,
-                    "topic=cluster&topic=statistics&topic=activity&topic=batches",
-                    List.of());
-            case 1 ->
-                new OpenPage(
-                    console,
-                    "topic=statistics&topic=batches",
-                    List.of(new Load("runs?limit=100", 2_000)));
-            case 2 ->
-                new OpenPage(
-                    console,
-                    "topic=statistics&topic=batches",
-                    List.of(new Load("runs?limit=100&status=FAILED&sort=-ended", 2_000)));
-            case 3 ->
-                new OpenPage(
-                    console,
-                    "topic=batches&run=" + run,
-                    List.of(
-                        new Load("runs/" + run + "?values=text&valueChars=20000", 500),
-                        new Load("runs/" + run + "/replicas", 500),
-                        new Load("runs/" + run + "/timeline", 500)));
-            default ->
-                new OpenPage(
-                    console,
-                    "topic=statistics&topic=batches",
-                    List.of(new Load("schedules?upcoming=1", 500)));
-          });
-    }
-    return open;
+    String topics = "topic=statistics&topic=batches";
+    List<View> views =
+        List.of(
+            new View("topic=cluster&topic=statistics&topic=activity&topic=batches", 0, List.of()),
+            new View(topics, 2_000, List.of("runs?limit=100")),
+            new View(topics, 2_000, List.of("runs?limit=100&status=FAILED&sort=-ended")),
+            new View(
+                "topic=batches&run=" + run,
+                500,
+                List.of(
+                    "runs/" + run + "?values=text&valueChars=20000",
+                    "runs/" + run + "/replicas",
+                    "runs/" + run + "/timeline")),
+            new View(topics, 500, List.of("schedules?upcoming=1")));
+    return IntStream.range(0, pages)
+        .mapToObj(i -> new OpenPage(consoles.get(i % consoles.size()), views.get(i % views.size())))
+        .toList();
   }
 }

@@ -116,8 +116,6 @@ final class PartsCommand implements Callable<Integer> {
   }
 
   private static String rounded(double count) {
-    return count < 1
-        ? String.format("%.2f", count)
-        : count < 100 ? CommonOptions.tenths(count) : CommonOptions.count(count);
+    return String.format(count < 1 ? "%.2f" : count < 100 ? "%,.1f" : "%,.0f", count);
   }
 }

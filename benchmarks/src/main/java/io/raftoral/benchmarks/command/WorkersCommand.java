@@ -1,41 +1,42 @@
 package io.raftoral.benchmarks.command;
 
-import io.raftoral.benchmarks.cluster.BurningCluster.Lone;
+import static io.raftoral.benchmarks.command.ResultRow.HUNDREDTHS;
+import static io.raftoral.benchmarks.command.ResultRow.TENTHS;
+import static io.raftoral.benchmarks.command.ResultRow.WHOLE;
+import static io.raftoral.benchmarks.load.ClusterProcesses.NAMES;
+
+import io.raftoral.benchmarks.cluster.BurningCluster;
+import io.raftoral.benchmarks.cluster.BurningCluster.Latencies;
+import io.raftoral.benchmarks.cluster.BurningCluster.Throughput;
+import io.raftoral.benchmarks.cluster.BurningNode;
 import io.raftoral.benchmarks.cluster.BurningWorker;
 import io.raftoral.benchmarks.cluster.BurningWorker.TaskLoad;
-import io.raftoral.benchmarks.cluster.WorkerCluster;
-import io.raftoral.benchmarks.cluster.WorkerCluster.Quotas;
-import io.raftoral.benchmarks.cluster.WorkerCluster.Throughput;
-import io.raftoral.benchmarks.load.ProcessorShare;
-import io.raftoral.benchmarks.load.TextTable;
+import io.raftoral.workflow.Owners;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.DoubleStream;
 import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import tools.jackson.databind.node.ObjectNode;
 
 /** Measures how task throughput scales with workers, and how much latency a task adds. */
 @Command(
     name = "workers",
-    mixinStandardHelpOptions = true,
     description = {
       "Measure the throughput of 10 ms tasks on one, two and four workers, with a CPU quota for each"
           + " node and worker process.",
       "Then compare the latency of sequential tasks and local side effects without a quota.",
       "Requires Linux and permission to create cgroups."
     })
-final class WorkersCommand implements Callable<Integer> {
+final class WorkersCommand extends MeasuringCommand {
   private static final int TASK_MICROS = 10_000;
   private static final int TIMED_STEPS = 100;
+  private static final int MAX_WORKERS = BurningWorker.POOL_SIZES.getLast();
   private static final int WARM_SERIES_SECONDS = 3;
 
   /** The limit on workflow pairs while an owner has no samples. Workflow IDs decide the owner. */
@@ -43,8 +44,6 @@ final class WorkersCommand implements Callable<Integer> {
 
   /** The smallest quota that a cgroup with a period of at most one second can enforce. */
   private static final double MIN_CORES = 0.001;
-
-  @Mixin private CommonOptions common = new CommonOptions();
 
   @Option(
       names = "--worker-cores",
@@ -83,39 +82,37 @@ final class WorkersCommand implements Callable<Integer> {
       description = "JIT warm-up, in seconds (default: ${DEFAULT-VALUE}).")
   private int prewarm;
 
-  /** The step latencies of one kind of step, in nanoseconds, by the role of the owner. */
-  private record Latencies(Histogram onLeader, Histogram onFollower) {
-    Latencies() {
-      this(new Histogram(3), new Histogram(3));
+  /** One throughput measurement of the nodes and of the workers in the selected pool. */
+  private record Round(List<Throughput> nodes, List<Throughput> workers) {
+    double tasksPerSecond() {
+      return workers.stream().mapToDouble(Throughput::perSecond).sum();
     }
 
-    void add(Lone run) {
-      run.effectNanos().forEach((run.onLeader() ? onLeader : onFollower)::recordValue);
+    double workerCores() {
+      return workers.stream().mapToDouble(Throughput::cores).sum() / workers.size();
     }
 
-    boolean isComplete() {
-      return onLeader.getTotalCount() > 0 && onFollower.getTotalCount() > 0;
+    DoubleStream nodeCores() {
+      return nodes.stream().mapToDouble(Throughput::cores);
     }
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
+  int run() throws IOException, InterruptedException {
     checkCores("--worker-cores", workerCores);
     checkCores("--node-cores", nodeCores);
-    common.checked("--workflows", workflows, 1, 10_000);
-    common.checked("--seconds", seconds, 1, 3_600);
-    common.checked("--rounds", rounds, 1, 100);
-    common.checked("--prewarm", prewarm, 0, 3_600);
-    try (ProcessorShare trial = ProcessorShare.of("trial-" + ProcessHandle.current().pid())) {
-      trial.cap(workerCores);
-    } catch (IOException missing) {
-      common.print("Benchmark skipped: cannot set CPU quotas (" + missing + ").");
+    checkRange("--workflows", workflows, 1, 10_000);
+    checkRange("--seconds", seconds, 1, 3_600);
+    checkRange("--rounds", rounds, 1, 100);
+    checkRange("--prewarm", prewarm, 0, 3_600);
+    if (!canLimitCpu(workerCores)) {
       return 1;
     }
-    common.introduce(
+    printTitle(
         "Tasks per second, with %s of a core for each worker and %s for each of three nodes"
             .formatted(workerCores, nodeCores));
-    try (WorkerCluster cluster = WorkerCluster.start(common.newDirectory())) {
+    try (BurningCluster cluster =
+        BurningCluster.start(Owners.EVERY_NODE, MAX_WORKERS, freshDirectory())) {
       warm(cluster);
       measureThroughput(cluster);
       measureLatency(cluster);
@@ -125,110 +122,93 @@ final class WorkersCommand implements Callable<Integer> {
 
   private void checkCores(String option, double cores) {
     if (!(cores >= MIN_CORES && cores <= 1)) {
-      throw common.usage(option + " must be " + MIN_CORES + " to 1, but is " + cores);
+      throw usage(option + " must be " + MIN_CORES + " to 1, but is " + cores);
     }
   }
 
   /** Uses the shortest tasks, because 10 ms tasks are too few to trigger JIT compilation. */
-  private void warm(WorkerCluster cluster) throws IOException, InterruptedException {
-    common.progress().now("warming up");
+  private void warm(BurningCluster cluster) throws IOException, InterruptedException {
+    progress("warming up");
     long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(prewarm);
     for (int i = 0; System.nanoTime() - endNanos < 0; i++) {
       // The series without a backlog warms up the polls.
       cluster.warm(
-          new TaskLoad(BurningWorker.POOL_SIZES.getLast(), i % 2),
+          BurningWorker.TYPE,
+          new TaskLoad(MAX_WORKERS, i % 2),
           i % 3 == 2 ? Math.min(workflows, 4) : workflows,
           WARM_SERIES_SECONDS);
-      var _ = cluster.timeLocalEffects(TIMED_STEPS);
-      var _ = cluster.timeTasks(TIMED_STEPS);
+      cluster.time(BurningNode.TIMED, TIMED_STEPS, new Latencies());
+      cluster.time(BurningWorker.TIMED, TIMED_STEPS, new Latencies());
     }
   }
 
-  // Throughput
+  private void measureThroughput(BurningCluster cluster) throws IOException, InterruptedException {
 
-  private void measureThroughput(WorkerCluster cluster) throws IOException, InterruptedException {
-    Quotas quotas = new Quotas(nodeCores, workerCores);
-    Map<Integer, List<Throughput>> byPoolSize = new TreeMap<>();
+    Map<Integer, List<Round>> byPoolSize = new TreeMap<>();
     for (int round = 1; round <= rounds; round++) {
       for (int size : BurningWorker.POOL_SIZES) {
-        common.progress().now("round " + round + ", workers: " + size);
+        progress("round " + round + ", workers: " + size);
         byPoolSize
             .computeIfAbsent(size, _ -> new ArrayList<>())
-            .add(cluster.measure(new TaskLoad(size, TASK_MICROS), workflows, quotas, seconds));
+            .add(measure(cluster, new TaskLoad(size, TASK_MICROS)));
       }
     }
-    common.progress().now("empty tasks");
-    TaskLoad empty = new TaskLoad(BurningWorker.POOL_SIZES.getLast(), 0);
-    Throughput ofEmpty = cluster.measure(empty, workflows, quotas, seconds);
+    progress("empty tasks");
+    TaskLoad empty = new TaskLoad(MAX_WORKERS, 0);
+    Round ofEmpty = measure(cluster, empty);
 
-    TextTable table =
-        new TextTable(
-            7,
-            "task ms",
-            "workers",
-            "tasks/s",
-            "speedup",
-            "worker CPU",
-            "node CPU",
-            "node µs/task");
-    common.progress().clear();
-    common.print(table.header());
-    double oneWorker = mean(byPoolSize.values().iterator().next(), Throughput::tasksPerSecond);
-    for (Map.Entry<Integer, List<Throughput>> pool : byPoolSize.entrySet()) {
-      report(table, new TaskLoad(pool.getKey(), TASK_MICROS), pool.getValue(), oneWorker);
+    double oneWorker = mean(byPoolSize.values().iterator().next(), Round::tasksPerSecond);
+    for (Map.Entry<Integer, List<Round>> pool : byPoolSize.entrySet()) {
+      report(new TaskLoad(pool.getKey(), TASK_MICROS), pool.getValue(), oneWorker);
     }
-    report(table, empty, List.of(ofEmpty), 0);
+    report(empty, List.of(ofEmpty), 0);
+  }
+
+  private Round measure(BurningCluster cluster, TaskLoad load)
+      throws IOException, InterruptedException {
+    cluster.limit(NAMES, nodeCores);
+    cluster.limit(BurningWorker.pool(load.workers()), workerCores);
+    List<Throughput> all = cluster.measure(BurningWorker.TYPE, load, workflows, seconds);
+    int nodes = NAMES.size();
+    return new Round(all.subList(0, nodes), all.subList(nodes, nodes + load.workers()));
   }
 
   /** Reports the mean of the rounds. The speedup is omitted if {@code oneWorker} is zero. */
-  private void report(TextTable table, TaskLoad load, List<Throughput> series, double oneWorker)
-      throws IOException {
-    double perSecond = mean(series, Throughput::tasksPerSecond);
-    double workerShare = mean(series, Throughput::workerCores) / workerCores;
-    double nodeShare = mean(series, each -> Collections.max(each.nodeCores())) / nodeCores;
-    double allNodeCores =
-        mean(series, each -> each.nodeCores().stream().mapToDouble(Double::doubleValue).sum());
-    ObjectNode figures =
-        CommonOptions.figures("workers")
-            .put("task_ms", load.micros() / 1_000)
-            .put("workers", load.workers())
-            .put("workflows", workflows)
-            .put("worker_cores", workerCores)
-            .put("node_cores", nodeCores)
-            .put("tasks_per_s", perSecond)
-            .put("worker_quota_used", workerShare)
-            .put("node_quota_used", nodeShare);
-    String speedup = "-";
+  private void report(TaskLoad load, List<Round> series, double oneWorker) throws IOException {
+    double perSecond = mean(series, Round::tasksPerSecond);
+    double workerShare = mean(series, Round::workerCores) / workerCores;
+    double nodeShare = mean(series, each -> each.nodeCores().max().orElseThrow()) / nodeCores;
+    double allNodeCores = mean(series, each -> each.nodeCores().sum());
+    ResultRow row =
+        new ResultRow("workers")
+            .add("task ms", "task_ms", WHOLE, load.micros() / 1_000)
+            .add("workers", "workers", WHOLE, load.workers())
+            .field("workflows", workflows)
+            .field("worker_cores", workerCores)
+            .field("node_cores", nodeCores)
+            .add("tasks/s", "tasks_per_s", TENTHS, perSecond)
+            .field("worker_quota_used", workerShare)
+            .field("node_quota_used", nodeShare)
+            .cell("speedup", "-")
+            .cell("worker CPU", "%.0f%%", 100 * workerShare)
+            .cell("node CPU", "%.0f%%", 100 * nodeShare)
+            .cell("node µs/task", "-");
     if (oneWorker > 0) {
-      speedup = String.format("%.2f", perSecond / oneWorker);
-      figures.put("speedup", perSecond / oneWorker);
+      row.add("speedup", "speedup", HUNDREDTHS, perSecond / oneWorker);
     }
-    String nodeMicros = "-";
     if (perSecond > 0) {
-      nodeMicros = CommonOptions.count(allNodeCores * 1e6 / perSecond);
-      figures.put("node_cpu_us_per_task", allNodeCores * 1e6 / perSecond);
+      row.add("node µs/task", "node_cpu_us_per_task", WHOLE, allNodeCores * 1e6 / perSecond);
     }
-    common.print(
-        table.row(
-            String.valueOf(load.micros() / 1_000),
-            String.valueOf(load.workers()),
-            CommonOptions.tenths(perSecond),
-            speedup,
-            String.format("%.0f%%", 100 * workerShare),
-            String.format("%.0f%%", 100 * nodeShare),
-            nodeMicros));
-    common.record(figures);
+    report(row);
   }
 
-  private static double mean(List<Throughput> series, ToDoubleFunction<Throughput> figure) {
+  private static double mean(List<Round> series, ToDoubleFunction<Round> figure) {
     return series.stream().mapToDouble(figure).average().orElseThrow();
   }
 
-  // Latency
-
   /** Alternates the two kinds of workflow, so that drift of the disk and machine affects both. */
-  private void measureLatency(WorkerCluster cluster) throws IOException {
-    common.progress().now("sequential steps");
+  private void measureLatency(BurningCluster cluster) throws IOException {
+    progress("sequential steps");
     Latencies local = new Latencies();
     Latencies tasks = new Latencies();
     long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos((long) rounds * seconds);
@@ -239,41 +219,27 @@ final class WorkersCommand implements Callable<Integer> {
         throw new IllegalStateException(
             "no workflow ran undisturbed on both the leader and a follower: use an idle machine");
       }
-      cluster.timeLocalEffects(TIMED_STEPS).ifPresent(local::add);
-      cluster.timeTasks(TIMED_STEPS).ifPresent(tasks::add);
+      cluster.time(BurningNode.TIMED, TIMED_STEPS, local);
+      cluster.time(BurningWorker.TIMED, TIMED_STEPS, tasks);
     }
-    TextTable table =
-        new TextTable(8, "owner", "local p50", "task p50", "added", "local p99", "task p99");
-    common.progress().clear();
-    common.print("");
-    common.print(
+    print(
+        "",
         "Latency of an empty step in ms, from its start to the start of the next: one workflow, no CPU quota");
-    common.print(table.header());
-    report(table, "leader", local.onLeader(), tasks.onLeader());
-    report(table, "follower", local.onFollower(), tasks.onFollower());
+    report("leader", local.onLeader(), tasks.onLeader());
+    report("follower", local.onFollower(), tasks.onFollower());
   }
 
-  private void report(TextTable table, String owner, Histogram local, Histogram tasks)
-      throws IOException {
-    double addedMs = ms(tasks, 50) - ms(local, 50);
-    common.print(
-        table.row(
-            owner,
-            String.format("%.2f", ms(local, 50)),
-            String.format("%.2f", ms(tasks, 50)),
-            String.format("%+.2f", addedMs),
-            String.format("%.2f", ms(local, 99)),
-            String.format("%.2f", ms(tasks, 99))));
-    common.record(
-        CommonOptions.figures("workers-latency")
-            .put("owner", owner)
-            .put("local_effects", local.getTotalCount())
-            .put("tasks", tasks.getTotalCount())
-            .put("local_p50_ms", ms(local, 50))
-            .put("task_p50_ms", ms(tasks, 50))
-            .put("added_p50_ms", addedMs)
-            .put("local_p99_ms", ms(local, 99))
-            .put("task_p99_ms", ms(tasks, 99)));
+  private void report(String owner, Histogram local, Histogram tasks) throws IOException {
+    report(
+        new ResultRow("workers-latency")
+            .add("owner", "owner", owner)
+            .field("local_effects", local.getTotalCount())
+            .field("tasks", tasks.getTotalCount())
+            .add("local p50", "local_p50_ms", HUNDREDTHS, ms(local, 50))
+            .add("task p50", "task_p50_ms", HUNDREDTHS, ms(tasks, 50))
+            .add("added", "added_p50_ms", "%+.2f", ms(tasks, 50) - ms(local, 50))
+            .add("local p99", "local_p99_ms", HUNDREDTHS, ms(local, 99))
+            .add("task p99", "task_p99_ms", HUNDREDTHS, ms(tasks, 99)));
   }
 
   private static double ms(Histogram nanos, double percentile) {

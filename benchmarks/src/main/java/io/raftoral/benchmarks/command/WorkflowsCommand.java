@@ -1,12 +1,12 @@
 package io.raftoral.benchmarks.command;
 
+import static io.raftoral.benchmarks.command.ResultRow.TENTHS;
+import static io.raftoral.benchmarks.command.ResultRow.WHOLE;
+
 import io.raftoral.benchmarks.cluster.CountedExporter;
 import io.raftoral.benchmarks.cluster.StepWorkflows;
 import io.raftoral.benchmarks.cluster.WorkflowLoad;
 import io.raftoral.benchmarks.load.ClosedLoop;
-import io.raftoral.benchmarks.load.ScratchDirectories;
-import io.raftoral.benchmarks.load.StatusLine;
-import io.raftoral.benchmarks.load.TextTable;
 import io.raftoral.benchmarks.load.Usage;
 import io.raftoral.workflow.NodeBuilder;
 import java.io.IOException;
@@ -14,21 +14,17 @@ import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Steps of workflows that run at the same time. */
 @Command(
     name = "workflows",
-    mixinStandardHelpOptions = true,
     description =
         "Measure throughput and latency of workflows (100 checkpoints each by default), started and awaited"
             + " by the embedded client.")
-final class WorkflowsCommand implements Callable<Integer> {
-  @Mixin private ClusterOptions common = new ClusterOptions();
+final class WorkflowsCommand extends InProcessCommand {
 
   @Option(
       names = "--concurrent",
@@ -86,59 +82,30 @@ final class WorkflowsCommand implements Callable<Integer> {
   private List<String> exports = List.of();
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
-    common.checked("--steps", steps, 1, 40_000);
-    common.checked("--value-bytes", valueBytes, 2, 1 << 19);
-    concurrent.forEach(each -> common.checked("--concurrent", each, 1, 10_000));
+  int run() throws IOException, InterruptedException {
+    checkRange("--steps", steps, 1, 40_000);
+    checkRange("--value-bytes", valueBytes, 2, 1 << 19);
+    concurrent.forEach(each -> checkRange("--concurrent", each, 1, 10_000));
     List<StepWorkflows.Kind> chosen = kinds.stream().map(this::kind).toList();
-    common.introduce(
-        "Workflows of "
-            + steps
-            + " steps that checkpoint "
-            + valueBytes
-            + " bytes each, "
-            + common.nodes()
-            + " nodes and their client in one JVM, synced");
-    TextTable table =
-        new TextTable(
-            8,
-            "kind",
-            "workflows",
-            "steps/s",
-            "p50 ms",
-            "p99 ms",
-            "step p50 us",
-            "CPU us/step",
-            "cores",
-            "alloc B/step");
-    common.print(table.header());
-    StatusLine progress = common.progress();
+    printTitle(
+        "Workflows of %d steps that checkpoint %d bytes each, %d nodes and their client in one JVM, synced"
+            .formatted(steps, valueBytes, nodes()));
     if (prewarmSeconds > 0) {
-      progress.now("warming up for " + prewarmSeconds + " s");
-      measure(
-          StepWorkflows.Kind.MIXED,
-          Math.min(256, Collections.max(concurrent)),
-          prewarmSeconds,
-          0.1,
-          exports.getLast());
+      progress("warming up for " + prewarmSeconds + " s");
+      int workflows = Math.min(256, Collections.max(concurrent));
+      measure(StepWorkflows.Kind.MIXED, workflows, prewarmSeconds, 0.1, exports.getLast());
     }
     for (StepWorkflows.Kind kind : chosen) {
       for (int each : concurrent) {
-        progress.now(kind + ", " + each + " concurrent: " + (warmSeconds + seconds) + " s");
+        progress(kind + ", " + each + " concurrent: " + (warmSeconds + seconds) + " s");
         for (String export : exports) {
           ClosedLoop.Outcome outcome = measure(kind, each, warmSeconds, seconds, export);
-          progress.clear();
-          report(table, kind, each, outcome, export);
+          report(kind, each, outcome, export);
         }
       }
     }
-    common.print("");
-    common.print("p50 and p99 are of whole workflows, from start to result at the client.");
+    print("", "p50 and p99 are of whole workflows, from start to result at the client.");
     return 0;
-  }
-
-  private static String name(StepWorkflows.Kind kind) {
-    return kind.name().toLowerCase(Locale.ROOT);
   }
 
   private StepWorkflows.Kind kind(String name) {
@@ -147,70 +114,52 @@ final class WorkflowsCommand implements Callable<Integer> {
         return kind;
       }
     }
-    throw common.usage("--kind must be assign, effect or mixed, but is " + name);
+    throw usage("--kind must be assign, effect or mixed, but is " + name);
   }
 
   /** In a cluster of its own: the workflows that are open at the end may be ten thousand. */
   private ClosedLoop.Outcome measure(
       StepWorkflows.Kind kind, int each, double warm, double measured, String export)
       throws IOException, InterruptedException {
-    Path directory = common.newDirectory();
+    Path directory = freshDirectory();
     CountedExporter exporter =
         export.equals("none") ? null : new CountedExporter(export, directory);
     Consumer<NodeBuilder> settings =
         exporter == null ? _ -> {} : node -> node.exporter("benchmark", exporter);
     try (WorkflowLoad load =
         new WorkflowLoad(
-            common.nodes(), directory, new StepWorkflows(valueBytes).type(kind), steps, settings)) {
+            nodes(), directory, new StepWorkflows(valueBytes).type(kind), steps, settings)) {
       ClosedLoop.Outcome outcome = load.runLast(each, warm, measured);
       if (exporter != null) {
-        common.print(
-            "With export ("
-                + exporter.exported()
-                + " of "
-                + load.runs()
-                + " started runs exported by the end):");
+        print(
+            "With export (%d of %d started runs exported by the end):"
+                .formatted(exporter.exported(), load.runs()));
       }
       return outcome;
-    } finally {
-      ScratchDirectories.delete(directory);
     }
   }
 
-  private void report(
-      TextTable table, StepWorkflows.Kind kind, int each, ClosedLoop.Outcome outcome, String export)
+  private void report(StepWorkflows.Kind kind, int each, ClosedLoop.Outcome outcome, String export)
       throws IOException {
     long done = outcome.steps();
-    double perSecond = outcome.stepsPerSecond();
-    String name = name(kind);
+
     Usage usage = outcome.usage();
-    common.print(
-        table.row(
-            name,
-            CommonOptions.count(each),
-            CommonOptions.count(perSecond),
-            CommonOptions.tenths(outcome.micros(50) / 1e3),
-            CommonOptions.tenths(outcome.micros(99) / 1e3),
-            CommonOptions.tenths(outcome.micros(50) / steps),
-            CommonOptions.tenths(usage.cpuMicrosEach(done)),
-            CommonOptions.tenths(usage.cores()),
-            CommonOptions.count(usage.bytesEach(done))));
-    common.record(
-        CommonOptions.figures("workflows")
-            .put("nodes", common.nodes())
-            .put("kind", name)
-            .put("export", export.startsWith("jdbc:") ? "jdbc" : export)
-            .put("concurrent", each)
-            .put("steps", steps)
-            .put("value_bytes", valueBytes)
-            .put("steps_per_s", perSecond)
-            .put("workflow_p50_us", outcome.micros(50))
-            .put("workflow_p99_us", outcome.micros(99))
-            .put("cpu_us_per_step", usage.cpuMicrosEach(done))
-            .put("cores_used", usage.cores())
-            .put("alloc_bytes_per_step", usage.bytesEach(done))
-            .put("workflows_ended", outcome.operations())
-            .put("longest_pause_ms", outcome.longestPauseNanos() / 1e6)
-            .put("secs", usage.seconds()));
+    report(
+        result("workflows")
+            .add("kind", "kind", kind.name().toLowerCase(Locale.ROOT))
+            .field("export", export.startsWith("jdbc:") ? "jdbc" : export)
+            .add("workflows", "concurrent", WHOLE, each)
+            .field("steps", steps)
+            .field("value_bytes", valueBytes)
+            .add("steps/s", "steps_per_s", WHOLE, outcome.stepsPerSecond())
+            .latency("p50 ms", "workflow_p50_us", outcome.micros(50))
+            .latency("p99 ms", "workflow_p99_us", outcome.micros(99))
+            .cell("step p50 us", TENTHS, outcome.micros(50) / steps)
+            .add("CPU us/step", "cpu_us_per_step", TENTHS, usage.cpuMicrosEach(done))
+            .add("cores", "cores_used", TENTHS, usage.cores())
+            .add("alloc B/step", "alloc_bytes_per_step", WHOLE, usage.bytesEach(done))
+            .field("workflows_ended", outcome.operations())
+            .field("longest_pause_ms", outcome.longestPauseNanos() / 1e6)
+            .field("secs", usage.seconds()));
   }
 }

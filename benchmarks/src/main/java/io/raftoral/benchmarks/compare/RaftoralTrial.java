@@ -43,7 +43,7 @@ final class RaftoralTrial {
     Trial.main(arguments, RaftoralTrial::start);
   }
 
-  private static Contender start(TrialPlan plan) throws IOException {
+  private static Contender start(TrialPlan plan) throws IOException, InterruptedException {
     return switch (plan.variant()) {
       case ASSIGNMENTS -> {
         MapCluster cluster =
@@ -66,8 +66,7 @@ final class RaftoralTrial {
                   plan.steps(),
                   node -> node.logStore(LogStoreType.SEGMENTS)));
       case PROCESSES -> {
-        ProcessLoad processes =
-            new ProcessLoad(NODES, plan.directory(), plan.steps(), plan.valueBytes());
+        ProcessLoad processes = new ProcessLoad(plan.directory(), plan.steps(), plan.valueBytes());
         yield new Started(processes::run, processes::close);
       }
       case Contender.WORKERS -> withWorker(plan);

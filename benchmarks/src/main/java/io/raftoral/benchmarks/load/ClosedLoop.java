@@ -2,6 +2,7 @@ package io.raftoral.benchmarks.load;
 
 import java.util.Arrays;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -108,6 +109,21 @@ public final class ClosedLoop {
     this.outstanding = outstanding;
     this.target = target;
     slots = new Semaphore(outstanding);
+  }
+
+  /** Creates a loop that runs a blocking operation on {@code threads}. */
+  public static ClosedLoop blocking(int outstanding, Executor threads, Runnable operation) {
+    return new ClosedLoop(
+        outstanding, (number, loop) -> threads.execute(() -> loop.call(number, operation)));
+  }
+
+  private void call(long number, Runnable operation) {
+    try {
+      operation.run();
+      completed(number);
+    } catch (RuntimeException e) {
+      failed(e);
+    }
   }
 
   /**

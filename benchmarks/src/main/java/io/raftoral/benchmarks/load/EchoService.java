@@ -4,7 +4,6 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.lang.ProcessBuilder.Redirect;
 import java.net.HttpURLConnection;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -12,6 +11,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
@@ -27,28 +27,20 @@ public final class EchoService implements AutoCloseable {
 
   private static final Duration PATIENCE = Duration.ofMinutes(1);
 
-  private final Process process;
+  private final ChildProcess process;
   private final URI address;
   private final HttpClient client =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
-  private EchoService(Process process, URI address) {
-    this.process = process;
-    this.address = address;
-  }
-
-  /** Starts it on a free port of this machine. It ends with this process at the latest. */
-  public static EchoService start() throws IOException {
-    Process process =
-        new ProcessBuilder(OtherJvm.command(HEAP_MIB, EchoService.class, List.of()))
-            .redirectError(Redirect.INHERIT)
-            .start();
-    String port = process.inputReader().readLine();
+  /** Starts the service on a free loopback port, with its log in {@code directory}. */
+  public EchoService(Path directory) throws IOException {
+    List<String> command = OtherJvm.command(HEAP_MIB, EchoService.class, List.of());
+    process = ChildProcess.startPiped("echo-service", directory, command);
+    String port = process.stdout().readLine();
     if (port == null) {
-      throw new IOException(
-          "the HTTP service for side effects did not start; see its output above");
+      throw process.failure("did not start");
     }
-    return new EchoService(process, URI.create("http://127.0.0.1:" + port + "/"));
+    address = URI.create("http://127.0.0.1:" + port + "/");
   }
 
   /** Posts a text, and returns the answer. */
@@ -64,7 +56,7 @@ public final class EchoService implements AutoCloseable {
   @Override
   public void close() {
     client.shutdownNow();
-    process.destroyForcibly().onExit().join();
+    process.close();
   }
 
   /** Prints its port, and serves until its input ends. */

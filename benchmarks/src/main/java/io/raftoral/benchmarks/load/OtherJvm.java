@@ -4,32 +4,39 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Small JVMs with the classes of this one. */
+/** Builds the command lines of child JVMs. */
 public final class OtherJvm {
+  /** The class path of this JVM. */
+  public static final String CLASS_PATH = System.getProperty("java.class.path");
+
   private OtherJvm() {}
 
-  /** The command that runs {@code main} in one. */
-  public static List<String> command(int heapMib, Class<?> main, List<String> arguments) {
-    return command(List.of("-Xmx" + heapMib + "m", "-XX:+UseSerialGC"), main.getName(), arguments);
+  /** Returns the flags of a JVM that starts quickly and is not measured. */
+  public static List<String> quickStartFlags(int heapMib) {
+    return List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx" + heapMib + "m");
   }
 
-  /**
-   * Returns the command for a JVM with the given flags. Its nodes bootstrap without waiting,
-   * because their cluster is always new.
-   */
-  public static List<String> command(List<String> flags, String mainClass, List<String> arguments) {
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+  /** Returns the command for a small JVM with this JVM's class path. */
+  public static List<String> command(int heapMib, Class<?> main, List<String> arguments) {
+    List<String> flags = List.of("-Xmx" + heapMib + "m", "-XX:+UseSerialGC");
+    return command(flags, CLASS_PATH, main.getName(), arguments);
+  }
+
+  /** Returns the command for a JVM whose nodes bootstrap a new cluster without waiting. */
+  public static List<String> command(
+      List<String> flags, String classPath, String mainClass, List<String> arguments) {
+    List<String> command = new ArrayList<>(List.of(tool("java")));
+    command.add("--enable-native-access=ALL-UNNAMED");
+    command.add("--sun-misc-unsafe-memory-access=allow");
+    command.add("-Dio.raftoral.bootstrapWaitMs=0");
     command.addAll(flags);
-    command.addAll(
-        List.of(
-            "--enable-native-access=ALL-UNNAMED",
-            "-Dio.raftoral.bootstrapWaitMs=0",
-            "--sun-misc-unsafe-memory-access=allow",
-            "-cp",
-            System.getProperty("java.class.path"),
-            mainClass));
+    command.addAll(List.of("-cp", classPath, mainClass));
     command.addAll(arguments);
     return command;
+  }
+
+  /** Returns the path of a program of this JDK. */
+  public static String tool(String name) {
+    return Path.of(System.getProperty("java.home"), "bin", name).toString();
   }
 }

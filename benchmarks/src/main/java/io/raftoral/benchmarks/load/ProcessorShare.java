@@ -1,21 +1,26 @@
 package io.raftoral.benchmarks.load;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Caps how much processor a process gets, by a control group of its own: so that three processes on one machine can do no more
- * together than three machines would. Linux alone has them, and writing to them takes the rights.
+ * Caps how much processor a process gets, by a control group of its own: so that three processes on
+ * one machine can do no more together than three machines would. Linux alone has them, and writing
+ * to them takes the rights.
  */
 public final class ProcessorShare implements AutoCloseable {
   private static final Path ROOT = Path.of("/sys/fs/cgroup");
+  private static final AtomicInteger CREATED = new AtomicInteger();
 
   /**
-   * What a process gets at a time, the least that Linux allows: one that has used it up stands still until the next period, and with
-   * longer ones pauses would be measured in place of a slower processor.
+   * What a process gets at a time, the least that Linux allows: one that has used it up stands
+   * still until the next period, and with longer ones pauses would be measured in place of a slower
+   * processor.
    */
   private static final int QUOTA_MICROS = 1_000;
 
@@ -34,9 +39,12 @@ public final class ProcessorShare implements AutoCloseable {
    *
    * @throws IOException if there are no control groups here, or this user may not make any
    */
-  public static ProcessorShare of(String name) throws IOException {
+  public static ProcessorShare create() throws IOException {
+    String name = ProcessHandle.current().pid() + "-" + CREATED.incrementAndGet();
     boolean second = Files.exists(ROOT.resolve("cgroup.controllers"));
-    ProcessorShare share = new ProcessorShare((second ? ROOT : ROOT.resolve("cpu")).resolve("raftoral-bench-" + name), second);
+    ProcessorShare share =
+        new ProcessorShare(
+            (second ? ROOT : ROOT.resolve("cpu")).resolve("raftoral-bench-" + name), second);
     Files.createDirectory(share.group);
     try {
       share.favor(true);
@@ -78,14 +86,24 @@ public final class ProcessorShare implements AutoCloseable {
 
   /** The command, in this group from its first instruction on. */
   public List<String> around(List<String> command) {
-    List<String> all = new ArrayList<>(List.of("sh", "-c", "echo $$ > \"$0\" && exec \"$@\"", group.resolve("cgroup.procs").toString()));
+    List<String> all =
+        new ArrayList<>(
+            List.of(
+                "sh",
+                "-c",
+                "echo $$ > \"$0\" && exec \"$@\"",
+                group.resolve("cgroup.procs").toString()));
     all.addAll(command);
     return all;
   }
 
   /** Removes the group; no process may be left in it. */
   @Override
-  public void close() throws IOException {
-    Files.deleteIfExists(group);
+  public void close() {
+    try {
+      Files.deleteIfExists(group);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 }

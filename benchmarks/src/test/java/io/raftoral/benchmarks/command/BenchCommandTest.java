@@ -33,11 +33,14 @@ class BenchCommandTest {
   private final StringWriter out = new StringWriter();
   private final StringWriter err = new StringWriter();
 
-  private int bench(String... args) throws IOException {
+  /** Splits {@code line} at spaces, and appends {@code more} unchanged. */
+  private int bench(String line, String... more) throws IOException {
     Path directory = temporary.resolve("nodes");
     Files.createDirectories(directory);
-    List<String> all = new ArrayList<>(List.of(args));
-    if (!all.isEmpty()) {
+    List<String> all = new ArrayList<>();
+    if (!line.isEmpty()) {
+      all.addAll(List.of(line.split(" ", -1)));
+      all.addAll(List.of(more));
       all.addAll(1, List.of("--dir", directory.toString(), "--json", json().toString()));
     }
     int code =
@@ -51,6 +54,10 @@ class BenchCommandTest {
     return code;
   }
 
+  private void runSuccessfully(String line, String... more) throws IOException {
+    assertThat(bench(line, more)).as("%s", err).isZero();
+  }
+
   private Path json() {
     return temporary.resolve("figures.jsonl");
   }
@@ -61,18 +68,8 @@ class BenchCommandTest {
 
   @Test
   void checkpointsAreCommittedByAllNodesAndCounted() throws IOException {
-    int code =
-        bench(
-            "checkpoints",
-            "--outstanding",
-            "4,64",
-            "--seconds",
-            "1",
-            "--warm",
-            "1",
-            "--prewarm",
-            "0");
-    assertThat(code).as(err.toString()).isZero();
+    runSuccessfully("checkpoints --outstanding 4,64 --seconds 1 --warm 1 --prewarm 0");
+
     assertThat(figures())
         .extracting(each -> each.path("outstanding").asInt())
         .containsExactly(4, 64);
@@ -90,24 +87,9 @@ class BenchCommandTest {
 
   @Test
   void checkpointsGoThroughSeveralGroupsAndTheStateStore() throws IOException {
-    int code =
-        bench(
-            "checkpoints",
-            "--outstanding",
-            "32",
-            "--seconds",
-            "1",
-            "--warm",
-            "1",
-            "--prewarm",
-            "0",
-            "--groups",
-            "3",
-            "--state",
-            "rocksdb",
-            "--durable",
-            "false");
-    assertThat(code).as(err.toString()).isZero();
+    runSuccessfully(
+        "checkpoints --outstanding 32 --seconds 1 --warm 1 --prewarm 0 --groups 3 --state rocksdb --durable false");
+
     assertThat(figures())
         .singleElement()
         .satisfies(each -> assertThat(each.path("ops_per_s").asDouble()).isPositive());
@@ -116,20 +98,9 @@ class BenchCommandTest {
 
   @Test
   void checkpointsAreMeasuredOnEachLogInOneRun() throws IOException {
-    int code =
-        bench(
-            "checkpoints",
-            "--outstanding",
-            "16",
-            "--seconds",
-            "1",
-            "--warm",
-            "1",
-            "--prewarm",
-            "0",
-            "--log",
-            "segments,rocksdb");
-    assertThat(code).as(err.toString()).isZero();
+    runSuccessfully(
+        "checkpoints --outstanding 16 --seconds 1 --warm 1 --prewarm 0 --log segments,rocksdb");
+
     assertThat(figures())
         .extracting(each -> each.path("log").asString())
         .containsExactly("segments", "rocksdb");
@@ -141,22 +112,9 @@ class BenchCommandTest {
 
   @Test
   void workflowsRunToTheirEnd() throws IOException {
-    int code =
-        bench(
-            "workflows",
-            "--concurrent",
-            "4",
-            "--kind",
-            "mixed",
-            "--steps",
-            "20",
-            "--seconds",
-            "1",
-            "--warm",
-            "1",
-            "--prewarm",
-            "0");
-    assertThat(code).as(err.toString()).isZero();
+    runSuccessfully(
+        "workflows --concurrent 4 --kind mixed --steps 20 --seconds 1 --warm 1 --prewarm 0");
+
     assertThat(figures())
         .singleElement()
         .satisfies(
@@ -168,9 +126,8 @@ class BenchCommandTest {
 
   @Test
   void effectsThatCallAServiceAreComparedInTurnsWithAndWithoutAQueue() throws IOException {
-    int code =
-        bench("limits", "--concurrent", "2", "--http", "--rounds", "1", "--warm-rounds", "0");
-    assertThat(code).as(err.toString()).isZero();
+    runSuccessfully("limits --concurrent 2 --http --rounds 1 --warm-rounds 0");
+
     assertThat(figures())
         .extracting(each -> each.path("limit").asString())
         .containsExactly("none", "running", "rate", "key", "both");
@@ -182,8 +139,8 @@ class BenchCommandTest {
   @Test
   void aWorkflowAloneIsMeasuredInSyncsAndRoundTripsAndOthersFromWhenTheyWereToBegin()
       throws IOException {
-    int code = bench("latency", "--effects", "3", "--rate", "20", "--seconds", "1", "--warm", "1");
-    assertThat(code).as(err.toString()).isZero();
+    runSuccessfully("latency --effects 3 --rate 20 --seconds 1 --warm 1");
+
     assertThat(figures())
         .extracting(each -> each.path("arrivals").asString())
         .containsExactly("alone", "paced");
@@ -194,18 +151,8 @@ class BenchCommandTest {
 
   @Test
   void failoverTakesNoLessThanItMust() throws IOException {
-    int code =
-        bench(
-            "failover",
-            "--history",
-            "10",
-            "--open",
-            "2",
-            "--kills",
-            "1",
-            "--election-timeout-ms",
-            "300");
-    assertThat(code).as(err.toString()).isZero();
+    runSuccessfully("failover --history 10 --open 2 --kills 1 --election-timeout-ms 300");
+
     // The lease of the killed leader has to run out; sooner would be wrong.
     assertThat(figures())
         .singleElement()
@@ -214,10 +161,7 @@ class BenchCommandTest {
 
   @Test
   void memoryOfOpenWorkflowsIsMeasured() throws IOException {
-    assertThat(
-            bench("memory", "--nodes", "1", "--open", "200", "--ended", "20", "--rehearse", "100"))
-        .as(err.toString())
-        .isZero();
+    runSuccessfully("memory --nodes 1 --open 200 --ended 20 --rehearse 100");
     assertThat(figures())
         .satisfiesExactly(
             open ->
@@ -231,9 +175,7 @@ class BenchCommandTest {
 
   @Test
   void nodesComeBackWithWhatTheyHadAndWithWhatTheyHaveMissed() throws IOException {
-    assertThat(bench("recovery", "--mib", "1", "--election-timeout-ms", "300"))
-        .as(err.toString())
-        .isZero();
+    runSuccessfully("recovery --mib 1 --election-timeout-ms 300");
     assertThat(figures())
         .singleElement()
         .satisfies(
@@ -246,20 +188,8 @@ class BenchCommandTest {
 
   @Test
   void aSoakKeepsItsPaceAndSaysWhatHasGrown() throws IOException {
-    int code =
-        bench(
-            "soak",
-            "--minutes",
-            "0.02",
-            "--slice",
-            "1",
-            "--warm",
-            "0",
-            "--outstanding",
-            "32",
-            "--percent",
-            "20");
-    assertThat(code).as(err.toString()).isZero();
+    runSuccessfully("soak --minutes 0.02 --slice 1 --warm 0 --outstanding 32 --percent 20");
+
     assertThat(figures()).isNotEmpty();
     assertThat(out.toString()).contains("stalls of over 50 ms", "open files: ");
   }
@@ -267,24 +197,9 @@ class BenchCommandTest {
   @Test
   void aComparisonRunsEachContenderInAJvmOfItsOwnAndCanBeShownAgain() throws IOException {
     Path chart = temporary.resolve("chart.svg");
-    int code =
-        bench(
-            "compare",
-            "--only",
-            "raftoral",
-            "--rounds",
-            "1",
-            "--outstanding",
-            "16",
-            "--seconds",
-            "1",
-            "--warm",
-            "1",
-            "--prewarm",
-            "0",
-            "--heap",
-            "512m");
-    assertThat(code).as(err.toString()).isZero();
+    runSuccessfully(
+        "compare --only raftoral --rounds 1 --outstanding 16 --seconds 1 --warm 1 --prewarm 0 --heap 512m");
+
     assertThat(figures())
         .singleElement()
         .satisfies(
@@ -294,7 +209,7 @@ class BenchCommandTest {
               assertThat(each.path("cores").asDouble()).isPositive();
             });
 
-    assertThat(bench("compare", "--from", json().toString(), "--chart", chart.toString())).isZero();
+    assertThat(bench("compare --from", json().toString(), "--chart", chart.toString())).isZero();
     assertThat(chart).content().contains("<svg");
   }
 
@@ -303,24 +218,10 @@ class BenchCommandTest {
   void fiveStepWorkflowsRunToCompletion(String system) throws IOException {
     // The trial fails unless every workflow that it started returns its result, however slow the
     // machine is.
-    int code =
-        bench(
-            "compare",
-            "--only",
-            system,
-            "--rounds",
-            "1",
-            "--outstanding",
-            "4",
-            "--seconds",
-            "1",
-            "--warm",
-            "0",
-            "--prewarm",
-            "0",
-            "--heap",
-            "512m");
-    assertThat(code).as(err.toString()).isZero();
+    runSuccessfully(
+        "compare --rounds 1 --outstanding 4 --seconds 1 --warm 0 --prewarm 0 --heap 512m --only",
+        system);
+
     assertThat(figures())
         .singleElement()
         .satisfies(
@@ -332,20 +233,18 @@ class BenchCommandTest {
 
   @Test
   void wrongUsageIsSaidAndNothingRuns() throws IOException {
-    assertThat(bench()).isEqualTo(CommandLine.ExitCode.USAGE);
-    assertThat(bench("checkpoints", "--outstanding", "0")).isEqualTo(CommandLine.ExitCode.USAGE);
-    assertThat(bench("checkpoints", "--state", "paper")).isEqualTo(CommandLine.ExitCode.USAGE);
-    assertThat(bench("checkpoints", "--log", "paper")).isEqualTo(CommandLine.ExitCode.USAGE);
-    assertThat(bench("compare", "--only", "abacus")).isEqualTo(CommandLine.ExitCode.USAGE);
-    assertThat(bench("compare", "--workflows", "--transactions"))
+    assertThat(bench("")).isEqualTo(CommandLine.ExitCode.USAGE);
+    assertThat(bench("checkpoints --outstanding 0")).isEqualTo(CommandLine.ExitCode.USAGE);
+    assertThat(bench("checkpoints --state paper")).isEqualTo(CommandLine.ExitCode.USAGE);
+    assertThat(bench("checkpoints --log paper")).isEqualTo(CommandLine.ExitCode.USAGE);
+    assertThat(bench("compare --only abacus")).isEqualTo(CommandLine.ExitCode.USAGE);
+    assertThat(bench("compare --workflows --transactions")).isEqualTo(CommandLine.ExitCode.USAGE);
+    assertThat(bench("compare --only dbos,dbos-rows")).isEqualTo(CommandLine.ExitCode.USAGE);
+    assertThat(bench("compare --five-steps --workflows")).isEqualTo(CommandLine.ExitCode.USAGE);
+    assertThat(bench("compare --temporal", temporary.toString()))
         .isEqualTo(CommandLine.ExitCode.USAGE);
-    assertThat(bench("compare", "--only", "dbos,dbos-rows")).isEqualTo(CommandLine.ExitCode.USAGE);
-    assertThat(bench("compare", "--five-steps", "--workflows"))
-        .isEqualTo(CommandLine.ExitCode.USAGE);
-    assertThat(bench("compare", "--temporal", temporary.toString()))
-        .isEqualTo(CommandLine.ExitCode.USAGE);
-    assertThat(bench("failover", "--nodes", "2")).isEqualTo(CommandLine.ExitCode.USAGE);
-    assertThat(bench("workers", "--node-cores", "0")).isEqualTo(CommandLine.ExitCode.USAGE);
+    assertThat(bench("failover --nodes 2")).isEqualTo(CommandLine.ExitCode.USAGE);
+    assertThat(bench("workers --node-cores 0")).isEqualTo(CommandLine.ExitCode.USAGE);
     assertThat(err.toString())
         .contains(
             "Specify a benchmark",
@@ -363,20 +262,8 @@ class BenchCommandTest {
 
   @Test
   void openPagesAreComparedWithNone() throws IOException {
-    int code =
-        bench(
-            "pages",
-            "--runs",
-            "100",
-            "--troubled",
-            "10",
-            "--rounds",
-            "1",
-            "--seconds",
-            "1",
-            "--warm",
-            "1");
-    assertThat(code).as(err.toString()).isZero();
+    runSuccessfully("pages --runs 100 --troubled 10 --rounds 1 --seconds 1 --warm 1");
+
     assertThat(figures())
         .last()
         .satisfies(each -> assertThat(each.path("ratio").asDouble()).isPositive());

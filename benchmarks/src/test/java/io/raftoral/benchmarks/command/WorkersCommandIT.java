@@ -29,7 +29,7 @@ import tools.jackson.databind.json.JsonMapper;
 class WorkersCommandIT {
   @Test
   void reportsThroughputByWorkersAndLatencyByOwner(@TempDir Path temporary) throws IOException {
-    try (ProcessorShare trial = ProcessorShare.of("test-" + ProcessHandle.current().pid())) {
+    try (ProcessorShare trial = ProcessorShare.create()) {
       trial.cap(1);
     } catch (IOException denied) {
       abort("cannot set CPU quotas: " + denied);

@@ -1,180 +1,104 @@
 package io.raftoral.cli.process;
 
-import io.raftoral.benchmarks.load.FreePorts;
-import io.raftoral.benchmarks.load.ScratchDirectories;
+import io.raftoral.benchmarks.load.ClusterProcesses;
+import io.raftoral.benchmarks.load.OtherJvm;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
-/**
- * The processes of one cluster on loopback, none of which runs yet: {@code n1} to {@code n3} found it, and where links can be
- * cut, {@code n4} and {@code n5} may join. Several threads may use it if each sees to other nodes.
- */
-public final class NodeProcesses implements AutoCloseable {
-  /** The names of the nodes that found the cluster. */
-  public static final List<String> NAMES = List.of("n1", "n2", "n3");
-
-  /** The names of those that may join it later. */
+/** A cluster of {@code raftoral node} processes on loopback, with optional network faults. */
+public final class NodeProcesses extends ClusterProcesses {
+  /** The nodes that may join a cluster {@link #withLinks}. */
   public static final List<String> SPARES = List.of("n4", "n5");
 
-  private final Path directory;
+  /** A string, because a class reference would create a package cycle. */
+  private static final String MAIN = "io.raftoral.cli.Main";
+
   private final int heapMb;
-  private final String[] options;
-  private final SortedMap<String, Place> places = new TreeMap<>();
-  private final Map<String, NodeProcess> processes = new ConcurrentSkipListMap<>();
+  private final List<String> options;
+  private final Map<String, Relay> relays = new TreeMap<>();
   private final CutNodes cuts = new CutNodes();
 
-  /**
-   * Where a node is.
-   *
-   * @param address on which it listens, and where clients find it
-   * @param relay through which other nodes reach it, null if they do so directly
-   */
-  private record Place(String address, @Nullable Relay relay) {
-    String reachedAt() {
-      return relay == null ? address : relay.address();
-    }
-  }
-
-  /**
-   * Chooses free ports.
-   *
-   * @param directory where data and logs go
-   * @param options further options of {@code raftoral node}, for each
-   */
+  /** Prepares three nodes, each with the given options of {@code raftoral node}. */
   public NodeProcesses(Path directory, int heapMb, String... options) {
-    this(directory, heapMb, false, options);
+    this(directory, NAMES, heapMb, options);
   }
 
-  private NodeProcesses(Path directory, int heapMb, boolean relayed, String... options) {
-    this.directory = directory;
+  private NodeProcesses(Path directory, List<String> names, int heapMb, String... options) {
+    super(directory, names, _ -> "127.0.0.1");
     this.heapMb = heapMb;
-    this.options = options.clone();
-    List<String> names = relayed ? Stream.concat(NAMES.stream(), SPARES.stream()).toList() : NAMES;
-    List<Integer> ports = Stream.generate(FreePorts::next).limit(names.size()).toList();
-    for (String name : names) {
-      int port = ports.get(places.size());
-      places.put(name, new Place("127.0.0.1:" + port, relayed ? new Relay(name, port, cuts) : null));
-    }
+    this.options = List.of(options);
   }
 
-  /** The same with links between the nodes that can be cut, and nodes that can join. */
+  /** Also prepares the spare nodes, and routes all links through relays that can cut them. */
   public static NodeProcesses withLinks(Path directory, int heapMb, String... options) {
-    return new NodeProcesses(directory, heapMb, true, options);
-  }
-
-  /** {@code n1=host:port,…}, of the founders. */
-  public String peers() {
-    return NAMES.stream().map(name -> name + "=" + reachedAt(name)).collect(Collectors.joining(","));
-  }
-
-  /** Where clients find the nodes, those included that may join. */
-  public List<String> addresses() {
-    return places.values().stream().map(Place::address).toList();
-  }
-
-  /** Where clients find a node. */
-  public String address(String name) {
-    return place(name).address();
-  }
-
-  /** Where the other nodes find it. */
-  public String reachedAt(String name) {
-    return place(name).reachedAt();
-  }
-
-  private Place place(String name) {
-    return Objects.requireNonNull(places.get(name), name);
-  }
-
-  /** The nodes that were started and not {@linkplain #retire retired}, whether they run or not. */
-  public List<String> names() {
-    return List.copyOf(processes.keySet());
-  }
-
-  /** The newest process of a node. */
-  public NodeProcess process(String name) {
-    return Objects.requireNonNull(processes.get(name), name);
-  }
-
-  /**
-   * Starts nodes, or starts them again from their directories; returns when they are ready.
-   *
-   * @param more options of {@code raftoral node}, for this time
-   */
-  public void start(List<String> names, String... more) throws IOException, InterruptedException {
-    List<NodeProcess> started = new ArrayList<>();
+    List<String> names = Stream.concat(NAMES.stream(), SPARES.stream()).toList();
+    NodeProcesses nodes = new NodeProcesses(directory, names, heapMb, options);
     for (String name : names) {
-      List<String> all = new ArrayList<>(belonging(name));
-      all.addAll(List.of(options));
-      all.addAll(List.of(more));
-      NodeProcess process = NodeProcess.start(name, directory, address(name), heapMb, all);
-      processes.put(name, process);
-      started.add(process);
+      int port = Integer.parseInt(nodes.address(name).split(":", -1)[1]);
+      nodes.relays.put(name, new Relay(name, port, nodes.cuts));
     }
-    for (NodeProcess process : started) {
-      process.awaitReady();
-    }
+    return nodes;
   }
 
-  /** How a node gets to know the others, each time that it starts. */
-  private List<String> belonging(String name) {
+  @Override
+  public String reachedAt(String name) {
+    Relay relay = relays.get(name);
+    return relay == null ? address(name) : relay.address();
+  }
+
+  /** Starts or restarts nodes with additional options, and waits until they are ready. */
+  public void start(List<String> names, String... more) throws IOException, InterruptedException {
+    for (String name : names) {
+      List<String> all = new ArrayList<>(membershipOptions(name));
+      all.addAll(options);
+      all.addAll(List.of(more));
+      launch(name, command(name, directory(), address(name), heapMb, all));
+    }
+    awaitReady(names);
+  }
+
+  static List<String> command(
+      String name, Path directory, String address, int heapMb, List<String> options) {
+    List<String> arguments = new ArrayList<>(List.of("node", "--id", name, "--listen", address));
+    arguments.addAll(List.of("--insecure", "--data", directory.resolve(name).toString()));
+    arguments.addAll(options);
+    return OtherJvm.command(OtherJvm.quickStartFlags(heapMb), OtherJvm.CLASS_PATH, MAIN, arguments);
+  }
+
+  private List<String> membershipOptions(String name) {
     if (NAMES.contains(name)) {
       return List.of("--peers", peers());
     }
-    String others = names().stream().filter(other -> !other.equals(name)).map(this::reachedAt).collect(Collectors.joining(","));
-    return List.of("--advertise", reachedAt(name), "--join", others);
+    List<String> others =
+        names().stream().filter(other -> !other.equals(name)).map(this::reachedAt).toList();
+    return List.of("--advertise", reachedAt(name), "--join", String.join(",", others));
   }
 
-  /** {@code kill -9}, all at once. */
-  public void kill(List<String> names) throws InterruptedException {
-    names.forEach(name -> process(name).close());
-    for (String name : names) {
-      process(name).awaitExit();
-    }
-  }
-
-  /** Removes the data of a node that does not run. */
-  public void wipe(String name) throws IOException {
-    ScratchDirectories.delete(directory.resolve(name));
-  }
-
-  /** Ends a node that is not needed any more. */
-  public void retire(String name) throws InterruptedException {
-    kill(List.of(name));
-    processes.remove(name);
-  }
-
-  /** Cuts a node off from the others, until it is {@linkplain #heal healed}. */
+  /** Partitions a node from the others until it is {@linkplain #heal healed}. */
   public void cut(String name, LinkCut cut) {
-    if (place(name).relay() == null) {
+    cuts().cut(name, cut);
+  }
+
+  CutNodes cuts() {
+    if (relays.isEmpty()) {
       throw new IllegalStateException("the links of these nodes cannot be cut");
     }
-    cuts.cut(name, cut);
+    return cuts;
   }
 
-  /** Ends the cut of a node: what was held back arrives. */
+  /** Ends a node's partition, and delivers the bytes that were held back. */
   public void heal(String name) {
     cuts.heal(name);
   }
 
   @Override
   public void close() {
-    processes.values().forEach(NodeProcess::close);
-    for (Place place : places.values()) {
-      Relay relay = place.relay();
-      if (relay != null) {
-        relay.close();
-      }
-    }
+    super.close();
+    relays.values().forEach(Relay::close);
   }
 }

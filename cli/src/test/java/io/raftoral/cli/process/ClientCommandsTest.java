@@ -3,8 +3,10 @@ package io.raftoral.cli.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftoral.benchmarks.load.ChildProcess;
 import io.raftoral.cli.process.CommandLineClient.Result;
 import io.raftoral.examples.service.LedgerServer;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -395,12 +397,10 @@ class ClientCommandsTest {
   @Test
   void aPortInUseAndAForeignOrLockedDirectoryAreEachReportedInOneLine() throws Exception {
     Path other = Files.createDirectory(directory.resolve("other"));
-    try (NodeProcess port =
-            NodeProcess.start(
-                "n1", other, cluster.nodes().address("n1"), cluster.nodes().peers(), 256);
-        NodeProcess locked =
-            NodeProcess.start("n1", directory, "127.0.0.1:0", cluster.nodes().peers(), 256)) {
-      for (NodeProcess process : List.of(port, locked)) {
+    try (ChildProcess port =
+            startNode("n1", other, cluster.nodes().address("n1"), cluster.nodes().peers());
+        ChildProcess locked = startNode("n1", directory, "127.0.0.1:0", cluster.nodes().peers())) {
+      for (ChildProcess process : List.of(port, locked)) {
         assertThat(process.awaitExit()).isEqualTo(2);
         assertThat(process.output().lines().filter(line -> line.startsWith("raftoral: ")))
             .hasSize(1);
@@ -441,5 +441,12 @@ class ClientCommandsTest {
     String[] withJson = Arrays.copyOf(args, args.length + 1);
     withJson[args.length] = "--json";
     assertThat(cluster.client().run(withJson).json().path("code").stringValue()).isEqualTo(code);
+  }
+
+  private static ChildProcess startNode(String name, Path parent, String address, String peers)
+      throws IOException {
+    List<String> command =
+        NodeProcesses.command(name, parent, address, 256, List.of("--peers", peers));
+    return ChildProcess.start(name, parent, new ProcessBuilder(command));
   }
 }

@@ -1,9 +1,8 @@
 package io.raftoral.cli.process;
 
+import io.raftoral.benchmarks.cluster.NodeArguments;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.EffectContext;
-import io.raftoral.workflow.Owners;
-import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.WorkflowContext;
@@ -11,31 +10,35 @@ import io.raftoral.workflow.WorkflowType;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Collectors;
 
 /**
- * A node process for {@link NeedlessAbortsIT}. Its effects run until the file {@code release} appears, and print when they start and
- * when they are interrupted. The file {@code burst-NAME} makes the node's own client start many workflows at once.
+ * A node process for {@link NeedlessAbortsIT}. Its effects run until the file {@code release}
+ * appears, and print when they start and when they are interrupted. The file {@code burst-NAME}
+ * makes the node's own client start many workflows at once.
  */
 final class LongEffectsNode {
   static final int BURST = 12_000;
 
   /** The input is the name of a {@link Delivery}. */
-  static final WorkflowType<String, String> LONG = WorkflowType.of("long", 1, String.class, String.class, LongEffectsNode::longRunning);
+  static final WorkflowType<String, String> LONG =
+      WorkflowType.of("long", 1, String.class, String.class, LongEffectsNode::longRunning);
 
-  static final WorkflowType<String, String> QUICK = WorkflowType.of("quick", 1, String.class, String.class, (context, input) -> input);
+  static final WorkflowType<String, String> QUICK =
+      WorkflowType.of("quick", 1, String.class, String.class, (context, input) -> input);
 
   private static final CountDownLatch RELEASED = new CountDownLatch(1);
 
   private LongEffectsNode() {}
 
   private static String longRunning(WorkflowContext context, String delivery) {
-    return context.sideEffect("work", String.class, LongEffectsNode::work).withDelivery(Delivery.valueOf(delivery)).call();
+    return context
+        .sideEffect("work", String.class, LongEffectsNode::work)
+        .withDelivery(Delivery.valueOf(delivery))
+        .call();
   }
 
   private static String work(EffectContext effect) throws InterruptedException {
@@ -53,15 +56,7 @@ final class LongEffectsNode {
   public static void main(String[] args) throws IOException, InterruptedException {
     String name = args[0];
     Path directory = Path.of(args[3]);
-    RaftoralNode node =
-        Raftoral.node(name)
-            .listen(args[1])
-            .peers(Arrays.stream(args[2].split(",")).map(peer -> peer.split("=")).collect(Collectors.toMap(peer -> peer[0], peer -> peer[1])))
-            .dataDir(directory.resolve(name))
-            .owners(Owners.of(args[4]))
-            .register(LONG)
-            .register(QUICK)
-            .start();
+    RaftoralNode node = NodeArguments.builder(args).register(LONG).register(QUICK).start();
     System.out.println(name + " is ready: " + args[1]);
     ProcessHandle test = ProcessHandle.current().parent().orElseThrow();
     while (test.isAlive()) {

@@ -3,7 +3,9 @@ package io.raftoral.cli.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftoral.benchmarks.load.FreePorts;
+import io.raftoral.benchmarks.cluster.NodeArguments;
+import io.raftoral.benchmarks.load.ChildProcess;
+import io.raftoral.benchmarks.load.OtherJvm;
 import io.raftoral.workflow.ClientOptions;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.NodeStatus;
@@ -16,12 +18,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -30,8 +30,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Client load, pauses and partial partitions abort no long-running effect. Three processes with 256 MiB of heap, two carrier threads
- * and the default election timeout. Failover times are printed here, and asserted in virtual time by {@code GracePeriodTest}.
+ * Client load, pauses and partial partitions abort no long-running effect. Three processes with 256
+ * MiB of heap, two carrier threads and the default election timeout. Failover times are printed
+ * here, and asserted in virtual time by {@code GracePeriodTest}.
  */
 @Isolated
 class NeedlessAbortsIT {
@@ -45,13 +46,17 @@ class NeedlessAbortsIT {
   private static final Duration AFTERMATH = Duration.ofSeconds(4);
 
   private static final int EFFECTS = 30;
+  private static final int HEAP_MB = 256;
 
   @TempDir Path directory;
 
-  private final Map<String, String> addresses = new TreeMap<>();
-  private final Map<String, NodeProcess> processes = new TreeMap<>();
-  private final CutNodes cuts = new CutNodes();
+  private NodeProcesses cluster;
   private final List<AutoCloseable> open = new ArrayList<>();
+
+  @BeforeEach
+  void prepareCluster() {
+    cluster = closedLater(new NodeProcesses(directory, HEAP_MB));
+  }
 
   @AfterEach
   void closeAll() throws Exception {
@@ -60,34 +65,38 @@ class NeedlessAbortsIT {
     }
   }
 
-  /** With {@code proxied}, nodes reach each other through proxies that outlive them, as sidecars do. */
-  private RaftoralClient startCluster(String owners, boolean proxied) throws IOException, InterruptedException {
-    List<String> peers = new ArrayList<>();
+  /**
+   * With {@code proxied}, nodes reach each other through proxies that outlive them, as sidecars do.
+   */
+  private RaftoralClient startCluster(String owners, boolean proxied)
+      throws IOException, InterruptedException {
+    if (proxied) {
+      cluster = closedLater(NodeProcesses.withLinks(directory, HEAP_MB));
+    }
+    List<String> flags = new ArrayList<>(OtherJvm.quickStartFlags(HEAP_MB));
+    flags.add("-Djdk.virtualThreadScheduler.parallelism=2");
     for (String name : NodeProcesses.NAMES) {
-      int port = FreePorts.next();
-      addresses.put(name, "127.0.0.1:" + port);
-      peers.add(name + "=" + (proxied ? closedLater(new Relay(name, port, cuts)).address() : addresses.get(name)));
+      List<String> arguments = NodeArguments.of(cluster, name, Owners.of(owners));
+      cluster.launch(
+          name,
+          OtherJvm.command(flags, OtherJvm.CLASS_PATH, LongEffectsNode.class.getName(), arguments));
     }
-    for (String name : NodeProcesses.NAMES) {
-      List<String> command =
-          List.of(
-              Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-              "-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Djdk.virtualThreadScheduler.parallelism=2",
-              "--enable-native-access=ALL-UNNAMED", "-cp", System.getProperty("java.class.path"), LongEffectsNode.class.getName(),
-              name, addresses.get(name), String.join(",", peers), directory.toString(), owners);
-      processes.put(name, closedLater(NodeProcess.start(name, directory, command)));
-    }
-    for (NodeProcess process : processes.values()) {
-      process.awaitReady();
-    }
-    RaftoralClient client = connect(List.copyOf(addresses.values()));
+    cluster.awaitReady(cluster.names());
+    RaftoralClient client = connect(cluster.names().stream().map(cluster::address).toList());
     boolean shared = Owners.of(owners).equals(Owners.EVERY_NODE);
-    await().atMost(PATIENCE).ignoreExceptions().until(() -> client.clusterStatus().nodes().stream().allMatch(node -> isReady(node, shared)));
+    await()
+        .atMost(PATIENCE)
+        .ignoreExceptions()
+        .until(
+            () -> client.clusterStatus().nodes().stream().allMatch(node -> isReady(node, shared)));
     return client;
   }
 
   private static boolean isReady(NodeStatus node, boolean shared) {
-    return node.reachable() && node.leader() != null && !node.role().equals("learner") && (!shared || node.share() > 0.25);
+    return node.reachable()
+        && node.leader() != null
+        && !node.role().equals("learner")
+        && (!shared || node.share() > 0.25);
   }
 
   private <T extends AutoCloseable> T closedLater(T resource) {
@@ -99,29 +108,40 @@ class NeedlessAbortsIT {
     return closedLater(RaftoralClient.connect(ClientOptions.of(nodes).withTimeout(PATIENCE)));
   }
 
-  private NodeProcess process(String name) {
-    return Objects.requireNonNull(processes.get(name));
-  }
-
   private static List<String> nodes(RaftoralClient client, String role) {
     return await()
         .atMost(PATIENCE)
         .until(
-            () -> client.clusterStatus().nodes().stream().filter(node -> node.role().equals(role)).map(NodeStatus::node).toList(),
+            () ->
+                client.clusterStatus().nodes().stream()
+                    .filter(node -> node.role().equals(role))
+                    .map(NodeStatus::node)
+                    .toList(),
             found -> !found.isEmpty());
   }
 
-  private static long count(NodeProcess process, String line) {
+  private static long count(ChildProcess process, String line) {
     return process.output().lines().filter(each -> each.startsWith(line)).count();
   }
 
   private long count(String line) {
-    return processes.values().stream().mapToLong(process -> count(process, line)).sum();
+    return cluster.names().stream()
+        .map(cluster::process)
+        .mapToLong(process -> count(process, line))
+        .sum();
   }
 
-  private List<WorkflowHandle<String>> startLongEffects(RaftoralClient client, Delivery... deliveries) {
+  private List<WorkflowHandle<String>> startLongEffects(
+      RaftoralClient client, Delivery... deliveries) {
     List<WorkflowHandle<String>> runs =
-        IntStream.range(0, EFFECTS).mapToObj(i -> client.start(LongEffectsNode.LONG, "long-" + i, deliveries[i % deliveries.length].name())).toList();
+        IntStream.range(0, EFFECTS)
+            .mapToObj(
+                i ->
+                    client.start(
+                        LongEffectsNode.LONG,
+                        "long-" + i,
+                        deliveries[i % deliveries.length].name()))
+            .toList();
     await().atMost(PATIENCE).during(LONG_RUNNING).until(() -> count("effect started") >= EFFECTS);
     return runs;
   }
@@ -131,12 +151,20 @@ class NeedlessAbortsIT {
         .alias("no effect is interrupted or repeated after " + after)
         .during(AFTERMATH)
         .atMost(PATIENCE)
-        .failFast(() -> assertThat(count("effect interrupted")).as("interrupted after %s:%n%s", after, logs()).isZero())
+        .failFast(
+            () ->
+                assertThat(count("effect interrupted"))
+                    .as("interrupted after %s:%n%s", after, logs())
+                    .isZero())
         .until(() -> count("effect started") == EFFECTS);
   }
 
   private String logs() {
-    return processes.values().stream().flatMap(process -> process.output().lines()).filter(line -> !line.startsWith("effect ")).collect(Collectors.joining("\n"));
+    return cluster.names().stream()
+        .map(cluster::process)
+        .flatMap(process -> process.output().lines())
+        .filter(line -> !line.startsWith("effect "))
+        .collect(Collectors.joining("\n"));
   }
 
   private void assertAllComplete(List<WorkflowHandle<String>> runs) throws IOException {
@@ -165,7 +193,7 @@ class NeedlessAbortsIT {
     List<WorkflowHandle<String>> runs = startLongEffects(client, Delivery.values());
 
     for (String role : List.of("leader", "follower")) {
-      NodeProcess paused = process(nodes(client, role).getFirst());
+      ChildProcess paused = cluster.process(nodes(client, role).getFirst());
       paused.freeze(true);
       Thread.sleep(PAUSE); // The fault itself.
       paused.freeze(false);
@@ -176,19 +204,30 @@ class NeedlessAbortsIT {
   }
 
   @ParameterizedTest
-  @CsvSource({"every-node,leader,false", "every-node,follower,false", "leader,leader,false", "every-node,leader,true", "leader,leader,true"})
-  void onlyTheEffectsOfAKilledNodeAreRepeated(String owners, String role, boolean proxied) throws Exception {
+  @CsvSource({
+    "every-node,leader,false",
+    "every-node,follower,false",
+    "leader,leader,false",
+    "every-node,leader,true",
+    "leader,leader,true"
+  })
+  void onlyTheEffectsOfAKilledNodeAreRepeated(String owners, String role, boolean proxied)
+      throws Exception {
     RaftoralClient client = startCluster(owners, proxied);
     List<WorkflowHandle<String>> runs = startLongEffects(client, Delivery.AT_LEAST_ONCE);
-    NodeProcess killed = process(nodes(client, role).getFirst());
+    ChildProcess killed = cluster.process(nodes(client, role).getFirst());
     long lost = count(killed, "effect started");
     assertThat(lost).isPositive();
 
     long killedNanos = System.nanoTime();
     killed.kill();
-    await().atMost(PATIENCE).pollInterval(Duration.ofMillis(20)).until(() -> count("effect started") == EFFECTS + lost);
+    await()
+        .atMost(PATIENCE)
+        .pollInterval(Duration.ofMillis(20))
+        .until(() -> count("effect started") == EFFECTS + lost);
     System.out.printf(
-        "failover: owners %s, %s killed, proxied %s: %d ms%n", owners, role, proxied, Duration.ofNanos(System.nanoTime() - killedNanos).toMillis());
+        "failover: owners %s, %s killed, proxied %s: %d ms%n",
+        owners, role, proxied, Duration.ofNanos(System.nanoTime() - killedNanos).toMillis());
 
     assertAllComplete(runs);
     assertThat(count("effect interrupted")).isZero();
@@ -197,18 +236,21 @@ class NeedlessAbortsIT {
   @Test
   void startsSucceedWhileTheTwoFollowersArePartitioned() throws Exception {
     List<String> followers = nodes(startCluster("every-node", true), "follower");
-    // A client follows the hint to the leader after its first response, so each start gets a new one.
-    List<String> firstFollower = List.of(Objects.requireNonNull(addresses.get(followers.getFirst())));
+    // A client follows the hint to the leader after its first response, so each start gets a new
+    // one.
+    List<String> firstFollower = List.of(cluster.address(followers.getFirst()));
 
-    cuts.separate(followers.getFirst(), followers.getLast());
+    cluster.cuts().separate(followers.getFirst(), followers.getLast());
     for (int i = 0; i < 24; i++) {
-      try (RaftoralClient client = RaftoralClient.connect(ClientOptions.of(firstFollower).withTimeout(Duration.ofSeconds(4)))) {
+      try (RaftoralClient client =
+          RaftoralClient.connect(
+              ClientOptions.of(firstFollower).withTimeout(Duration.ofSeconds(4)))) {
         var _ = client.start(LongEffectsNode.LONG, "long-" + i, Delivery.AT_MOST_ONCE.name());
       }
     }
 
     await().atMost(PATIENCE).until(() -> count("effect started") == 24);
-    assertThat(count(process(followers.getLast()), "effect started")).isPositive();
+    assertThat(count(cluster.process(followers.getLast()), "effect started")).isPositive();
     assertThat(count("effect interrupted")).isZero();
   }
 }

@@ -1,0 +1,35 @@
+package io.raftoral.benchmarks.load;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+
+/** Child JVMs that each have their own {@link ProcessorShare}. */
+public final class QuotaProcesses extends ClusterProcesses {
+  private static final int HEAP_MIB = 512;
+
+  private final Map<String, ProcessorShare> quotas = new TreeMap<>();
+
+  public QuotaProcesses(Path directory) {
+    super(directory);
+  }
+
+  /** Starts a JVM whose quota is initially unlimited. */
+  public void launch(String name, Class<?> main, List<String> arguments) throws IOException {
+    quotas.put(name, ProcessorShare.create());
+    launch(name, quota(name).around(OtherJvm.command(HEAP_MIB, main, arguments)));
+  }
+
+  public ProcessorShare quota(String name) {
+    return Objects.requireNonNull(quotas.get(name), name);
+  }
+
+  @Override
+  public void close() {
+    super.close();
+    quotas.values().forEach(ProcessorShare::close);
+  }
+}
