@@ -21,7 +21,7 @@ final class Jvm {
 
   private Jvm() {}
 
-  /** A release's own jars and today's libraries. */
+  /** Returns a release's jars and the current libraries. */
   static String classPath(Release release) {
     Stream<String> libraries =
         TODAY.stream().filter(entry -> entry.endsWith(".jar") && !isOwn(Path.of(entry)));
@@ -35,7 +35,7 @@ final class Jvm {
         URI.create(Jvm.class.getProtectionDomain().getCodeSource().getLocation().toString()));
   }
 
-  /** Runs a class of a program. */
+  /** Returns the command that runs a main class of a program. */
   static List<String> command(String classPath, Path program, String main, String... args) {
     String path = classPath + File.pathSeparator + program;
     return OtherJvm.command(OtherJvm.quickStartFlags(256), path, main, List.of(args));

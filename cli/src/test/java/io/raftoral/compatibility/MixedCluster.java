@@ -25,16 +25,13 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
 
-/**
- * Three processes that run the program of a release, each with that release's jars or with today's
- * classes.
- */
+/** Three processes that run a release's program, each on that release or the current code. */
 final class MixedCluster extends ClusterProcesses {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   static {
-    // What is true already need not be waited for.
+    // Check conditions immediately.
     Awaitility.setDefaultPollDelay(Duration.ZERO);
   }
 
@@ -57,7 +54,7 @@ final class MixedCluster extends ClusterProcesses {
       start(name, old, owners == Owners.LEADER ? Program.MAIN : ShopWithOwners.class.getName());
     }
     awaitReady(NAMES);
-    // A founder that is late has no vote at first, and until then the others need each other.
+    // A node that misses the bootstrap cannot vote at first, so no other node may stop yet.
     awaitEachNode("all nodes vote", node -> !node.role().equals("learner"));
   }
 
@@ -76,7 +73,7 @@ final class MixedCluster extends ClusterProcesses {
     return results;
   }
 
-  /** A node with the release's jars, which need not get ready. */
+  /** Starts a node on the release's jars, without waiting until it is ready. */
   ChildProcess startOld(String name) throws IOException {
     return start(name, Jvm.classPath(release), Program.MAIN);
   }
@@ -85,17 +82,15 @@ final class MixedCluster extends ClusterProcesses {
     start(name, OtherJvm.CLASS_PATH, Program.MAIN).awaitReady();
   }
 
-  /** A node with today's classes that asks for every node to act. */
+  /** Starts a node on the current code with {@code Owners.EVERY_NODE}. */
   void startWithOwners(String name) throws IOException, InterruptedException {
     start(name, OtherJvm.CLASS_PATH, ShopWithOwners.class.getName()).awaitReady();
   }
 
-  /** Waits until a node has said {@code text}. */
   void awaitOutput(String name, String text) {
     Awaitility.await(text).atMost(PATIENCE).until(() -> process(name).output().contains(text));
   }
 
-  /** A node as it sees itself. */
   NodeStatus status(String name) {
     return client.clusterStatus().nodes().stream()
         .filter(node -> node.node().equals(name))
@@ -107,7 +102,7 @@ final class MixedCluster extends ClusterProcesses {
     return directory().resolve(name);
   }
 
-  /** The node that leads, and is active. */
+  /** Waits for a single active leader, and returns its name. */
   String leader() {
     return Awaitility.await("a leader")
         .atMost(PATIENCE)
@@ -122,7 +117,7 @@ final class MixedCluster extends ClusterProcesses {
         .getFirst();
   }
 
-  /** Waits until each node says so of itself. */
+  /** Waits until every node is reachable and its status matches. */
   void awaitEachNode(String what, Predicate<NodeStatus> condition) {
     Awaitility.await(what)
         .atMost(PATIENCE)
@@ -132,10 +127,7 @@ final class MixedCluster extends ClusterProcesses {
             nodes -> nodes.stream().allMatch(node -> node.reachable() && condition.test(node)));
   }
 
-  /**
-   * Waits until all nodes have applied the same, and come to the same state. Nothing may be asked
-   * of them meanwhile.
-   */
+  /** Waits for equal applied indexes, and asserts equal digests. The cluster must be idle. */
   void awaitEqualStates() {
     ClusterStatus status =
         Awaitility.await("all nodes at one index")
@@ -152,7 +144,7 @@ final class MixedCluster extends ClusterProcesses {
         .hasSize(1);
   }
 
-  /** Has a client of the release use all that there is; returns what became of its runs. */
+  /** Runs the release's client against every feature, and returns each run's outcome. */
   Map<String, String> serveOldClient(String prefix) throws IOException, InterruptedException {
     List<String> arguments = new ArrayList<>(List.of(prefix));
     arguments.addAll(addresses());
@@ -171,7 +163,6 @@ final class MixedCluster extends ClusterProcesses {
         .collect(Collectors.toMap(end -> end[0], end -> end[1]));
   }
 
-  /** No replica of a run that is open has anything that keeps it from going on. */
   void assertNothingIsBlocked() {
     for (RunSummary run :
         client.stream(RunFilter.ALL).filter(run -> run.status() == RunStatus.RUNNING).toList()) {

@@ -22,25 +22,22 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Workflows that stay open and assign a replicated variable over and over, on three synced nodes in
- * this JVM. {@code set} returns before its value is replicated, so assignments count when {@code
- * commit} has returned after them.
+ * Endless workflows that assign a replicated variable, on three durable nodes in this JVM. {@code
+ * set} is asynchronous, so assignments count only after the next {@code commit}.
  *
- * <p>Each caller has a workflow that assigns only while {@link #assign} waits for it. The other
- * workflows never pause.
+ * <p>Each caller has a workflow that assigns only during {@link #assign}. The other workflows never
+ * pause.
  */
 public final class AssigningWorkflows implements AutoCloseable {
   private static final int NODES = 3;
   private static final String ID = "run";
 
-  /**
-   * A workflow without end begins a new journal now and then, and a service removes the old ones.
-   */
+  /** The journal length at which a workflow continues as new. */
   private static final int JOURNAL = 10_000;
 
   private static final Duration RETENTION = Duration.ofSeconds(2);
 
-  /** Without any commit for so long, something is broken. */
+  /** The benchmark fails if nothing is committed for this long. */
   private static final long STUCK_SECONDS = 30;
 
   private final EngineCluster cluster;
@@ -49,18 +46,15 @@ public final class AssigningWorkflows implements AutoCloseable {
   private final Map<String, Turn> turns;
   private final Semaphore batches = new Semaphore(0);
 
-  /** How a caller and its workflow wait for each other. */
+  /** Synchronizes a caller with its workflow. */
   private record Turn(Semaphore asked, Semaphore answered) {}
 
   /**
-   * Starts the nodes and the workflows.
+   * Starts the nodes in an empty directory, and then the workflows.
    *
-   * @param directory an empty one
-   * @param log how the nodes keep their logs
-   * @param workflows that are open, 1 to 10 000
-   * @param callers of {@link #assign}, no more than workflows
-   * @param valueBytes of each value as JSON, 2 bytes to 1 MiB
-   * @param batch assignments after which a workflow waits until they are committed
+   * @param callers the number of threads that call {@link #assign}
+   * @param valueBytes the JSON size of each value
+   * @param batch the number of assignments per commit
    */
   public static AssigningWorkflows start(
       Path directory, LogStoreType log, int workflows, int callers, int valueBytes, int batch)
@@ -124,10 +118,7 @@ public final class AssigningWorkflows implements AutoCloseable {
         (context, input) -> run(context, input, active));
   }
 
-  /**
-   * The same operations on every replica. Only the active one waits for callers; the others wait
-   * for the journal.
-   */
+  /** Only the leader's replica waits for callers. The others wait for the journal. */
   @AllowNondeterminism(
       reason = "The waits only pace the owner; every replica records the same operations",
       rules = {"io", "wait"})
@@ -137,7 +128,7 @@ public final class AssigningWorkflows implements AutoCloseable {
     Turn turn = turns.get(context.workflowId());
     long step = 0;
     while (context.journalLength() < JOURNAL) {
-      // Asked once: a node that becomes active in between must not answer what it was not asked.
+      // Read once, so that a new leader does not complete a request that it never took.
       boolean counts = active.getAsBoolean();
       if (counts && turn != null) {
         turn.asked().acquireUninterruptibly();
@@ -153,23 +144,17 @@ public final class AssigningWorkflows implements AutoCloseable {
     return context.continueAsNew(input);
   }
 
-  /**
-   * Returns when one more batch of the workflows without caller has been committed since {@link
-   * #forget}.
-   */
+  /** Waits for one more committed batch of the workflows that have no caller. */
   public void awaitBatch() throws InterruptedException {
     await(batches);
   }
 
-  /** Batches that were committed up to now do not count. */
+  /** Discards the batches committed so far. */
   public void forget() {
     batches.drainPermits();
   }
 
-  /**
-   * Has the workflow of {@code caller}, counted from 0, assign a batch; returns when that is
-   * committed.
-   */
+  /** Lets the workflow of {@code caller} (from 0) assign a batch, and waits for the commit. */
   public void assign(int caller) throws InterruptedException {
     @Nullable Turn turn = turns.get(id(caller));
     if (turn == null) {
@@ -187,7 +172,7 @@ public final class AssigningWorkflows implements AutoCloseable {
     }
   }
 
-  /** Entries that the active node has put into its log since it started. */
+  /** Returns the number of entries that the leader has appended since it started. */
   public long logEntries() {
     return cluster.measurements(cluster.awaitActive()).driver().entries();
   }

@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Computes what side effects of {@link BurningNode} do, without a cluster. Arguments: for how many
- * seconds, and those before it counts.
+ * Does the CPU work of {@link BurningNode} without a cluster, to find the maximum speedup on this
+ * machine. Its argument is the measurement time in seconds.
  */
 public final class BareBurning {
   private static final int MICROS = 1_000;

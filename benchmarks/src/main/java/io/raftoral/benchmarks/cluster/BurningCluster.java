@@ -34,14 +34,12 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Three {@link BurningNode}s and their client. They take what processor they find, but for the time
- * in which they are measured.
+ * Three {@link BurningNode}s, optional {@link BurningWorker}s, and their client. CPU quotas apply
+ * only during a throughput measurement.
  */
 public final class BurningCluster implements AutoCloseable {
 
-  /**
-   * A series goes on for so long before it counts: until every node has as much to do as it can.
-   */
+  /** The time for the load to saturate the nodes before each measurement. */
   public static final int SETTLING_SECONDS = 2;
 
   private static final Duration PATIENCE = Duration.ofMinutes(5);
@@ -198,8 +196,8 @@ public final class BurningCluster implements AutoCloseable {
   }
 
   /**
-   * Each starts a workflow when its last one has ended. Those that are open in the end are
-   * terminated: they might take minutes.
+   * Threads that each run one workflow after another. Closing terminates the open workflows, which
+   * could take minutes, and removes the nodes' CPU quotas.
    */
   private final class Callers implements AutoCloseable {
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
@@ -242,7 +240,7 @@ public final class BurningCluster implements AutoCloseable {
       try {
         run.terminate("the series is over");
       } catch (RefusedException ended) {
-        // It was quicker.
+        // The run has already ended.
       }
     }
 
@@ -250,8 +248,7 @@ public final class BurningCluster implements AutoCloseable {
     public void close() throws IOException {
       over = true;
       for (String name : NAMES) {
-        // Favored nodes without a cap would leave this process no processor to end their workflows
-        // with.
+        // Unlimited high-priority nodes would starve this process, which must end their workflows.
         processes.quota(name).favor(false);
         processes.quota(name).uncap();
       }

@@ -16,21 +16,12 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 
-/**
- * A node in a process of its own, whose workflows do side effects that compute or wait. Arguments:
- * name, peers, directory, policy of owners.
- */
+/** A node process whose side effects compute or sleep. Takes {@link NodeArguments}. */
 public final class BurningNode {
   private static final LongAdder EFFECTS = new LongAdder();
   private static final int COUNTED_EVERY_MS = 20;
 
-  /**
-   * What a workflow does.
-   *
-   * @param effects how many, one after the other
-   * @param micros for which each computes
-   * @param sleepMs how long each waits
-   */
+  /** The number of sequential side effects, and the CPU time and sleep time of each. */
   public record Work(int effects, int micros, long sleepMs) {}
 
   /** Returns the name of the node that executed the last side effect. */
@@ -78,7 +69,7 @@ public final class BurningNode {
     return new Timed(effects);
   }
 
-  /** How many side effects a node has run, by what it has left in its directory. */
+  /** Reads the number of completed side effects or tasks from a process's counter file. */
   public static long effects(Path directory, String name) throws IOException {
     return ByteBuffer.wrap(Files.readAllBytes(counter(directory, name))).getLong();
   }

@@ -17,8 +17,8 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.IntStream;
 
 /**
- * A worker process whose tasks compute, and the workflows that call them. Arguments: its number
- * from 1, the nodes' addresses, directory.
+ * A worker process whose tasks compute, and the workflows that call them. Arguments: its name, the
+ * nodes' addresses, directory.
  *
  * <p>Each pool size has its own task name, which that many workers handle. A workflow thereby
  * selects the number of workers, and no process has to be restarted and warmed up again.

@@ -12,7 +12,7 @@ import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Starts very many workflows, some hundreds at a time. */
+/** Starts many workflows with bounded concurrency. Their IDs are {@code prefix-0} and so on. */
 public final class Crowd<I, O extends @Nullable Object> {
   private static final int AT_A_TIME = 512;
   private static final int TOLD_EVERY = 1_000;
@@ -21,29 +21,30 @@ public final class Crowd<I, O extends @Nullable Object> {
   private final WorkflowType<I, O> type;
   private final IntConsumer progress;
 
-  /** {@code progress} is told how many were begun, now and then. */
+  /** Creates a starter that periodically reports its count to {@code progress}. */
   public Crowd(RaftoralClient client, WorkflowType<I, O> type, IntConsumer progress) {
     this.client = client;
     this.type = type;
     this.progress = progress;
   }
 
-  /** Starts {@code count} workflows called {@code prefix-0}, {@code prefix-1}, …; returns when all have started. */
+  /** Starts the workflows without waiting for their results. */
   public void start(String prefix, int count, I input) throws InterruptedException {
     each(prefix, count, _ -> input, started -> {});
   }
 
-  /** Starts {@code count} workflows called {@code prefix-0}, {@code prefix-1}, …; returns when all have ended. */
+  /** Starts the workflows and waits for their results. */
   public void run(String prefix, int count, I input) throws InterruptedException {
     each(prefix, count, _ -> input, WorkflowHandle::result);
   }
 
-  /** Runs {@code count} workflows as {@link #run} does, each with an input of its own. */
+  /** Like {@link #run}, with a separate input for each workflow. */
   public void runEach(String prefix, int count, IntFunction<I> inputs) throws InterruptedException {
     each(prefix, count, inputs, WorkflowHandle::result);
   }
 
-  private void each(String prefix, int count, IntFunction<I> inputs, Consumer<WorkflowHandle<O>> then)
+  private void each(
+      String prefix, int count, IntFunction<I> inputs, Consumer<WorkflowHandle<O>> then)
       throws InterruptedException {
     Semaphore slots = new Semaphore(AT_A_TIME);
     AtomicReference<@Nullable RuntimeException> failure = new AtomicReference<>();

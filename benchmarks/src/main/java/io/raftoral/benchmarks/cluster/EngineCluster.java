@@ -28,21 +28,19 @@ import org.jspecify.annotations.Nullable;
 
 /** Nodes that run workflows, in this JVM, as a service would embed them. */
 public final class EngineCluster implements AutoCloseable {
-  /**
-   * Only the lengths of runs whose ids begin like this are known; there may be very many others.
-   */
+  /** The ID prefix of the runs that {@link #awaitLength} can wait for. */
   public static final String TRACKED = "tracked-";
 
   /** An election timeout long enough that a saturated machine causes no election. */
   public static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(2);
 
-  /** For what grows with the amount of data. */
+  /** The timeout of operations whose duration depends on the amount of data. */
   private static final Duration LONG = Duration.ofMinutes(10);
 
   private static final Duration CLIENT_TIMEOUT = Duration.ofMinutes(10);
   private static final int MAX_REQUESTS = 20_000;
 
-  /** Runs whose history is measured are longer than a service would let them get. */
+  /** Above the default, because the failover benchmark uses very long journals. */
   private static final int MAX_JOURNAL = 1_000_000;
 
   private final Path directory;
@@ -54,10 +52,8 @@ public final class EngineCluster implements AutoCloseable {
   private final Watch watch = new Watch();
 
   /**
-   * Starts nodes {@code n1}, {@code n2}, … and waits until one is active.
-   *
-   * @param nodeCount at least 1
-   * @param directory an empty one, or what an earlier cluster of the same size left there
+   * Starts nodes {@code n1}, {@code n2}, … and waits until all have caught up. The directory is
+   * empty, or has the data of an earlier cluster of the same size.
    */
   public static EngineCluster start(
       int nodeCount, Duration electionTimeout, Path directory, List<WorkflowType<?, ?>> types) {
@@ -65,9 +61,9 @@ public final class EngineCluster implements AutoCloseable {
   }
 
   /**
-   * Likewise; {@code types} makes the workflow types of each node. What it is given tells their
-   * code whether that node is active at the moment, which a workflow must not know, but a benchmark
-   * that paces one must.
+   * Starts a cluster with custom settings. {@code types} creates each node's workflow types, given
+   * a check for whether that node is the active leader. Ordinary workflows must not depend on that,
+   * but benchmarks use it for pacing.
    */
   public static EngineCluster start(
       int nodeCount,
@@ -81,8 +77,7 @@ public final class EngineCluster implements AutoCloseable {
     try {
       cluster.addresses.keySet().forEach(cluster::startNode);
       cluster.awaitActive();
-      // A node that is late to the founding does not vote at first: until it does, none of the
-      // others can be spared.
+      // A node that misses the bootstrap cannot vote at first, so no other node may fail yet.
       Await.until(
           "all nodes caught up",
           () -> cluster.running.values().stream().allMatch(node -> node.health().caughtUp()));
@@ -110,7 +105,6 @@ public final class EngineCluster implements AutoCloseable {
     }
   }
 
-  /** Starts a node that does not run, with whatever is in its directory. */
   private void startNode(String name) {
 
     NodeBuilder builder =
@@ -139,13 +133,13 @@ public final class EngineCluster implements AutoCloseable {
     return (System.nanoTime() - startNanos) / 1_000_000;
   }
 
-  /** Waits until a node that runs is active, and returns its name. */
+  /** Waits for an active leader, and returns its name. */
   public String awaitActive() {
     Await.until("an active node", () -> watch.check() && watch.active != null);
     return Objects.requireNonNull(watch.active);
   }
 
-  /** A client that asks the node which is active now. */
+  /** Returns the embedded client of the current leader. */
   public RaftoralClient client() {
     return node(awaitActive()).client();
   }
@@ -155,10 +149,7 @@ public final class EngineCluster implements AutoCloseable {
     return RaftoralClient.connect(List.copyOf(addresses.values()), CLIENT_TIMEOUT);
   }
 
-  /**
-   * Makes a queue. A cluster that has just been founded refuses that until all of its members have
-   * said what they know.
-   */
+  /** Creates a queue. A new cluster rejects that until all members have reported their version. */
   public void putQueue(String name, QueueLimits limits) {
     Await.until(
         "all members to support queues",
@@ -172,7 +163,6 @@ public final class EngineCluster implements AutoCloseable {
         });
   }
 
-  /** Kills the active node without warning, and returns its name and the moment. */
   public Kill killActive() {
     String name = awaitActive();
     RaftoralNode victim = node(name);
@@ -193,11 +183,7 @@ public final class EngineCluster implements AutoCloseable {
     return name;
   }
 
-  /**
-   * A node was killed.
-   *
-   * @param nanos just before
-   */
+  /** A killed node, and the time just before the kill. */
   public record Kill(String node, long nanos) {}
 
   /**
@@ -214,12 +200,7 @@ public final class EngineCluster implements AutoCloseable {
     return new Resumption(watch.activatedNanos, watch.firstCheckpointNanos);
   }
 
-  /**
-   * Work goes on after a kill.
-   *
-   * @param activeNanos when another node became active
-   * @param checkpointNanos when it had applied a checkpoint
-   */
+  /** When the new leader became active, and when it applied its first checkpoint. */
   public record Resumption(long activeNanos, long checkpointNanos) {}
 
   /**
@@ -242,20 +223,15 @@ public final class EngineCluster implements AutoCloseable {
         () -> watch.check() && measurements(node).engine().appliedIndex() >= target);
   }
 
-  /**
-   * Waits until all nodes that run have applied what the active node had applied when this was
-   * called.
-   */
+  /** Waits until all running nodes have reached the leader's current applied index. */
   public void awaitAllCaughtUp() {
     running.keySet().forEach(this::awaitCaughtUp);
   }
 
-  /** What a node that runs has counted. */
   public Measurements measurements(String node) {
     return ((MetricsSource) node(node)).measurements();
   }
 
-  /** What each node that runs has counted. */
   public List<Measurements> measurements() {
     return running.keySet().stream().map(this::measurements).toList();
   }
@@ -268,7 +244,7 @@ public final class EngineCluster implements AutoCloseable {
     return node;
   }
 
-  /** Stops every node in order, so that its directory can be opened again. */
+  /** Stops every node gracefully. */
   @Override
   public void close() {
     running.values().forEach(RaftoralNode::close);
@@ -281,7 +257,7 @@ public final class EngineCluster implements AutoCloseable {
     running.clear();
   }
 
-  /** Knows who is active, and counts what is checkpointed there. */
+  /** Tracks the active leader and counts its checkpoints. */
   private static final class Watch implements NodeListener {
     private final LongAdder checkpoints = new LongAdder();
     private final Map<String, Long> lengths = new ConcurrentHashMap<>();
@@ -291,7 +267,7 @@ public final class EngineCluster implements AutoCloseable {
     private volatile long activatedNanos;
     private volatile long firstCheckpointNanos;
 
-    /** Whatever {@code node} still says until it is started again does not count. */
+    /** Ignores the events of a killed node until it restarts. */
     void forget(String node) {
       killed = node;
       active = null;
@@ -304,7 +280,7 @@ public final class EngineCluster implements AutoCloseable {
       }
     }
 
-    /** True; throws if a node has stopped by itself: no caller should wait for it. */
+    /** Returns true, or throws if a node has failed, so that callers stop waiting. */
     boolean check() {
       Throwable failed = failure;
       if (failed != null) {

@@ -15,38 +15,39 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * On the heap, as the harness of the peers keeps it, and written to one of two files now and then so that the log may be cut.
- * They are written over in place and synced bit by bit, with time in between: the log's syncs wait for no file that is deleted,
- * and for no large one, though all nodes write theirs at the same moment.
+ * Keeps the map on the heap, like the other systems, and periodically dumps it so that the log can
+ * be compacted. Dumps alternate between two files, which are overwritten in place and synced in
+ * small, throttled chunks. Log syncs therefore never wait for a file deletion or a large sync.
  *
- * <p>The file is written while assignments go on. That is sound, because the log is applied again from the index at which
- * writing began, and an assignment that is repeated in order changes nothing.
+ * <p>Assignments continue during a dump. That is safe, because replay would start at the index
+ * where the dump began, and repeating assignments in order is idempotent.
  */
 final class HeapMap implements MapState {
   /**
-   * Applied bytes after which the map is written out; it is itself about a third of that. With more, the files of the
-   * log would be full before the map is written.
+   * The applied bytes between dumps, about three times the map's size. With more, the log segments
+   * would fill up before the dump finishes.
    */
   private static final long DUMP_BYTES = 80L << 20;
 
   private static final int BUFFER_BYTES = 256 << 10;
 
-  /** How long writing rests after each buffer: 64 MiB a second at most. */
+  /** The pause after each buffer, which limits a dump to 64 MiB per second. */
   private static final long REST_NANOS = 4_000_000;
 
   private final HeapValues values = new HeapValues();
   private final Path file;
   private final long dumpBytes;
-  private final ExecutorService dumper = Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().factory());
+  private final ExecutorService dumper =
+      Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().factory());
   private final AtomicBoolean dumping = new AtomicBoolean();
   private long undumpedBytes;
 
-  /** How often it was written out. Confined to {@code dumper}. */
+  /** Confined to {@code dumper}. */
   private int dumps;
 
   private volatile long durableIndex;
 
-  /** The part of one of so many groups. */
+  /** Creates the map of one of {@code groups} Raft groups. */
   HeapMap(Path file, int groups) {
     this.file = file;
     dumpBytes = DUMP_BYTES / groups;
@@ -73,9 +74,10 @@ final class HeapMap implements MapState {
   private void dump(long index) {
     boolean first = (dumps++ & 1) == 0;
     Path over = file.resolveSibling(file.getFileName() + (first ? ".a" : ".b"));
-    try (FileChannel channel = FileChannel.open(over, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+    try (FileChannel channel =
+        FileChannel.open(over, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
       ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
-      // A dump counts once its index is there, which is written last.
+      // The index is written last, and marks the dump as complete.
       buffer.putLong(0);
       for (int key = 0; key < Assignments.KEYS; key++) {
         byte[] command = values.get(key);
@@ -98,7 +100,8 @@ final class HeapMap implements MapState {
     }
   }
 
-  private static void put(FileChannel channel, ByteBuffer buffer, byte[] command) throws IOException {
+  private static void put(FileChannel channel, ByteBuffer buffer, byte[] command)
+      throws IOException {
     for (int from = 0; from < command.length; ) {
       if (!buffer.hasRemaining()) {
         drain(channel, buffer);

@@ -21,38 +21,36 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Workflows that make one side effect after the other, under a limit that is changed while they
- * run: a limit is no part of a journal. So limits take turns within a second, in one cluster, and
- * meet the same machine and the same compiled code.
+ * Runs sequential side effects under a queue limit that changes while they run, which is possible
+ * because limits are not journaled. All limits are thus measured in quick succession, on the same
+ * cluster and the same compiled code.
  */
 public final class LimitedLoad implements AutoCloseable {
   private static final int STEPS = 100;
 
-  /** How many may run where that is limited. */
   private static final int AT_A_TIME = 100;
 
-  /** Some four times what two cores get done. */
+  /** About four times the throughput of two cores. */
   private static final int RATE_PER_SECOND = 200_000;
 
-  /** Longer than anybody measures. */
   private static final double FOR_EVER_SECONDS = 1e7;
 
-  /** What the effects' queue has. */
+  /** The limit on the side effects' queue. */
   public enum Limit {
-    /** They have no queue. */
+    /** No queue. */
     NONE,
-    /** So many at a time. */
+    /** A concurrency limit. */
     RUNNING,
     /** A rate that is not reached. */
     RATE,
-    /** One at a time for each key. Each effect has its own. */
+    /** A concurrency of one per key, with a distinct key for each side effect. */
     KEY,
-    /** Keys, and so many at a time: of many workflows, most wait for their turn. */
+    /** Both the per-key limit and the concurrency limit. */
     BOTH;
 
     private final String label = name().toLowerCase(Locale.ROOT);
 
-    /** As the command line has it. It is the name of its queue too. */
+    /** Returns the name in reports, which is also the queue's name. */
     public String label() {
       return label;
     }
@@ -68,7 +66,7 @@ public final class LimitedLoad implements AutoCloseable {
     }
   }
 
-  /** How many effects were made in a while, and what this process has used meanwhile. */
+  /** The number of side effects in a measurement window, and this process's resource usage. */
   public record Turn(long effects, Usage usage) {}
 
   private final SampleOrders values;
@@ -79,10 +77,10 @@ public final class LimitedLoad implements AutoCloseable {
   private volatile Limit limit = Limit.NONE;
 
   /**
-   * Starts the nodes, and keeps so many workflows going.
+   * Starts the nodes and the concurrent workflows.
    *
-   * @param valueBytes what an effect returns, as JSON
-   * @param called the service to which each effect sends its value, or null
+   * @param valueBytes the JSON size of a side effect's result
+   * @param called the service to which each side effect sends its value, or null
    */
   public LimitedLoad(
       int nodes, Path directory, int concurrent, int valueBytes, @Nullable EchoService called) {
@@ -128,10 +126,7 @@ public final class LimitedLoad implements AutoCloseable {
     return result;
   }
 
-  /**
-   * Has all further effects wait under a limit, and measures as soon as they have settled for
-   * {@code warm}.
-   */
+  /** Switches to a limit, and measures after a warm-up. */
   public Turn turn(Limit wanted, Duration warm, Duration measured) throws InterruptedException {
     limit = wanted;
     pass(warm);

@@ -25,22 +25,19 @@ import org.jspecify.annotations.Nullable;
  * A replicated map on several nodes in this JVM, and its client. Each group has a part of the keys.
  */
 public final class MapCluster implements Workload.Paced {
-  /** Without the end of an assignment for so long, something is broken. */
+  /** The timeout of a single assignment. */
   private static final long STUCK_SECONDS = 30;
 
   private final List<MapNode> nodes = new ArrayList<>();
   private final Options options;
 
   /**
-   * What kind of cluster.
+   * The cluster's configuration.
    *
-   * @param nodes at least 1
-   * @param groups at least 1
    * @param durable whether logs are synced
    * @param stored whether the map is in the state store instead of on the heap
-   * @param valueBytes of each value, at least 8
-   * @param log how the nodes keep their logs
-   * @param tick of all nodes; fifty are an election timeout
+   * @param valueBytes the size of each value, at least 8
+   * @param tick the Raft tick interval; the election timeout is 50 ticks
    */
   public record Options(
       int nodes,
@@ -52,31 +49,26 @@ public final class MapCluster implements Workload.Paced {
       Duration tick) {
     private static final Duration TICK = Duration.ofMillis(10);
 
-    /** With the usual ticks. */
+    /** Uses the default tick interval. */
     public Options(
         int nodes, int groups, boolean durable, boolean stored, int valueBytes, LogLayout log) {
       this(nodes, groups, durable, stored, valueBytes, log, TICK);
     }
 
-    /** With the logs that nodes have unless told otherwise. */
+    /** Uses segment files and the default tick interval. */
     public Options(int nodes, int groups, boolean durable, boolean stored, int valueBytes) {
       this(nodes, groups, durable, stored, valueBytes, LogLayout.SEGMENTS);
     }
   }
 
   /**
-   * What the cluster has done since it started.
+   * Cumulative counters, summed over all nodes.
    *
-   * @param commands appended by leaders
-   * @param entries that they share
-   * @param syncs of all nodes' logs
-   * @param logBytes written to all nodes' logs
-   * @param frames that nodes have sent each other
-   * @param sentBytes in these
+   * @param commands the commands that leaders appended
+   * @param entries the log entries into which these commands were batched
    */
   public record Work(
       long commands, long entries, long syncs, long logBytes, long frames, long sentBytes) {
-    /** What was done between {@code earlier} and this. */
     public Work since(Work earlier) {
       return new Work(
           commands - earlier.commands,
@@ -88,11 +80,7 @@ public final class MapCluster implements Workload.Paced {
     }
   }
 
-  /**
-   * Starts all nodes and waits until every group is led.
-   *
-   * @param directory an empty one; the disk under it is what is measured
-   */
+  /** Starts all nodes in an empty directory, and waits until every group has a leader. */
   public static MapCluster start(Options options, Path directory) {
     SortedMap<Long, PeerAddress> peers = new TreeMap<>();
     for (long id = 1; id <= options.nodes(); id++) {
@@ -126,7 +114,7 @@ public final class MapCluster implements Workload.Paced {
     return nodes.stream().filter(node -> node.machine(group).leads()).findFirst().orElse(null);
   }
 
-  /** Has the first node lead all groups, and waits until it does. */
+  /** Transfers the leadership of all groups to the first node, and waits for it. */
   public void leadOnOneNode() {
     for (int group = 1; group <= options.groups(); group++) {
       int number = group;
@@ -155,10 +143,7 @@ public final class MapCluster implements Workload.Paced {
     return measure(loop(outstanding).pace(perSecond), 0, seconds);
   }
 
-  /**
-   * Makes {@code count} assignments of values of that size, each so long after the one before has
-   * ended.
-   */
+  /** Makes sequential assignments, with a pause before each. */
   public void assign(int count, int valueBytes, Duration pause) throws InterruptedException {
     Semaphore ended = new Semaphore(0);
     report((numbers, some) -> ended.release(some));
@@ -243,7 +228,7 @@ public final class MapCluster implements Workload.Paced {
     nodes.forEach(MapNode::close);
   }
 
-  /** What is appended is reported once it is applied; a refusal at once. */
+  /** Reports rejections. The state machine reports successful proposals when it applies them. */
   private record Refusals(Runnable overloaded) implements ProposalListener {
     @Override
     public void appended(long term, long index) {}

@@ -13,8 +13,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A replicated map. A command is {@code key:4 number:8 value…}: the value, number included, is assigned to the key. Where
- * the group is led, the operation of that number has then ended.
+ * The state machine of a replicated map. A command is {@code key:4 number:8 value…}. The operation
+ * with that number is complete when the leader has applied it.
  */
 final class MapMachine implements StateMachine, AutoCloseable {
   private final int group;
@@ -24,10 +24,10 @@ final class MapMachine implements StateMachine, AutoCloseable {
   private volatile boolean leads;
   private volatile @Nullable Ended listener;
 
-  /** Told which operations have ended where the group is led. */
+  /** Receives the operations that the leader has applied. */
   @FunctionalInterface
   interface Ended {
-    /** The first {@code count} of {@code numbers}, which is used again. */
+    /** Reports the first {@code count} elements of an array that the caller reuses. */
     void ended(long[] numbers, int count);
   }
 
@@ -36,7 +36,6 @@ final class MapMachine implements StateMachine, AutoCloseable {
     this.map = map;
   }
 
-  /** Where ended operations are reported from now on. */
   void report(@Nullable Ended to) {
     listener = to;
   }
@@ -84,13 +83,13 @@ final class MapMachine implements StateMachine, AutoCloseable {
     leads = change.leads();
   }
 
-  /** A node of a benchmark begins with an empty directory. */
+  /** Nothing is recovered, because benchmark nodes start with an empty directory. */
   @Override
   public SnapshotMetadata applied() {
     return applied;
   }
 
-  /** Never asked for: all nodes of a benchmark are up all the time. */
+  /** Snapshots are not needed, because the nodes never go down. */
   @Override
   public SnapshotView view() {
     throw needsSnapshot();
@@ -107,7 +106,8 @@ final class MapMachine implements StateMachine, AutoCloseable {
   }
 
   private IllegalStateException needsSnapshot() {
-    return new IllegalStateException("a node of group " + group + " fell so far behind that it needs a snapshot");
+    return new IllegalStateException(
+        "a node of group " + group + " fell so far behind that it needs a snapshot");
   }
 
   @Override

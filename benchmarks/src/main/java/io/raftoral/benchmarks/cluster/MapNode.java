@@ -35,14 +35,14 @@ final class MapNode implements AutoCloseable {
         options.durable()
             ? DiskLogStore.open(directory.resolve("log"), options.log())
             : DiskLogStore.openWithoutSync(directory.resolve("log"), options.log());
-    stateStore =
-        options.stored() ? RocksStateStore.open(directory.resolve("state")) : null;
+    stateStore = options.stored() ? RocksStateStore.open(directory.resolve("state")) : null;
     PeerAddress self = peers.get(id);
     if (self == null) {
       throw new IllegalArgumentException("node " + id + " is not among " + peers.keySet());
     }
     transport =
-        new NettyTransport(TransportConfig.of("bench", self.name(), id, self.host(), self.port(), peers));
+        new NettyTransport(
+            TransportConfig.of("bench", self.name(), id, self.host(), self.port(), peers));
     DriverConfig config = DriverConfig.defaults(id).withTick(options.tick());
     host = new DriverThread(self.name(), config, 1, MapNode::failed);
     driver = new RaftDriver(config, logStore, transport, host);
@@ -53,15 +53,20 @@ final class MapNode implements AutoCloseable {
               : new StoredMap(number, stateStore);
       MapMachine machine = new MapMachine(number, map);
       machines.add(machine);
-      GroupConfig whole = GroupConfig.defaults(id, List.copyOf(peers.keySet()), RandomGenerator.of("L64X128MixRandom"));
-      // The files of the log are the node's: what does not fit into them is written once more.
+      GroupConfig whole =
+          GroupConfig.defaults(
+              id, List.copyOf(peers.keySet()), RandomGenerator.of("L64X128MixRandom"));
+      // Groups share the node's log segments. Entries that outlive them would be rewritten.
       GroupConfig part =
-          whole.withCompaction(whole.snapshotEntries(), whole.snapshotBytes() / options.groups(), whole.keepEntries());
+          whole.withCompaction(
+              whole.snapshotEntries(),
+              whole.snapshotBytes() / options.groups(),
+              whole.keepEntries());
       groups.add(driver.open(number, part, machine));
     }
   }
 
-  /** A benchmark whose node failed has no result; the loop above notices that nothing ends any more. */
+  /** Only logs the failure. The load generator fails when operations stop completing. */
   private static void failed(Throwable cause) {
     System.err.println("a node failed: " + cause);
   }

@@ -1,14 +1,14 @@
 package io.raftoral.benchmarks.cluster;
 
-/** Where a replicated map is kept on one node. Used by the thread that applies, {@link #durableIndex} by any. */
+/** One node's storage for the map. Only {@link #durableIndex} is thread-safe. */
 interface MapState extends AutoCloseable {
-  /** Remembers a command, {@code key:4 number:8 value…}, which is not changed any more. */
+  /** Stores a command, {@code key:4 number:8 value…}. The caller must not modify it later. */
   void assign(int key, byte[] command);
 
-  /** Everything up to {@code index} was assigned; {@code bytes} of it since the last call. */
+  /** Ends a batch of {@code bytes} bytes whose last entry is {@code index}. */
   void applied(long index, long bytes);
 
-  /** Up to where the map would survive a power cut. */
+  /** Returns the index up to which the map would survive a power failure. */
   long durableIndex();
 
   @Override

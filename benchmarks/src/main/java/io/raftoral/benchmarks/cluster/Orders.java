@@ -9,43 +9,39 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 
-/** Orders of a shop, some of them in trouble, for those who look at a cluster and put it right. */
+/** An order workflow with selectable problems, for populating the console. */
 public final class Orders {
   private static final RetryPolicy PATIENT = RetryPolicy.exponential(1_000, Duration.ofSeconds(5));
 
-  /** What becomes of an order. */
+  /** How an order behaves. */
   public enum Fate {
     /** It is paid and shipped. */
     FINE,
-    /** The bank declines it, and accepts it when it is asked anew: the run fails, and succeeds after a restart. */
+    /** The bank declines the first charge: the run fails, and succeeds after a restart. */
     DECLINED,
-    /** The bank does not answer: the run tries again and again. */
+    /** The bank is unresponsive, so the run keeps retrying. */
     UNANSWERED,
-    /** Its run waits for somebody's decision. */
+    /** The run waits for an approval signal. */
     UNDECIDED,
-    /** One follower does something else than the others, until it reads the journal again. */
+    /** One follower diverges from the journal until it replays the run. */
     MISREAD
   }
 
-  /** An order. */
   public record Order(int cents, Fate fate) {}
 
-  /** What somebody decides. */
+  /** The payload of the approval signal. */
   public record Decision(boolean approved, String by) {}
 
-  /** The bank has declined these. */
+  /** The IDs of the orders that were already declined once. */
   private final Set<String> declined = ConcurrentHashMap.newKeySet();
 
-  /** A follower has misread these. */
+  /** The IDs of the orders on which a follower has already diverged. */
   private final Set<String> misread = ConcurrentHashMap.newKeySet();
 
-  /**
-   * The type for one node.
-   *
-   * @param active whether that node is the active one
-   */
+  /** Returns the workflow type for one node, given a check for whether it is the leader. */
   public WorkflowType<Order, String> type(BooleanSupplier active) {
-    return WorkflowType.of("order", 1, Order.class, String.class, (context, order) -> run(context, order, active));
+    return WorkflowType.of(
+        "order", 1, Order.class, String.class, (context, order) -> run(context, order, active));
   }
 
   private String run(WorkflowContext context, Order order, BooleanSupplier active) {

@@ -29,10 +29,9 @@ public final class QueueLoad implements Workload {
   /**
    * Starts the nodes.
    *
-   * @param running how many the queue lets run at a time
-   * @param valueBytes what the side effect returns, as JSON
-   * @param through whether workflows begin, and their results are awaited; otherwise they are put
-   *     in and wait
+   * @param running the queue's concurrency limit
+   * @param valueBytes the JSON size of the side effect's result
+   * @param through whether to await each workflow's result; otherwise the queue is paused
    */
   public QueueLoad(int nodes, Path directory, int running, int valueBytes, boolean through) {
     type = new StepWorkflows(valueBytes).type(StepWorkflows.Kind.EFFECT);

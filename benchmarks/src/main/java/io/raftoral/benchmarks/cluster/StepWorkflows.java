@@ -10,16 +10,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 
-/**
- * Workflows that do nothing but checkpoint. Each takes how many steps to make and returns that
- * number.
- */
+/** Workflows that only checkpoint. Their input and result is the number of steps. */
 public final class StepWorkflows {
-  /** What a step is. */
+  /** The kind of step. */
   public enum Kind {
-    /** Every step assigns a replicated variable: all replicas compute it, nobody waits. */
+    /** Assigns a replicated variable, without waiting for the commit. */
     ASSIGN,
-    /** Every step is a side effect whose outcome is a value: the thread waits for each. */
+    /** Calls a side effect, and waits for its result. */
     EFFECT,
     /** Three assignments and a side effect in turn. */
     MIXED
@@ -27,12 +24,11 @@ public final class StepWorkflows {
 
   private final SampleOrders values;
 
-  /** Workflows whose steps checkpoint an order which is {@code valueBytes} long as JSON. */
+  /** Creates workflows whose steps each store an order with a JSON size of {@code valueBytes}. */
   public StepWorkflows(int valueBytes) {
     values = new SampleOrders(valueBytes);
   }
 
-  /** The type that makes steps of {@code kind}. */
   public WorkflowType<Integer, Integer> type(Kind kind) {
     return WorkflowType.of(
         "steps-" + kind.name().toLowerCase(Locale.ROOT),
@@ -42,7 +38,6 @@ public final class StepWorkflows {
         (context, steps) -> run(context, kind, steps));
   }
 
-  /** One for each kind, and {@link #ticker()} and {@link #sleeper()}. */
   public List<WorkflowType<?, ?>> all() {
     return List.of(type(Kind.ASSIGN), type(Kind.EFFECT), type(Kind.MIXED), ticker(), sleeper());
   }
@@ -67,10 +62,7 @@ public final class StepWorkflows {
     return steps;
   }
 
-  /**
-   * Makes as many assignments as it is told, each committed, and then one side effect after the
-   * other for ever: the load under which a leader is killed.
-   */
+  /** Commits the given number of assignments, and then calls side effects forever. */
   public WorkflowType<Integer, Integer> ticker() {
     return WorkflowType.of(
         "ticker",
@@ -88,7 +80,7 @@ public final class StepWorkflows {
         });
   }
 
-  /** Sleeps for as many hours as it is told. */
+  /** Sleeps for the given number of hours. */
   public WorkflowType<Integer, Integer> sleeper() {
     return WorkflowType.of(
         "sleeper",

@@ -19,10 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Three {@link SteppingNode}s, what may happen to one of them, and when their workflows took a
- * step.
- */
+/** Runs three {@link SteppingNode}s, injects faults, and records their workflows' steps. */
 public final class SteppingCluster implements AutoCloseable {
   /** How many nodes there are, numbered from 1. */
   public static final int NODES = 3;
@@ -33,19 +30,15 @@ public final class SteppingCluster implements AutoCloseable {
   private final @Nullable PrivateNetwork network;
   private final ClusterProcesses processes;
 
-  /** By workflow, in the order in which they were read. Guarded by itself. */
+  /** The steps of each workflow, in arrival order. Guarded by itself. */
   private final Map<String, List<Step>> steps = new HashMap<>();
 
   private volatile int leader;
 
-  /** A side effect has begun. */
+  /** The start of a side effect. */
   public record Step(long nanos, int node) {}
 
-  /**
-   * Starts the nodes and their workflows.
-   *
-   * @param network where they are; null for loopback, where none can be cut off
-   */
+  /** Starts the nodes and their workflows. Without a network, they use loopback. */
   public SteppingCluster(Path directory, Owners policy, @Nullable PrivateNetwork network)
       throws IOException {
 
@@ -67,7 +60,7 @@ public final class SteppingCluster implements AutoCloseable {
     }
   }
 
-  /** Starts a node that does not run. */
+  /** Restarts a killed node. */
   public void start(int node) throws IOException {
     start(node, 0);
   }
@@ -97,16 +90,16 @@ public final class SteppingCluster implements AutoCloseable {
         }
       }
     } catch (IOException closed) {
-      // The process is gone, and its output with it.
+      // The process has exited.
     }
   }
 
-  /** Who leads, as far as nodes have said. */
+  /** Returns the node that most recently reported becoming the leader. */
   public int leader() {
     return leader;
   }
 
-  /** All workflows' steps that have begun since {@code nanos}, in their order. */
+  /** Returns each workflow's steps since {@code nanos}, in time order. */
   public Map<String, List<Step>> since(long nanos) {
     Map<String, List<Step>> recent = new HashMap<>();
     synchronized (steps) {
@@ -122,14 +115,13 @@ public final class SteppingCluster implements AutoCloseable {
     return recent;
   }
 
-  /** Forgets all steps so far. */
   public void forget() {
     synchronized (steps) {
       steps.values().forEach(List::clear);
     }
   }
 
-  /** Waits until every workflow moves, and every node has some of them, if it is to have any. */
+  /** Waits until all workflows make progress and are distributed as the owner policy requires. */
   public void awaitShares() {
     try {
       Await.until("work on every node", this::isShared);
@@ -145,14 +137,14 @@ public final class SteppingCluster implements AutoCloseable {
         && (policy.equals(Owners.LEADER) || byNode.size() == NODES);
   }
 
-  /** Of those that have taken a step in the last second. */
+  /** Counts only the workflows that took a step in the last second. */
   private Map<Integer, Long> workflowsByNode() {
     return since(System.nanoTime() - TimeUnit.SECONDS.toNanos(1)).values().stream()
         .filter(steps -> !steps.isEmpty())
         .collect(Collectors.groupingBy(steps -> steps.getLast().node(), Collectors.counting()));
   }
 
-  /** What this node sends is lost, and what is sent to it. */
+  /** Starts or stops dropping a node's packets in the selected directions. */
   public void cut(int node, boolean sends, boolean hears, boolean lost) throws IOException {
     PrivateNetwork there = network;
     if (there == null) {

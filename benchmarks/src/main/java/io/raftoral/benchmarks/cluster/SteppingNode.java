@@ -6,15 +6,14 @@ import io.raftoral.workflow.WorkflowType;
 import java.io.IOException;
 
 /**
- * A node in a process of its own, whose workflows do one short side effect after the other, and
- * which writes a line for each: when, and of which workflow. Arguments: name, peers, directory,
- * policy of owners, how many workflows to start.
+ * A node process whose workflows call short side effects forever, and print the time and workflow
+ * of each. Takes {@link NodeArguments} and the number of workflows to start.
  */
 public final class SteppingNode {
-  /** Lines begin with it when a side effect begins. */
+  /** The line prefix for the start of a side effect. */
   public static final String STEP = "step";
 
-  /** Lines begin with it when this node has become the leader. */
+  /** The line prefix for becoming the leader. */
   public static final String LEADS = "leads";
 
   private static final int EFFECT_MS = 20;
@@ -47,7 +46,7 @@ public final class SteppingNode {
         });
   }
 
-  /** Runs until it is killed, or until whoever has started it is gone. */
+  /** Runs until it is killed or its parent process exits. */
   public static void main(String[] args) throws IOException {
 
     WorkflowType<String, String> type = type();

@@ -6,16 +6,17 @@ import java.util.Arrays;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/** In the state store, as the workflow engine keeps its journals. */
+/** Keeps the map in the state store, where the workflow engine keeps its journals. */
 final class StoredMap implements MapState {
-  /** Applied bytes after which the state is made durable, so that the log may be cut. The engine's own setting. */
+  /** The applied bytes between flushes, as in the engine. A flush allows log compaction. */
   private static final long FLUSH_BYTES = 32L << 20;
 
   private final int group;
   private final StateStore store;
   private final StateStore.Batch batch;
   private final byte[] appliedKey;
-  private final ExecutorService flusher = Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().factory());
+  private final ExecutorService flusher =
+      Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().factory());
   private long unflushedBytes;
   private volatile long durableIndex;
 
@@ -29,7 +30,8 @@ final class StoredMap implements MapState {
   @Override
   public void assign(int key, byte[] command) {
     // Groups do not share keys.
-    byte[] stored = ByteBuffer.allocate(2 * Integer.BYTES + 1).putInt(group).put((byte) 1).putInt(key).array();
+    byte[] stored =
+        ByteBuffer.allocate(2 * Integer.BYTES + 1).putInt(group).put((byte) 1).putInt(key).array();
     batch.put(stored, Arrays.copyOfRange(command, Integer.BYTES, command.length));
   }
 

@@ -19,7 +19,7 @@ import java.util.function.Consumer;
 /** A cluster whose embedded client starts workflows, awaits their results, and starts others. */
 public final class WorkflowLoad implements Workload.Paced {
 
-  /** So long that a client that waits for a result does not miss it. */
+  /** Long enough that a run is not deleted before its client has read the result. */
   private static final Duration RETENTION = Duration.ofSeconds(20);
 
   private static final double FIRST_ENDS_SECONDS = 2;
@@ -36,16 +36,15 @@ public final class WorkflowLoad implements Workload.Paced {
   /**
    * Starts the nodes.
    *
-   * @param steps of each workflow
-   * @param valueBytes that each step checkpoints, as JSON
-   * @param keep whether runs that are over are kept, as they are unless a service says otherwise
+   * @param valueBytes the JSON size of each step's value
+   * @param keep whether to keep finished runs, as nodes do by default
    */
   public WorkflowLoad(
       int nodes, Path directory, StepWorkflows.Kind kind, int steps, int valueBytes, boolean keep) {
     this(nodes, directory, new StepWorkflows(valueBytes).type(kind), steps, keep);
   }
 
-  /** Likewise, with workflows that take how many steps to make, each of which is one checkpoint. */
+  /** Uses a custom workflow, whose input is its number of steps. Each step is one checkpoint. */
   public WorkflowLoad(
       int nodes, Path directory, WorkflowType<Integer, Integer> type, int steps, boolean keep) {
     this(nodes, directory, type, steps, keep ? node -> {} : node -> node.retention(RETENTION));
@@ -76,10 +75,7 @@ public final class WorkflowLoad implements Workload.Paced {
     return loop(concurrent).run(warmSeconds, seconds);
   }
 
-  /**
-   * Like {@link #run}, but leaves the workflows that are open at the end: nothing may follow but
-   * {@link #close()}.
-   */
+  /** Like {@link #run}, but leaves workflows open at the end. Only {@link #close} may follow. */
   public ClosedLoop.Outcome runLast(int concurrent, double warmSeconds, double seconds)
       throws InterruptedException {
     return loop(concurrent).leaving().run(warmSeconds, seconds);
@@ -97,7 +93,6 @@ public final class WorkflowLoad implements Workload.Paced {
     return cluster.connect();
   }
 
-  /** Makes a queue. */
   public void putQueue(String name, QueueLimits limits) {
     cluster.putQueue(name, limits);
   }

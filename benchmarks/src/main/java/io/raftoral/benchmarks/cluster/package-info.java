@@ -1,6 +1,6 @@
 /**
- * Clusters of production parts in one JVM, with loopback TCP between the nodes and RocksDB under each: a replicated map
- * directly on the driver, and nodes that run workflows. What the benchmarks measure runs here; how, is in {@code load}.
+ * The clusters and workflows that the benchmarks measure, in this JVM or in child processes. They
+ * use the production components, with real TCP connections and disks.
  */
 @NullMarked
 package io.raftoral.benchmarks.cluster;

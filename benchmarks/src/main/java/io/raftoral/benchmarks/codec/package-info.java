@@ -1,4 +1,4 @@
-/** What the codec of Raft messages costs. Depends on {@code raftoral-proto}; nothing depends on it. */
+/** Benchmarks of the Raft message codec. */
 @NullMarked
 package io.raftoral.benchmarks.codec;
 

@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Raw replicated assignments: what the nodes under the workflow engine can do. */
+/** Measures replicated assignments without the workflow engine. */
 @Command(
     name = "checkpoints",
     description =
@@ -122,8 +122,7 @@ final class CheckpointsCommand extends InProcessCommand {
             .formatted(valueBytes, nodes, durable ? "synced" : "NOT synced", state, groupCounts));
     Map<Setup, List<Double>> rates = new LinkedHashMap<>();
     Path directory = freshDirectory();
-    // All are open all the while, and take turns: whatever else the machine does meanwhile hits
-    // each alike.
+    // Alternate between running clusters, so that machine drift affects them equally.
     Map<Setup, MapCluster> clusters = new LinkedHashMap<>();
     try {
       for (Setup setup : setups) {
@@ -177,12 +176,12 @@ final class CheckpointsCommand extends InProcessCommand {
         nodes(), setup.groups(), durable, state.equals("rocksdb"), valueBytes, log);
   }
 
-  /** With its groups, where they tell it from others. */
+  /** Includes the number of groups if several are compared. */
   private String name(Setup setup) {
     return setup.log() + (groups.size() > 1 ? "-" + setup.groups() : "");
   }
 
-  /** With the usual log, if there is one, and the fewest groups. */
+  /** Prints ratios to the setup with the fewest groups, preferably on segment files. */
   private void compare(Map<Setup, List<Double>> rates) {
     Setup base =
         Collections.min(

@@ -15,7 +15,7 @@ import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** How long work stands still when the leader dies. */
+/** Measures how long workflows stall when the leader is killed. */
 @Command(
     name = "failover",
     description = {

@@ -13,13 +13,13 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** How long somebody waits for the result of a short workflow. */
+/** Measures the end-to-end latency of a short workflow. */
 @Command(
     name = "latency",
     description =
         "Measure workflow latency from start to result at the client, both sequentially and at a fixed arrival rate.")
 final class LatencyCommand extends InProcessCommand {
-  /** Far more than are open unless the nodes cannot keep up. */
+  /** Reached only if the nodes cannot sustain the arrival rate. */
   private static final int MAX_OPEN = 10_000;
 
   @Option(

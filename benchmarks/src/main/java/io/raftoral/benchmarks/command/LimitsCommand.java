@@ -23,7 +23,7 @@ import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** What queues cost side effects. */
+/** Measures the overhead of queue limits on side effects. */
 @Command(
     name = "limits",
     description =
@@ -34,7 +34,7 @@ import picocli.CommandLine.Option;
           + " per key), both (running and key).",
     })
 final class LimitsCommand extends InProcessCommand {
-  /** Until those that have asked under the limit before are through, and places are passed on. */
+  /** The time for side effects under the previous limit to finish. */
   private static final Duration SETTLING = Duration.ofMillis(200);
 
   private static final Duration TURN = Duration.ofMillis(400);
@@ -88,10 +88,7 @@ final class LimitsCommand extends InProcessCommand {
     return 0;
   }
 
-  /**
-   * In another order each time: what the nodes do every few seconds must not always meet the same
-   * limit.
-   */
+  /** Shuffles each round, so that periodic background work does not always hit the same limit. */
   private Map<Limit, List<Turn>> takeTurns(LimitedLoad load, String what, int count)
       throws InterruptedException {
     Map<Limit, List<Turn>> turns = new EnumMap<>(Limit.class);

@@ -18,10 +18,7 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/**
- * What open workflows cost in heap, what checkpoints cost on disk, and what starting again with
- * them costs in time.
- */
+/** Measures the heap usage and restart time of open workflows, and disk usage per checkpoint. */
 @Command(
     name = "memory",
     description = {
@@ -33,7 +30,7 @@ final class MemoryCommand extends InProcessCommand {
   private static final int VALUE_BYTES = 256;
   private static final int SLEEP_HOURS = 720;
 
-  /** Until the last of many workflows has been put to rest. */
+  /** How long to wait until all workflows are suspended. */
   private static final Duration REST_PATIENCE = Duration.ofMinutes(5);
 
   @Option(
@@ -85,8 +82,7 @@ final class MemoryCommand extends InProcessCommand {
   }
 
   /**
-   * A thread that stopped in code which was not compiled yet has a larger stack for as long as it
-   * waits.
+   * Warms up the JIT compiler, because a thread that parks in interpreted code has a larger stack.
    */
   private void rehearse() throws IOException, InterruptedException {
     progress("warming up with " + rehearsed + " workflows");
@@ -122,7 +118,7 @@ final class MemoryCommand extends InProcessCommand {
       progress("open " + count + ": waiting until all are at rest");
       Await.until("all workflows to be at rest", REST_PATIENCE, () -> awake(cluster) == 0);
       long resting = Footprint.settledHeapBytes();
-      // Those that were started first may be at rest already when the last has started.
+      // The first workflows may already be suspended when the last one starts.
       hotEach = (double) (hot - resting) / Math.max(1, awake);
       restingMib = Math.max(0, (double) (resting - before) / nodes() / (1 << 20));
     }
@@ -172,7 +168,7 @@ final class MemoryCommand extends InProcessCommand {
       Measurements node = cluster.measurements(cluster.awaitActive());
       logEach = (double) node.log().bytes() / count;
     }
-    // Closed in order, so that everything has gone from memory to disk.
+    // The graceful shutdown has flushed the state to disk.
     double stateEach =
         (double) ScratchDirectories.bytes(directory.resolve("n1").resolve("state")) / count;
     print(

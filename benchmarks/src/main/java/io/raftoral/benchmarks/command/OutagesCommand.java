@@ -19,7 +19,7 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
-/** For how long workflows stand still when something happens to a node. */
+/** Measures how long workflows stall when a node fails. */
 @Command(
     name = "outages",
     description = {
@@ -31,20 +31,20 @@ final class OutagesCommand extends MeasuringCommand {
   private static final long NANOS_PER_MS = TimeUnit.MILLISECONDS.toNanos(1);
   private static final long PATIENCE_MS = 30_000;
 
-  /** How long others are watched at least. */
+  /** The minimum observation time after a fault. */
   private static final long WATCH_MS = 3_000;
 
-  /** What happens to a node. */
+  /** The fault to inject into a node. */
   private enum Outage {
     /** Its process is killed. */
     KILLED,
-    /** Its process stands still. */
+    /** Its process is paused. */
     FROZEN,
-    /** Nothing reaches it, and nothing that it sends arrives. */
+    /** Its inbound and outbound packets are dropped. */
     CUT_OFF,
-    /** Nothing reaches it. */
+    /** Its inbound packets are dropped. */
     DEAF,
-    /** What it sends is lost. */
+    /** Its outbound packets are dropped. */
     MUTE;
 
     @Override
@@ -143,9 +143,9 @@ final class OutagesCommand extends MeasuringCommand {
       SteppingCluster cluster, Outage outage, int victim, Histogram own, Histogram others)
       throws IOException, InterruptedException {
     cluster.awaitShares();
-    Thread.sleep(TimeUnit.SECONDS.toMillis(1)); // Slots may still move.
+    Thread.sleep(TimeUnit.SECONDS.toMillis(1)); // Rebalancing may be in progress.
     cluster.forget();
-    Thread.sleep(200); // Every workflow has a last step before it happens.
+    Thread.sleep(200); // Record a step of every workflow before the fault.
     long at = System.nanoTime();
     happens(cluster, outage, victim, true);
     Map<String, List<Step>> steps = cluster.since(at);

@@ -20,7 +20,7 @@ import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** What it brings that each node acts for a share of the workflows. */
+/** Measures the throughput gain and latency cost of making every node an owner. */
 @Command(
     name = "owners",
     description = {
@@ -31,31 +31,19 @@ import picocli.CommandLine.Option;
       "Requires Linux and permission to create cgroups."
     })
 final class OwnersCommand extends MeasuringCommand {
-  /** How many a workflow has; another one begins when it has ended. */
+  /** The number of side effects per workflow. */
   private static final int EFFECTS = 100;
 
-  /**
-   * So many workflows are few: their commands have rounds of their own, as those of effects that
-   * take long.
-   */
+  /** A concurrency so low that commands are not batched, as with slow side effects. */
   private static final int FEW = 3;
 
-  /**
-   * Enough that each node has some to compute for. More would only wait behind each other's
-   * effects.
-   */
+  /** Enough to keep every node busy. More would only wait for the CPU. */
   private static final int COMPUTING_WORKFLOWS = 60;
 
-  /**
-   * Enough that the nodes' processors limit the rate, and not the waiting, which allows for 24 000
-   * effects a second.
-   */
+  /** Enough to make CPU the bottleneck: the sleeps alone allow 24,000 side effects per second. */
   private static final int WAITING_WORKFLOWS = 240;
 
-  /**
-   * Lone workflows of each cluster, at least: ids decide who owns them, and the leader has to get
-   * some.
-   */
+  /** Workflow IDs decide the owner, so it takes several workflows to sample the leader. */
   private static final int MIN_TURNS = 30;
 
   @Option(
@@ -94,10 +82,7 @@ final class OwnersCommand extends MeasuringCommand {
       description = "JIT warm-up per cluster, in seconds (default: ${DEFAULT-VALUE}).")
   private int prewarm;
 
-  /**
-   * One kind of effect, which computes for so many microseconds, and waits for so many
-   * milliseconds.
-   */
+  /** A kind of side effect, with its CPU time and sleep time. */
   private record Body(String what, int micros, long sleepMs, int maxWorkflows) {}
 
   private static final List<Body> BODIES =
@@ -204,10 +189,7 @@ final class OwnersCommand extends MeasuringCommand {
             .add("p50 later ms", "p50_later_ms", "%+.2f", later));
   }
 
-  /**
-   * Effects that take long would never make the engine's code hot, as it is in a service: here all
-   * run without their computing.
-   */
+  /** Omits the CPU work, because slow side effects are too few to trigger JIT compilation. */
   private void warm(BurningCluster cluster) throws IOException, InterruptedException {
     long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(prewarm);
     for (int i = 0; System.nanoTime() - endNanos < 0; i++) {

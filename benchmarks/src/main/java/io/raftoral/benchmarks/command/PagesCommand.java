@@ -38,10 +38,7 @@ import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/**
- * The console over very many runs: how quickly it finds them, and what pages that are open cost
- * workflows.
- */
+/** Measures the console's search latency, and the effect of open pages on workflows. */
 @Command(
     name = "pages",
     description = {
@@ -55,7 +52,7 @@ final class PagesCommand extends InProcessCommand {
   private static final int STEPS = 100;
   private static final int ASKED = 5;
 
-  /** Until each round is under way. */
+  /** The warm-up before each measurement. */
   private static final double SETTLE_SECONDS = 0.5;
 
   private static final Fate[] TROUBLES = {
@@ -168,7 +165,7 @@ final class PagesCommand extends InProcessCommand {
         .runEach("order", runs, i -> new Order(i % 100_000, Fate.FINE));
     double perSecond = runs / ((System.nanoTime() - begun) / 1e9);
     for (int i = 0; i < troubled; i++) {
-      // One in ten is misread, which needs a follower.
+      // One in ten diverges, which requires a follower.
       Fate fate = i % 10 == 9 && nodes() > 1 ? Fate.MISREAD : TROUBLES[i % TROUBLES.length];
       var _ = client.start(type, "trouble-" + i, new Order(1_000 + i, fate));
     }
@@ -219,7 +216,7 @@ final class PagesCommand extends InProcessCommand {
     print("");
   }
 
-  /** What workflows did in all rounds of a kind. */
+  /** The totals of all rounds, either with or without open pages. */
   private static final class Sum {
     private double steps;
     private double seconds;
@@ -255,11 +252,11 @@ final class PagesCommand extends InProcessCommand {
     }
   }
 
-  /** Workflows with and without pages, in turn, so that both see the same machine. */
+  /** Alternates between open and closed pages, so that machine drift affects both equally. */
   private void compare(EngineCluster cluster, List<String> consoles)
       throws IOException, InterruptedException {
     progress("warming up");
-    // With pages, so that no compiler works for them later.
+    // Warm up the console's code too.
     List<OpenPage> first = open(consoles);
     var _ = load(cluster, warmSeconds);
     first.forEach(OpenPage::close);
@@ -268,7 +265,7 @@ final class PagesCommand extends InProcessCommand {
     double[] ratios = new double[rounds];
     for (int i = 0; i < rounds; i++) {
       progress("round " + (i + 1) + " of " + rounds);
-      // The second of a pair may find a larger state: they take turns.
+      // Alternate the order, because the second measurement runs on a larger state.
       ClosedLoop.Outcome alone = i % 2 == 0 ? load(cluster, seconds) : null;
       List<OpenPage> open = open(consoles);
       ClosedLoop.Outcome watched = load(cluster, seconds);

@@ -14,7 +14,7 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** How long nodes take to come back, against how much they have. */
+/** Measures recovery time by the amount of data. */
 @Command(
     name = "recovery",
     description = {

@@ -16,7 +16,7 @@ import java.util.function.ToDoubleFunction;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** A steady load for a long time: what stalls, and what grows. */
+/** Runs a sustained load, and reports stalls and resource growth. */
 @Command(
     name = "soak",
     description = {
@@ -99,7 +99,7 @@ final class SoakCommand extends InProcessCommand {
       throws IOException, InterruptedException {
     progress("measuring peak throughput: " + (warmSeconds + sliceSeconds) + " s");
     ClosedLoop.Outcome fastest = cluster.run(outstanding, warmSeconds, sliceSeconds);
-    // Workflows are long, so their steps tell more exactly how many there are in a second.
+    // Workflows are long, so counting their steps is more precise.
     double peak = workflows ? fastest.stepsPerSecond() / STEPS : fastest.perSecond();
     if (peak == 0) {
       throw new IllegalStateException(
@@ -107,7 +107,7 @@ final class SoakCommand extends InProcessCommand {
     }
     double pace = peak * percent / 100;
     print("peak %,.1f/s, load %,.1f/s".formatted(peak, pace));
-    // The first slice fills caches, and starts threads that stay.
+    // The first interval fills caches and thread pools.
     cluster.runPaced(outstanding, pace, sliceSeconds);
     Footprint first = Footprint.now(directory);
     Footprint last = first;

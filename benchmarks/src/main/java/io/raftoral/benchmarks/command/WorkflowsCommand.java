@@ -18,7 +18,7 @@ import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Steps of workflows that run at the same time. */
+/** Measures the step throughput of concurrent workflows. */
 @Command(
     name = "workflows",
     description =
@@ -117,7 +117,7 @@ final class WorkflowsCommand extends InProcessCommand {
     throw usage("--kind must be assign, effect or mixed, but is " + name);
   }
 
-  /** In a cluster of its own: the workflows that are open at the end may be ten thousand. */
+  /** Uses a new cluster, because each measurement leaves up to 10,000 workflows open. */
   private ClosedLoop.Outcome measure(
       StepWorkflows.Kind kind, int each, double warm, double measured, String export)
       throws IOException, InterruptedException {

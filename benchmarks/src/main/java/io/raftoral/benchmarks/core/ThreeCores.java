@@ -11,9 +11,9 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Random;
 
-/** A group of three cores in one thread, with logs in memory, that hand each other their messages. */
+/** Three Raft cores on one thread, with in-memory logs and direct message delivery. */
 final class ThreeCores {
-  /** The log is compacted when it has grown by so many entries, as it would be in a service. */
+  /** The number of entries between log compactions. */
   private static final long COMPACT_EVERY = 20_000;
 
   private final RawNode[] nodes = new RawNode[3];
@@ -32,7 +32,7 @@ final class ThreeCores {
     settle();
   }
 
-  /** Proposes on the leader and goes on until everybody has applied it; returns the leader's applied index. */
+  /** Proposes entries, runs until all nodes have applied them, and returns the applied index. */
   long commit(List<byte[]> data) {
     nodes[0].propose(data);
     settle();

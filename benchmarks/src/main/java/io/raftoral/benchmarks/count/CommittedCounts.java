@@ -8,13 +8,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** The figures that are kept with the sources: what steps may cost. */
+/** The baseline of per-step costs that is checked into the repository. */
 public final class CommittedCounts {
   private static final String NAME = "step-counts.tsv";
 
   private CommittedCounts() {}
 
-  /** What they are. */
   public static Counts read() throws IOException {
     try (InputStream file = CommittedCounts.class.getResourceAsStream(NAME)) {
       if (file == null) {
@@ -24,7 +23,7 @@ public final class CommittedCounts {
     }
   }
 
-  /** Puts {@code counts} in their place, in the sources below {@code root}; returns the file. */
+  /** Replaces the baseline in the repository at {@code root}, and returns its file. */
   public static Path write(Path root, Counts counts) throws IOException {
     Path directory = root.resolve("benchmarks/src/main/resources/io/raftoral/benchmarks/count");
     List<String> lines = counts.steady().lines();

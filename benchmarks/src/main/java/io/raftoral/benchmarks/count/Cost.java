@@ -2,7 +2,7 @@ package io.raftoral.benchmarks.count;
 
 import java.util.Locale;
 
-/** Something that each step takes some of, over all nodes and the client. */
+/** A resource that a step uses, summed over all nodes and the client. */
 public enum Cost {
   /** Bytes of heap. */
   ALLOCATED,
@@ -19,7 +19,7 @@ public enum Cost {
   /** Bytes in these frames. */
   SENT_BYTES;
 
-  /** Whether it is the same each time: how many steps of several workflows share an entry depends on when they come. */
+  /** Returns whether the count is reproducible. Batching across workflows depends on timing. */
   boolean isSteady(CountedStep step) {
     return step.workflows() == 1
         || switch (this) {
@@ -29,14 +29,13 @@ public enum Cost {
   }
 
   /**
-   * By what part of it a figure may grow. Where a machine is very busy, followers leave more writes to the threads of their logs, which
-   * have to be woken.
+   * Returns the allowed relative growth. On a busy machine, followers hand more writes to their log
+   * threads, which causes more wake-ups.
    */
   double tolerance() {
     return this == WAKE_UPS ? 0.3 : 0.1;
   }
 
-  /** Such as {@code log-bytes}. */
   @Override
   public String toString() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');

@@ -4,13 +4,13 @@ import java.util.Locale;
 
 /** A step whose cost is counted. */
 public enum CountedStep {
-  /** A replicated variable is assigned and committed; nothing else goes on. */
+  /** A committed assignment on an otherwise idle cluster. */
   LONE_ASSIGNMENT(1),
-  /** Assignments of many workflows at a time. */
+  /** Assignments of concurrent workflows. */
   MANY_ASSIGNMENTS(32),
-  /** A side effect whose outcome is a value; nothing else goes on. */
+  /** A side effect on an otherwise idle cluster. */
   LONE_EFFECT(1),
-  /** Side effects of many workflows at a time. */
+  /** Side effects of concurrent workflows. */
   MANY_EFFECTS(32),
   /** A client sends a signal, and the workflow has received it. */
   SIGNAL(1),
@@ -23,12 +23,11 @@ public enum CountedStep {
     this.workflows = workflows;
   }
 
-  /** How many workflows make such steps at a time. */
+  /** Returns the number of concurrent workflows. */
   int workflows() {
     return workflows;
   }
 
-  /** Such as {@code lone-effect}. */
   @Override
   public String toString() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');

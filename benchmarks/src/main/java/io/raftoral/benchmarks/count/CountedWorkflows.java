@@ -20,7 +20,7 @@ import java.util.function.BooleanSupplier;
 final class CountedWorkflows implements AutoCloseable {
   private static final int NODES = 3;
 
-  /** So long that a machine which is busy with other things does not elect in between. */
+  /** Long enough that a busy machine causes no election. */
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(5);
 
   private static final String SIGNAL = "next";
@@ -32,12 +32,7 @@ final class CountedWorkflows implements AutoCloseable {
 
   private int started;
 
-  /**
-   * What a workflow does.
-   *
-   * @param steps how many
-   * @param valueBytes of the value of each, as JSON
-   */
+  /** The kind and number of a workflow's steps, and the JSON size of each value. */
   record Work(CountedStep step, int steps, int valueBytes) {}
 
   CountedWorkflows(Path directory) {
@@ -54,7 +49,8 @@ final class CountedWorkflows implements AutoCloseable {
   private int run(WorkflowContext context, Work work, BooleanSupplier active) {
     String value = value(work.valueBytes());
     ReplicatedVar<String> variable = context.replicated("v", String.class, "");
-    Effect<String> effect = context.sideEffect("e", String.class, effectContext -> body(work, value));
+    Effect<String> effect =
+        context.sideEffect("e", String.class, effectContext -> body(work, value));
     for (int i = 0; i < work.steps(); i++) {
       if (work.step() == CountedStep.LONE_ASSIGNMENT && active.getAsBoolean()) {
         LockSupport.parkNanos(StepCounts.PAUSE.toNanos());
@@ -79,7 +75,10 @@ final class CountedWorkflows implements AutoCloseable {
     return work.steps();
   }
 
-  /** A lone effect has its pause within it. Between two of them it would end just when an outcome stops waiting for the next one. */
+  /**
+   * Pauses inside the side effect. A pause between side effects would race with the batching delay
+   * of outcomes, which is equally long.
+   */
   private static String body(Work work, String value) {
     if (work.step() == CountedStep.LONE_EFFECT) {
       LockSupport.parkNanos(StepCounts.PAUSE.toNanos());
@@ -91,7 +90,7 @@ final class CountedWorkflows implements AutoCloseable {
     return "x".repeat(bytes - 2);
   }
 
-  /** Has workflows make steps, and waits for their results; returns how many steps they made together. */
+  /** Runs the workflows to completion, and returns their total number of steps. */
   int make(Work work) throws InterruptedException {
     List<WorkflowHandle<Integer>> runs = new ArrayList<>();
     for (int i = 0; i < work.step().workflows(); i++) {

@@ -9,14 +9,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/** Runs {@link StepCounts} in a JVM of its own, the same one wherever it is started from. */
+/** Runs {@link StepCounts} in a child JVM with fixed flags. */
 public final class CountingProcess {
   private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
-  /**
-   * The quick compiler allocates whatever the code says; the other one leaves out what it can, and
-   * needs a minute for that.
-   */
+  /** Uses only C1, because C2's escape analysis makes allocation counts depend on the warm-up. */
   private static final List<String> FLAGS =
       List.of(
           "-XX:TieredStopAtLevel=1",

@@ -7,13 +7,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
-/**
- * What steps cost.
- *
- * @param each each step's costs, for one step; without those that are not known
- */
+/** The costs of one step of each kind. Costs that could not be measured are absent. */
 public record Counts(Map<CountedStep, Map<Cost, Double>> each) {
-  /** Less than this is nothing. */
+  /** The absolute tolerance, for counts near zero. */
   private static final double LEAST = 0.01;
 
   /** A cost, if it is known. */
@@ -21,20 +17,18 @@ public record Counts(Map<CountedStep, Map<Cost, Double>> each) {
     return Optional.ofNullable(each.getOrDefault(step, Map.of()).get(cost));
   }
 
-  /** A line for each step and cost, with tabs: {@code lone-effect	syncs	3.00}. */
+  /** A line for each step and cost, with tabs: {@code lone-effect syncs 3.00}. */
   public List<String> lines() {
     List<String> lines = new ArrayList<>();
     each.forEach(
         (step, costs) ->
-            costs.forEach((cost, count) -> lines.add(String.format(Locale.ROOT, "%s\t%s\t%.2f", step, cost, count))));
+            costs.forEach(
+                (cost, count) ->
+                    lines.add(String.format(Locale.ROOT, "%s\t%s\t%.2f", step, cost, count))));
     return lines;
   }
 
-  /**
-   * What {@link #lines} has written.
-   *
-   * @throws IllegalArgumentException if a line is none of them
-   */
+  /** Parses the result of {@link #lines}. */
   public static Counts parse(List<String> lines) {
     Map<CountedStep, Map<Cost, Double>> each = new EnumMap<>(CountedStep.class);
     for (String line : lines) {
@@ -52,7 +46,7 @@ public record Counts(Map<CountedStep, Map<Cost, Double>> each) {
     return Enum.valueOf(type, name.toUpperCase(Locale.ROOT).replace('-', '_'));
   }
 
-  /** Those that are the same each time, so that they can be compared. */
+  /** Returns only the reproducible counts. */
   public Counts steady() {
     Map<CountedStep, Map<Cost, Double>> steady = new EnumMap<>(CountedStep.class);
     each.forEach(
@@ -64,7 +58,7 @@ public record Counts(Map<CountedStep, Map<Cost, Double>> each) {
     return new Counts(steady);
   }
 
-  /** The lower figure of each two. */
+  /** Returns the element-wise minimum. */
   public Counts least(Counts other) {
     Map<CountedStep, Map<Cost, Double>> least = new EnumMap<>(CountedStep.class);
     each.forEach(
@@ -76,7 +70,7 @@ public record Counts(Map<CountedStep, Map<Cost, Double>> each) {
     return new Counts(least);
   }
 
-  /** What has grown by more than its {@linkplain Cost#tolerance tolerance} since {@code before}, in words; what one of them lacks is left out. */
+  /** Describes each count in both sets that grew by more than its {@link Cost#tolerance}. */
   public List<String> grownSince(Counts before) {
     List<String> grown = new ArrayList<>();
     before.each.forEach(
@@ -85,7 +79,9 @@ public record Counts(Map<CountedStep, Map<Cost, Double>> each) {
                 (cost, old) -> {
                   double now = of(step, cost).orElse(old);
                   if (now > old * (1 + cost.tolerance()) + LEAST) {
-                    grown.add(String.format(Locale.ROOT, "%s: %s %,.1f instead of %,.1f", step, cost, now, old));
+                    grown.add(
+                        String.format(
+                            Locale.ROOT, "%s: %s %,.1f instead of %,.1f", step, cost, now, old));
                   }
                 }));
     return grown;

@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What this process and the nodes in it spend from now on. */
+/** Measures the resources that this process and its nodes use after the meter is created. */
 final class Meter {
   private static final ThreadMXBean HEAP = (ThreadMXBean) ManagementFactory.getThreadMXBean();
   private static final Path THREADS = Path.of("/proc/self/task");
@@ -27,30 +27,23 @@ final class Meter {
   private final long allocatedBefore;
   private final long begunNanos;
 
-  /**
-   * What the nodes of a cluster have counted.
-   *
-   * @param syncs of their logs
-   * @param logBytes written to these
-   * @param frames sent
-   * @param sentBytes in them
-   */
+  /** The cumulative log and network counters of all nodes. */
   record Traffic(long syncs, long logBytes, long frames, long sentBytes) {}
 
-  /** Begins to measure. */
   Meter(Supplier<Traffic> traffic) throws IOException {
     this.traffic = traffic;
     trafficBefore = traffic.get();
     sleepsBefore = sleeps();
-    // Last here, and first in the end: looking at the rest allocates a good deal.
+    // Sampled last here and first at the end, because taking the other samples allocates.
     allocatedBefore = HEAP.getTotalThreadAllocatedBytes();
     begunNanos = System.nanoTime();
   }
 
-  /** What nodes spend in a nanosecond while they have nothing to do. */
-  static Map<Cost, Double> idle(Supplier<Traffic> traffic) throws IOException, InterruptedException {
+  /** Returns the costs of an idle cluster, per nanosecond. */
+  static Map<Cost, Double> idle(Supplier<Traffic> traffic)
+      throws IOException, InterruptedException {
     Map<Cost, Double> least = new EnumMap<>(Cost.class);
-    // Nodes may still be about something that came before.
+    // Take the minimum, because nodes may still be finishing earlier work.
     for (int i = 0; i < IDLE_SPELLS; i++) {
       Meter meter = new Meter(traffic);
       Thread.sleep(IDLE_MS);
@@ -60,11 +53,7 @@ final class Meter {
     return least;
   }
 
-  /**
-   * What each of {@code steps} has cost since, beyond what nodes spend in any case; {@link Cost#COPIES} cannot be had this way.
-   *
-   * @param idle from {@link #idle}
-   */
+  /** Returns the costs per step, minus the {@link #idle} costs. Omits {@link Cost#COPIES}. */
   Map<Cost, Double> each(int steps, Map<Cost, Double> idle) throws IOException {
     long nanos = System.nanoTime() - begunNanos;
     long allocated = HEAP.getTotalThreadAllocatedBytes() - allocatedBefore;
@@ -86,7 +75,7 @@ final class Meter {
     return each;
   }
 
-  /** Linux counts how often each thread has given up its processor by itself. */
+  /** Returns the voluntary context switches of each thread, on Linux. */
   private static Map<Path, Long> sleeps() throws IOException {
     if (!Files.isDirectory(THREADS)) {
       return Map.of();
@@ -103,7 +92,7 @@ final class Meter {
           .mapToLong(line -> Long.parseLong(line.substring(SLEEPS.length()).strip()))
           .sum();
     } catch (IOException | UncheckedIOException ended) {
-      // A thread that ends meanwhile belongs to no step.
+      // The thread has exited.
       return 0;
     }
   }

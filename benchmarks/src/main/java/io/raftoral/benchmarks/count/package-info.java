@@ -1,6 +1,6 @@
 /**
- * What steps cost in things that can be counted, which the speed of a machine and its other work hardly change: bytes
- * allocated, syncs, wake-ups, bytes written and sent.
+ * Counts allocations, syncs, wake-ups, and bytes written and sent per step. Unlike times, these
+ * hardly depend on the machine's speed or load.
  */
 @NullMarked
 package io.raftoral.benchmarks.count;

@@ -3,29 +3,26 @@ package io.raftoral.benchmarks.load;
 import java.nio.ByteBuffer;
 
 /**
- * The operations of all benchmarks of replicated maps: {@code key:4 number:8 value…} assigns the
- * value, number included, to one of 100 000 keys, or of fewer where values are long. Whatever is
- * compared is given the same bytes.
+ * The commands of all replicated-map benchmarks. {@code key:4 number:8 value…} assigns the number
+ * and value to one of 100,000 keys, or fewer keys if values are large. Every system gets the same
+ * bytes.
  */
 public final class Assignments {
-  /** Keys are from 0 up to this. */
+  /** The exclusive upper bound of keys. */
   public static final int KEYS = 100_000;
 
-  /**
-   * What a map has at most. Each node writes its own out now and then; where that takes longer than
-   * filling the log, it is what is measured, and not replication.
-   */
+  /** Limits the map's size, so that replication is the bottleneck rather than snapshots. */
   private static final int MAP_BYTES = 25_600_000;
 
   private static final int NUMBER_AT = Integer.BYTES;
   private static final int FILLING_AT = NUMBER_AT + Long.BYTES;
 
-  /** Values are parts of this, so that they neither compress into nothing nor cost time to make. */
+  /** Values are slices of this JSON: cheap to create, and realistically compressible. */
   private static final byte[] JSON = new SampleOrders(2 << 20).nextJson();
 
   private Assignments() {}
 
-  /** The operation {@code number}, with a value of {@code valueBytes}: from 8 to 1 MiB. */
+  /** Returns the command of an operation, with a value of 8 bytes to 1 MiB. */
   public static byte[] command(long number, int valueBytes) {
     byte[] command = new byte[NUMBER_AT + valueBytes];
     // A multiplicative hash spreads keys and values.
@@ -36,12 +33,10 @@ public final class Assignments {
     return command;
   }
 
-  /** Which key an operation assigns to. */
   public static int key(byte[] command) {
     return ByteBuffer.wrap(command).getInt();
   }
 
-  /** The number of an operation. */
   public static long number(byte[] command) {
     return ByteBuffer.wrap(command).getLong(NUMBER_AT);
   }

@@ -8,27 +8,18 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
-/** Waits for systems to get ready. */
+/** Polls for a condition, and throws {@link IllegalStateException} on timeout. */
 public final class Await {
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   private Await() {}
 
-  /**
-   * Returns when {@code condition} holds.
-   *
-   * @param what for the message if it does not
-   * @throws IllegalStateException after a minute
-   */
+  /** Waits up to a minute. {@code what} describes the condition in the error message. */
   public static void until(String what, BooleanSupplier condition) {
     until(what, PATIENCE, condition);
   }
 
-  /**
-   * Returns when {@code condition} holds; throws {@link IllegalStateException} after {@code
-   * patience}.
-   */
   public static void until(String what, Duration patience, BooleanSupplier condition) {
     long deadline = System.nanoTime() + patience.toNanos();
     while (!condition.getAsBoolean()) {
@@ -40,7 +31,7 @@ public final class Await {
     }
   }
 
-  /** The first of {@code all} for which {@code condition} holds, when there is one. */
+  /** Waits until an element matches, and returns it. */
   public static <T> T first(String what, Collection<T> all, Predicate<T> condition) {
     until(what, () -> all.stream().anyMatch(condition));
     Optional<T> found = all.stream().filter(condition).findFirst();

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Panels of horizontal bars as an SVG image that follows the reader's light or dark mode. Each panel has a scale of its own,
- * from zero; the values stand beside the bars.
+ * An SVG chart with panels of horizontal bars, in the reader's light or dark mode. Each panel has
+ * its own scale, starting at zero.
  */
 public final class BarChart {
   private static final int WIDTH = 900;
@@ -42,16 +42,20 @@ public final class BarChart {
   private final List<Panel> panels = new ArrayList<>();
 
   /**
-   * One bar.
+   * One bar, with a range line from {@code low} to {@code high}.
    *
-   * @param label beside it
-   * @param note shown when the pointer rests on it
-   * @param low where the line that shows the spread begins
-   * @param high where it ends
-   * @param ours drawn in another colour
-   * @param light drawn paler: not quite comparable
+   * @param note the tooltip
+   * @param ours whether to highlight the bar as Raftoral's
+   * @param light whether to draw it paler, because it is not fully comparable
    */
-  public record Bar(String label, String note, double value, double low, double high, boolean ours, boolean light) {}
+  public record Bar(
+      String label,
+      String note,
+      double value,
+      double low,
+      double high,
+      boolean ours,
+      boolean light) {}
 
   private record Panel(String title, List<Bar> bars) {
     int height() {
@@ -59,13 +63,12 @@ public final class BarChart {
     }
   }
 
-  /** An empty chart; {@code captions} are lines that say where the figures come from, and how to read them. */
+  /** Creates an empty chart with caption lines below the title. */
   public BarChart(String title, List<String> captions) {
     this.title = title;
     this.captions = List.copyOf(captions);
   }
 
-  /** Adds a panel. */
   public void panel(String panelTitle, List<Bar> bars) {
     panels.add(new Panel(panelTitle, List.copyOf(bars)));
   }
@@ -107,25 +110,41 @@ public final class BarChart {
       double length = Math.max(1, bar.value() * scale);
       int middle = row + BAR / 2;
       out.append(
-          "<text x=\"%d\" y=\"%d\" text-anchor=\"end\">%s</text>%n".formatted(left - 8, middle + 4, escaped(bar.label())));
+          "<text x=\"%d\" y=\"%d\" text-anchor=\"end\">%s</text>%n"
+              .formatted(left - 8, middle + 4, escaped(bar.label())));
       out.append(
           String.format(
               Locale.ROOT,
               "<rect class=\"%s%s\" x=\"%d\" y=\"%d\" width=\"%.1f\" height=\"%d\"><title>%s</title></rect>%n",
-              bar.ours() ? "ours" : "bar", bar.light() ? " light" : "", left, row, length, BAR, escaped(bar.note())));
+              bar.ours() ? "ours" : "bar",
+              bar.light() ? " light" : "",
+              left,
+              row,
+              length,
+              BAR,
+              escaped(bar.note())));
       if (bar.high() > bar.low()) {
         out.append(
             String.format(
                 Locale.ROOT,
-                "<path class=\"spread\" d=\"M%.1f %dH%.1f\"/>%n", left + bar.low() * scale, middle,
+                "<path class=\"spread\" d=\"M%.1f %dH%.1f\"/>%n",
+                left + bar.low() * scale,
+                middle,
                 left + bar.high() * scale));
       }
       double end = Math.max(length, bar.high() * scale);
       out.append(
-          String.format(Locale.ROOT, "<text x=\"%.1f\" y=\"%d\">%,.0f</text>%n", left + end + 6, middle + 4, bar.value()));
+          String.format(
+              Locale.ROOT,
+              "<text x=\"%.1f\" y=\"%d\">%,.0f</text>%n",
+              left + end + 6,
+              middle + 4,
+              bar.value()));
       row += ROW;
     }
-    out.append("<path class=\"axis\" d=\"M%d %dV%d\"/>%n".formatted(left, y + PANEL_HEAD - 4, row - ROW + BAR + 4));
+    out.append(
+        "<path class=\"axis\" d=\"M%d %dV%d\"/>%n"
+            .formatted(left, y + PANEL_HEAD - 4, row - ROW + BAR + 4));
   }
 
   private static String text(String style, int x, int y, String text) {

@@ -14,22 +14,21 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a number of operations under way: a new one begins as soon as one has ended. One thread
- * begins them; whichever thread completes them says so by number.
+ * A closed-loop load generator: it keeps a fixed number of operations in flight. One thread starts
+ * them, and any thread may report their completion.
  *
- * <p>A slow operation holds back only its own slot, as with real clients; the rate that comes out
- * is what the system takes at that concurrency, and the latency is what each of the clients sees.
- * With {@link #pace} operations begin at a fixed rate instead, and the latency counts from when
- * each should have begun, so that a stall shows in all that it held up.
+ * <p>A slow operation delays only its own slot, as with real clients. With {@link #pace},
+ * operations start at a fixed rate instead, and latency is measured from the scheduled start, which
+ * avoids coordinated omission.
  */
 public final class ClosedLoop {
-  /** Longer than any operation may take; one that takes longer is recorded as this. */
+  /** Higher latencies are recorded as this value. */
   private static final long MAX_LATENCY_NANOS = TimeUnit.MINUTES.toNanos(5);
 
-  /** Without any completion for so long, something is broken. */
+  /** The run fails if no operation completes for this long. */
   private static final long STUCK_SECONDS = 30;
 
-  /** How often steps are looked for while no operation may begin. */
+  /** How often the step counter is polled while all slots are in use. */
   private static final long LOOK_MS = 5;
 
   /**
@@ -56,25 +55,24 @@ public final class ClosedLoop {
   private long stepsSeen;
 
   /**
-   * Begins operations; calls {@link #completed} or {@link #refused} for each, on any thread, also
-   * at once.
+   * Starts operations, and calls {@link #completed}, {@link #refused} or {@link #failed} for each,
+   * synchronously or from any thread.
    */
   @FunctionalInterface
   public interface Target {
-    /** Begins operation {@code number}; numbers rise by one. */
+    /** Starts an operation. Numbers are consecutive. */
     void begin(long number, ClosedLoop loop);
   }
 
   /**
-   * What was measured.
+   * The result of a measurement window.
    *
-   * @param operations that ended within the window
-   * @param steps that were counted within it, see {@link #counting}
-   * @param refused that were refused, and begun again
-   * @param latencies of those that ended within it, in nanoseconds
-   * @param longestPauseNanos without a step, or the end of any operation
-   * @param stalls such times of more than 50 ms
-   * @param usage of the process
+   * @param operations the number of completed operations
+   * @param steps the number of steps; see {@link #counting}
+   * @param refused the number of operations rejected because of overload
+   * @param latencies the latencies of the completed operations, in nanoseconds
+   * @param longestPauseNanos the longest interval without a step or completion
+   * @param stalls the number of such intervals over 50 ms
    */
   public record Outcome(
       long operations,
@@ -84,12 +82,11 @@ public final class ClosedLoop {
       long longestPauseNanos,
       long stalls,
       Usage usage) {
-    /** Operations a second. */
+    /** Returns the completed operations per second. */
     public double perSecond() {
       return operations / usage.seconds();
     }
 
-    /** Steps a second. */
     public double stepsPerSecond() {
       return steps / usage.seconds();
     }
@@ -100,7 +97,7 @@ public final class ClosedLoop {
     }
   }
 
-  /** A loop with {@code outstanding} operations under way, at least 1. */
+  /** Creates a loop with {@code outstanding} operations in flight, at least 1. */
   public ClosedLoop(int outstanding, Target target) {
     if (outstanding < 1) {
       throw new IllegalArgumentException(
@@ -126,18 +123,13 @@ public final class ClosedLoop {
     }
   }
 
-  /**
-   * Also counts steps that operations consist of: long ones need not end within the window to be
-   * seen.
-   *
-   * @param stepsSoFar a number that only grows
-   */
+  /** Also samples a cumulative step counter, which shows the progress of long operations. */
   public ClosedLoop counting(LongSupplier stepsSoFar) {
     steps = stepsSoFar;
     return this;
   }
 
-  /** Begins no more than {@code perSecond} operations, evenly; more than 0. */
+  /** Starts operations at a fixed rate, as long as slots are free. */
   public ClosedLoop pace(double perSecond) {
     if (perSecond <= 0) {
       throw new IllegalArgumentException("a pace must be positive, but is " + perSecond);
@@ -146,21 +138,16 @@ public final class ClosedLoop {
     return this;
   }
 
-  /**
-   * Does not wait for what is under way at the end: for long operations of a system that is thrown
-   * away.
-   */
+  /** Does not wait for in-flight operations at the end. The system must then be discarded. */
   public ClosedLoop leaving() {
     leaving = true;
     return this;
   }
 
   /**
-   * Runs load for {@code warmSeconds}, then measures for {@code seconds}, then lets what is under
-   * way end.
+   * Warms up, measures, and then waits for the operations in flight.
    *
-   * @throws IllegalStateException if an operation has failed, or nothing completes for half a
-   *     minute
+   * @throws IllegalStateException if an operation fails, or none completes for 30 s
    */
   public Outcome run(double warmSeconds, double seconds) throws InterruptedException {
     long start = System.nanoTime();
@@ -215,10 +202,7 @@ public final class ClosedLoop {
     return outcome;
   }
 
-  /**
-   * Long operations that began together end together: the time in between is no pause if they make
-   * steps.
-   */
+  /** Steps count as progress, because long operations tend to complete in bursts. */
   private void lookForSteps(long now) {
     long made = steps.getAsLong();
     if (recording && made != stepsSeen) {
@@ -227,7 +211,7 @@ public final class ClosedLoop {
     stepsSeen = made;
   }
 
-  /** What had been done at some moment. */
+  /** The cumulative counters at one time. */
   private record Mark(long completed, long steps, long refused, Usage usage) {}
 
   private Mark mark() {
@@ -278,12 +262,12 @@ public final class ClosedLoop {
     slots.release(outstanding);
   }
 
-  /** How many operations were begun; their numbers are below it. */
+  /** Returns the number of operations started so far. */
   public long begun() {
     return next;
   }
 
-  /** The operations {@code numbers} have ended. Cheaper for several at once than one by one. */
+  /** Reports completed operations. A batch is cheaper than individual calls. */
   public void completed(long... numbers) {
     if (recording) {
       long now = System.nanoTime();
@@ -296,28 +280,26 @@ public final class ClosedLoop {
     slots.release(numbers.length);
   }
 
-  /**
-   * Like {@link #completed(long...)}, for the first {@code count} of an array that is used again.
-   */
+  /** Reports the first {@code count} operations in a reusable array. */
   public void completed(long[] numbers, int count) {
     if (count > 0) {
       completed(count == numbers.length ? numbers : Arrays.copyOf(numbers, count));
     }
   }
 
-  /** An operation was refused and does not count; its slot is free again after a moment. */
+  /** Reports a rejected operation, which frees its slot without counting as completed. */
   public void refused() {
     refused.incrementAndGet();
     slots.release();
   }
 
-  /** An operation has failed for good: {@link #run} ends, and throws. */
+  /** Reports a permanent failure, which makes {@link #run} throw. */
   public void failed(Throwable cause) {
     failure.compareAndSet(null, cause);
     slots.release();
   }
 
-  /** The operation {@code number} ends, or fails, when {@code operation} does. */
+  /** Reports the outcome of {@code operation} when it completes. */
   public void endsWith(long number, CompletionStage<?> operation) {
     var _ =
         operation.whenComplete(

@@ -8,11 +8,11 @@ import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
 
 /**
- * Work that takes a stated time of a processor, on Linux. A fixed number of steps would take up to
- * twice as long while the other processor of the same core is busy, which says nothing about
- * separate machines. Java tells no such time for virtual threads.
+ * Consumes a given amount of thread CPU time, on Linux. A fixed iteration count would take up to
+ * twice as long while the sibling hyperthread is busy. Uses a native call, because Java does not
+ * report the CPU time of virtual threads.
  */
-@SuppressWarnings("restricted") // processes that compute so are started with native access
+@SuppressWarnings("restricted") // Child JVMs enable native access.
 public final class Computing {
   private static final int CLOCK_THREAD_CPUTIME_ID = 3;
 
@@ -25,7 +25,7 @@ public final class Computing {
 
   private Computing() {}
 
-  /** Keeps a processor busy until it has given this thread so much of its time. */
+  /** Spins until this thread has used {@code micros} of CPU time. */
   public static void take(long micros) {
     if (micros == 0) {
       return;

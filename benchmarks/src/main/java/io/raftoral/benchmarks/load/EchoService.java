@@ -15,14 +15,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/**
- * Something for side effects to call: an HTTP service in another process that answers with what it
- * is sent, and Java's client for it.
- */
+/** An HTTP echo service in another process, and a client for side effects to call it. */
 public final class EchoService implements AutoCloseable {
   private static final int HEAP_MIB = 128;
 
-  /** As many as workflows may call at a time. */
+  /** The maximum number of concurrent workflows. */
   private static final int MAX_CONNECTIONS = 10_000;
 
   private static final Duration PATIENCE = Duration.ofMinutes(1);
@@ -43,7 +40,7 @@ public final class EchoService implements AutoCloseable {
     address = URI.create("http://127.0.0.1:" + port + "/");
   }
 
-  /** Posts a text, and returns the answer. */
+  /** Posts a string and returns the response body. */
   public String call(String text) throws IOException, InterruptedException {
     HttpRequest request =
         HttpRequest.newBuilder(address)

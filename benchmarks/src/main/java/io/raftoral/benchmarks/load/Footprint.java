@@ -10,20 +10,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * What this process holds at one moment. What grows under a steady load is a leak, or will be filled one day.
+ * A sample of this process's resource usage, for detecting leaks.
  *
- * @param heapBytes that are still in use after a collection
- * @param residentBytes of the process, native memory included; 0 where it is not known
- * @param threads of the platform
- * @param files that are open, sockets included; 0 where it is not known
- * @param diskBytes in a directory
+ * @param heapBytes the live heap after garbage collection
+ * @param residentBytes the resident set size, or 0 if unknown
+ * @param threads the number of platform threads
+ * @param files the number of open file descriptors, or 0 if unknown
+ * @param diskBytes the size of the data directory
  */
-public record Footprint(long heapBytes, long residentBytes, int threads, long files, long diskBytes) {
+public record Footprint(
+    long heapBytes, long residentBytes, int threads, long files, long diskBytes) {
   private static final Path STATUS = Path.of("/proc/self/status");
   private static final String RESIDENT = "VmRSS:";
   private static final int COLLECTIONS = 3;
 
-  /** As of now. Collects garbage, so not to be taken while something is measured. */
+  /** Takes a sample. Forces garbage collection, so do not call it during a measurement. */
   public static Footprint now(Path directory) throws IOException {
     long files =
         ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
@@ -48,7 +49,7 @@ public record Footprint(long heapBytes, long residentBytes, int threads, long fi
     return least;
   }
 
-  /** Live bytes of the heap once they no longer fall: threads that were told to end take a while to do so. */
+  /** Returns the live heap once it stops shrinking, because stopped threads exit gradually. */
   public static long settledHeapBytes() throws InterruptedException {
     long before = Long.MAX_VALUE;
     long now = liveHeapBytes();

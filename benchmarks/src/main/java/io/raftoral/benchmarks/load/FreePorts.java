@@ -9,27 +9,28 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
 /**
- * Ports on loopback for nodes that have to know each other's address before they start, and that come back to it after they
- * were killed. A port that the system chose could meanwhile be chosen for somebody else; these are below its range, and no two
- * callers in a process get the same.
+ * Allocates loopback ports for nodes whose addresses must be known before they start, and survive
+ * restarts. The ports are below the ephemeral range, so the operating system does not assign them
+ * to another socket in the meantime.
  */
 public final class FreePorts {
-  /** Linux chooses from 32768 on, other systems from 49152 on. */
+  /** Ephemeral ports start at 32768 on Linux, and at 49152 elsewhere. */
   private static final int END = 32_768;
 
   private static final int FIRST = 20_000;
 
-  /** Processes that test at the same time begin in different places. */
-  private static final AtomicInteger TAKEN = new AtomicInteger(ThreadLocalRandom.current().nextInt(END - FIRST));
+  /** Starts at a random offset, so that concurrent test processes rarely collide. */
+  private static final AtomicInteger TAKEN =
+      new AtomicInteger(ThreadLocalRandom.current().nextInt(END - FIRST));
 
   private FreePorts() {}
 
-  /** So many different ones. */
+  /** Returns distinct free ports. */
   public static List<Integer> find(int count) {
     return IntStream.range(0, count).mapToObj(i -> next()).toList();
   }
 
-  /** One that nobody listens on. */
+  /** Returns the next free port. */
   public static int next() {
     for (int tries = FIRST; tries < END; tries++) {
       int port = FIRST + Math.floorMod(TAKEN.getAndIncrement(), END - FIRST);
@@ -37,7 +38,8 @@ public final class FreePorts {
         return port;
       }
     }
-    throw new IllegalStateException("no port from " + FIRST + " to " + (END - 1) + " is free on loopback");
+    throw new IllegalStateException(
+        "no port from " + FIRST + " to " + (END - 1) + " is free on loopback");
   }
 
   private static boolean isFree(int port) {

@@ -7,17 +7,15 @@ import java.io.InputStream;
 import java.io.OutputStream;
 
 /**
- * The replicated map on one node's heap. A value is written over the one before it: if each came as
- * an object of its own, every young collection would find most of the map newly made and copy it,
- * in pauses of 25 to 50 ms that say nothing about replication.
+ * The replicated map on one node's heap. Values are overwritten in place: with an object per
+ * assignment, every young collection would copy most of the map, in pauses of 25 to 50 ms.
  *
- * <p>One thread assigns. Another may read meanwhile, and may then see a value that is half
- * assigned.
+ * <p>Only one thread may write. A concurrent reader may see a partially written value.
  */
 public final class HeapValues {
   private final byte[][] values = new byte[Assignments.KEYS][0];
 
-  /** Where to write an operation of {@code length} bytes to, key included. */
+  /** Returns the array into which the caller copies a command, including its key. */
   public byte[] place(int key, int length) {
     byte[] place = values[key];
     if (place.length != length) {
@@ -27,13 +25,12 @@ public final class HeapValues {
     return place;
   }
 
-  /** Remembers an operation. */
   public void assign(byte[] command) {
     System.arraycopy(
         command, 0, place(Assignments.key(command), command.length), 0, command.length);
   }
 
-  /** The newest operation of a key, empty if there was none. Not to be changed. */
+  /** Returns the key's latest command, or an empty array. The caller must not modify it. */
   public byte[] get(int key) {
     return values[key];
   }

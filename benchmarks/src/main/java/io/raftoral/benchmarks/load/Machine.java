@@ -7,19 +7,15 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
 /**
- * Where figures come from. Without it they say little.
+ * Describes the machine that produced a result. The components are JSON field names.
  *
- * @param processor its model
- * @param cores that this JVM may use
- * @param memoryMiB of the heap at most
- * @param java version of the JVM
- * @param os name and version
- * @param at when
+ * @param memoryMiB the maximum heap size
+ * @param at the time of the measurement
  */
-public record Machine(String processor, int cores, long memoryMiB, String java, String os, String at) {
+public record Machine(
+    String processor, int cores, long memoryMiB, String java, String os, String at) {
   private static final Path CPU_INFO = Path.of("/proc/cpuinfo");
 
-  /** The machine that this runs on. */
   public static Machine here() {
     return new Machine(
         processorModel(),
@@ -45,13 +41,31 @@ public record Machine(String processor, int cores, long memoryMiB, String java, 
     return System.getProperty("os.arch");
   }
 
-  /** Without what differs from one run to the next. */
+  /** Describes the machine and date, without the heap size and time of day. */
   public String place() {
-    return processor + ", " + cores + " cores, Java " + java + ", " + os + ", " + at.substring(0, 10);
+    return processor
+        + ", "
+        + cores
+        + " cores, Java "
+        + java
+        + ", "
+        + os
+        + ", "
+        + at.substring(0, 10);
   }
 
-  /** All of it in one line, as reports begin. */
+  /** Returns the full description for a report's header. */
   public String line() {
-    return processor + ", " + cores + " cores, heap up to " + memoryMiB + " MiB, Java " + java + ", " + os + ", " + at;
+    return processor
+        + ", "
+        + cores
+        + " cores, heap up to "
+        + memoryMiB
+        + " MiB, Java "
+        + java
+        + ", "
+        + os
+        + ", "
+        + at;
   }
 }

@@ -15,14 +15,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Asks a console for what an open page asks for: a stream of events, and what the page shows,
- * loaded anew when that may have changed. Under load it always may have.
+ * Simulates an open console page: subscribes to its event stream and keeps reloading its data, as
+ * the real page does when the cluster is under load.
  */
 public final class OpenPage implements AutoCloseable {
-  /** Between two loads a page waits so many times as long as one takes. */
+  /** The delay between reloads, as a multiple of the last reload's duration. */
   private static final int SHARE = 10;
 
-  /** Of all pages: what browsers cost is no business of the nodes. */
+  /** Shared by all pages, to keep the client's overhead out of the measurement. */
   private static final HttpClient HTTP =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 

@@ -5,10 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Machines on one machine: each has a network namespace of its own, and a router between them that can lose what one sends to
- * another. Linux alone has them, and making them takes the rights.
- */
+/** Simulates hosts with Linux network namespaces, connected by a router that can drop packets. */
 public final class PrivateNetwork implements AutoCloseable {
   private final String prefix;
   private final int hosts;
@@ -19,13 +16,13 @@ public final class PrivateNetwork implements AutoCloseable {
   }
 
   /**
-   * Makes a network.
+   * Creates a network whose hosts are numbered from 1.
    *
-   * @param hosts numbered from 1
-   * @throws IOException if there are no namespaces here, or this user may not make any
+   * @throws IOException if namespaces are unsupported, or this user may not create them
    */
   public static PrivateNetwork of(int hosts) throws IOException {
-    PrivateNetwork network = new PrivateNetwork("rb" + ProcessHandle.current().pid() % 100_000 + "-", hosts);
+    PrivateNetwork network =
+        new PrivateNetwork("rb" + ProcessHandle.current().pid() % 100_000 + "-", hosts);
     boolean complete = false;
     try {
       network.build();
@@ -46,7 +43,19 @@ public final class PrivateNetwork implements AutoCloseable {
       String name = prefix + host;
       String gateway = "10.231." + host + ".1";
       ip("netns", "add", name);
-      ip("link", "add", "to" + host, "netns", router, "type", "veth", "peer", "name", "eth0", "netns", name);
+      ip(
+          "link",
+          "add",
+          "to" + host,
+          "netns",
+          router,
+          "type",
+          "veth",
+          "peer",
+          "name",
+          "eth0",
+          "netns",
+          name);
       ip("-n", router, "address", "add", gateway + "/24", "dev", "to" + host);
       ip("-n", router, "link", "set", "to" + host, "up");
       ip("-n", name, "address", "add", address(host) + "/24", "dev", "eth0");
@@ -56,41 +65,51 @@ public final class PrivateNetwork implements AutoCloseable {
     }
   }
 
-  /** Where the others find a host. */
+  /** Returns the IP address of a host. */
   public String address(int host) {
     return "10.231." + host + ".2";
   }
 
-  /** The command, on a host. */
+  /** Wraps a command so that it runs on the given host. */
   public List<String> around(int host, List<String> command) {
     List<String> all = new ArrayList<>(List.of("ip", "netns", "exec", prefix + host));
     all.addAll(command);
     return all;
   }
 
-  /** From now on what a host sends to another one is lost, or no longer. */
+  /** Starts or stops dropping the packets from one host to another. */
   public void lose(int from, int to, boolean lost) throws IOException {
-    ip("-n", prefix + 0, "rule", lost ? "add" : "delete", "from", address(from), "to", address(to), "blackhole");
+    ip(
+        "-n",
+        prefix + 0,
+        "rule",
+        lost ? "add" : "delete",
+        "from",
+        address(from),
+        "to",
+        address(to),
+        "blackhole");
   }
 
   private static void ip(String... arguments) throws IOException {
     List<String> command = new ArrayList<>(List.of("ip"));
     command.addAll(List.of(arguments));
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-    String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+    String said =
+        new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
     if (process.onExit().join().exitValue() != 0) {
       throw new IOException(String.join(" ", command) + ": " + said);
     }
   }
 
-  /** Removes what was made; no process may be left in it. */
+  /** Deletes the namespaces. Their processes must have exited. */
   @Override
   public void close() throws IOException {
     for (int host = 0; host <= hosts; host++) {
       try {
         ip("netns", "delete", prefix + host);
       } catch (IOException neverMade) {
-        // It could not be made, or the network was not finished.
+        // The setup failed before creating this namespace.
       }
     }
   }

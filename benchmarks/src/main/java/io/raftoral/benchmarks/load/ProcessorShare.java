@@ -9,24 +9,21 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Caps how much processor a process gets, by a control group of its own: so that three processes on
- * one machine can do no more together than three machines would. Linux alone has them, and writing
- * to them takes the rights.
+ * Limits the CPU time of a process with a Linux cgroup, so that processes on one machine behave
+ * like separate, slower machines.
  */
 public final class ProcessorShare implements AutoCloseable {
   private static final Path ROOT = Path.of("/sys/fs/cgroup");
   private static final AtomicInteger CREATED = new AtomicInteger();
 
   /**
-   * What a process gets at a time, the least that Linux allows: one that has used it up stands
-   * still until the next period, and with longer ones pauses would be measured in place of a slower
-   * processor.
+   * The smallest quota that Linux allows. A throttled process stalls until the next period, so a
+   * larger quota would simulate pauses instead of a slower CPU.
    */
   private static final int QUOTA_MICROS = 1_000;
 
   private final Path group;
 
-  /** Whether the system has the second version of control groups. */
   private final boolean second;
 
   private ProcessorShare(Path group, boolean second) {
@@ -35,9 +32,9 @@ public final class ProcessorShare implements AutoCloseable {
   }
 
   /**
-   * Makes a group without a cap, to which others leave the processor.
+   * Creates a cgroup with high priority and no limit.
    *
-   * @throws IOException if there are no control groups here, or this user may not make any
+   * @throws IOException if cgroups are unsupported, or this user may not create them
    */
   public static ProcessorShare create() throws IOException {
     String name = ProcessHandle.current().pid() + "-" + CREATED.incrementAndGet();
@@ -55,7 +52,7 @@ public final class ProcessorShare implements AutoCloseable {
     }
   }
 
-  /** Whether others leave the processor to the group, or it has the weight of any process. */
+  /** Selects the maximum CPU weight, or the default weight. */
   public void favor(boolean favored) throws IOException {
     if (second) {
       write("cpu.weight", favored ? "10000" : "100");
@@ -64,7 +61,7 @@ public final class ProcessorShare implements AutoCloseable {
     }
   }
 
-  /** From now on the group gets this part of the time of one core. */
+  /** Limits the cgroup to a fraction of one core. */
   public void cap(double cores) throws IOException {
     long periodMicros = Math.round(QUOTA_MICROS / cores);
     if (second) {
@@ -75,7 +72,6 @@ public final class ProcessorShare implements AutoCloseable {
     }
   }
 
-  /** From now on it has no cap. */
   public void uncap() throws IOException {
     write(second ? "cpu.max" : "cpu.cfs_quota_us", second ? "max" : "-1");
   }
@@ -84,7 +80,7 @@ public final class ProcessorShare implements AutoCloseable {
     Files.writeString(group.resolve(file), value);
   }
 
-  /** The command, in this group from its first instruction on. */
+  /** Wraps a command so that it runs in this cgroup from the start. */
   public List<String> around(List<String> command) {
     List<String> all =
         new ArrayList<>(
@@ -97,7 +93,7 @@ public final class ProcessorShare implements AutoCloseable {
     return all;
   }
 
-  /** Removes the group; no process may be left in it. */
+  /** Deletes the cgroup. Its processes must have exited. */
   @Override
   public void close() {
     try {

@@ -13,10 +13,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
-/**
- * Directories for the data of one run. Where they are decides which disk is measured; one in memory
- * would prove nothing.
- */
+/** Temporary data directories. Their location determines which disk is measured. */
 public final class ScratchDirectories {
   private static final String PREFIX = "raftoral-bench-";
   private static final Path MEMORY = Path.of("/dev/shm");
@@ -24,13 +21,13 @@ public final class ScratchDirectories {
 
   private ScratchDirectories() {}
 
-  /** A new one below {@code -Draftoral.bench.dir}, or where the system has temporary files. */
+  /** Creates a directory under {@code -Draftoral.bench.dir}, or the system's temporary one. */
   public static Path create() throws IOException {
     return create(
         Path.of(System.getProperty("raftoral.bench.dir", System.getProperty("java.io.tmpdir"))));
   }
 
-  /** A new one in memory, to see what a disk costs. Linux has a file system for that. */
+  /** Creates a directory in Linux's in-memory file system, to measure without a disk. */
   public static Path createInMemory() throws IOException {
     if (!isMemoryThere()) {
       throw new IOException("no in-memory file system at " + MEMORY + "; Linux is required");
@@ -38,7 +35,7 @@ public final class ScratchDirectories {
     return create(MEMORY);
   }
 
-  /** Whether {@link #createInMemory} has a place. */
+  /** Returns whether {@link #createInMemory} is supported. */
   public static boolean isMemoryThere() throws IOException {
     return Files.isDirectory(MEMORY) && isInMemory(MEMORY);
   }
@@ -48,7 +45,6 @@ public final class ScratchDirectories {
     return IN_MEMORY.contains(Files.getFileStore(directory).type());
   }
 
-  /** A new one below {@code parent}. */
   public static Path create(Path parent) throws IOException {
     return Files.createTempDirectory(parent, PREFIX);
   }
@@ -76,7 +72,7 @@ public final class ScratchDirectories {
             return FileVisitResult.CONTINUE;
           }
 
-          // A file that was there a moment ago.
+          // Ignore files that are deleted during the walk.
           @Override
           public FileVisitResult visitFileFailed(Path file, IOException problem)
               throws IOException {

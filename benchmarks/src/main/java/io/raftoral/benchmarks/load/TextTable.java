@@ -3,7 +3,7 @@ package io.raftoral.benchmarks.load;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A table in plain text, numbers to the right, printed row by row so that a long run shows how far it is. */
+/** A plain-text table with right-aligned, fixed-width columns, so that rows can be streamed. */
 public final class TextTable {
   private final List<String> headings;
   private final int[] widths;
@@ -17,12 +17,11 @@ public final class TextTable {
     }
   }
 
-  /** The headings. */
   public String header() {
     return row(headings.toArray(String[]::new));
   }
 
-  /** One row; as many cells as there are headings. */
+  /** Formats a row, which must have one cell per column. */
   public String row(String... cells) {
     if (cells.length != widths.length) {
       throw new IllegalArgumentException(cells.length + " cells for " + widths.length + " columns");

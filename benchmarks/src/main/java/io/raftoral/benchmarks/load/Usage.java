@@ -13,40 +13,47 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * What this process, and those that it has started, have used so far; two of them make a difference.
+ * Cumulative resource usage, or the difference between two samples.
  *
- * @param nanos on a clock that only counts
- * @param cpuNanos processor time of all threads, in user and system mode
- * @param ownCpuNanos the part of it that is not of other processes
- * @param machineNanos processor time of the whole machine, 0 where it is not known
- * @param allocatedBytes on the heap, by all threads
- * @param gcMillis spent in collections of garbage
+ * @param nanos the monotonic clock
+ * @param cpuNanos the user and system CPU time of this process and its descendants
+ * @param ownCpuNanos the CPU time of this process alone
+ * @param machineNanos the CPU time of the whole machine, or 0 if unknown
+ * @param allocatedBytes the heap allocations of all threads
+ * @param gcMillis the time spent in garbage collection
  */
-public record Usage(long nanos, long cpuNanos, long ownCpuNanos, long machineNanos, long allocatedBytes, long gcMillis) {
+public record Usage(
+    long nanos,
+    long cpuNanos,
+    long ownCpuNanos,
+    long machineNanos,
+    long allocatedBytes,
+    long gcMillis) {
   private static final Path STAT = Path.of("/proc/stat");
 
-  /** The unit of {@link #STAT} on every Linux there is. */
+  /** The time unit of {@link #STAT}. */
   private static final long STAT_TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  /** Columns of {@link #STAT} after its name that are no work: idle, and waiting for the disk. */
+  /** Column indexes in {@link #STAT}. Idle time and I/O wait do not count as CPU time. */
   private static final int IDLE = 4;
 
   private static final int IO_WAIT = 5;
   private static final int STEAL = 8;
 
-  /** Where after its name a process has its times: in user and system mode, then the same of its children. */
+  /** The index of utime after a process's name. It is followed by stime, cutime and cstime. */
   private static final int OWN_TIME = 11;
 
   private static final int TIMES = 4;
 
-  /** What was used up to now. */
   public static Usage now() {
-    long own = ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getProcessCpuTime();
+    long own =
+        ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getProcessCpuTime();
     long cpu = own;
     try (Stream<ProcessHandle> children = ProcessHandle.current().descendants()) {
       cpu += children.mapToLong(Usage::cpuNanos).sum();
     }
-    long bytes = ((ThreadMXBean) ManagementFactory.getThreadMXBean()).getTotalThreadAllocatedBytes();
+    long bytes =
+        ((ThreadMXBean) ManagementFactory.getThreadMXBean()).getTotalThreadAllocatedBytes();
     long gc = 0;
     for (GarbageCollectorMXBean collector : ManagementFactory.getGarbageCollectorMXBeans()) {
       gc += Math.max(0, collector.getCollectionTime());
@@ -54,12 +61,13 @@ public record Usage(long nanos, long cpuNanos, long ownCpuNanos, long machineNan
     return new Usage(System.nanoTime(), cpu, own, readMachineNanos(), bytes, gc);
   }
 
-  /** Of a process, and where Linux tells, of its children that have ended: PostgreSQL has one for each connection. */
+  /** Includes exited children on Linux, because PostgreSQL forks for each connection. */
   private static long cpuNanos(ProcessHandle process) {
     try {
       String stat = Files.readString(Path.of("/proc", String.valueOf(process.pid()), "stat"));
       String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
-      return Arrays.stream(fields, OWN_TIME, OWN_TIME + TIMES).mapToLong(Long::parseLong).sum() * STAT_TICK_NANOS;
+      return Arrays.stream(fields, OWN_TIME, OWN_TIME + TIMES).mapToLong(Long::parseLong).sum()
+          * STAT_TICK_NANOS;
     } catch (IOException notLinuxOrGone) {
       return process.info().totalCpuDuration().orElse(Duration.ZERO).toNanos();
     }
@@ -83,7 +91,6 @@ public record Usage(long nanos, long cpuNanos, long ownCpuNanos, long machineNan
     }
   }
 
-  /** What was used between {@code earlier} and this. */
   public Usage since(Usage earlier) {
     return new Usage(
         nanos - earlier.nanos,
@@ -94,12 +101,11 @@ public record Usage(long nanos, long cpuNanos, long ownCpuNanos, long machineNan
         gcMillis - earlier.gcMillis);
   }
 
-  /** The same without the processes that this one has started: they count as others. */
+  /** Returns this usage with descendants counted as unrelated processes. */
   public Usage own() {
     return new Usage(nanos, ownCpuNanos, ownCpuNanos, machineNanos, allocatedBytes, gcMillis);
   }
 
-  /** The time that it covers, in seconds. */
   public double seconds() {
     return nanos / 1e9;
   }
@@ -109,17 +115,15 @@ public record Usage(long nanos, long cpuNanos, long ownCpuNanos, long machineNan
     return nanos == 0 ? 0 : (double) cpuNanos / nanos;
   }
 
-  /** How many cores were busy for others: with more than a tenth, the figures beside it say little. */
+  /** Returns the mean cores used by unrelated processes. Above 0.1, results are unreliable. */
   public double othersCores() {
     return nanos == 0 ? 0 : Math.max(0, (double) (machineNanos - cpuNanos) / nanos);
   }
 
-  /** Microseconds of processor time for each of {@code operations}. */
   public double cpuMicrosEach(long operations) {
     return operations == 0 ? 0 : cpuNanos / 1e3 / operations;
   }
 
-  /** Bytes of heap allocated for each of {@code operations}. */
   public double bytesEach(long operations) {
     return operations == 0 ? 0 : (double) allocatedBytes / operations;
   }

@@ -13,11 +13,11 @@ import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 
 /**
- * What every replicated step has to wait for on this machine and at this hour, whoever makes it.
- * Latencies in these units can be compared where those in milliseconds cannot.
+ * The machine's current I/O latency, which bounds that of any replicated step. Latencies expressed
+ * as multiples of it are comparable across machines.
  *
- * @param syncNanos to overwrite a page of a file and make that durable; the median
- * @param tripNanos to send a byte to another thread over loopback TCP and have it back; the median
+ * @param syncNanos the median time to overwrite and sync one page of a file
+ * @param tripNanos the median round-trip time over loopback TCP
  */
 public record Yardstick(long syncNanos, long tripNanos) {
   private static final int SYNCS = 200;
@@ -34,7 +34,7 @@ public record Yardstick(long syncNanos, long tripNanos) {
     return syncNanos + tripNanos;
   }
 
-  /** The mean of two that were taken before and after something. */
+  /** Averages two baselines, taken before and after a measurement. */
   public Yardstick with(Yardstick other) {
     return new Yardstick((syncNanos + other.syncNanos) / 2, (tripNanos + other.tripNanos) / 2);
   }

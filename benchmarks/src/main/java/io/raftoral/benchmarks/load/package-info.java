@@ -1,7 +1,7 @@
 /**
- * How load is made and measured, whatever is under it: the operations, a closed loop, what the process used and holds, and how
- * figures are printed and drawn. Knows nothing of clusters, and needs no library but HdrHistogram: other systems are measured
- * with it as well.
+ * Load generation, resource accounting, child processes, tables and charts. The benchmarks of other
+ * systems use this package too, so it depends only on HdrHistogram. The CLI uses its process
+ * harness.
  */
 @NullMarked
 package io.raftoral.benchmarks.load;

@@ -1,4 +1,4 @@
-/** Measures the simulator's speed. */
+/** Benchmarks of the simulator. */
 @NullMarked
 package io.raftoral.benchmarks.simulation;
 

@@ -1,4 +1,4 @@
-/** What the stores cost by themselves: appends to the log with real syncs, batches of the applied state. */
+/** Benchmarks of the log store and the state store in isolation. */
 @NullMarked
 package io.raftoral.benchmarks.storage;
 

@@ -1,4 +1,4 @@
-/** What the transport costs over loopback. Depends on {@code raftoral-transport}; nothing depends on it. */
+/** Benchmarks of the transport over loopback. */
 @NullMarked
 package io.raftoral.benchmarks.transport;
 

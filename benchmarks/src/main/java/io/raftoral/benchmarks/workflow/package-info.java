@@ -1,4 +1,4 @@
-/** What the parts of the workflow engine cost, without a cluster around them. Depends on {@code raftoral-workflow}. */
+/** Benchmarks of the workflow engine's components, without a cluster. */
 @NullMarked
 package io.raftoral.benchmarks.workflow;
 

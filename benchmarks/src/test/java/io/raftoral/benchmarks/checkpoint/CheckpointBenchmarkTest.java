@@ -18,7 +18,7 @@ import org.openjdk.jmh.runner.options.OptionsBuilder;
 import org.openjdk.jmh.runner.options.TimeValue;
 import org.openjdk.jmh.runner.options.VerboseMode;
 
-/** That JMH gets figures from a cluster, not how good they are. */
+/** Checks that the JMH benchmarks produce results, without asserting their speed. */
 @NullMarked
 class CheckpointBenchmarkTest {
   private static final String PLACE = "raftoral.bench.dir";

@@ -21,10 +21,7 @@ import picocli.CommandLine;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/**
- * Every benchmark, very short: that it measures something, says it, and leaves nothing behind. Not
- * how fast it is.
- */
+/** Runs the benchmarks briefly, and checks that they report results and delete their data. */
 @NullMarked
 @Execution(ExecutionMode.CONCURRENT)
 class BenchCommandTest {
@@ -153,7 +150,7 @@ class BenchCommandTest {
   void failoverTakesNoLessThanItMust() throws IOException {
     runSuccessfully("failover --history 10 --open 2 --kills 1 --election-timeout-ms 300");
 
-    // The lease of the killed leader has to run out; sooner would be wrong.
+    // A failover before the killed leader's lease expires would be a bug.
     assertThat(figures())
         .singleElement()
         .satisfies(each -> assertThat(each.path("min_ms").asLong()).isGreaterThan(100));

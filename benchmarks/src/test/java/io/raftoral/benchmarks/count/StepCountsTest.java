@@ -10,7 +10,7 @@ import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
-/** Steps cost what was committed. Counts alone: times belong to a machine. */
+/** Compares the costs per step with the checked-in baseline. */
 @NullMarked
 class StepCountsTest {
   private final StringWriter out = new StringWriter();

@@ -92,7 +92,7 @@ class ClosedLoopTest {
                 })
             .pace(1_000)
             .run(0, 1);
-    // Those that should have begun in the first half of the stall are late by the other half.
+    // Operations scheduled in the first half of the stall are at least 100 ms late.
     assertThat(
             outcome
                 .latencies()

@@ -11,13 +11,13 @@ import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
-/** Three node processes, to be killed and started again. */
+/** Three node processes whose status is read through the CLI. */
 final class ProcessCluster implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final int HEAP_MB = 256;
 
   static {
-    // What is true already need not be waited for.
+    // Check conditions immediately.
     Awaitility.setDefaultPollDelay(Duration.ZERO);
   }
 
@@ -40,10 +40,7 @@ final class ProcessCluster implements AutoCloseable {
     return nodes;
   }
 
-  /**
-   * Nodes that are started together keep their logs in the same way; those that are started next,
-   * in the other.
-   */
+  /** Alternates the log store type with each call. */
   void start(List<String> names) throws IOException, InterruptedException {
     LogStoreType[] types = LogStoreType.values();
     nodes.start(names, "--log-store", types[starts++ % types.length].toString());
@@ -55,12 +52,12 @@ final class ProcessCluster implements AutoCloseable {
 
   JsonNode status() {
     CommandLineClient.Result status = client.run("cluster", "status", "--json");
-    // Between two leaders there is none for a moment.
+    // The exit code is 1 during an election.
     assertThat(status.exitCode()).as(status.err()).isIn(0, 1);
     return status.json();
   }
 
-  /** Waits until a node says that it leads, and is active; returns its name. */
+  /** Waits for an active leader, and returns its name. */
   String awaitLeader() {
     Awaitility.await("a leader")
         .atMost(PATIENCE)
@@ -73,10 +70,7 @@ final class ProcessCluster implements AutoCloseable {
     return leader == null ? awaitLeader() : leader;
   }
 
-  /**
-   * Waits until all nodes vote. A founder that is late does not at first, and until then the others
-   * need each other.
-   */
+  /** Waits until all nodes vote. A node that misses the bootstrap is a learner at first. */
   void awaitVotes() {
     Awaitility.await("all nodes vote")
         .atMost(PATIENCE)
