@@ -1,6 +1,6 @@
 package io.raftoral.compatibility;
 
-import io.raftoral.benchmarks.load.OtherJvm;
+import io.raftoral.benchmarks.load.ChildJvm;
 import io.raftoral.server.RaftServerBuilder.LogStorageType;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -82,7 +82,7 @@ final class Fixtures {
     List<String> compile =
         new ArrayList<>(
             List.of(
-                OtherJvm.tool("javac"),
+                ChildJvm.tool("javac"),
                 "-parameters",
                 "-proc:none",
                 "-d",

@@ -1,7 +1,7 @@
 package io.raftoral.compatibility;
 
+import io.raftoral.benchmarks.load.ChildJvm;
 import io.raftoral.benchmarks.load.ChildProcess;
-import io.raftoral.benchmarks.load.OtherJvm;
 import java.io.File;
 import java.io.IOException;
 import java.net.URI;
@@ -17,14 +17,16 @@ import java.util.stream.Stream;
  */
 final class Jvm {
 
-  private static final List<String> TODAY = List.of(OtherJvm.CLASS_PATH.split(File.pathSeparator));
+  private static final List<String> CURRENT_ENTRIES =
+      List.of(ChildJvm.CLASS_PATH.split(File.pathSeparator));
 
   private Jvm() {}
 
   /** Returns a release's jars and the current libraries. */
   static String classPath(Release release) {
     Stream<String> libraries =
-        TODAY.stream().filter(entry -> entry.endsWith(".jar") && !isOwn(Path.of(entry)));
+        CURRENT_ENTRIES.stream()
+            .filter(entry -> entry.endsWith(".jar") && !isRaftoralJar(Path.of(entry)));
     return Stream.concat(release.jars().stream().map(Path::toString), libraries)
         .collect(Collectors.joining(File.pathSeparator));
   }
@@ -38,7 +40,7 @@ final class Jvm {
   /** Returns the command that runs a main class of a program. */
   static List<String> command(String classPath, Path program, String main, String... args) {
     String path = classPath + File.pathSeparator + program;
-    return OtherJvm.command(OtherJvm.quickStartFlags(256), path, main, List.of(args));
+    return ChildJvm.command(ChildJvm.quickStartFlags(256), path, main, List.of(args));
   }
 
   /** Runs a command and returns its output. The timeout allows for building a release. */
@@ -46,7 +48,7 @@ final class Jvm {
     return ChildProcess.run(directory, Duration.ofHours(1), command);
   }
 
-  private static boolean isOwn(Path jar) {
+  private static boolean isRaftoralJar(Path jar) {
     return jar.getFileName().toString().startsWith("raftoral-");
   }
 }

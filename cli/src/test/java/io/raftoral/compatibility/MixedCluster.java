@@ -2,9 +2,9 @@ package io.raftoral.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.benchmarks.load.ChildJvm;
 import io.raftoral.benchmarks.load.ChildProcess;
 import io.raftoral.benchmarks.load.ClusterProcesses;
-import io.raftoral.benchmarks.load.OtherJvm;
 import io.raftoral.workflow.ClusterStatus;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.Owners;
@@ -28,7 +28,7 @@ import org.awaitility.Awaitility;
 /** Three processes that run a release's program, each on that release or the current code. */
 final class MixedCluster extends ClusterProcesses {
 
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   static {
     // Check conditions immediately.
@@ -48,7 +48,7 @@ final class MixedCluster extends ClusterProcesses {
       throws IOException, InterruptedException {
     super(directory);
     this.release = release;
-    client = RaftoralClient.connect(addresses(), PATIENCE);
+    client = RaftoralClient.connect(addresses(), TIMEOUT);
     String old = Jvm.classPath(release) + File.pathSeparator + Jvm.testClasses();
     for (String name : NAMES) {
       start(name, old, owners == Owners.LEADER ? Program.MAIN : ShopWithOwners.class.getName());
@@ -66,7 +66,7 @@ final class MixedCluster extends ClusterProcesses {
   List<Integer> queryEachNode(String workflowId, String query) {
     List<Integer> results = new ArrayList<>();
     for (String address : addresses()) {
-      try (RaftoralClient single = RaftoralClient.connect(List.of(address), PATIENCE)) {
+      try (RaftoralClient single = RaftoralClient.connect(List.of(address), TIMEOUT)) {
         results.add(single.handle(workflowId).query(query, Integer.class));
       }
     }
@@ -79,16 +79,16 @@ final class MixedCluster extends ClusterProcesses {
   }
 
   void startToday(String name) throws IOException, InterruptedException {
-    start(name, OtherJvm.CLASS_PATH, Program.MAIN).awaitReady();
+    start(name, ChildJvm.CLASS_PATH, Program.MAIN).awaitReady();
   }
 
   /** Starts a node on the current code with {@code Owners.EVERY_NODE}. */
   void startWithOwners(String name) throws IOException, InterruptedException {
-    start(name, OtherJvm.CLASS_PATH, ShopWithOwners.class.getName()).awaitReady();
+    start(name, ChildJvm.CLASS_PATH, ShopWithOwners.class.getName()).awaitReady();
   }
 
   void awaitOutput(String name, String text) {
-    Awaitility.await(text).atMost(PATIENCE).until(() -> process(name).output().contains(text));
+    Awaitility.await(text).atMost(TIMEOUT).until(() -> process(name).output().contains(text));
   }
 
   NodeStatus status(String name) {
@@ -105,7 +105,7 @@ final class MixedCluster extends ClusterProcesses {
   /** Waits for a single active leader, and returns its name. */
   String leader() {
     return Awaitility.await("a leader")
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .ignoreExceptionsInstanceOf(RaftoralException.class)
         .until(
             () ->
@@ -120,7 +120,7 @@ final class MixedCluster extends ClusterProcesses {
   /** Waits until every node is reachable and its status matches. */
   void awaitEachNode(String what, Predicate<NodeStatus> condition) {
     Awaitility.await(what)
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .ignoreExceptionsInstanceOf(RaftoralException.class)
         .until(
             () -> client.clusterStatus().nodes(),
@@ -131,7 +131,7 @@ final class MixedCluster extends ClusterProcesses {
   void awaitEqualStates() {
     ClusterStatus status =
         Awaitility.await("all nodes at one index")
-            .atMost(PATIENCE)
+            .atMost(TIMEOUT)
             .ignoreExceptionsInstanceOf(RaftoralException.class)
             .until(
                 client::clusterStatus,
@@ -148,7 +148,7 @@ final class MixedCluster extends ClusterProcesses {
   Map<String, String> serveOldClient(String prefix) throws IOException, InterruptedException {
     List<String> arguments = new ArrayList<>(List.of(prefix));
     arguments.addAll(addresses());
-    String said =
+    String output =
         Jvm.run(
             directory(),
             Jvm.command(
@@ -157,7 +157,8 @@ final class MixedCluster extends ClusterProcesses {
                 "shop.Customer",
                 arguments.toArray(String[]::new)));
     String mark = "end of ";
-    return said.lines()
+    return output
+        .lines()
         .filter(line -> line.startsWith(mark))
         .map(line -> line.substring(mark.length()).split(": ", 2))
         .collect(Collectors.toMap(end -> end[0], end -> end[1]));

@@ -119,7 +119,7 @@ public class CheckpointBenchmark {
     /** Discards the commits made between iterations. */
     @Setup(Level.Iteration)
     public void begin() {
-      workflows().forget();
+      workflows().discardBatches();
     }
   }
 

@@ -33,7 +33,7 @@ public final class AssigningWorkflows implements AutoCloseable {
   private static final String ID = "run";
 
   /** The journal length at which a workflow continues as new. */
-  private static final int JOURNAL = 10_000;
+  private static final int MAX_JOURNAL_LENGTH = 10_000;
 
   private static final Duration RETENTION = Duration.ofSeconds(2);
 
@@ -43,11 +43,11 @@ public final class AssigningWorkflows implements AutoCloseable {
   private final EngineCluster cluster;
   private final SampleOrders values;
   private final int batch;
-  private final Map<String, Turn> turns;
+  private final Map<String, Handshake> handshakes;
   private final Semaphore batches = new Semaphore(0);
 
   /** Synchronizes a caller with its workflow. */
-  private record Turn(Semaphore asked, Semaphore answered) {}
+  private record Handshake(Semaphore requested, Semaphore committed) {}
 
   /**
    * Starts the nodes in an empty directory, and then the workflows.
@@ -75,7 +75,7 @@ public final class AssigningWorkflows implements AutoCloseable {
     AssigningWorkflows started = new AssigningWorkflows(directory, log, callers, valueBytes, batch);
     boolean complete = false;
     try {
-      new Crowd<>(started.cluster.client(), started.type(() -> false), count -> {})
+      new BulkStarter<>(started.cluster.client(), started.type(() -> false), count -> {})
           .start(ID, workflows, 0);
       complete = true;
       return started;
@@ -90,12 +90,12 @@ public final class AssigningWorkflows implements AutoCloseable {
       Path directory, LogStoreType log, int callers, int valueBytes, int batch) {
     this.batch = batch;
     values = new SampleOrders(valueBytes);
-    turns =
+    handshakes =
         IntStream.range(0, callers)
             .mapToObj(AssigningWorkflows::id)
             .collect(
                 Collectors.toMap(
-                    Function.identity(), id -> new Turn(new Semaphore(0), new Semaphore(0))));
+                    Function.identity(), id -> new Handshake(new Semaphore(0), new Semaphore(0))));
     cluster =
         EngineCluster.start(
             NODES,
@@ -125,20 +125,20 @@ public final class AssigningWorkflows implements AutoCloseable {
   private int run(WorkflowContext context, int input, BooleanSupplier active) {
     ReplicatedVar<SampleOrder> variable =
         context.replicated("v", SampleOrder.class, new SampleOrder("", List.of()));
-    Turn turn = turns.get(context.workflowId());
+    Handshake handshake = handshakes.get(context.workflowId());
     long step = 0;
-    while (context.journalLength() < JOURNAL) {
+    while (context.journalLength() < MAX_JOURNAL_LENGTH) {
       // Read once, so that a new leader does not complete a request that it never took.
-      boolean counts = active.getAsBoolean();
-      if (counts && turn != null) {
-        turn.asked().acquireUninterruptibly();
+      boolean isLeader = active.getAsBoolean();
+      if (isLeader && handshake != null) {
+        handshake.requested().acquireUninterruptibly();
       }
       for (int i = 0; i < batch; i++) {
         variable.set(values.forStep(context.workflowId(), step++));
       }
       context.commit();
-      if (counts) {
-        (turn == null ? batches : turn.answered()).release();
+      if (isLeader) {
+        (handshake == null ? batches : handshake.committed()).release();
       }
     }
     return context.continueAsNew(input);
@@ -150,19 +150,19 @@ public final class AssigningWorkflows implements AutoCloseable {
   }
 
   /** Discards the batches committed so far. */
-  public void forget() {
+  public void discardBatches() {
     batches.drainPermits();
   }
 
   /** Lets the workflow of {@code caller} (from 0) assign a batch, and waits for the commit. */
   public void assign(int caller) throws InterruptedException {
-    @Nullable Turn turn = turns.get(id(caller));
-    if (turn == null) {
+    @Nullable Handshake handshake = handshakes.get(id(caller));
+    if (handshake == null) {
       throw new IllegalArgumentException(
-          "there are " + turns.size() + " callers, none of them number " + caller);
+          "there are " + handshakes.size() + " callers, none of them number " + caller);
     }
-    turn.asked().release();
-    await(turn.answered());
+    handshake.requested().release();
+    await(handshake.committed());
   }
 
   private static void await(Semaphore commit) throws InterruptedException {

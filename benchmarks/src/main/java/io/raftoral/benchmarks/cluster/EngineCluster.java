@@ -35,7 +35,7 @@ public final class EngineCluster implements AutoCloseable {
   public static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(2);
 
   /** The timeout of operations whose duration depends on the amount of data. */
-  private static final Duration LONG = Duration.ofMinutes(10);
+  private static final Duration DATA_TIMEOUT = Duration.ofMinutes(10);
 
   private static final Duration CLIENT_TIMEOUT = Duration.ofMinutes(10);
   private static final int MAX_REQUESTS = 20_000;
@@ -49,7 +49,7 @@ public final class EngineCluster implements AutoCloseable {
   private final Consumer<NodeBuilder> settings;
   private final SortedMap<String, String> addresses = new TreeMap<>();
   private final Map<String, RaftoralNode> running = new TreeMap<>();
-  private final Watch watch = new Watch();
+  private final LeaderTracker tracker = new LeaderTracker();
 
   /**
    * Starts nodes {@code n1}, {@code n2}, … and waits until all have caught up. The directory is
@@ -118,10 +118,10 @@ public final class EngineCluster implements AutoCloseable {
             .clientTimeout(CLIENT_TIMEOUT)
             .maxConcurrentRequests(MAX_REQUESTS)
             .maxJournal(MAX_JOURNAL)
-            .listener(watch);
-    types.apply(() -> name.equals(watch.active)).forEach(builder::register);
+            .listener(tracker);
+    types.apply(() -> name.equals(tracker.active)).forEach(builder::register);
     settings.accept(builder);
-    watch.started(name);
+    tracker.started(name);
     running.put(name, builder.start());
   }
 
@@ -135,8 +135,8 @@ public final class EngineCluster implements AutoCloseable {
 
   /** Waits for an active leader, and returns its name. */
   public String awaitActive() {
-    Await.until("an active node", () -> watch.check() && watch.active != null);
-    return Objects.requireNonNull(watch.active);
+    Await.until("an active node", () -> tracker.check() && tracker.active != null);
+    return Objects.requireNonNull(tracker.active);
   }
 
   /** Returns the embedded client of the current leader. */
@@ -166,7 +166,7 @@ public final class EngineCluster implements AutoCloseable {
   public Kill killActive() {
     String name = awaitActive();
     RaftoralNode victim = node(name);
-    watch.forget(name);
+    tracker.markKilled(name);
     long at = System.nanoTime();
     victim.kill();
     running.remove(name);
@@ -190,14 +190,15 @@ public final class EngineCluster implements AutoCloseable {
    * How many checkpoints, starts and ends the active nodes have applied since the cluster started.
    */
   public long activeCheckpoints() {
-    return watch.checkpoints.sum();
+    return tracker.checkpoints.sum();
   }
 
   /** Waits until a checkpoint is applied on an active node after the last kill. */
   public Resumption awaitCheckpoint() {
     Await.until(
-        "a checkpoint after the last kill", () -> watch.check() && watch.firstCheckpointNanos != 0);
-    return new Resumption(watch.activatedNanos, watch.firstCheckpointNanos);
+        "a checkpoint after the last kill",
+        () -> tracker.check() && tracker.firstCheckpointNanos != 0);
+    return new Resumption(tracker.activatedNanos, tracker.firstCheckpointNanos);
   }
 
   /** When the new leader became active, and when it applied its first checkpoint. */
@@ -210,8 +211,8 @@ public final class EngineCluster implements AutoCloseable {
   public void awaitLength(String id, long checkpoints) {
     Await.until(
         checkpoints + " checkpoints of run " + id,
-        LONG,
-        () -> watch.check() && watch.lengths.getOrDefault(id, 0L) > checkpoints);
+        DATA_TIMEOUT,
+        () -> tracker.check() && tracker.lengths.getOrDefault(id, 0L) > checkpoints);
   }
 
   /** Waits until {@code node} has applied what the active node had applied when this was called. */
@@ -219,8 +220,8 @@ public final class EngineCluster implements AutoCloseable {
     long target = measurements(awaitActive()).engine().appliedIndex();
     Await.until(
         node + " to catch up",
-        LONG,
-        () -> watch.check() && measurements(node).engine().appliedIndex() >= target);
+        DATA_TIMEOUT,
+        () -> tracker.check() && measurements(node).engine().appliedIndex() >= target);
   }
 
   /** Waits until all running nodes have reached the leader's current applied index. */
@@ -258,7 +259,7 @@ public final class EngineCluster implements AutoCloseable {
   }
 
   /** Tracks the active leader and counts its checkpoints. */
-  private static final class Watch implements NodeListener {
+  private static final class LeaderTracker implements NodeListener {
     private final LongAdder checkpoints = new LongAdder();
     private final Map<String, Long> lengths = new ConcurrentHashMap<>();
     private volatile @Nullable String active;
@@ -268,7 +269,7 @@ public final class EngineCluster implements AutoCloseable {
     private volatile long firstCheckpointNanos;
 
     /** Ignores the events of a killed node until it restarts. */
-    void forget(String node) {
+    void markKilled(String node) {
       killed = node;
       active = null;
       firstCheckpointNanos = 0;

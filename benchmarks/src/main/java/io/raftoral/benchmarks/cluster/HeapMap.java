@@ -32,7 +32,7 @@ final class HeapMap implements MapState {
   private static final int BUFFER_BYTES = 256 << 10;
 
   /** The pause after each buffer, which limits a dump to 64 MiB per second. */
-  private static final long REST_NANOS = 4_000_000;
+  private static final long PAUSE_NANOS = 4_000_000;
 
   private final HeapValues values = new HeapValues();
   private final Path file;
@@ -73,9 +73,9 @@ final class HeapMap implements MapState {
 
   private void dump(long index) {
     boolean first = (dumps++ & 1) == 0;
-    Path over = file.resolveSibling(file.getFileName() + (first ? ".a" : ".b"));
+    Path target = file.resolveSibling(file.getFileName() + (first ? ".a" : ".b"));
     try (FileChannel channel =
-        FileChannel.open(over, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+        FileChannel.open(target, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
       ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
       // The index is written last, and marks the dump as complete.
       buffer.putLong(0);
@@ -96,7 +96,7 @@ final class HeapMap implements MapState {
     } catch (ClosedByInterruptException closed) {
       // The benchmark is over, and the map is not needed any more.
     } catch (IOException e) {
-      throw new UncheckedIOException("the map cannot be written to " + over, e);
+      throw new UncheckedIOException("the map cannot be written to " + target, e);
     }
   }
 
@@ -119,7 +119,7 @@ final class HeapMap implements MapState {
     }
     channel.force(false);
     buffer.clear();
-    LockSupport.parkNanos(REST_NANOS);
+    LockSupport.parkNanos(PAUSE_NANOS);
   }
 
   @Override

@@ -28,12 +28,12 @@ import org.jspecify.annotations.Nullable;
 public final class LimitedLoad implements AutoCloseable {
   private static final int STEPS = 100;
 
-  private static final int AT_A_TIME = 100;
+  private static final int MAX_RUNNING = 100;
 
   /** About four times the throughput of two cores. */
   private static final int RATE_PER_SECOND = 200_000;
 
-  private static final double FOR_EVER_SECONDS = 1e7;
+  private static final double FOREVER_SECONDS = 1e7;
 
   /** The limit on the side effects' queue. */
   public enum Limit {
@@ -58,19 +58,19 @@ public final class LimitedLoad implements AutoCloseable {
     private QueueLimits limits() {
       return switch (this) {
         case NONE -> QueueLimits.NONE;
-        case RUNNING -> QueueLimits.atMost(AT_A_TIME);
+        case RUNNING -> QueueLimits.atMost(MAX_RUNNING);
         case RATE -> QueueLimits.NONE.withRate(RATE_PER_SECOND, Duration.ofSeconds(1));
         case KEY -> QueueLimits.NONE.withRunningPerKey(1);
-        case BOTH -> QueueLimits.atMost(AT_A_TIME).withRunningPerKey(1);
+        case BOTH -> QueueLimits.atMost(MAX_RUNNING).withRunningPerKey(1);
       };
     }
   }
 
   /** The number of side effects in a measurement window, and this process's resource usage. */
-  public record Turn(long effects, Usage usage) {}
+  public record Sample(long effects, Usage usage) {}
 
   private final SampleOrders values;
-  private final @Nullable EchoService called;
+  private final @Nullable EchoService service;
   private final LongAdder effects = new LongAdder();
   private final WorkflowLoad load;
   private final FutureTask<?> running;
@@ -80,12 +80,12 @@ public final class LimitedLoad implements AutoCloseable {
    * Starts the nodes and the concurrent workflows.
    *
    * @param valueBytes the JSON size of a side effect's result
-   * @param called the service to which each side effect sends its value, or null
+   * @param service the service to which each side effect sends its value, or null
    */
   public LimitedLoad(
-      int nodes, Path directory, int concurrent, int valueBytes, @Nullable EchoService called) {
+      int nodes, Path directory, int concurrent, int valueBytes, @Nullable EchoService service) {
     values = new SampleOrders(valueBytes);
-    this.called = called;
+    this.service = service;
     load =
         new WorkflowLoad(
             nodes,
@@ -96,20 +96,20 @@ public final class LimitedLoad implements AutoCloseable {
     for (Limit each : Limit.values()) {
       load.putQueue(each.label(), each.limits());
     }
-    running = new FutureTask<>(() -> load.runLast(concurrent, FOR_EVER_SECONDS, 0));
+    running = new FutureTask<>(() -> load.runLast(concurrent, FOREVER_SECONDS, 0));
     Thread.ofPlatform().name("load").daemon().start(running);
   }
 
   private int run(WorkflowContext context, int steps) {
-    Effect<SampleOrder> free = context.sideEffect("e", SampleOrder.class, _ -> body());
+    Effect<SampleOrder> unlimited = context.sideEffect("e", SampleOrder.class, _ -> body());
     for (int step = 0; step < steps; step++) {
       Limit now = limit;
       Effect<SampleOrder> effect =
           switch (now) {
-            case NONE -> free;
-            case RUNNING, RATE -> free.withLimit(QueueEntry.in(now.label()));
+            case NONE -> unlimited;
+            case RUNNING, RATE -> unlimited.withLimit(QueueEntry.in(now.label()));
             case KEY, BOTH ->
-                free.withLimit(
+                unlimited.withLimit(
                     QueueEntry.in(now.label()).withKey(context.workflowId() + "/" + step));
           };
       effect.call();
@@ -119,24 +119,25 @@ public final class LimitedLoad implements AutoCloseable {
 
   private SampleOrder body() throws IOException, InterruptedException {
     SampleOrder result = values.next();
-    if (called != null) {
-      called.call(result.json());
+    if (service != null) {
+      service.call(result.json());
     }
     effects.increment();
     return result;
   }
 
   /** Switches to a limit, and measures after a warm-up. */
-  public Turn turn(Limit wanted, Duration warm, Duration measured) throws InterruptedException {
+  public Sample measure(Limit wanted, Duration warm, Duration measured)
+      throws InterruptedException {
     limit = wanted;
-    pass(warm);
+    runFor(warm);
     Usage before = Usage.now();
     long effectsBefore = effects.sum();
-    pass(measured);
-    return new Turn(effects.sum() - effectsBefore, Usage.now().since(before).own());
+    runFor(measured);
+    return new Sample(effects.sum() - effectsBefore, Usage.now().since(before).own());
   }
 
-  private void pass(Duration time) throws InterruptedException {
+  private void runFor(Duration time) throws InterruptedException {
     try {
       running.get(time.toNanos(), TimeUnit.NANOSECONDS);
     } catch (TimeoutException stillRuns) {

@@ -67,10 +67,10 @@ public final class MapCluster implements Workload.Paced {
    * @param commands the commands that leaders appended
    * @param entries the log entries into which these commands were batched
    */
-  public record Work(
+  public record Counters(
       long commands, long entries, long syncs, long logBytes, long frames, long sentBytes) {
-    public Work since(Work earlier) {
-      return new Work(
+    public Counters since(Counters earlier) {
+      return new Counters(
           commands - earlier.commands,
           entries - earlier.entries,
           syncs - earlier.syncs,
@@ -111,7 +111,7 @@ public final class MapCluster implements Workload.Paced {
   }
 
   private @Nullable MapNode leader(int group) {
-    return nodes.stream().filter(node -> node.machine(group).leads()).findFirst().orElse(null);
+    return nodes.stream().filter(node -> node.machine(group).isLeader()).findFirst().orElse(null);
   }
 
   /** Transfers the leadership of all groups to the first node, and waits for it. */
@@ -126,7 +126,7 @@ public final class MapCluster implements Workload.Paced {
               leader.group(number).transferLeadership(1);
             }
             return nodes.stream()
-                .allMatch(node -> node.machine(number).leads() == (node == nodes.getFirst()));
+                .allMatch(node -> node.machine(number).isLeader() == (node == nodes.getFirst()));
           });
     }
   }
@@ -145,8 +145,8 @@ public final class MapCluster implements Workload.Paced {
 
   /** Makes sequential assignments, with a pause before each. */
   public void assign(int count, int valueBytes, Duration pause) throws InterruptedException {
-    Semaphore ended = new Semaphore(0);
-    report((numbers, some) -> ended.release(some));
+    Semaphore completed = new Semaphore(0);
+    setListener((numbers, some) -> completed.release(some));
     Group leading = leading()[0];
     ProposalListener refusals =
         new Refusals(
@@ -157,13 +157,13 @@ public final class MapCluster implements Workload.Paced {
       for (int i = 0; i < count; i++) {
         Thread.sleep(pause);
         leading.propose(Assignments.command(i, valueBytes), refusals);
-        if (!ended.tryAcquire(STUCK_SECONDS, TimeUnit.SECONDS)) {
+        if (!completed.tryAcquire(STUCK_SECONDS, TimeUnit.SECONDS)) {
           throw new IllegalStateException(
               "an assignment did not complete within " + STUCK_SECONDS + " s");
         }
       }
     } finally {
-      report(null);
+      setListener(null);
     }
   }
 
@@ -192,25 +192,25 @@ public final class MapCluster implements Workload.Paced {
 
   private ClosedLoop.Outcome measure(ClosedLoop loop, double warmSeconds, double seconds)
       throws InterruptedException {
-    report(loop::completed);
+    setListener(loop::completed);
     try {
       return loop.run(warmSeconds, seconds);
     } finally {
-      report(null);
+      setListener(null);
     }
   }
 
-  private void report(MapMachine.@Nullable Ended listener) {
+  private void setListener(MapMachine.@Nullable CompletionListener listener) {
     for (MapNode node : nodes) {
       for (int group = 1; group <= options.groups(); group++) {
-        node.machine(group).report(listener);
+        node.machine(group).setListener(listener);
       }
     }
   }
 
   /** Returns the totals of all nodes. */
-  public Work work() {
-    return new Work(
+  public Counters counters() {
+    return new Counters(
         sum(node -> node.driverStats().commands()),
         sum(node -> node.driverStats().entries()),
         sum(node -> node.logStats().syncs()),

@@ -20,15 +20,15 @@ final class MapMachine implements StateMachine, AutoCloseable {
   private final int group;
   private final MapState map;
   private SnapshotMetadata applied = SnapshotMetadata.EMPTY;
-  private long[] ended = new long[1024];
+  private long[] completed = new long[1024];
   private volatile boolean leads;
-  private volatile @Nullable Ended listener;
+  private volatile @Nullable CompletionListener listener;
 
   /** Receives the operations that the leader has applied. */
   @FunctionalInterface
-  interface Ended {
+  interface CompletionListener {
     /** Reports the first {@code count} elements of an array that the caller reuses. */
-    void ended(long[] numbers, int count);
+    void completed(long[] numbers, int count);
   }
 
   MapMachine(int group, MapState map) {
@@ -36,11 +36,11 @@ final class MapMachine implements StateMachine, AutoCloseable {
     this.map = map;
   }
 
-  void report(@Nullable Ended to) {
+  void setListener(@Nullable CompletionListener to) {
     listener = to;
   }
 
-  boolean leads() {
+  boolean isLeader() {
     return leads;
   }
 
@@ -61,10 +61,10 @@ final class MapMachine implements StateMachine, AutoCloseable {
             bytes += command.length;
             ByteBuffer fields = ByteBuffer.wrap(command);
             map.assign(fields.getInt(), command);
-            if (count == ended.length) {
-              ended = Arrays.copyOf(ended, 2 * count);
+            if (count == completed.length) {
+              completed = Arrays.copyOf(completed, 2 * count);
             }
-            ended[count++] = fields.getLong();
+            completed[count++] = fields.getLong();
           }
         }
         case Committed.Configuration change -> members = change.confState();
@@ -72,9 +72,9 @@ final class MapMachine implements StateMachine, AutoCloseable {
       applied = new SnapshotMetadata(entry.index(), entry.term(), members);
     }
     map.applied(applied.index(), bytes);
-    Ended told = listener;
-    if (leads && told != null) {
-      told.ended(ended, count);
+    CompletionListener current = listener;
+    if (leads && current != null) {
+      current.completed(completed, count);
     }
   }
 

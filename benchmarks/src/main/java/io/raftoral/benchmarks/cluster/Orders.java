@@ -11,23 +11,24 @@ import java.util.function.BooleanSupplier;
 
 /** An order workflow with selectable problems, for populating the console. */
 public final class Orders {
-  private static final RetryPolicy PATIENT = RetryPolicy.exponential(1_000, Duration.ofSeconds(5));
+  private static final RetryPolicy MANY_RETRIES =
+      RetryPolicy.exponential(1_000, Duration.ofSeconds(5));
 
   /** How an order behaves. */
-  public enum Fate {
+  public enum Scenario {
     /** It is paid and shipped. */
     FINE,
     /** The bank declines the first charge: the run fails, and succeeds after a restart. */
     DECLINED,
     /** The bank is unresponsive, so the run keeps retrying. */
-    UNANSWERED,
+    RETRYING,
     /** The run waits for an approval signal. */
-    UNDECIDED,
+    AWAITING_APPROVAL,
     /** One follower diverges from the journal until it replays the run. */
-    MISREAD
+    DIVERGED
   }
 
-  public record Order(int cents, Fate fate) {}
+  public record Order(int cents, Scenario fate) {}
 
   /** The payload of the approval signal. */
   public record Decision(boolean approved, String by) {}
@@ -36,7 +37,7 @@ public final class Orders {
   private final Set<String> declined = ConcurrentHashMap.newKeySet();
 
   /** The IDs of the orders on which a follower has already diverged. */
-  private final Set<String> misread = ConcurrentHashMap.newKeySet();
+  private final Set<String> diverged = ConcurrentHashMap.newKeySet();
 
   /** Returns the workflow type for one node, given a check for whether it is the leader. */
   public WorkflowType<Order, String> type(BooleanSupplier active) {
@@ -48,7 +49,7 @@ public final class Orders {
     String id = context.workflowId();
     ReplicatedVar<Integer> cents = context.replicated("cents", Integer.class, 0);
     cents.set(order.cents());
-    if (order.fate() == Fate.UNDECIDED || order.fate() == Fate.MISREAD) {
+    if (order.fate() == Scenario.AWAITING_APPROVAL || order.fate() == Scenario.DIVERGED) {
       context.<Integer, Integer>onUpdate(
           "change-amount",
           Integer.class,
@@ -58,23 +59,24 @@ public final class Orders {
             return changed;
           });
     }
-    boolean odd = order.fate() == Fate.MISREAD && !active.getAsBoolean() && misread.add(id);
+    boolean diverges =
+        order.fate() == Scenario.DIVERGED && !active.getAsBoolean() && diverged.add(id);
     context
-        .sideEffect(odd ? "invoice" : "charge", String.class, _ -> charge(id, order.fate()))
-        .withRetry(order.fate() == Fate.UNANSWERED ? PATIENT : RetryPolicy.NONE)
+        .sideEffect(diverges ? "invoice" : "charge", String.class, _ -> charge(id, order.fate()))
+        .withRetry(order.fate() == Scenario.RETRYING ? MANY_RETRIES : RetryPolicy.NONE)
         .call();
-    if (order.fate() == Fate.UNDECIDED || order.fate() == Fate.MISREAD) {
+    if (order.fate() == Scenario.AWAITING_APPROVAL || order.fate() == Scenario.DIVERGED) {
       Decision decision = context.receive("decision", Decision.class);
       return decision.approved() ? "shipped" : "refused by " + decision.by();
     }
     return "shipped";
   }
 
-  private String charge(String id, Fate fate) {
-    if (fate == Fate.UNANSWERED) {
+  private String charge(String id, Scenario fate) {
+    if (fate == Scenario.RETRYING) {
       throw new IllegalStateException("the bank does not answer");
     }
-    if (fate == Fate.DECLINED && declined.add(id)) {
+    if (fate == Scenario.DECLINED && declined.add(id)) {
       throw new IllegalArgumentException("the card of " + id + " was declined");
     }
     return "P-" + id;

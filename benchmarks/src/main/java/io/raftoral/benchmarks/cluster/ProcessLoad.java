@@ -1,9 +1,9 @@
 package io.raftoral.benchmarks.cluster;
 
 import io.raftoral.benchmarks.load.Await;
+import io.raftoral.benchmarks.load.ChildJvm;
 import io.raftoral.benchmarks.load.ClosedLoop;
 import io.raftoral.benchmarks.load.ClusterProcesses;
-import io.raftoral.benchmarks.load.OtherJvm;
 import io.raftoral.benchmarks.load.Workload;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.Owners;
@@ -45,7 +45,7 @@ public final class ProcessLoad implements Workload {
       List<String> arguments = NodeArguments.of(processes, name, Owners.LEADER, valueBytes);
       processes.launch(
           name,
-          OtherJvm.command(flags, OtherJvm.CLASS_PATH, ProcessLoad.class.getName(), arguments));
+          ChildJvm.command(flags, ChildJvm.CLASS_PATH, ProcessLoad.class.getName(), arguments));
     }
     processes.awaitReady(ClusterProcesses.NAMES);
     client = RaftoralClient.connect(processes.addresses(), Duration.ofMinutes(1));

@@ -22,7 +22,7 @@ public final class QueueLoad implements Workload {
   private final EngineCluster cluster;
   private final RaftoralClient client;
   private final WorkflowType<Integer, Integer> type;
-  private final boolean through;
+  private final boolean awaitResults;
   private final ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor();
   private final AtomicLong runs = new AtomicLong();
 
@@ -31,15 +31,15 @@ public final class QueueLoad implements Workload {
    *
    * @param running the queue's concurrency limit
    * @param valueBytes the JSON size of the side effect's result
-   * @param through whether to await each workflow's result; otherwise the queue is paused
+   * @param awaitResults whether to await each workflow's result; otherwise the queue is paused
    */
-  public QueueLoad(int nodes, Path directory, int running, int valueBytes, boolean through) {
+  public QueueLoad(int nodes, Path directory, int running, int valueBytes, boolean awaitResults) {
     type = new StepWorkflows(valueBytes).type(StepWorkflows.Kind.EFFECT);
     cluster = EngineCluster.start(nodes, ELECTION_TIMEOUT, directory, List.of(type));
     client = cluster.client();
-    this.through = through;
+    this.awaitResults = awaitResults;
     cluster.putQueue(QUEUE, QueueLimits.atMost(running).withWaiting(Integer.MAX_VALUE));
-    if (!through) {
+    if (!awaitResults) {
       client.queues().pause(QUEUE);
     }
   }
@@ -53,7 +53,7 @@ public final class QueueLoad implements Workload {
   private void enqueue() {
     StartOptions queued = StartOptions.DEFAULT.withQueue(QueueEntry.in(QUEUE));
     var handle = client.start(type, "run-" + runs.getAndIncrement(), 1, queued);
-    if (through) {
+    if (awaitResults) {
       handle.result();
     }
   }

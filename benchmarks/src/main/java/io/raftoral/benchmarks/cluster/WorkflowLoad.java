@@ -22,7 +22,7 @@ public final class WorkflowLoad implements Workload.Paced {
   /** Long enough that a run is not deleted before its client has read the result. */
   private static final Duration RETENTION = Duration.ofSeconds(20);
 
-  private static final double FIRST_ENDS_SECONDS = 2;
+  private static final double RAMP_UP_SECONDS = 2;
 
   /** A run has a checkpoint for each step, and one each for its start and its end. */
   private static final int OTHER_CHECKPOINTS = 2;
@@ -66,7 +66,7 @@ public final class WorkflowLoad implements Workload.Paced {
   @Override
   public ClosedLoop.Outcome runPaced(int concurrent, double perSecond, double seconds)
       throws InterruptedException {
-    return loop(concurrent).pace(perSecond).run(FIRST_ENDS_SECONDS, seconds);
+    return loop(concurrent).pace(perSecond).run(RAMP_UP_SECONDS, seconds);
   }
 
   @Override
@@ -78,7 +78,7 @@ public final class WorkflowLoad implements Workload.Paced {
   /** Like {@link #run}, but leaves workflows open at the end. Only {@link #close} may follow. */
   public ClosedLoop.Outcome runLast(int concurrent, double warmSeconds, double seconds)
       throws InterruptedException {
-    return loop(concurrent).leaving().run(warmSeconds, seconds);
+    return loop(concurrent).withoutDraining().run(warmSeconds, seconds);
   }
 
   private ClosedLoop loop(int concurrent) {

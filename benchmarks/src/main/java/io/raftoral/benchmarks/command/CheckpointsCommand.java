@@ -133,18 +133,18 @@ final class CheckpointsCommand extends InProcessCommand {
         }
         if (prewarmSeconds > 0) {
           progress(name(setup) + ": warming up for " + prewarmSeconds + " s");
-          int most = outstanding.stream().mapToInt(Integer::intValue).max().orElse(1);
-          cluster.run(Math.min(256, most), prewarmSeconds, 0.1);
+          int max = outstanding.stream().mapToInt(Integer::intValue).max().orElse(1);
+          cluster.run(Math.min(256, max), prewarmSeconds, 0.1);
         }
       }
       for (int each : outstanding) {
         for (Setup setup : setups) {
           progress(name(setup) + ": " + each + " outstanding: " + (warmSeconds + seconds) + " s");
           MapCluster cluster = Objects.requireNonNull(clusters.get(setup));
-          MapCluster.Work before = cluster.work();
+          MapCluster.Counters before = cluster.counters();
           ClosedLoop.Outcome outcome = cluster.run(each, warmSeconds, seconds);
-          MapCluster.Work work = cluster.work().since(before);
-          report(setup, each, outcome, work);
+          MapCluster.Counters counters = cluster.counters().since(before);
+          report(setup, each, outcome, counters);
           rates.computeIfAbsent(setup, key -> new ArrayList<>()).add(outcome.perSecond());
         }
       }
@@ -188,24 +188,26 @@ final class CheckpointsCommand extends InProcessCommand {
             rates.keySet(),
             Comparator.comparing((Setup each) -> each.log() != LogStoreType.SEGMENTS)
                 .thenComparingInt(Setup::groups));
-    List<Double> usual = Objects.requireNonNull(rates.remove(base));
+    List<Double> baseline = Objects.requireNonNull(rates.remove(base));
     rates.forEach(
         (setup, own) -> {
           List<String> ratios = new ArrayList<>();
           for (int i = 0; i < outstanding.size(); i++) {
-            ratios.add(String.format("%.2f at %d", own.get(i) / usual.get(i), outstanding.get(i)));
+            ratios.add(
+                String.format("%.2f at %d", own.get(i) / baseline.get(i), outstanding.get(i)));
           }
           String pair = name(setup) + " against " + name(base);
           print("", pair + ", ops/s: " + String.join(", ", ratios) + " outstanding.");
         });
   }
 
-  private void report(Setup setup, int each, ClosedLoop.Outcome outcome, MapCluster.Work work)
+  private void report(
+      Setup setup, int each, ClosedLoop.Outcome outcome, MapCluster.Counters counters)
       throws IOException {
     long ops = outcome.operations();
-    double perEntry = (double) work.commands() / Math.max(1, work.entries());
-    double perSync = (double) work.commands() * nodes() / Math.max(1, work.syncs());
-    double logBytes = (double) work.logBytes() / Math.max(1, work.commands());
+    double perEntry = (double) counters.commands() / Math.max(1, counters.entries());
+    double perSync = (double) counters.commands() * nodes() / Math.max(1, counters.syncs());
+    double logBytes = (double) counters.logBytes() / Math.max(1, counters.commands());
     report(
         result("checkpoints")
             .cell("log", name(setup))
@@ -222,10 +224,10 @@ final class CheckpointsCommand extends InProcessCommand {
             .latency("max ms", "max_us", outcome.micros(100))
             .add("pause ms", "longest_pause_ms", TENTHS, outcome.longestPauseNanos() / 1e6)
             .field("stalls_over_50_ms", outcome.stalls())
-            .add("CPU us/op", "cpu_us_per_op", TENTHS, outcome.usage().cpuMicrosEach(ops))
+            .add("CPU us/op", "cpu_us_per_op", TENTHS, outcome.usage().cpuMicrosPer(ops))
             .add("cores", "cores_used", TENTHS, outcome.usage().cores())
             .field("others_cores", outcome.usage().othersCores())
-            .add("alloc B/op", "alloc_bytes_per_op", WHOLE, outcome.usage().bytesEach(ops))
+            .add("alloc B/op", "alloc_bytes_per_op", WHOLE, outcome.usage().allocatedBytesPer(ops))
             .field("gc_ms", outcome.usage().gcMillis())
             .add("ops/entry", "ops_per_entry", TENTHS, perEntry)
             .add("ops/fsync", "ops_per_fsync", durable ? TENTHS : "-", perSync)

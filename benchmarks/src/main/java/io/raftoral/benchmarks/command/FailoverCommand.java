@@ -3,7 +3,7 @@ package io.raftoral.benchmarks.command;
 import static io.raftoral.benchmarks.command.ResultRow.TENTHS;
 import static io.raftoral.benchmarks.command.ResultRow.WHOLE;
 
-import io.raftoral.benchmarks.cluster.Crowd;
+import io.raftoral.benchmarks.cluster.BulkStarter;
 import io.raftoral.benchmarks.cluster.EngineCluster;
 import io.raftoral.benchmarks.cluster.StepWorkflows;
 import java.io.IOException;
@@ -99,7 +99,7 @@ final class FailoverCommand extends InProcessCommand {
         EngineCluster.start(
             nodes(), Duration.ofMillis(electionTimeoutMs), directory, workflows.all())) {
       progress("history " + history + ", open " + sleepers + ": preparing");
-      new Crowd<>(
+      new BulkStarter<>(
               cluster.client(),
               workflows.sleeper(),
               started -> progress("history " + history + ": opened " + started + " of " + sleepers))

@@ -6,7 +6,7 @@ import static io.raftoral.benchmarks.command.ResultRow.WHOLE;
 import io.raftoral.benchmarks.cluster.StepWorkflows;
 import io.raftoral.benchmarks.cluster.WorkflowLoad;
 import io.raftoral.benchmarks.load.ClosedLoop;
-import io.raftoral.benchmarks.load.Yardstick;
+import io.raftoral.benchmarks.load.IoBaseline;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -69,15 +69,15 @@ final class LatencyCommand extends InProcessCommand {
             nodes(), directory, StepWorkflows.Kind.EFFECT, effects, valueBytes, false)) {
       progress("warming up for " + warmSeconds + " s");
       var _ = load.run(16, 0, warmSeconds);
-      Yardstick before = Yardstick.measure(directory);
+      IoBaseline before = IoBaseline.measure(directory);
       progress("alone: " + seconds + " s");
       ClosedLoop.Outcome alone = load.run(1, 1, seconds);
-      report("alone", alone, before.with(Yardstick.measure(directory)));
+      report("alone", alone, before.averagedWith(IoBaseline.measure(directory)));
       for (int rate : rates) {
-        before = Yardstick.measure(directory);
+        before = IoBaseline.measure(directory);
         progress(rate + " per second: " + seconds + " s");
         ClosedLoop.Outcome outcome = load.runPaced(MAX_OPEN, rate, seconds);
-        report("paced", outcome, before.with(Yardstick.measure(directory)));
+        report("paced", outcome, before.averagedWith(IoBaseline.measure(directory)));
       }
     }
     print(
@@ -88,13 +88,14 @@ final class LatencyCommand extends InProcessCommand {
     return 0;
   }
 
-  private void report(String how, ClosedLoop.Outcome outcome, Yardstick unit) throws IOException {
+  private void report(String arrivals, ClosedLoop.Outcome outcome, IoBaseline unit)
+      throws IOException {
     double units = outcome.micros(50) * 1e3 / unit.nanos();
     report(
         result("latency")
             .field("effects", effects)
             .field("value_bytes", valueBytes)
-            .add("workflows", "arrivals", how)
+            .add("workflows", "arrivals", arrivals)
             .add("per second", "workflows_per_s", WHOLE, outcome.perSecond())
             .latency("p50 ms", "p50_us", outcome.micros(50))
             .latency("p99 ms", "p99_us", outcome.micros(99))

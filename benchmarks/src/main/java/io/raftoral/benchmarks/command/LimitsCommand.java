@@ -6,7 +6,7 @@ import static io.raftoral.benchmarks.command.ResultRow.WHOLE;
 
 import io.raftoral.benchmarks.cluster.LimitedLoad;
 import io.raftoral.benchmarks.cluster.LimitedLoad.Limit;
-import io.raftoral.benchmarks.cluster.LimitedLoad.Turn;
+import io.raftoral.benchmarks.cluster.LimitedLoad.Sample;
 import io.raftoral.benchmarks.load.EchoService;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -37,7 +37,7 @@ final class LimitsCommand extends InProcessCommand {
   /** The time for side effects under the previous limit to finish. */
   private static final Duration SETTLING = Duration.ofMillis(200);
 
-  private static final Duration TURN = Duration.ofMillis(400);
+  private static final Duration WINDOW = Duration.ofMillis(400);
 
   @Option(
       names = "--concurrent",
@@ -82,40 +82,44 @@ final class LimitsCommand extends InProcessCommand {
     Path directory = freshDirectory();
     try (EchoService service = http ? new EchoService(directory) : null;
         LimitedLoad load = new LimitedLoad(nodes(), directory, concurrent, valueBytes, service)) {
-      takeTurns(load, "warming up, round ", warmRounds);
-      report(takeTurns(load, "round ", rounds));
+      measureRounds(load, "warming up, round ", warmRounds);
+      report(measureRounds(load, "round ", rounds));
     }
     return 0;
   }
 
   /** Shuffles each round, so that periodic background work does not always hit the same limit. */
-  private Map<Limit, List<Turn>> takeTurns(LimitedLoad load, String what, int count)
+  private Map<Limit, List<Sample>> measureRounds(LimitedLoad load, String what, int count)
       throws InterruptedException {
-    Map<Limit, List<Turn>> turns = new EnumMap<>(Limit.class);
+    Map<Limit, List<Sample>> samples = new EnumMap<>(Limit.class);
     List<Limit> order = new ArrayList<>(List.of(Limit.values()));
     Random random = new Random(1);
     for (int round = 1; round <= count; round++) {
       progress(what + round + " of " + count);
       Collections.shuffle(order, random);
       for (Limit limit : order) {
-        turns.computeIfAbsent(limit, _ -> new ArrayList<>()).add(load.turn(limit, SETTLING, TURN));
+        samples
+            .computeIfAbsent(limit, _ -> new ArrayList<>())
+            .add(load.measure(limit, SETTLING, WINDOW));
       }
     }
-    return turns;
+    return samples;
   }
 
-  private void report(Map<Limit, List<Turn>> turns) throws IOException {
-    List<Turn> free = Objects.requireNonNull(turns.get(Limit.NONE));
-    for (Map.Entry<Limit, List<Turn>> each : turns.entrySet()) {
-      List<Turn> own = each.getValue();
+  private void report(Map<Limit, List<Sample>> samples) throws IOException {
+    List<Sample> unlimited = Objects.requireNonNull(samples.get(Limit.NONE));
+    for (Map.Entry<Limit, List<Sample>> each : samples.entrySet()) {
+      List<Sample> limited = each.getValue();
       double[] ratios =
           IntStream.range(0, rounds)
               .mapToDouble(
-                  round -> cpuMicros(List.of(own.get(round))) / cpuMicros(List.of(free.get(round))))
+                  round ->
+                      cpuMicros(List.of(limited.get(round)))
+                          / cpuMicros(List.of(unlimited.get(round))))
               .sorted()
               .toArray();
-      double perSecond = 1e9 / perEffect(own, turn -> turn.usage().nanos());
-      double bytes = perEffect(own, turn -> turn.usage().allocatedBytes());
+      double perSecond = 1e9 / perEffect(limited, sample -> sample.usage().nanos());
+      double bytes = perEffect(limited, sample -> sample.usage().allocatedBytes());
       String range = "%.2f to %.2f".formatted(ratios[rounds / 4], ratios[rounds - 1 - rounds / 4]);
       report(
           result("limits")
@@ -123,19 +127,19 @@ final class LimitsCommand extends InProcessCommand {
               .field("http", http)
               .field("concurrent", concurrent)
               .add("effects/s", "effects_per_s", WHOLE, perSecond)
-              .add("CPU us/op", "cpu_us_per_effect", TENTHS, cpuMicros(own))
+              .add("CPU us/op", "cpu_us_per_effect", TENTHS, cpuMicros(limited))
               .add("alloc B/op", "alloc_bytes_per_effect", WHOLE, bytes)
-              .add("ratio", "times", HUNDREDTHS, cpuMicros(own) / cpuMicros(free))
+              .add("ratio", "times", HUNDREDTHS, cpuMicros(limited) / cpuMicros(unlimited))
               .cell("interquartile range", range));
     }
   }
 
-  private static double cpuMicros(List<Turn> turns) {
-    return perEffect(turns, turn -> turn.usage().cpuNanos()) / 1e3;
+  private static double cpuMicros(List<Sample> samples) {
+    return perEffect(samples, sample -> sample.usage().cpuNanos()) / 1e3;
   }
 
-  private static double perEffect(List<Turn> turns, ToLongFunction<Turn> used) {
-    return (double) turns.stream().mapToLong(used).sum()
-        / Math.max(1, turns.stream().mapToLong(Turn::effects).sum());
+  private static double perEffect(List<Sample> samples, ToLongFunction<Sample> used) {
+    return (double) samples.stream().mapToLong(used).sum()
+        / Math.max(1, samples.stream().mapToLong(Sample::effects).sum());
   }
 }

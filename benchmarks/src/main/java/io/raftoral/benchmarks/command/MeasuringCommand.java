@@ -1,7 +1,7 @@
 package io.raftoral.benchmarks.command;
 
+import io.raftoral.benchmarks.load.CpuQuota;
 import io.raftoral.benchmarks.load.Machine;
-import io.raftoral.benchmarks.load.ProcessorShare;
 import io.raftoral.benchmarks.load.ScratchDirectories;
 import io.raftoral.benchmarks.load.TextTable;
 import java.io.Console;
@@ -87,8 +87,8 @@ abstract class MeasuringCommand implements Callable<Integer> {
 
   /** Returns whether this process may set a CPU quota, and prints the reason if not. */
   final boolean canLimitCpu(double cores) {
-    try (ProcessorShare probe = ProcessorShare.create()) {
-      probe.cap(cores);
+    try (CpuQuota probe = CpuQuota.create()) {
+      probe.limit(cores);
       return true;
     } catch (IOException denied) {
       print("Benchmark skipped: cannot set CPU quotas (" + denied + ").");

@@ -4,7 +4,7 @@ import static io.raftoral.benchmarks.cluster.EngineCluster.ELECTION_TIMEOUT;
 import static io.raftoral.benchmarks.command.ResultRow.TENTHS;
 import static io.raftoral.benchmarks.command.ResultRow.WHOLE;
 
-import io.raftoral.benchmarks.cluster.Crowd;
+import io.raftoral.benchmarks.cluster.BulkStarter;
 import io.raftoral.benchmarks.cluster.EngineCluster;
 import io.raftoral.benchmarks.cluster.StepWorkflows;
 import io.raftoral.benchmarks.load.Await;
@@ -31,7 +31,7 @@ final class MemoryCommand extends InProcessCommand {
   private static final int SLEEP_HOURS = 720;
 
   /** How long to wait until all workflows are suspended. */
-  private static final Duration REST_PATIENCE = Duration.ofMinutes(5);
+  private static final Duration SUSPEND_TIMEOUT = Duration.ofMinutes(5);
 
   @Option(
       names = "--open",
@@ -57,18 +57,18 @@ final class MemoryCommand extends InProcessCommand {
       names = "--rehearse",
       defaultValue = "100000",
       description = "Number of warm-up workflows (default: ${DEFAULT-VALUE}).")
-  private int rehearsed;
+  private int warmUpWorkflows;
 
   @Override
   int run() throws IOException, InterruptedException {
     open.forEach(each -> checkRange("--open", each, 1, 900_000));
     checkRange("--ended", ended, 1, 10_000_000);
     checkRange("--steps", steps, 1, 40_000);
-    checkRange("--rehearse", rehearsed, 1, 900_000);
+    checkRange("--rehearse", warmUpWorkflows, 1, 900_000);
     printTitle("Open workflows that sleep for a month, " + nodes() + " nodes in one JVM");
-    rehearse();
+    warmUp();
     for (int each : open) {
-      sleeping(each);
+      measureSleeping(each);
     }
     print(
         "",
@@ -77,46 +77,46 @@ final class MemoryCommand extends InProcessCommand {
             + ELECTION_TIMEOUT.toSeconds()
             + " s. node start: until a killed node has caught up.");
     print("");
-    checkpoints();
+    measureCheckpoints();
     return 0;
   }
 
   /**
    * Warms up the JIT compiler, because a thread that parks in interpreted code has a larger stack.
    */
-  private void rehearse() throws IOException, InterruptedException {
-    progress("warming up with " + rehearsed + " workflows");
+  private void warmUp() throws IOException, InterruptedException {
+    progress("warming up with " + warmUpWorkflows + " workflows");
     StepWorkflows workflows = new StepWorkflows(VALUE_BYTES);
     Path directory = freshDirectory();
     try (EngineCluster cluster = start(directory, workflows)) {
-      new Crowd<>(cluster.client(), workflows.sleeper(), started -> {})
-          .start("rehearsal", rehearsed, SLEEP_HOURS);
+      new BulkStarter<>(cluster.client(), workflows.sleeper(), started -> {})
+          .start("rehearsal", warmUpWorkflows, SLEEP_HOURS);
       cluster.kill();
     }
   }
 
-  private void sleeping(int count) throws IOException, InterruptedException {
+  private void measureSleeping(int count) throws IOException, InterruptedException {
     StepWorkflows workflows = new StepWorkflows(VALUE_BYTES);
     Path directory = freshDirectory();
     double hotEach;
     double restingMib;
     double startsPerSecond;
     try (EngineCluster cluster = start(directory, workflows)) {
-      Crowd<Integer, Integer> crowd =
-          new Crowd<>(
+      BulkStarter<Integer, Integer> starter =
+          new BulkStarter<>(
               cluster.client(),
               workflows.sleeper(),
               done -> progress("started " + done + " of " + count));
-      crowd.start("first", 1, SLEEP_HOURS);
+      starter.start("first", 1, SLEEP_HOURS);
       long before = Footprint.settledHeapBytes();
-      long begun = System.nanoTime();
-      crowd.start("sleeper", count, SLEEP_HOURS);
-      startsPerSecond = count * 1e9 / (System.nanoTime() - begun);
+      long startNanos = System.nanoTime();
+      starter.start("sleeper", count, SLEEP_HOURS);
+      startsPerSecond = count * 1e9 / (System.nanoTime() - startNanos);
       cluster.awaitAllCaughtUp();
       long awake = awake(cluster);
       long hot = Footprint.liveHeapBytes();
       progress("open " + count + ": waiting until all are at rest");
-      Await.until("all workflows to be at rest", REST_PATIENCE, () -> awake(cluster) == 0);
+      Await.until("all workflows to be at rest", SUSPEND_TIMEOUT, () -> awake(cluster) == 0);
       long resting = Footprint.settledHeapBytes();
       // The first workflows may already be suspended when the last one starts.
       hotEach = (double) (hot - resting) / Math.max(1, awake);
@@ -153,13 +153,13 @@ final class MemoryCommand extends InProcessCommand {
     return cluster.measurements().stream().mapToLong(node -> node.engine().awakeRuns()).sum();
   }
 
-  private void checkpoints() throws IOException, InterruptedException {
+  private void measureCheckpoints() throws IOException, InterruptedException {
     StepWorkflows workflows = new StepWorkflows(VALUE_BYTES);
     Path directory = freshDirectory();
     double logEach;
     long count = (long) ended * steps;
     try (EngineCluster cluster = start(directory, workflows)) {
-      new Crowd<>(
+      new BulkStarter<>(
               cluster.client(),
               workflows.type(StepWorkflows.Kind.ASSIGN),
               done -> progress("disk: ran " + done + " of " + ended))

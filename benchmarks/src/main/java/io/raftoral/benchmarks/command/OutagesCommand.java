@@ -2,8 +2,8 @@ package io.raftoral.benchmarks.command;
 
 import static io.raftoral.benchmarks.command.ResultRow.WHOLE;
 
-import io.raftoral.benchmarks.cluster.SteppingCluster;
-import io.raftoral.benchmarks.cluster.SteppingCluster.Step;
+import io.raftoral.benchmarks.cluster.OutageCluster;
+import io.raftoral.benchmarks.cluster.OutageCluster.Step;
 import io.raftoral.benchmarks.load.PrivateNetwork;
 import io.raftoral.workflow.Owners;
 import java.io.IOException;
@@ -29,7 +29,7 @@ import picocli.CommandLine.TypeConversionException;
     })
 final class OutagesCommand extends MeasuringCommand {
   private static final long NANOS_PER_MS = TimeUnit.MILLISECONDS.toNanos(1);
-  private static final long PATIENCE_MS = 30_000;
+  private static final long TIMEOUT_MS = 30_000;
 
   /** The minimum observation time after a fault. */
   private static final long WATCH_MS = 3_000;
@@ -95,7 +95,7 @@ final class OutagesCommand extends MeasuringCommand {
             .formatted(times));
     Path directory = freshDirectory();
     try (PrivateNetwork network = network();
-        SteppingCluster cluster = new SteppingCluster(directory, Owners.of(owners), network)) {
+        OutageCluster cluster = new OutageCluster(directory, Owners.of(owners), network)) {
       for (Outage outage : outages) {
         if (network != null || outage.compareTo(Outage.CUT_OFF) < 0) {
           series(cluster, outage, true);
@@ -108,7 +108,7 @@ final class OutagesCommand extends MeasuringCommand {
 
   private @Nullable PrivateNetwork network() {
     try {
-      return PrivateNetwork.of(SteppingCluster.NODES);
+      return PrivateNetwork.of(OutageCluster.NODES);
     } catch (IOException missing) {
       print(
           "Partitions are skipped: cannot create a network namespace ("
@@ -118,20 +118,20 @@ final class OutagesCommand extends MeasuringCommand {
     }
   }
 
-  private void series(SteppingCluster cluster, Outage outage, boolean leads)
+  private void series(OutageCluster cluster, Outage outage, boolean leads)
       throws IOException, InterruptedException {
     Histogram own = new Histogram(TimeUnit.MINUTES.toMillis(5), 3);
     Histogram others = new Histogram(TimeUnit.MINUTES.toMillis(5), 3);
-    String who = leads ? "leader" : "another";
+    String role = leads ? "leader" : "another";
     for (int i = 1; i <= times; i++) {
-      progress(outage + ", " + who + ": " + i + " of " + times);
-      int victim = leads ? cluster.leader() : 1 + cluster.leader() % SteppingCluster.NODES;
-      once(cluster, outage, victim, own, others);
+      progress(outage + ", " + role + ": " + i + " of " + times);
+      int victim = leads ? cluster.leader() : 1 + cluster.leader() % OutageCluster.NODES;
+      measureOutage(cluster, outage, victim, own, others);
     }
     report(
         new ResultRow("outages")
             .add("outage", "outage", outage.toString())
-            .add("of", "of", who)
+            .add("of", "of", role)
             .field("owners", owners)
             .add("its p50", "its_p50_ms", WHOLE, own.getValueAtPercentile(50))
             .add("its max", "its_max_ms", WHOLE, own.getMaxValue())
@@ -139,40 +139,42 @@ final class OutagesCommand extends MeasuringCommand {
             .add("others' max", "others_max_ms", WHOLE, others.getMaxValue()));
   }
 
-  private static void once(
-      SteppingCluster cluster, Outage outage, int victim, Histogram own, Histogram others)
+  private static void measureOutage(
+      OutageCluster cluster, Outage outage, int victim, Histogram own, Histogram others)
       throws IOException, InterruptedException {
-    cluster.awaitShares();
+    cluster.awaitBalanced();
     Thread.sleep(TimeUnit.SECONDS.toMillis(1)); // Rebalancing may be in progress.
-    cluster.forget();
+    cluster.clearSteps();
     Thread.sleep(200); // Record a step of every workflow before the fault.
-    long at = System.nanoTime();
-    happens(cluster, outage, victim, true);
-    Map<String, List<Step>> steps = cluster.since(at);
-    while (System.nanoTime() - at < PATIENCE_MS * NANOS_PER_MS
-        && (System.nanoTime() - at < WATCH_MS * NANOS_PER_MS
+    long faultNanos = System.nanoTime();
+    setFault(cluster, outage, victim, true);
+    Map<String, List<Step>> steps = cluster.since(faultNanos);
+    while (System.nanoTime() - faultNanos < TIMEOUT_MS * NANOS_PER_MS
+        && (System.nanoTime() - faultNanos < WATCH_MS * NANOS_PER_MS
             || steps.values().stream()
                 .anyMatch(all -> all.stream().noneMatch(step -> step.node() != victim)))) {
       Thread.sleep(50);
-      steps = cluster.since(at);
+      steps = cluster.since(faultNanos);
     }
-    for (List<Step> all : cluster.since(at - TimeUnit.MINUTES.toNanos(1)).values()) {
-      List<Step> before = all.stream().filter(step -> step.nanos() - at < 0).toList();
+    for (List<Step> all : cluster.since(faultNanos - TimeUnit.MINUTES.toNanos(1)).values()) {
+      List<Step> before = all.stream().filter(step -> step.nanos() - faultNanos < 0).toList();
       List<Step> after =
-          all.stream().filter(step -> step.nanos() - at >= 0 && step.node() != victim).toList();
+          all.stream()
+              .filter(step -> step.nanos() - faultNanos >= 0 && step.node() != victim)
+              .toList();
       if (!before.isEmpty() && before.getLast().node() == victim) {
         own.recordValue(
-            after.isEmpty() ? PATIENCE_MS : (after.getFirst().nanos() - at) / NANOS_PER_MS);
+            after.isEmpty() ? TIMEOUT_MS : (after.getFirst().nanos() - faultNanos) / NANOS_PER_MS);
       } else {
-        others.recordValue(longestPause(at, after) / NANOS_PER_MS);
+        others.recordValue(longestPause(faultNanos, after) / NANOS_PER_MS);
       }
     }
-    happens(cluster, outage, victim, false);
+    setFault(cluster, outage, victim, false);
   }
 
-  private static long longestPause(long at, List<Step> steps) {
-    long longest = steps.isEmpty() ? PATIENCE_MS * NANOS_PER_MS : 0;
-    long last = at;
+  private static long longestPause(long faultNanos, List<Step> steps) {
+    long longest = steps.isEmpty() ? TIMEOUT_MS * NANOS_PER_MS : 0;
+    long last = faultNanos;
     for (Step step : steps) {
       longest = Math.max(longest, step.nanos() - last);
       last = step.nanos();
@@ -180,20 +182,20 @@ final class OutagesCommand extends MeasuringCommand {
     return longest;
   }
 
-  private static void happens(SteppingCluster cluster, Outage outage, int node, boolean begins)
+  private static void setFault(OutageCluster cluster, Outage outage, int node, boolean enabled)
       throws IOException, InterruptedException {
     switch (outage) {
       case KILLED -> {
-        if (begins) {
+        if (enabled) {
           cluster.process(node).kill();
         } else {
           cluster.start(node);
         }
       }
-      case FROZEN -> cluster.process(node).freeze(begins);
-      case CUT_OFF -> cluster.cut(node, true, true, begins);
-      case DEAF -> cluster.cut(node, false, true, begins);
-      case MUTE -> cluster.cut(node, true, false, begins);
+      case FROZEN -> cluster.process(node).freeze(enabled);
+      case CUT_OFF -> cluster.cut(node, true, true, enabled);
+      case DEAF -> cluster.cut(node, false, true, enabled);
+      case MUTE -> cluster.cut(node, true, false, enabled);
     }
   }
 }

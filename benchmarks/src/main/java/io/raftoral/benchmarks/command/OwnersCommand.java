@@ -4,12 +4,12 @@ import static io.raftoral.benchmarks.command.ResultRow.HUNDREDTHS;
 import static io.raftoral.benchmarks.command.ResultRow.WHOLE;
 import static io.raftoral.benchmarks.load.ClusterProcesses.NAMES;
 
-import io.raftoral.benchmarks.cluster.BareBurning;
-import io.raftoral.benchmarks.cluster.BurningCluster;
-import io.raftoral.benchmarks.cluster.BurningCluster.Latencies;
-import io.raftoral.benchmarks.cluster.BurningCluster.Throughput;
-import io.raftoral.benchmarks.cluster.BurningNode;
-import io.raftoral.benchmarks.cluster.BurningNode.Work;
+import io.raftoral.benchmarks.cluster.CpuLoadBaseline;
+import io.raftoral.benchmarks.cluster.CpuLoadCluster;
+import io.raftoral.benchmarks.cluster.CpuLoadCluster.Latencies;
+import io.raftoral.benchmarks.cluster.CpuLoadCluster.Throughput;
+import io.raftoral.benchmarks.cluster.CpuLoadNode;
+import io.raftoral.benchmarks.cluster.CpuLoadNode.Work;
 import io.raftoral.workflow.Owners;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -35,7 +35,7 @@ final class OwnersCommand extends MeasuringCommand {
   private static final int EFFECTS = 100;
 
   /** A concurrency so low that commands are not batched, as with slow side effects. */
-  private static final int FEW = 3;
+  private static final int LOW_CONCURRENCY = 3;
 
   /** Enough to keep every node busy. More would only wait for the CPU. */
   private static final int COMPUTING_WORKFLOWS = 60;
@@ -44,7 +44,7 @@ final class OwnersCommand extends MeasuringCommand {
   private static final int WAITING_WORKFLOWS = 240;
 
   /** Workflow IDs decide the owner, so it takes several workflows to sample the leader. */
-  private static final int MIN_TURNS = 30;
+  private static final int MIN_TIMED_WORKFLOWS = 30;
 
   @Option(
       names = "--cores",
@@ -83,7 +83,7 @@ final class OwnersCommand extends MeasuringCommand {
   private int prewarm;
 
   /** A kind of side effect, with its CPU time and sleep time. */
-  private record Body(String what, int micros, long sleepMs, int maxWorkflows) {}
+  private record Body(String label, int micros, long sleepMs, int maxWorkflows) {}
 
   private static final List<Body> BODIES =
       List.of(
@@ -106,15 +106,15 @@ final class OwnersCommand extends MeasuringCommand {
     Path directory = freshDirectory();
     progress("without Raftoral");
     double ceiling =
-        (double) BareBurning.measure(directory, NAMES.size(), cores, rounds * seconds)
-            / BareBurning.measure(directory, 1, cores, rounds * seconds);
-    try (BurningCluster leader = BurningCluster.start(Owners.LEADER, 0, directory);
-        BurningCluster everyNode = BurningCluster.start(Owners.EVERY_NODE, 0, directory)) {
+        (double) CpuLoadBaseline.measure(directory, NAMES.size(), cores, rounds * seconds)
+            / CpuLoadBaseline.measure(directory, 1, cores, rounds * seconds);
+    try (CpuLoadCluster leader = CpuLoadCluster.start(Owners.LEADER, 0, directory);
+        CpuLoadCluster everyNode = CpuLoadCluster.start(Owners.EVERY_NODE, 0, directory)) {
       progress("warming up");
       warm(leader);
       warm(everyNode);
       for (Body body : BODIES) {
-        progress(body.what());
+        progress(body.label());
         double[] leaderRates = new double[NAMES.size()];
         double[] everyNodeRates = new double[NAMES.size()];
         for (int round = 0; round < rounds; round++) {
@@ -137,18 +137,18 @@ final class OwnersCommand extends MeasuringCommand {
   }
 
   /** Adds one round's contribution to the mean throughput of each node. */
-  private void measureRound(BurningCluster cluster, Body body, double[] meanRates)
+  private void measureRound(CpuLoadCluster cluster, Body body, double[] meanRates)
       throws IOException, InterruptedException {
     Work work = new Work(EFFECTS, body.micros(), body.sleepMs());
     cluster.limit(NAMES, cores);
-    List<Throughput> nodes = cluster.measure(BurningNode.TYPE, work, workflowsOf(body), seconds);
+    List<Throughput> nodes = cluster.measure(CpuLoadNode.TYPE, work, workflowsOf(body), seconds);
     Arrays.setAll(meanRates, i -> meanRates[i] + nodes.get(i).perSecond() / rounds);
   }
 
-  private void measureLatency(BurningCluster leader, BurningCluster everyNode) throws IOException {
+  private void measureLatency(CpuLoadCluster leader, CpuLoadCluster everyNode) throws IOException {
     progress("sequential side effects");
-    var _ = time(leader, everyNode, BurningCluster.SETTLING_SECONDS, 1); // Warm-up.
-    PolicyLatencies times = time(leader, everyNode, rounds * seconds, MIN_TURNS);
+    var _ = time(leader, everyNode, CpuLoadCluster.SETTLING_SECONDS, 1); // Warm-up.
+    PolicyLatencies times = time(leader, everyNode, rounds * seconds, MIN_TIMED_WORKFLOWS);
     Histogram leaderOnly = times.leader().onLeader();
     print(
         "",
@@ -162,19 +162,19 @@ final class OwnersCommand extends MeasuringCommand {
 
   /** Alternates between the clusters, so that drift of the disk and machine affects both. */
   private static PolicyLatencies time(
-      BurningCluster leader, BurningCluster everyNode, int minSeconds, int minWorkflows) {
+      CpuLoadCluster leader, CpuLoadCluster everyNode, int minSeconds, int minWorkflows) {
     PolicyLatencies times = new PolicyLatencies(new Latencies(), new Latencies());
     long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(minSeconds);
     for (int i = 0; i < minWorkflows || System.nanoTime() - endNanos < 0; i++) {
-      leader.time(BurningNode.TIMED, EFFECTS, times.leader());
-      everyNode.time(BurningNode.TIMED, EFFECTS, times.everyNode());
+      leader.time(CpuLoadNode.TIMED, EFFECTS, times.leader());
+      everyNode.time(CpuLoadNode.TIMED, EFFECTS, times.everyNode());
     }
     return times;
   }
 
-  private void report(String who, Histogram nanos, Histogram leaderOnly) throws IOException {
+  private void report(String owner, Histogram nanos, Histogram leaderOnly) throws IOException {
     if (nanos.getTotalCount() == 0 || leaderOnly.getTotalCount() == 0) {
-      print(who + ": no undisturbed samples");
+      print(owner + ": no undisturbed samples");
       return;
     }
     double p50 = nanos.getValueAtPercentile(50) / 1e6;
@@ -182,7 +182,7 @@ final class OwnersCommand extends MeasuringCommand {
     double later = p50 - leaderOnly.getValueAtPercentile(50) / 1e6;
     report(
         new ResultRow("owners-lone")
-            .add("                  run by", "run_by", who)
+            .add("                  run by", "run_by", owner)
             .add("effects", "effects", WHOLE, nanos.getTotalCount())
             .add("p50 ms", "p50_ms", HUNDREDTHS, p50)
             .add("p99 ms", "p99_ms", HUNDREDTHS, p99)
@@ -190,14 +190,14 @@ final class OwnersCommand extends MeasuringCommand {
   }
 
   /** Omits the CPU work, because slow side effects are too few to trigger JIT compilation. */
-  private void warm(BurningCluster cluster) throws IOException, InterruptedException {
+  private void warm(CpuLoadCluster cluster) throws IOException, InterruptedException {
     long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(prewarm);
     for (int i = 0; System.nanoTime() - endNanos < 0; i++) {
       Body body = BODIES.get(i % BODIES.size());
       cluster.warm(
-          BurningNode.TYPE,
+          CpuLoadNode.TYPE,
           new Work(EFFECTS, Math.min(1, body.micros()), body.sleepMs()),
-          i % 2 == 0 ? workflowsOf(body) : FEW,
+          i % 2 == 0 ? workflowsOf(body) : LOW_CONCURRENCY,
           2);
     }
   }
@@ -209,7 +209,7 @@ final class OwnersCommand extends MeasuringCommand {
     List<String> byNode = Arrays.stream(everyNodeRates).mapToObj(WHOLE::formatted).toList();
     report(
         new ResultRow("owners")
-            .add("         effect", "effect", body.what())
+            .add("         effect", "effect", body.label())
             .add("workflows", "workflows", WHOLE, workflowsOf(body))
             .field("cores", cores)
             .add("leader only", "leader_only", WHOLE, leaderOnly)

@@ -5,11 +5,11 @@ import static io.raftoral.benchmarks.command.ResultRow.HUNDREDTHS;
 import static io.raftoral.benchmarks.command.ResultRow.TENTHS;
 import static io.raftoral.benchmarks.command.ResultRow.WHOLE;
 
-import io.raftoral.benchmarks.cluster.Crowd;
+import io.raftoral.benchmarks.cluster.BulkStarter;
 import io.raftoral.benchmarks.cluster.EngineCluster;
 import io.raftoral.benchmarks.cluster.Orders;
-import io.raftoral.benchmarks.cluster.Orders.Fate;
 import io.raftoral.benchmarks.cluster.Orders.Order;
+import io.raftoral.benchmarks.cluster.Orders.Scenario;
 import io.raftoral.benchmarks.cluster.StepWorkflows;
 import io.raftoral.benchmarks.load.ClosedLoop;
 import io.raftoral.benchmarks.load.FreePorts;
@@ -50,13 +50,17 @@ import picocli.CommandLine.Option;
 final class PagesCommand extends InProcessCommand {
   private static final int CONCURRENT = 64;
   private static final int STEPS = 100;
-  private static final int ASKED = 5;
+  private static final int REQUESTS_PER_QUERY = 5;
 
   /** The warm-up before each measurement. */
   private static final double SETTLE_SECONDS = 0.5;
 
-  private static final Fate[] TROUBLES = {
-    Fate.DECLINED, Fate.UNANSWERED, Fate.UNDECIDED, Fate.DECLINED, Fate.UNANSWERED
+  private static final Scenario[] PROBLEMS = {
+    Scenario.DECLINED,
+    Scenario.RETRYING,
+    Scenario.AWAITING_APPROVAL,
+    Scenario.DECLINED,
+    Scenario.RETRYING
   };
 
   @Option(
@@ -138,7 +142,7 @@ final class PagesCommand extends InProcessCommand {
               .map(NodeStatus::console)
               .filter(Objects::nonNull)
               .toList();
-      lists(consoles.getFirst());
+      measureLists(consoles.getFirst());
       if (rounds > 0) {
         compare(cluster, consoles);
       }
@@ -153,8 +157,8 @@ final class PagesCommand extends InProcessCommand {
   private void fill(EngineCluster cluster) throws InterruptedException {
     RaftoralClient client = cluster.client();
     WorkflowType<Order, String> type = orders.type(() -> false);
-    long begun = System.nanoTime();
-    new Crowd<>(
+    long startNanos = System.nanoTime();
+    new BulkStarter<>(
             client,
             type,
             done -> {
@@ -162,12 +166,13 @@ final class PagesCommand extends InProcessCommand {
                 progress("ran %,d of %,d".formatted(done, runs));
               }
             })
-        .runEach("order", runs, i -> new Order(i % 100_000, Fate.FINE));
-    double perSecond = runs / ((System.nanoTime() - begun) / 1e9);
+        .runEach("order", runs, i -> new Order(i % 100_000, Scenario.FINE));
+    double perSecond = runs / ((System.nanoTime() - startNanos) / 1e9);
     for (int i = 0; i < troubled; i++) {
       // One in ten diverges, which requires a follower.
-      Fate fate = i % 10 == 9 && nodes() > 1 ? Fate.MISREAD : TROUBLES[i % TROUBLES.length];
-      var _ = client.start(type, "trouble-" + i, new Order(1_000 + i, fate));
+      Scenario scenario =
+          i % 10 == 9 && nodes() > 1 ? Scenario.DIVERGED : PROBLEMS[i % PROBLEMS.length];
+      var _ = client.start(type, "trouble-" + i, new Order(1_000 + i, scenario));
     }
     client
         .schedules()
@@ -182,7 +187,7 @@ final class PagesCommand extends InProcessCommand {
     }
   }
 
-  private void lists(String console) throws IOException {
+  private void measureLists(String console) throws IOException {
     for (String query :
         List.of(
             "",
@@ -192,16 +197,16 @@ final class PagesCommand extends InProcessCommand {
             "sort=id",
             "status=RUNNING&stuckSeconds=1",
             "where=cents>=99999")) {
-      double[] ms = new double[ASKED];
-      for (int i = 0; i < ASKED; i++) {
-        long begun = System.nanoTime();
-        try (var answer =
+      double[] ms = new double[REQUESTS_PER_QUERY];
+      for (int i = 0; i < REQUESTS_PER_QUERY; i++) {
+        long startNanos = System.nanoTime();
+        try (var response =
             URI.create(console + "/api/v1/runs?limit=100&" + query.replace(">", "%3E"))
                 .toURL()
                 .openStream()) {
-          var _ = answer.transferTo(OutputStream.nullOutputStream());
+          var _ = response.transferTo(OutputStream.nullOutputStream());
         }
-        ms[i] = (System.nanoTime() - begun) / 1e6;
+        ms[i] = (System.nanoTime() - startNanos) / 1e6;
       }
       double first = ms[0];
       Arrays.sort(ms);
@@ -211,13 +216,13 @@ final class PagesCommand extends InProcessCommand {
               .field("runs", runs)
               .field("query", query)
               .add("first ms", "first_ms", TENTHS, first)
-              .add("then ms", "median_ms", TENTHS, ms[ASKED / 2]));
+              .add("then ms", "median_ms", TENTHS, ms[REQUESTS_PER_QUERY / 2]));
     }
     print("");
   }
 
   /** The totals of all rounds, either with or without open pages. */
-  private static final class Sum {
+  private static final class Totals {
     private double steps;
     private double seconds;
     private double cpuMicros;
@@ -260,8 +265,8 @@ final class PagesCommand extends InProcessCommand {
     List<OpenPage> first = open(consoles);
     var _ = load(cluster, warmSeconds);
     first.forEach(OpenPage::close);
-    Sum without = new Sum();
-    Sum with = new Sum();
+    Totals without = new Totals();
+    Totals with = new Totals();
     double[] ratios = new double[rounds];
     for (int i = 0; i < rounds; i++) {
       progress("round " + (i + 1) + " of " + rounds);

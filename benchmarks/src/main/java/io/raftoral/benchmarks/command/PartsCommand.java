@@ -1,6 +1,6 @@
 package io.raftoral.benchmarks.command;
 
-import io.raftoral.benchmarks.count.CommittedCounts;
+import io.raftoral.benchmarks.count.BaselineCounts;
 import io.raftoral.benchmarks.count.Cost;
 import io.raftoral.benchmarks.count.CountedStep;
 import io.raftoral.benchmarks.count.CountingProcess;
@@ -77,26 +77,26 @@ final class PartsCommand implements Callable<Integer> {
   private int check() throws IOException, InterruptedException {
     PrintWriter out = spec.commandLine().getOut();
     Counts counts = CountingProcess.count();
-    Counts committed = CommittedCounts.read();
-    if (!accept && !counts.grownSince(committed).isEmpty()) {
+    Counts committed = BaselineCounts.read();
+    if (!accept && !counts.regressionsSince(committed).isEmpty()) {
       // Measure again to filter out noise from other load on the machine.
-      counts = counts.least(CountingProcess.count());
+      counts = counts.min(CountingProcess.count());
     }
     print(counts, out);
     if (accept) {
       out.println(
           "written to "
-              + CommittedCounts.write(Path.of(System.getProperty("raftoral.root", ".")), counts));
+              + BaselineCounts.write(Path.of(System.getProperty("raftoral.root", ".")), counts));
       return 0;
     }
-    List<String> grown = counts.grownSince(committed);
+    List<String> regressions = counts.regressionsSince(committed);
     out.println(
-        grown.isEmpty()
+        regressions.isEmpty()
             ? "Nothing has grown by more than a tenth."
             : "Grown by more than a tenth:");
-    grown.forEach(each -> out.println("  " + each));
+    regressions.forEach(each -> out.println("  " + each));
     out.flush();
-    return grown.isEmpty() ? 0 : 1;
+    return regressions.isEmpty() ? 0 : 1;
   }
 
   private static void print(Counts counts, PrintWriter out) {

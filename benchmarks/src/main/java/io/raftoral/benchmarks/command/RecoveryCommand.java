@@ -3,7 +3,7 @@ package io.raftoral.benchmarks.command;
 import static io.raftoral.benchmarks.command.ResultRow.TENTHS;
 import static io.raftoral.benchmarks.command.ResultRow.WHOLE;
 
-import io.raftoral.benchmarks.cluster.Crowd;
+import io.raftoral.benchmarks.cluster.BulkStarter;
 import io.raftoral.benchmarks.cluster.EngineCluster;
 import io.raftoral.benchmarks.cluster.StepWorkflows;
 import io.raftoral.workflow.node.Measurements;
@@ -73,7 +73,7 @@ final class RecoveryCommand extends InProcessCommand {
         EngineCluster.start(nodes(), electionTimeout, directory, workflows.all())) {
       String absent = cluster.killFollower();
       int runs = mib * RUNS_PER_MIB;
-      new Crowd<>(
+      new BulkStarter<>(
               cluster.client(),
               workflows.type(StepWorkflows.Kind.ASSIGN),
               done -> progress(mib + " MiB: replicated " + done / RUNS_PER_MIB))

@@ -123,14 +123,14 @@ final class SoakCommand extends InProcessCommand {
       report(slice * sliceSeconds / 60.0, outcome, last);
     }
     print("", "stalls of over 50 ms: %d, the longest %,.1f ms".formatted(stalls, longestMs));
-    grown("heap MiB", first, last, each -> each.heapBytes() / MIB);
-    grown("resident MiB", first, last, each -> each.residentBytes() / MIB);
-    grown("threads", first, last, Footprint::threads);
-    grown("open files", first, last, Footprint::files);
-    grown("disk MiB", first, last, each -> each.diskBytes() / MIB);
+    printGrowth("heap MiB", first, last, each -> each.heapBytes() / MIB);
+    printGrowth("resident MiB", first, last, each -> each.residentBytes() / MIB);
+    printGrowth("threads", first, last, Footprint::threads);
+    printGrowth("open files", first, last, Footprint::files);
+    printGrowth("disk MiB", first, last, each -> each.diskBytes() / MIB);
   }
 
-  private void grown(
+  private void printGrowth(
       String what, Footprint first, Footprint last, ToDoubleFunction<Footprint> figure) {
     print(
         "%s: %,.0f at the beginning, %,.0f at the end"

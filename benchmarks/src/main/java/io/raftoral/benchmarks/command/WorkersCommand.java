@@ -5,12 +5,12 @@ import static io.raftoral.benchmarks.command.ResultRow.TENTHS;
 import static io.raftoral.benchmarks.command.ResultRow.WHOLE;
 import static io.raftoral.benchmarks.load.ClusterProcesses.NAMES;
 
-import io.raftoral.benchmarks.cluster.BurningCluster;
-import io.raftoral.benchmarks.cluster.BurningCluster.Latencies;
-import io.raftoral.benchmarks.cluster.BurningCluster.Throughput;
-import io.raftoral.benchmarks.cluster.BurningNode;
-import io.raftoral.benchmarks.cluster.BurningWorker;
-import io.raftoral.benchmarks.cluster.BurningWorker.TaskLoad;
+import io.raftoral.benchmarks.cluster.CpuLoadCluster;
+import io.raftoral.benchmarks.cluster.CpuLoadCluster.Latencies;
+import io.raftoral.benchmarks.cluster.CpuLoadCluster.Throughput;
+import io.raftoral.benchmarks.cluster.CpuLoadNode;
+import io.raftoral.benchmarks.cluster.CpuLoadWorker;
+import io.raftoral.benchmarks.cluster.CpuLoadWorker.TaskLoad;
 import io.raftoral.workflow.Owners;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -36,7 +36,7 @@ import picocli.CommandLine.Option;
 final class WorkersCommand extends MeasuringCommand {
   private static final int TASK_MICROS = 10_000;
   private static final int TIMED_STEPS = 100;
-  private static final int MAX_WORKERS = BurningWorker.POOL_SIZES.getLast();
+  private static final int MAX_WORKERS = CpuLoadWorker.POOL_SIZES.getLast();
   private static final int WARM_SERIES_SECONDS = 3;
 
   /** The limit on workflow pairs while an owner has no samples. Workflow IDs decide the owner. */
@@ -111,8 +111,8 @@ final class WorkersCommand extends MeasuringCommand {
     printTitle(
         "Tasks per second, with %s of a core for each worker and %s for each of three nodes"
             .formatted(workerCores, nodeCores));
-    try (BurningCluster cluster =
-        BurningCluster.start(Owners.EVERY_NODE, MAX_WORKERS, freshDirectory())) {
+    try (CpuLoadCluster cluster =
+        CpuLoadCluster.start(Owners.EVERY_NODE, MAX_WORKERS, freshDirectory())) {
       warm(cluster);
       measureThroughput(cluster);
       measureLatency(cluster);
@@ -127,26 +127,26 @@ final class WorkersCommand extends MeasuringCommand {
   }
 
   /** Uses the shortest tasks, because 10 ms tasks are too few to trigger JIT compilation. */
-  private void warm(BurningCluster cluster) throws IOException, InterruptedException {
+  private void warm(CpuLoadCluster cluster) throws IOException, InterruptedException {
     progress("warming up");
     long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(prewarm);
     for (int i = 0; System.nanoTime() - endNanos < 0; i++) {
       // The series without a backlog warms up the polls.
       cluster.warm(
-          BurningWorker.TYPE,
+          CpuLoadWorker.TYPE,
           new TaskLoad(MAX_WORKERS, i % 2),
           i % 3 == 2 ? Math.min(workflows, 4) : workflows,
           WARM_SERIES_SECONDS);
-      cluster.time(BurningNode.TIMED, TIMED_STEPS, new Latencies());
-      cluster.time(BurningWorker.TIMED, TIMED_STEPS, new Latencies());
+      cluster.time(CpuLoadNode.TIMED, TIMED_STEPS, new Latencies());
+      cluster.time(CpuLoadWorker.TIMED, TIMED_STEPS, new Latencies());
     }
   }
 
-  private void measureThroughput(BurningCluster cluster) throws IOException, InterruptedException {
+  private void measureThroughput(CpuLoadCluster cluster) throws IOException, InterruptedException {
 
     Map<Integer, List<Round>> byPoolSize = new TreeMap<>();
     for (int round = 1; round <= rounds; round++) {
-      for (int size : BurningWorker.POOL_SIZES) {
+      for (int size : CpuLoadWorker.POOL_SIZES) {
         progress("round " + round + ", workers: " + size);
         byPoolSize
             .computeIfAbsent(size, _ -> new ArrayList<>())
@@ -164,11 +164,11 @@ final class WorkersCommand extends MeasuringCommand {
     report(empty, List.of(ofEmpty), 0);
   }
 
-  private Round measure(BurningCluster cluster, TaskLoad load)
+  private Round measure(CpuLoadCluster cluster, TaskLoad load)
       throws IOException, InterruptedException {
     cluster.limit(NAMES, nodeCores);
-    cluster.limit(BurningWorker.pool(load.workers()), workerCores);
-    List<Throughput> all = cluster.measure(BurningWorker.TYPE, load, workflows, seconds);
+    cluster.limit(CpuLoadWorker.pool(load.workers()), workerCores);
+    List<Throughput> all = cluster.measure(CpuLoadWorker.TYPE, load, workflows, seconds);
     int nodes = NAMES.size();
     return new Round(all.subList(0, nodes), all.subList(nodes, nodes + load.workers()));
   }
@@ -207,7 +207,7 @@ final class WorkersCommand extends MeasuringCommand {
   }
 
   /** Alternates the two kinds of workflow, so that drift of the disk and machine affects both. */
-  private void measureLatency(BurningCluster cluster) throws IOException {
+  private void measureLatency(CpuLoadCluster cluster) throws IOException {
     progress("sequential steps");
     Latencies local = new Latencies();
     Latencies tasks = new Latencies();
@@ -219,8 +219,8 @@ final class WorkersCommand extends MeasuringCommand {
         throw new IllegalStateException(
             "no workflow ran undisturbed on both the leader and a follower: use an idle machine");
       }
-      cluster.time(BurningNode.TIMED, TIMED_STEPS, local);
-      cluster.time(BurningWorker.TIMED, TIMED_STEPS, tasks);
+      cluster.time(CpuLoadNode.TIMED, TIMED_STEPS, local);
+      cluster.time(CpuLoadWorker.TIMED, TIMED_STEPS, tasks);
     }
     print(
         "",

@@ -155,9 +155,9 @@ final class WorkflowsCommand extends InProcessCommand {
             .latency("p50 ms", "workflow_p50_us", outcome.micros(50))
             .latency("p99 ms", "workflow_p99_us", outcome.micros(99))
             .cell("step p50 us", TENTHS, outcome.micros(50) / steps)
-            .add("CPU us/step", "cpu_us_per_step", TENTHS, usage.cpuMicrosEach(done))
+            .add("CPU us/step", "cpu_us_per_step", TENTHS, usage.cpuMicrosPer(done))
             .add("cores", "cores_used", TENTHS, usage.cores())
-            .add("alloc B/step", "alloc_bytes_per_step", WHOLE, usage.bytesEach(done))
+            .add("alloc B/step", "alloc_bytes_per_step", WHOLE, usage.allocatedBytesPer(done))
             .field("workflows_ended", outcome.operations())
             .field("longest_pause_ms", outcome.longestPauseNanos() / 1e6)
             .field("secs", usage.seconds()));

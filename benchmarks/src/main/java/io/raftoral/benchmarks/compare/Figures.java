@@ -47,7 +47,7 @@ public record Figures(
         outcome.micros(50),
         outcome.micros(99),
         outcome.longestPauseNanos() / 1e6,
-        outcome.usage().cpuMicrosEach(plan.countsSteps() ? outcome.steps() : outcome.operations()),
+        outcome.usage().cpuMicrosPer(plan.countsSteps() ? outcome.steps() : outcome.operations()),
         outcome.usage().cores(),
         outcome.usage().othersCores(),
         coldPerSecond,

@@ -20,7 +20,7 @@ public enum Cost {
   SENT_BYTES;
 
   /** Returns whether the count is reproducible. Batching across workflows depends on timing. */
-  boolean isSteady(CountedStep step) {
+  boolean isReproducible(CountedStep step) {
     return step.workflows() == 1
         || switch (this) {
           case ALLOCATED, COPIES, LOG_BYTES, SENT_BYTES -> true;

@@ -1,7 +1,7 @@
 package io.raftoral.benchmarks.count;
 
+import io.raftoral.benchmarks.load.ChildJvm;
 import io.raftoral.benchmarks.load.ChildProcess;
-import io.raftoral.benchmarks.load.OtherJvm;
 import io.raftoral.benchmarks.load.ScratchDirectories;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -26,7 +26,7 @@ public final class CountingProcess {
 
   public static Counts count() throws IOException, InterruptedException {
     List<String> command =
-        OtherJvm.command(FLAGS, OtherJvm.CLASS_PATH, StepCounts.class.getName(), List.of());
+        ChildJvm.command(FLAGS, ChildJvm.CLASS_PATH, StepCounts.class.getName(), List.of());
     Path directory = Files.createTempDirectory("raftoral-counts");
     // The few lines of output fit in the pipe's buffer.
     try (ChildProcess process = ChildProcess.startPiped("step-counts", directory, command)) {

@@ -10,7 +10,7 @@ import java.util.Optional;
 /** The costs of one step of each kind. Costs that could not be measured are absent. */
 public record Counts(Map<CountedStep, Map<Cost, Double>> each) {
   /** The absolute tolerance, for counts near zero. */
-  private static final double LEAST = 0.01;
+  private static final double EPSILON = 0.01;
 
   /** A cost, if it is known. */
   public Optional<Double> of(CountedStep step, Cost cost) {
@@ -47,43 +47,43 @@ public record Counts(Map<CountedStep, Map<Cost, Double>> each) {
   }
 
   /** Returns only the reproducible counts. */
-  public Counts steady() {
-    Map<CountedStep, Map<Cost, Double>> steady = new EnumMap<>(CountedStep.class);
+  public Counts reproducible() {
+    Map<CountedStep, Map<Cost, Double>> reproducible = new EnumMap<>(CountedStep.class);
     each.forEach(
         (step, costs) -> {
           Map<Cost, Double> some = new EnumMap<>(costs);
-          some.keySet().removeIf(cost -> !cost.isSteady(step));
-          steady.put(step, some);
+          some.keySet().removeIf(cost -> !cost.isReproducible(step));
+          reproducible.put(step, some);
         });
-    return new Counts(steady);
+    return new Counts(reproducible);
   }
 
   /** Returns the element-wise minimum. */
-  public Counts least(Counts other) {
-    Map<CountedStep, Map<Cost, Double>> least = new EnumMap<>(CountedStep.class);
+  public Counts min(Counts other) {
+    Map<CountedStep, Map<Cost, Double>> min = new EnumMap<>(CountedStep.class);
     each.forEach(
         (step, costs) -> {
           Map<Cost, Double> lower = new EnumMap<>(costs);
           lower.replaceAll((cost, count) -> Math.min(count, other.of(step, cost).orElse(count)));
-          least.put(step, lower);
+          min.put(step, lower);
         });
-    return new Counts(least);
+    return new Counts(min);
   }
 
   /** Describes each count in both sets that grew by more than its {@link Cost#tolerance}. */
-  public List<String> grownSince(Counts before) {
-    List<String> grown = new ArrayList<>();
+  public List<String> regressionsSince(Counts before) {
+    List<String> regressions = new ArrayList<>();
     before.each.forEach(
         (step, costs) ->
             costs.forEach(
                 (cost, old) -> {
                   double now = of(step, cost).orElse(old);
-                  if (now > old * (1 + cost.tolerance()) + LEAST) {
-                    grown.add(
+                  if (now > old * (1 + cost.tolerance()) + EPSILON) {
+                    regressions.add(
                         String.format(
                             Locale.ROOT, "%s: %s %,.1f instead of %,.1f", step, cost, now, old));
                   }
                 }));
-    return grown;
+    return regressions;
   }
 }

@@ -18,14 +18,14 @@ final class Meter {
   private static final ThreadMXBean HEAP = (ThreadMXBean) ManagementFactory.getThreadMXBean();
   private static final Path THREADS = Path.of("/proc/self/task");
   private static final int IDLE_MS = 100;
-  private static final int IDLE_SPELLS = 4;
+  private static final int IDLE_SAMPLES = 4;
   private static final String SLEEPS = "voluntary_ctxt_switches:";
 
   private final Supplier<Traffic> traffic;
   private final Traffic trafficBefore;
   private final Map<Path, Long> sleepsBefore;
   private final long allocatedBefore;
-  private final long begunNanos;
+  private final long startNanos;
 
   /** The cumulative log and network counters of all nodes. */
   record Traffic(long syncs, long logBytes, long frames, long sentBytes) {}
@@ -36,43 +36,45 @@ final class Meter {
     sleepsBefore = sleeps();
     // Sampled last here and first at the end, because taking the other samples allocates.
     allocatedBefore = HEAP.getTotalThreadAllocatedBytes();
-    begunNanos = System.nanoTime();
+    startNanos = System.nanoTime();
   }
 
   /** Returns the costs of an idle cluster, per nanosecond. */
   static Map<Cost, Double> idle(Supplier<Traffic> traffic)
       throws IOException, InterruptedException {
-    Map<Cost, Double> least = new EnumMap<>(Cost.class);
+    Map<Cost, Double> min = new EnumMap<>(Cost.class);
     // Take the minimum, because nodes may still be finishing earlier work.
-    for (int i = 0; i < IDLE_SPELLS; i++) {
+    for (int i = 0; i < IDLE_SAMPLES; i++) {
       Meter meter = new Meter(traffic);
       Thread.sleep(IDLE_MS);
-      long nanos = System.nanoTime() - meter.begunNanos;
-      meter.each(1, Map.of()).forEach((cost, count) -> least.merge(cost, count / nanos, Math::min));
+      long nanos = System.nanoTime() - meter.startNanos;
+      meter
+          .perStep(1, Map.of())
+          .forEach((cost, count) -> min.merge(cost, count / nanos, Math::min));
     }
-    return least;
+    return min;
   }
 
   /** Returns the costs per step, minus the {@link #idle} costs. Omits {@link Cost#COPIES}. */
-  Map<Cost, Double> each(int steps, Map<Cost, Double> idle) throws IOException {
-    long nanos = System.nanoTime() - begunNanos;
+  Map<Cost, Double> perStep(int steps, Map<Cost, Double> idle) throws IOException {
+    long nanos = System.nanoTime() - startNanos;
     long allocated = HEAP.getTotalThreadAllocatedBytes() - allocatedBefore;
     long sleeps = 0;
     for (Map.Entry<Path, Long> thread : sleeps().entrySet()) {
       sleeps += thread.getValue() - sleepsBefore.getOrDefault(thread.getKey(), 0L);
     }
     Traffic now = traffic.get();
-    Map<Cost, Double> each = new EnumMap<>(Cost.class);
-    each.put(Cost.ALLOCATED, (double) allocated / steps);
-    each.put(Cost.SYNCS, (double) (now.syncs() - trafficBefore.syncs()) / steps);
-    each.put(Cost.LOG_BYTES, (double) (now.logBytes() - trafficBefore.logBytes()) / steps);
-    each.put(Cost.FRAMES, (double) (now.frames() - trafficBefore.frames()) / steps);
-    each.put(Cost.SENT_BYTES, (double) (now.sentBytes() - trafficBefore.sentBytes()) / steps);
+    Map<Cost, Double> perStep = new EnumMap<>(Cost.class);
+    perStep.put(Cost.ALLOCATED, (double) allocated / steps);
+    perStep.put(Cost.SYNCS, (double) (now.syncs() - trafficBefore.syncs()) / steps);
+    perStep.put(Cost.LOG_BYTES, (double) (now.logBytes() - trafficBefore.logBytes()) / steps);
+    perStep.put(Cost.FRAMES, (double) (now.frames() - trafficBefore.frames()) / steps);
+    perStep.put(Cost.SENT_BYTES, (double) (now.sentBytes() - trafficBefore.sentBytes()) / steps);
     if (Files.isDirectory(THREADS)) {
-      each.put(Cost.WAKE_UPS, (double) sleeps / steps);
+      perStep.put(Cost.WAKE_UPS, (double) sleeps / steps);
     }
-    each.replaceAll((cost, count) -> count - idle.getOrDefault(cost, 0.0) * nanos / steps);
-    return each;
+    perStep.replaceAll((cost, count) -> count - idle.getOrDefault(cost, 0.0) * nanos / steps);
+    return perStep;
   }
 
   /** Returns the voluntary context switches of each thread, on Linux. */

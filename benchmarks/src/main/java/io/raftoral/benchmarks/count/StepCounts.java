@@ -46,25 +46,25 @@ public final class StepCounts {
   public static void main(String[] args) throws IOException, InterruptedException {
     // A real disk would be slower, with the same counts.
     Path directory =
-        ScratchDirectories.isMemoryThere()
+        ScratchDirectories.supportsInMemory()
             ? ScratchDirectories.createInMemory()
             : ScratchDirectories.create();
-    Map<CountedStep, Map<Cost, Double>> each = new EnumMap<>(CountedStep.class);
+    Map<CountedStep, Map<Cost, Double>> perStep = new EnumMap<>(CountedStep.class);
     try {
       try (CountedWorkflows workflows = new CountedWorkflows(directory.resolve("workflows"))) {
         for (CountedStep step : CountedStep.values()) {
           if (step != CountedStep.RAW_ENTRY) {
-            each.put(
+            perStep.put(
                 step,
                 count(bytes -> workflows.make(new Work(step, STEPS, bytes)), workflows::traffic));
           }
         }
       }
-      each.put(CountedStep.RAW_ENTRY, countRaw(directory));
+      perStep.put(CountedStep.RAW_ENTRY, countRaw(directory));
     } finally {
       ScratchDirectories.delete(directory);
     }
-    new Counts(each).lines().forEach(System.out::println);
+    new Counts(perStep).lines().forEach(System.out::println);
   }
 
   private static Map<Cost, Double> countRaw(Path directory)
@@ -77,12 +77,13 @@ public final class StepCounts {
             nodes.assign(STEPS, bytes, PAUSE);
             return STEPS;
           };
-      return count(steps, () -> traffic(nodes.work()));
+      return count(steps, () -> traffic(nodes.counters()));
     }
   }
 
-  private static Traffic traffic(MapCluster.Work work) {
-    return new Traffic(work.syncs(), work.logBytes(), work.frames(), work.sentBytes());
+  private static Traffic traffic(MapCluster.Counters counters) {
+    return new Traffic(
+        counters.syncs(), counters.logBytes(), counters.frames(), counters.sentBytes());
   }
 
   private static Map<Cost, Double> count(Steps steps, Supplier<Traffic> traffic)
@@ -91,8 +92,8 @@ public final class StepCounts {
     Map<Cost, Double> idle = Meter.idle(traffic);
     List<Map<Cost, Double>> rounds = new ArrayList<>();
     for (int i = 0; i < ROUNDS; i++) {
-      Map<Cost, Double> small = each(steps, VALUE_BYTES, traffic, idle);
-      Map<Cost, Double> large = each(steps, LARGE_VALUE_BYTES, traffic, idle);
+      Map<Cost, Double> small = perStep(steps, VALUE_BYTES, traffic, idle);
+      Map<Cost, Double> large = perStep(steps, LARGE_VALUE_BYTES, traffic, idle);
       small.put(
           Cost.COPIES, (allocated(large) - allocated(small)) / (LARGE_VALUE_BYTES - VALUE_BYTES));
       rounds.add(small);
@@ -109,10 +110,10 @@ public final class StepCounts {
     return spent.getOrDefault(Cost.ALLOCATED, 0.0);
   }
 
-  private static Map<Cost, Double> each(
+  private static Map<Cost, Double> perStep(
       Steps steps, int valueBytes, Supplier<Traffic> traffic, Map<Cost, Double> idle)
       throws IOException, InterruptedException {
     Meter meter = new Meter(traffic);
-    return meter.each(steps.make(valueBytes), idle);
+    return meter.perStep(steps.make(valueBytes), idle);
   }
 }

@@ -14,8 +14,8 @@ public final class Assignments {
   /** Limits the map's size, so that replication is the bottleneck rather than snapshots. */
   private static final int MAP_BYTES = 25_600_000;
 
-  private static final int NUMBER_AT = Integer.BYTES;
-  private static final int FILLING_AT = NUMBER_AT + Long.BYTES;
+  private static final int NUMBER_OFFSET = Integer.BYTES;
+  private static final int PAYLOAD_OFFSET = NUMBER_OFFSET + Long.BYTES;
 
   /** Values are slices of this JSON: cheap to create, and realistically compressible. */
   private static final byte[] JSON = new SampleOrders(2 << 20).nextJson();
@@ -24,12 +24,13 @@ public final class Assignments {
 
   /** Returns the command of an operation, with a value of 8 bytes to 1 MiB. */
   public static byte[] command(long number, int valueBytes) {
-    byte[] command = new byte[NUMBER_AT + valueBytes];
+    byte[] command = new byte[NUMBER_OFFSET + valueBytes];
     // A multiplicative hash spreads keys and values.
     long hash = number * 0x9E3779B97F4A7C15L;
     int key = (int) Long.remainderUnsigned(hash, Math.min(KEYS, MAP_BYTES / valueBytes));
     ByteBuffer.wrap(command).putInt(key).putLong(number);
-    System.arraycopy(JSON, (int) (hash >>> 44), command, FILLING_AT, command.length - FILLING_AT);
+    System.arraycopy(
+        JSON, (int) (hash >>> 44), command, PAYLOAD_OFFSET, command.length - PAYLOAD_OFFSET);
     return command;
   }
 
@@ -38,6 +39,6 @@ public final class Assignments {
   }
 
   public static long number(byte[] command) {
-    return ByteBuffer.wrap(command).getLong(NUMBER_AT);
+    return ByteBuffer.wrap(command).getLong(NUMBER_OFFSET);
   }
 }

@@ -11,21 +11,21 @@ import java.util.function.Predicate;
 /** Polls for a condition, and throws {@link IllegalStateException} on timeout. */
 public final class Await {
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(60);
 
   private Await() {}
 
   /** Waits up to a minute. {@code what} describes the condition in the error message. */
   public static void until(String what, BooleanSupplier condition) {
-    until(what, PATIENCE, condition);
+    until(what, DEFAULT_TIMEOUT, condition);
   }
 
-  public static void until(String what, Duration patience, BooleanSupplier condition) {
-    long deadline = System.nanoTime() + patience.toNanos();
+  public static void until(String what, Duration timeout, BooleanSupplier condition) {
+    long deadline = System.nanoTime() + timeout.toNanos();
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() - deadline > 0) {
         throw new IllegalStateException(
-            "timed out after " + patience.toSeconds() + " s waiting for " + what);
+            "timed out after " + timeout.toSeconds() + " s waiting for " + what);
       }
       LockSupport.parkNanos(POLL_NANOS);
     }

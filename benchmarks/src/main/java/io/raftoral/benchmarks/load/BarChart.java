@@ -11,15 +11,15 @@ import java.util.Locale;
 public final class BarChart {
   private static final int WIDTH = 900;
   private static final int MARGIN = 24;
-  private static final int TITLE_AT = 32;
+  private static final int TITLE_Y = 32;
   private static final int LINE = 18;
   private static final int COLUMNS = 2;
   private static final int GAP = 36;
   private static final int PANEL_HEAD = 30;
   private static final int ROW = 24;
   private static final int BAR = 14;
-  private static final int LABELS = 142;
-  private static final int VALUES = 62;
+  private static final int LABEL_WIDTH = 142;
+  private static final int VALUE_WIDTH = 62;
 
   private static final String STYLE =
       """
@@ -77,11 +77,11 @@ public final class BarChart {
   public String svg() {
     StringBuilder head = new StringBuilder();
     for (int i = 0; i < captions.size(); i++) {
-      head.append(text("quiet", MARGIN, TITLE_AT + LINE * (i + 1) + 2, captions.get(i)));
+      head.append(text("quiet", MARGIN, TITLE_Y + LINE * (i + 1) + 2, captions.get(i)));
     }
     StringBuilder body = new StringBuilder();
     int panelWidth = (WIDTH - 2 * MARGIN - (COLUMNS - 1) * GAP) / COLUMNS;
-    int y = TITLE_AT + LINE / 2 + LINE * captions.size() + LINE / 2;
+    int y = TITLE_Y + LINE / 2 + LINE * captions.size() + LINE / 2;
     for (int i = 0; i < panels.size(); i += COLUMNS) {
       List<Panel> row = panels.subList(i, Math.min(panels.size(), i + COLUMNS));
       for (int column = 0; column < row.size(); column++) {
@@ -94,16 +94,16 @@ public final class BarChart {
             .formatted(WIDTH, height, escaped(title))
         + STYLE
         + "<rect class=\"paper\" width=\"%d\" height=\"%d\" rx=\"6\"/>%n".formatted(WIDTH, height)
-        + text("title", MARGIN, TITLE_AT, title)
+        + text("title", MARGIN, TITLE_Y, title)
         + head
         + body
         + "</svg>\n";
   }
 
   private static void draw(Panel panel, int x, int y, int width, StringBuilder out) {
-    double most = panel.bars().stream().mapToDouble(Bar::high).max().orElse(1);
-    int left = x + LABELS;
-    double scale = (width - LABELS - VALUES) / Math.max(1, most);
+    double max = panel.bars().stream().mapToDouble(Bar::high).max().orElse(1);
+    int left = x + LABEL_WIDTH;
+    double scale = (width - LABEL_WIDTH - VALUE_WIDTH) / Math.max(1, max);
     out.append(text("panel", x, y + 16, panel.title()));
     int row = y + PANEL_HEAD;
     for (Bar bar : panel.bars()) {

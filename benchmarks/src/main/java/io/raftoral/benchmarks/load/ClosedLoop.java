@@ -29,7 +29,7 @@ public final class ClosedLoop {
   private static final long STUCK_SECONDS = 30;
 
   /** How often the step counter is polled while all slots are in use. */
-  private static final long LOOK_MS = 5;
+  private static final long POLL_MS = 5;
 
   /**
    * The size of the ring of start times, a power of two. An operation that is overtaken by this
@@ -41,7 +41,7 @@ public final class ClosedLoop {
   private final Target target;
   private final int outstanding;
   private final Semaphore slots;
-  private final long[] begunNanos = new long[START_TIMES];
+  private final long[] startNanos = new long[START_TIMES];
   private final AtomicLong completed = new AtomicLong();
   private final AtomicLong refused = new AtomicLong();
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
@@ -49,7 +49,7 @@ public final class ClosedLoop {
   private final Pauses pauses = new Pauses();
   private LongSupplier steps = () -> 0;
   private long intervalNanos;
-  private boolean leaving;
+  private boolean withoutDraining;
   private volatile boolean recording;
   private long next;
   private long stepsSeen;
@@ -139,8 +139,8 @@ public final class ClosedLoop {
   }
 
   /** Does not wait for in-flight operations at the end. The system must then be discarded. */
-  public ClosedLoop leaving() {
-    leaving = true;
+  public ClosedLoop withoutDraining() {
+    withoutDraining = true;
     return this;
   }
 
@@ -154,21 +154,21 @@ public final class ClosedLoop {
     long measureAt = start + (long) (warmSeconds * 1e9);
     long endAt = measureAt + (long) (seconds * 1e9);
     long due = start;
-    Mark before = null;
+    Counters before = null;
     long lastProgress = start;
     long lastCompleted = -1;
     while (true) {
-      boolean free = slots.tryAcquire(LOOK_MS, TimeUnit.MILLISECONDS);
+      boolean free = slots.tryAcquire(POLL_MS, TimeUnit.MILLISECONDS);
       long now = System.nanoTime();
       if (free && intervalNanos > 0) {
         now = awaitDue(due, now);
       }
       if (before == null && now >= measureAt) {
-        before = mark();
+        before = counters();
         pauses.begin(System.nanoTime());
         recording = true;
       }
-      lookForSteps(now);
+      pollSteps(now);
       if (now >= endAt || failure.get() != null) {
         if (free) {
           slots.release();
@@ -190,36 +190,36 @@ public final class ClosedLoop {
         continue;
       }
       long number = next++;
-      begunNanos[slot(number)] = intervalNanos > 0 ? due : now;
+      startNanos[slot(number)] = intervalNanos > 0 ? due : now;
       due += intervalNanos;
       target.begin(number, this);
     }
-    Outcome outcome = outcome(before == null ? mark() : before);
+    Outcome outcome = outcome(before == null ? counters() : before);
     checkFailure();
-    if (!leaving) {
-      awaitRest();
+    if (!withoutDraining) {
+      drain();
     }
     return outcome;
   }
 
   /** Steps count as progress, because long operations tend to complete in bursts. */
-  private void lookForSteps(long now) {
-    long made = steps.getAsLong();
-    if (recording && made != stepsSeen) {
+  private void pollSteps(long now) {
+    long total = steps.getAsLong();
+    if (recording && total != stepsSeen) {
       pauses.ended(now);
     }
-    stepsSeen = made;
+    stepsSeen = total;
   }
 
   /** The cumulative counters at one time. */
-  private record Mark(long completed, long steps, long refused, Usage usage) {}
+  private record Counters(long completed, long steps, long refused, Usage usage) {}
 
-  private Mark mark() {
-    return new Mark(completed.get(), steps.getAsLong(), refused.get(), Usage.now());
+  private Counters counters() {
+    return new Counters(completed.get(), steps.getAsLong(), refused.get(), Usage.now());
   }
 
-  private Outcome outcome(Mark before) {
-    Mark now = mark();
+  private Outcome outcome(Counters before) {
+    Counters now = counters();
     recording = false;
     return new Outcome(
         now.completed() - before.completed(),
@@ -248,7 +248,7 @@ public final class ClosedLoop {
     }
   }
 
-  private void awaitRest() throws InterruptedException {
+  private void drain() throws InterruptedException {
     long before = -1;
     while (!slots.tryAcquire(outstanding, STUCK_SECONDS, TimeUnit.SECONDS)) {
       checkFailure();
@@ -273,7 +273,7 @@ public final class ClosedLoop {
       long now = System.nanoTime();
       pauses.ended(now);
       for (long number : numbers) {
-        latencies.recordValue(Math.clamp(now - begunNanos[slot(number)], 0, MAX_LATENCY_NANOS));
+        latencies.recordValue(Math.clamp(now - startNanos[slot(number)], 0, MAX_LATENCY_NANOS));
       }
     }
     completed.addAndGet(numbers.length);
@@ -313,6 +313,6 @@ public final class ClosedLoop {
   }
 
   private int slot(long number) {
-    return (int) number & begunNanos.length - 1;
+    return (int) number & startNanos.length - 1;
   }
 }

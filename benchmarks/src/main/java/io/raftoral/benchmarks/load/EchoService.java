@@ -22,7 +22,7 @@ public final class EchoService implements AutoCloseable {
   /** The maximum number of concurrent workflows. */
   private static final int MAX_CONNECTIONS = 10_000;
 
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   private final ChildProcess process;
   private final URI address;
@@ -31,7 +31,7 @@ public final class EchoService implements AutoCloseable {
 
   /** Starts the service on a free loopback port, with its log in {@code directory}. */
   public EchoService(Path directory) throws IOException {
-    List<String> command = OtherJvm.command(HEAP_MIB, EchoService.class, List.of());
+    List<String> command = ChildJvm.command(HEAP_MIB, EchoService.class, List.of());
     process = ChildProcess.startPiped("echo-service", directory, command);
     String port = process.stdout().readLine();
     if (port == null) {
@@ -44,7 +44,7 @@ public final class EchoService implements AutoCloseable {
   public String call(String text) throws IOException, InterruptedException {
     HttpRequest request =
         HttpRequest.newBuilder(address)
-            .timeout(PATIENCE)
+            .timeout(TIMEOUT)
             .POST(HttpRequest.BodyPublishers.ofString(text))
             .build();
     return client.send(request, HttpResponse.BodyHandlers.ofString()).body();

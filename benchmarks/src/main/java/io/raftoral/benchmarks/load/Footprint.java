@@ -41,12 +41,12 @@ public record Footprint(
   /** Bytes of the heap that are still in use after a collection. */
   public static long liveHeapBytes() {
     MemoryMXBean memory = ManagementFactory.getMemoryMXBean();
-    long least = Long.MAX_VALUE;
+    long min = Long.MAX_VALUE;
     for (int i = 0; i < COLLECTIONS; i++) {
       memory.gc();
-      least = Math.min(least, memory.getHeapMemoryUsage().getUsed());
+      min = Math.min(min, memory.getHeapMemoryUsage().getUsed());
     }
-    return least;
+    return min;
   }
 
   /** Returns the live heap once it stops shrinking, because stopped threads exit gradually. */

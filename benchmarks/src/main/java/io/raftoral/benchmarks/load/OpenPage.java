@@ -20,7 +20,7 @@ import java.util.concurrent.locks.LockSupport;
  */
 public final class OpenPage implements AutoCloseable {
   /** The delay between reloads, as a multiple of the last reload's duration. */
-  private static final int SHARE = 10;
+  private static final int DELAY_FACTOR = 10;
 
   /** Shared by all pages, to keep the client's overhead out of the measurement. */
   private static final HttpClient HTTP =
@@ -42,9 +42,9 @@ public final class OpenPage implements AutoCloseable {
   }
 
   private void listen(String events) {
-    try (InputStream stream = ask("events?" + events)) {
-      byte[] part = new byte[8_192];
-      while (stream.read(part) >= 0 && !closed) {}
+    try (InputStream stream = get("events?" + events)) {
+      byte[] buffer = new byte[8_192];
+      while (stream.read(buffer) >= 0 && !closed) {}
     } catch (IOException e) {
       if (!closed) {
         throw new UncheckedIOException(e);
@@ -54,9 +54,9 @@ public final class OpenPage implements AutoCloseable {
 
   private void reload(String path, long minReloadMs) {
     while (!closed) {
-      long begun = System.nanoTime();
-      try (InputStream answer = ask(path)) {
-        answer.transferTo(OutputStream.nullOutputStream());
+      long startNanos = System.nanoTime();
+      try (InputStream response = get(path)) {
+        response.transferTo(OutputStream.nullOutputStream());
       } catch (IOException e) {
         if (!closed) {
           throw new UncheckedIOException(e);
@@ -64,19 +64,20 @@ public final class OpenPage implements AutoCloseable {
       }
       LockSupport.parkNanos(
           Math.max(
-              TimeUnit.MILLISECONDS.toNanos(minReloadMs), SHARE * (System.nanoTime() - begun)));
+              TimeUnit.MILLISECONDS.toNanos(minReloadMs),
+              DELAY_FACTOR * (System.nanoTime() - startNanos)));
     }
   }
 
-  private InputStream ask(String path) throws IOException {
+  private InputStream get(String path) throws IOException {
     try {
-      HttpResponse<InputStream> answer =
+      HttpResponse<InputStream> response =
           HTTP.send(
               HttpRequest.newBuilder(api.resolve(path)).build(), BodyHandlers.ofInputStream());
-      if (answer.statusCode() != 200) {
-        throw new IOException(path + " was answered with " + answer.statusCode());
+      if (response.statusCode() != 200) {
+        throw new IOException(path + " was answered with " + response.statusCode());
       }
-      return answer.body();
+      return response.body();
     } catch (InterruptedException e) {
       throw new IOException("the page was closed", e);
     }

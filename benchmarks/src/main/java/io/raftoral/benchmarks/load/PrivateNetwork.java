@@ -71,19 +71,19 @@ public final class PrivateNetwork implements AutoCloseable {
   }
 
   /** Wraps a command so that it runs on the given host. */
-  public List<String> around(int host, List<String> command) {
+  public List<String> wrap(int host, List<String> command) {
     List<String> all = new ArrayList<>(List.of("ip", "netns", "exec", prefix + host));
     all.addAll(command);
     return all;
   }
 
   /** Starts or stops dropping the packets from one host to another. */
-  public void lose(int from, int to, boolean lost) throws IOException {
+  public void dropPackets(int from, int to, boolean drop) throws IOException {
     ip(
         "-n",
         prefix + 0,
         "rule",
-        lost ? "add" : "delete",
+        drop ? "add" : "delete",
         "from",
         address(from),
         "to",
@@ -95,10 +95,10 @@ public final class PrivateNetwork implements AutoCloseable {
     List<String> command = new ArrayList<>(List.of("ip"));
     command.addAll(List.of(arguments));
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-    String said =
+    String output =
         new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
     if (process.onExit().join().exitValue() != 0) {
-      throw new IOException(String.join(" ", command) + ": " + said);
+      throw new IOException(String.join(" ", command) + ": " + output);
     }
   }
 
@@ -108,7 +108,7 @@ public final class PrivateNetwork implements AutoCloseable {
     for (int host = 0; host <= hosts; host++) {
       try {
         ip("netns", "delete", prefix + host);
-      } catch (IOException neverMade) {
+      } catch (IOException absent) {
         // The setup failed before creating this namespace.
       }
     }

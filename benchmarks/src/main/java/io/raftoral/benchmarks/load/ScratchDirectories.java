@@ -29,14 +29,14 @@ public final class ScratchDirectories {
 
   /** Creates a directory in Linux's in-memory file system, to measure without a disk. */
   public static Path createInMemory() throws IOException {
-    if (!isMemoryThere()) {
+    if (!supportsInMemory()) {
       throw new IOException("no in-memory file system at " + MEMORY + "; Linux is required");
     }
     return create(MEMORY);
   }
 
   /** Returns whether {@link #createInMemory} is supported. */
-  public static boolean isMemoryThere() throws IOException {
+  public static boolean supportsInMemory() throws IOException {
     return Files.isDirectory(MEMORY) && isInMemory(MEMORY);
   }
 

@@ -41,9 +41,9 @@ public record Usage(
   private static final int STEAL = 8;
 
   /** The index of utime after a process's name. It is followed by stime, cutime and cstime. */
-  private static final int OWN_TIME = 11;
+  private static final int UTIME = 11;
 
-  private static final int TIMES = 4;
+  private static final int TIME_FIELDS = 4;
 
   public static Usage now() {
     long own =
@@ -66,7 +66,7 @@ public record Usage(
     try {
       String stat = Files.readString(Path.of("/proc", String.valueOf(process.pid()), "stat"));
       String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
-      return Arrays.stream(fields, OWN_TIME, OWN_TIME + TIMES).mapToLong(Long::parseLong).sum()
+      return Arrays.stream(fields, UTIME, UTIME + TIME_FIELDS).mapToLong(Long::parseLong).sum()
           * STAT_TICK_NANOS;
     } catch (IOException notLinuxOrGone) {
       return process.info().totalCpuDuration().orElse(Duration.ZERO).toNanos();
@@ -120,11 +120,11 @@ public record Usage(
     return nanos == 0 ? 0 : Math.max(0, (double) (machineNanos - cpuNanos) / nanos);
   }
 
-  public double cpuMicrosEach(long operations) {
+  public double cpuMicrosPer(long operations) {
     return operations == 0 ? 0 : cpuNanos / 1e3 / operations;
   }
 
-  public double bytesEach(long operations) {
+  public double allocatedBytesPer(long operations) {
     return operations == 0 ? 0 : (double) allocatedBytes / operations;
   }
 }

@@ -21,24 +21,24 @@ import org.openjdk.jmh.runner.options.VerboseMode;
 /** Checks that the JMH benchmarks produce results, without asserting their speed. */
 @NullMarked
 class CheckpointBenchmarkTest {
-  private static final String PLACE = "raftoral.bench.dir";
+  private static final String DIRECTORY_PROPERTY = "raftoral.bench.dir";
 
-  @TempDir private Path place;
+  @TempDir private Path directory;
 
   @BeforeEach
-  void keepDataHere() {
-    System.setProperty(PLACE, place.toString());
+  void useTemporaryDirectory() {
+    System.setProperty(DIRECTORY_PROPERTY, directory.toString());
     // Nothing is timed here, so another benchmark on this machine does not matter.
     System.setProperty("jmh.ignoreLock", "true");
   }
 
   @AfterEach
-  void nothingIsLeftOfTheNodes() {
-    System.clearProperty(PLACE);
-    assertThat(place).isEmptyDirectory();
+  void assertDataIsDeleted() {
+    System.clearProperty(DIRECTORY_PROPERTY);
+    assertThat(directory).isEmptyDirectory();
   }
 
-  private static ChainedOptionsBuilder shortly(String benchmark) {
+  private static ChainedOptionsBuilder shortRun(String benchmark) {
     return new OptionsBuilder()
         .include(CheckpointBenchmark.class.getSimpleName() + "\\." + benchmark + "$")
         .forks(0)
@@ -57,7 +57,7 @@ class CheckpointBenchmarkTest {
 
   @Test
   void committedAssignmentsAreCountedAndShareLogEntries() throws RunnerException {
-    RunResult result = run(shortly("assign").param("concurrency", "2"));
+    RunResult result = run(shortRun("assign").param("concurrency", "2"));
     assertThat(result.getSecondaryResults())
         .hasEntrySatisfying(
             "entries",
@@ -71,7 +71,7 @@ class CheckpointBenchmarkTest {
   void eachThreadTimesCommitsOfItsOwnWorkflow() throws RunnerException {
     RunResult result =
         run(
-            shortly("assignAndCommit")
+            shortRun("assignAndCommit")
                 .param("concurrency", "3")
                 .param("store", "segments")
                 .threads(2));
@@ -80,14 +80,14 @@ class CheckpointBenchmarkTest {
   }
 
   @Test
-  void wrongParametersAreRefusedWithTheirBounds() {
-    assertThatThrownBy(() -> run(shortly("assign").param("concurrency", "0")))
+  void invalidParametersAreRejectedWithTheValidRange() {
+    assertThatThrownBy(() -> run(shortRun("assign").param("concurrency", "0")))
         .hasStackTraceContaining("concurrency must be 1 to 10000, but is 0");
-    assertThatThrownBy(() -> run(shortly("assign").param("valueBytes", "1")))
+    assertThatThrownBy(() -> run(shortRun("assign").param("valueBytes", "1")))
         .hasStackTraceContaining("valueBytes must be 2");
-    assertThatThrownBy(() -> run(shortly("assign").param("store", "paper")))
+    assertThatThrownBy(() -> run(shortRun("assign").param("store", "paper")))
         .hasStackTraceContaining("unknown log store \"paper\"");
-    assertThatThrownBy(() -> run(shortly("assignAndCommit").param("concurrency", "1").threads(2)))
+    assertThatThrownBy(() -> run(shortRun("assignAndCommit").param("concurrency", "1").threads(2)))
         .hasStackTraceContaining("2 threads need a workflow each, but concurrency is 1");
   }
 }

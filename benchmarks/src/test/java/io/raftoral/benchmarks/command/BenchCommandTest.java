@@ -59,7 +59,7 @@ class BenchCommandTest {
     return temporary.resolve("figures.jsonl");
   }
 
-  private List<JsonNode> figures() throws IOException {
+  private List<JsonNode> results() throws IOException {
     return Files.readAllLines(json()).stream().map(JsonMapper.shared()::readTree).toList();
   }
 
@@ -67,10 +67,10 @@ class BenchCommandTest {
   void checkpointsAreCommittedByAllNodesAndCounted() throws IOException {
     runSuccessfully("checkpoints --outstanding 4,64 --seconds 1 --warm 1 --prewarm 0");
 
-    assertThat(figures())
+    assertThat(results())
         .extracting(each -> each.path("outstanding").asInt())
         .containsExactly(4, 64);
-    for (JsonNode each : figures()) {
+    for (JsonNode each : results()) {
       assertThat(each.path("ops_per_s").asDouble()).isPositive();
       assertThat(each.path("p99_us").asDouble())
           .isGreaterThanOrEqualTo(each.path("p50_us").asDouble());
@@ -83,11 +83,11 @@ class BenchCommandTest {
   }
 
   @Test
-  void checkpointsGoThroughSeveralGroupsAndTheStateStore() throws IOException {
+  void checkpointsSupportsSeveralGroupsAndTheStateStore() throws IOException {
     runSuccessfully(
         "checkpoints --outstanding 32 --seconds 1 --warm 1 --prewarm 0 --groups 3 --state rocksdb --durable false");
 
-    assertThat(figures())
+    assertThat(results())
         .singleElement()
         .satisfies(each -> assertThat(each.path("ops_per_s").asDouble()).isPositive());
     assertThat(out.toString()).contains("NOT synced");
@@ -98,21 +98,21 @@ class BenchCommandTest {
     runSuccessfully(
         "checkpoints --outstanding 16 --seconds 1 --warm 1 --prewarm 0 --log segments,rocksdb");
 
-    assertThat(figures())
+    assertThat(results())
         .extracting(each -> each.path("log").asString())
         .containsExactly("segments", "rocksdb");
-    assertThat(figures())
+    assertThat(results())
         .allSatisfy(each -> assertThat(each.path("ops_per_s").asDouble()).isPositive());
     assertThat(out.toString())
         .containsPattern("rocksdb against segments, ops/s: [0-9.]+ at 16 outstanding");
   }
 
   @Test
-  void workflowsRunToTheirEnd() throws IOException {
+  void workflowsReportsThroughputAndCpuTime() throws IOException {
     runSuccessfully(
         "workflows --concurrent 4 --kind mixed --steps 20 --seconds 1 --warm 1 --prewarm 0");
 
-    assertThat(figures())
+    assertThat(results())
         .singleElement()
         .satisfies(
             each -> {
@@ -122,36 +122,35 @@ class BenchCommandTest {
   }
 
   @Test
-  void effectsThatCallAServiceAreComparedInTurnsWithAndWithoutAQueue() throws IOException {
+  void limitsComparesEachQueueLimitWithNoLimit() throws IOException {
     runSuccessfully("limits --concurrent 2 --http --rounds 1 --warm-rounds 0");
 
-    assertThat(figures())
+    assertThat(results())
         .extracting(each -> each.path("limit").asString())
         .containsExactly("none", "running", "rate", "key", "both");
-    assertThat(figures())
+    assertThat(results())
         .allSatisfy(each -> assertThat(each.path("cpu_us_per_effect").asDouble()).isPositive());
-    assertThat(figures().getFirst().path("times").asDouble()).isEqualTo(1);
+    assertThat(results().getFirst().path("times").asDouble()).isEqualTo(1);
   }
 
   @Test
-  void aWorkflowAloneIsMeasuredInSyncsAndRoundTripsAndOthersFromWhenTheyWereToBegin()
-      throws IOException {
+  void latencyIsReportedForSequentialAndFixedRateArrivals() throws IOException {
     runSuccessfully("latency --effects 3 --rate 20 --seconds 1 --warm 1");
 
-    assertThat(figures())
+    assertThat(results())
         .extracting(each -> each.path("arrivals").asString())
         .containsExactly("alone", "paced");
-    assertThat(figures())
+    assertThat(results())
         .allSatisfy(each -> assertThat(each.path("p50_units").asDouble()).isPositive());
-    assertThat(figures().getLast().path("workflows_per_s").asDouble()).isPositive();
+    assertThat(results().getLast().path("workflows_per_s").asDouble()).isPositive();
   }
 
   @Test
-  void failoverTakesNoLessThanItMust() throws IOException {
+  void failoverTimeIncludesTheLeaderLease() throws IOException {
     runSuccessfully("failover --history 10 --open 2 --kills 1 --election-timeout-ms 300");
 
     // A failover before the killed leader's lease expires would be a bug.
-    assertThat(figures())
+    assertThat(results())
         .singleElement()
         .satisfies(each -> assertThat(each.path("min_ms").asLong()).isGreaterThan(100));
   }
@@ -159,7 +158,7 @@ class BenchCommandTest {
   @Test
   void memoryOfOpenWorkflowsIsMeasured() throws IOException {
     runSuccessfully("memory --nodes 1 --open 200 --ended 20 --rehearse 100");
-    assertThat(figures())
+    assertThat(results())
         .satisfiesExactly(
             open ->
                 assertThat(
@@ -171,9 +170,9 @@ class BenchCommandTest {
   }
 
   @Test
-  void nodesComeBackWithWhatTheyHadAndWithWhatTheyHaveMissed() throws IOException {
+  void recoveryReportsRestartAndCatchUpTimes() throws IOException {
     runSuccessfully("recovery --mib 1 --election-timeout-ms 300");
-    assertThat(figures())
+    assertThat(results())
         .singleElement()
         .satisfies(
             each -> {
@@ -184,20 +183,20 @@ class BenchCommandTest {
   }
 
   @Test
-  void aSoakKeepsItsPaceAndSaysWhatHasGrown() throws IOException {
+  void soakReportsStallsAndResourceGrowth() throws IOException {
     runSuccessfully("soak --minutes 0.02 --slice 1 --warm 0 --outstanding 32 --percent 20");
 
-    assertThat(figures()).isNotEmpty();
+    assertThat(results()).isNotEmpty();
     assertThat(out.toString()).contains("stalls of over 50 ms", "open files: ");
   }
 
   @Test
-  void aComparisonRunsEachContenderInAJvmOfItsOwnAndCanBeShownAgain() throws IOException {
+  void compareSavesResultsThatCanBeChartedLater() throws IOException {
     Path chart = temporary.resolve("chart.svg");
     runSuccessfully(
         "compare --only raftoral --rounds 1 --outstanding 16 --seconds 1 --warm 1 --prewarm 0 --heap 512m");
 
-    assertThat(figures())
+    assertThat(results())
         .singleElement()
         .satisfies(
             each -> {
@@ -219,7 +218,7 @@ class BenchCommandTest {
         "compare --rounds 1 --outstanding 4 --seconds 1 --warm 0 --prewarm 0 --heap 512m --only",
         system);
 
-    assertThat(figures())
+    assertThat(results())
         .singleElement()
         .satisfies(
             each -> {
@@ -229,7 +228,7 @@ class BenchCommandTest {
   }
 
   @Test
-  void wrongUsageIsSaidAndNothingRuns() throws IOException {
+  void invalidOptionsAreUsageErrors() throws IOException {
     assertThat(bench("")).isEqualTo(CommandLine.ExitCode.USAGE);
     assertThat(bench("checkpoints --outstanding 0")).isEqualTo(CommandLine.ExitCode.USAGE);
     assertThat(bench("checkpoints --state paper")).isEqualTo(CommandLine.ExitCode.USAGE);
@@ -258,10 +257,10 @@ class BenchCommandTest {
   }
 
   @Test
-  void openPagesAreComparedWithNone() throws IOException {
+  void pagesComparesThroughputWithAndWithoutOpenPages() throws IOException {
     runSuccessfully("pages --runs 100 --troubled 10 --rounds 1 --seconds 1 --warm 1");
 
-    assertThat(figures())
+    assertThat(results())
         .last()
         .satisfies(each -> assertThat(each.path("ratio").asDouble()).isPositive());
     assertThat(out.toString()).contains("status=FAILED", "with 5 pages");

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.junit.jupiter.api.Assumptions.abort;
 
-import io.raftoral.benchmarks.load.ProcessorShare;
+import io.raftoral.benchmarks.load.CpuQuota;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -29,8 +29,8 @@ import tools.jackson.databind.json.JsonMapper;
 class WorkersCommandIT {
   @Test
   void reportsThroughputByWorkersAndLatencyByOwner(@TempDir Path temporary) throws IOException {
-    try (ProcessorShare trial = ProcessorShare.create()) {
-      trial.cap(1);
+    try (CpuQuota trial = CpuQuota.create()) {
+      trial.limit(1);
     } catch (IOException denied) {
       abort("cannot set CPU quotas: " + denied);
     }

@@ -23,7 +23,7 @@ class StepCountsTest {
   }
 
   @Test
-  void noStepCostsATenthMoreThanWasCommitted() {
+  void stepCostsAreWithinToleranceOfTheBaseline() {
     int code = bench("parts", "--check");
     assertThat(code)
         .as("If the steps are worth it: ./raftoral bench parts --check --accept\n%s", out)
@@ -32,29 +32,30 @@ class StepCountsTest {
   }
 
   @Test
-  void whatHasGrownByMoreThanATenthIsNamed() {
+  void growthAboveTenPercentIsReported() {
     Counts before =
         Counts.parse(
             List.of("signal\tsyncs\t6.00", "raw-entry\tcopies\t7.00", "raw-entry\tsyncs\t3.00"));
     Counts after =
         Counts.parse(
             List.of("signal\tsyncs\t9.00", "raw-entry\tcopies\t7.60", "raw-entry\tsyncs\t1.00"));
-    assertThat(after.grownSince(before)).containsExactly("signal: syncs 9.0 instead of 6.0");
-    assertThat(before.grownSince(after)).containsExactly("raw-entry: syncs 3.0 instead of 1.0");
+    assertThat(after.regressionsSince(before)).containsExactly("signal: syncs 9.0 instead of 6.0");
+    assertThat(before.regressionsSince(after))
+        .containsExactly("raw-entry: syncs 3.0 instead of 1.0");
   }
 
   @Test
-  void whatDependsOnWhenStepsComeIsNotCompared() {
+  void timingDependentCountsAreExcluded() {
     Counts counts =
         Counts.parse(
             List.of(
                 "many-effects\tcopies\t22.00", "many-effects\tsyncs\t0.27", "signal\tsyncs\t6.00"));
-    assertThat(counts.steady().lines())
+    assertThat(counts.reproducible().lines())
         .containsExactly("many-effects\tcopies\t22.00", "signal\tsyncs\t6.00");
   }
 
   @Test
-  void countingGoesAlone() {
+  void checkCanBeCombinedOnlyWithAccept() {
     assertThat(bench("parts", "--accept")).isEqualTo(CommandLine.ExitCode.USAGE);
     assertThat(bench("parts", "--check", "CoreBenchmark")).isEqualTo(CommandLine.ExitCode.USAGE);
     assertThat(out.toString()).contains("--check can be combined only with --accept");

@@ -16,23 +16,23 @@ import org.junit.jupiter.api.Test;
 class ClosedLoopTest {
 
   @Test
-  void keepsAsManyUnderWayAsItWasToldAndNoMore() throws InterruptedException {
-    Deque<Long> underWay = new ArrayDeque<>();
-    AtomicLong most = new AtomicLong();
+  void keepsTheConfiguredNumberOfOperationsInFlight() throws InterruptedException {
+    Deque<Long> inFlight = new ArrayDeque<>();
+    AtomicLong maxInFlight = new AtomicLong();
     ClosedLoop.Outcome outcome =
         new ClosedLoop(
                 3,
                 (number, loop) -> {
-                  underWay.add(number);
-                  most.accumulateAndGet(underWay.size(), Math::max);
-                  if (underWay.size() == 3) {
+                  inFlight.add(number);
+                  maxInFlight.accumulateAndGet(inFlight.size(), Math::max);
+                  if (inFlight.size() == 3) {
                     loop.completed(
-                        underWay.removeFirst(), underWay.removeFirst(), underWay.removeFirst());
+                        inFlight.removeFirst(), inFlight.removeFirst(), inFlight.removeFirst());
                   }
                 })
-            .leaving()
+            .withoutDraining()
             .run(0, 0.1);
-    assertThat(most).hasValue(3);
+    assertThat(maxInFlight).hasValue(3);
     assertThat(outcome.operations()).isPositive();
     assertThat(outcome.latencies().getTotalCount()).isEqualTo(outcome.operations());
   }
@@ -55,32 +55,32 @@ class ClosedLoopTest {
                     loop.completed(0);
                   }
                 })
-            .leaving()
+            .withoutDraining()
             .run(0, 0.5);
     assertThat(outcome.latencies().getMaxValue()).isGreaterThanOrEqualTo(firstTookAtLeast.get());
   }
 
   @Test
-  void pausesAreBetweenStepsThoughNoOperationEnds() throws InterruptedException {
+  void pausesAreMeasuredBetweenStepsOfUnfinishedOperations() throws InterruptedException {
     AtomicLong steps = new AtomicLong();
     ClosedLoop.Outcome outcome =
         new ClosedLoop(1, (number, loop) -> {})
             .counting(steps::incrementAndGet)
-            .leaving()
+            .withoutDraining()
             .run(0, 0.05);
     assertThat(outcome.operations()).isZero();
     assertThat(outcome.longestPauseNanos()).isPositive();
   }
 
   @Test
-  void aPacedLoopBeginsNoMoreThanItsRate() throws InterruptedException {
+  void aPacedLoopDoesNotExceedItsRate() throws InterruptedException {
     ClosedLoop.Outcome outcome =
         new ClosedLoop(8, (number, loop) -> loop.completed(number)).pace(200).run(0, 0.5);
     assertThat(outcome.operations()).isLessThanOrEqualTo(101);
   }
 
   @Test
-  void aStallShowsInTheLatencyOfEverythingThatItHeldUp() throws InterruptedException {
+  void aStallIncreasesTheLatencyOfEveryDelayedOperation() throws InterruptedException {
     ClosedLoop.Outcome outcome =
         new ClosedLoop(
                 1,
@@ -101,7 +101,7 @@ class ClosedLoopTest {
   }
 
   @Test
-  void aPauseIsTheTimeInWhichNothingEnds() {
+  void onlyPausesAboveTheThresholdCountAsStalls() {
     Pauses pauses = new Pauses();
     pauses.begin(1_000);
     pauses.ended(2_000);
@@ -113,7 +113,7 @@ class ClosedLoopTest {
   }
 
   @Test
-  void aFailedOperationMeansThatThereIsNoResult() {
+  void aFailedOperationFailsTheRun() {
     ClosedLoop loop =
         new ClosedLoop(
             2,
@@ -134,7 +134,7 @@ class ClosedLoopTest {
     ClosedLoop.Outcome outcome =
         new ClosedLoop(1, (number, loop) -> steps.set(7))
             .counting(steps::get)
-            .leaving()
+            .withoutDraining()
             .run(0, 0.05);
     assertThat(outcome.operations()).isZero();
     assertThat(outcome.steps()).isEqualTo(7);

@@ -1,7 +1,7 @@
 package io.raftoral.cli.process;
 
+import io.raftoral.benchmarks.load.ChildJvm;
 import io.raftoral.benchmarks.load.ClusterProcesses;
-import io.raftoral.benchmarks.load.OtherJvm;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -67,7 +67,7 @@ public final class NodeProcesses extends ClusterProcesses {
     List<String> arguments = new ArrayList<>(List.of("node", "--id", name, "--listen", address));
     arguments.addAll(List.of("--insecure", "--data", directory.resolve(name).toString()));
     arguments.addAll(options);
-    return OtherJvm.command(OtherJvm.quickStartFlags(heapMb), OtherJvm.CLASS_PATH, MAIN, arguments);
+    return ChildJvm.command(ChildJvm.quickStartFlags(heapMb), ChildJvm.CLASS_PATH, MAIN, arguments);
   }
 
   private List<String> membershipOptions(String name) {

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftoral.benchmarks.cluster.NodeArguments;
+import io.raftoral.benchmarks.load.ChildJvm;
 import io.raftoral.benchmarks.load.ChildProcess;
-import io.raftoral.benchmarks.load.OtherJvm;
 import io.raftoral.workflow.ClientOptions;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.NodeStatus;
@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Isolated
 class NeedlessAbortsIT {
-  private static final Duration PATIENCE = Duration.ofSeconds(90);
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final Duration PAUSE = Duration.ofSeconds(2);
 
   /** After this time an effect has its grace period. */
@@ -73,19 +73,19 @@ class NeedlessAbortsIT {
     if (proxied) {
       cluster = closedLater(NodeProcesses.withLinks(directory, HEAP_MB));
     }
-    List<String> flags = new ArrayList<>(OtherJvm.quickStartFlags(HEAP_MB));
+    List<String> flags = new ArrayList<>(ChildJvm.quickStartFlags(HEAP_MB));
     flags.add("-Djdk.virtualThreadScheduler.parallelism=2");
     for (String name : NodeProcesses.NAMES) {
       List<String> arguments = NodeArguments.of(cluster, name, Owners.of(owners));
       cluster.launch(
           name,
-          OtherJvm.command(flags, OtherJvm.CLASS_PATH, LongEffectsNode.class.getName(), arguments));
+          ChildJvm.command(flags, ChildJvm.CLASS_PATH, LongEffectsNode.class.getName(), arguments));
     }
     cluster.awaitReady(cluster.names());
     RaftoralClient client = connect(cluster.names().stream().map(cluster::address).toList());
     boolean shared = Owners.of(owners).equals(Owners.EVERY_NODE);
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .ignoreExceptions()
         .until(
             () -> client.clusterStatus().nodes().stream().allMatch(node -> isReady(node, shared)));
@@ -105,12 +105,12 @@ class NeedlessAbortsIT {
   }
 
   private RaftoralClient connect(List<String> nodes) {
-    return closedLater(RaftoralClient.connect(ClientOptions.of(nodes).withTimeout(PATIENCE)));
+    return closedLater(RaftoralClient.connect(ClientOptions.of(nodes).withTimeout(TIMEOUT)));
   }
 
   private static List<String> nodes(RaftoralClient client, String role) {
     return await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(
             () ->
                 client.clusterStatus().nodes().stream()
@@ -142,7 +142,7 @@ class NeedlessAbortsIT {
                         "long-" + i,
                         deliveries[i % deliveries.length].name()))
             .toList();
-    await().atMost(PATIENCE).during(LONG_RUNNING).until(() -> count("effect started") >= EFFECTS);
+    await().atMost(TIMEOUT).during(LONG_RUNNING).until(() -> count("effect started") >= EFFECTS);
     return runs;
   }
 
@@ -150,7 +150,7 @@ class NeedlessAbortsIT {
     await()
         .alias("no effect is interrupted or repeated after " + after)
         .during(AFTERMATH)
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .failFast(
             () ->
                 assertThat(count("effect interrupted"))
@@ -169,7 +169,7 @@ class NeedlessAbortsIT {
 
   private void assertAllComplete(List<WorkflowHandle<String>> runs) throws IOException {
     Files.createFile(directory.resolve("release"));
-    assertThat(runs).allSatisfy(run -> assertThat(run.result(PATIENCE)).isEqualTo("done"));
+    assertThat(runs).allSatisfy(run -> assertThat(run.result(TIMEOUT)).isEqualTo("done"));
   }
 
   @ParameterizedTest
@@ -180,7 +180,7 @@ class NeedlessAbortsIT {
     String follower = nodes(client, "follower").getFirst();
 
     Files.createFile(directory.resolve("burst-" + follower));
-    await().atMost(PATIENCE).until(() -> count("burst ended") == 1);
+    await().atMost(TIMEOUT).until(() -> count("burst ended") == 1);
 
     assertNoAborts("the burst");
     assertAllComplete(runs);
@@ -222,7 +222,7 @@ class NeedlessAbortsIT {
     long killedNanos = System.nanoTime();
     killed.kill();
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(20))
         .until(() -> count("effect started") == EFFECTS + lost);
     System.out.printf(
@@ -249,7 +249,7 @@ class NeedlessAbortsIT {
       }
     }
 
-    await().atMost(PATIENCE).until(() -> count("effect started") == 24);
+    await().atMost(TIMEOUT).until(() -> count("effect started") == 24);
     assertThat(count(cluster.process(followers.getLast()), "effect started")).isPositive();
     assertThat(count("effect interrupted")).isZero();
   }

@@ -13,7 +13,7 @@ import tools.jackson.databind.JsonNode;
 
 /** Three node processes whose status is read through the CLI. */
 final class ProcessCluster implements AutoCloseable {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final int HEAP_MB = 256;
 
   static {
@@ -60,7 +60,7 @@ final class ProcessCluster implements AutoCloseable {
   /** Waits for an active leader, and returns its name. */
   String awaitLeader() {
     Awaitility.await("a leader")
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(
             () -> {
               CommandLineClient.Result status = client.run("cluster", "status", "--json");
@@ -73,7 +73,7 @@ final class ProcessCluster implements AutoCloseable {
   /** Waits until all nodes vote. A node that misses the bootstrap is a learner at first. */
   void awaitVotes() {
     Awaitility.await("all nodes vote")
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(() -> status().path("nodes").valueStream().allMatch(ProcessCluster::votes));
   }
 
@@ -84,7 +84,7 @@ final class ProcessCluster implements AutoCloseable {
 
   /** Waits until all nodes have the same state; returns the last status. */
   JsonNode awaitEqualDigests() {
-    Awaitility.await("equal digests").atMost(PATIENCE).until(() -> equalDigests(status()));
+    Awaitility.await("equal digests").atMost(TIMEOUT).until(() -> equalDigests(status()));
     return status();
   }
 

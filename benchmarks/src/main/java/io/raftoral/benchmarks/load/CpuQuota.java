@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * Limits the CPU time of a process with a Linux cgroup, so that processes on one machine behave
  * like separate, slower machines.
  */
-public final class ProcessorShare implements AutoCloseable {
+public final class CpuQuota implements AutoCloseable {
   private static final Path ROOT = Path.of("/sys/fs/cgroup");
   private static final AtomicInteger CREATED = new AtomicInteger();
 
@@ -24,11 +24,11 @@ public final class ProcessorShare implements AutoCloseable {
 
   private final Path group;
 
-  private final boolean second;
+  private final boolean cgroupV2;
 
-  private ProcessorShare(Path group, boolean second) {
+  private CpuQuota(Path group, boolean cgroupV2) {
     this.group = group;
-    this.second = second;
+    this.cgroupV2 = cgroupV2;
   }
 
   /**
@@ -36,35 +36,35 @@ public final class ProcessorShare implements AutoCloseable {
    *
    * @throws IOException if cgroups are unsupported, or this user may not create them
    */
-  public static ProcessorShare create() throws IOException {
+  public static CpuQuota create() throws IOException {
     String name = ProcessHandle.current().pid() + "-" + CREATED.incrementAndGet();
-    boolean second = Files.exists(ROOT.resolve("cgroup.controllers"));
-    ProcessorShare share =
-        new ProcessorShare(
-            (second ? ROOT : ROOT.resolve("cpu")).resolve("raftoral-bench-" + name), second);
-    Files.createDirectory(share.group);
+    boolean cgroupV2 = Files.exists(ROOT.resolve("cgroup.controllers"));
+    CpuQuota quota =
+        new CpuQuota(
+            (cgroupV2 ? ROOT : ROOT.resolve("cpu")).resolve("raftoral-bench-" + name), cgroupV2);
+    Files.createDirectory(quota.group);
     try {
-      share.favor(true);
-      return share;
+      quota.setHighPriority(true);
+      return quota;
     } catch (IOException notAllowed) {
-      share.close();
+      quota.close();
       throw notAllowed;
     }
   }
 
   /** Selects the maximum CPU weight, or the default weight. */
-  public void favor(boolean favored) throws IOException {
-    if (second) {
-      write("cpu.weight", favored ? "10000" : "100");
+  public void setHighPriority(boolean high) throws IOException {
+    if (cgroupV2) {
+      write("cpu.weight", high ? "10000" : "100");
     } else {
-      write("cpu.shares", favored ? "262144" : "1024");
+      write("cpu.shares", high ? "262144" : "1024");
     }
   }
 
   /** Limits the cgroup to a fraction of one core. */
-  public void cap(double cores) throws IOException {
+  public void limit(double cores) throws IOException {
     long periodMicros = Math.round(QUOTA_MICROS / cores);
-    if (second) {
+    if (cgroupV2) {
       write("cpu.max", QUOTA_MICROS + " " + periodMicros);
     } else {
       write("cpu.cfs_period_us", "" + periodMicros);
@@ -72,8 +72,8 @@ public final class ProcessorShare implements AutoCloseable {
     }
   }
 
-  public void uncap() throws IOException {
-    write(second ? "cpu.max" : "cpu.cfs_quota_us", second ? "max" : "-1");
+  public void removeLimit() throws IOException {
+    write(cgroupV2 ? "cpu.max" : "cpu.cfs_quota_us", cgroupV2 ? "max" : "-1");
   }
 
   private void write(String file, String value) throws IOException {
@@ -81,7 +81,7 @@ public final class ProcessorShare implements AutoCloseable {
   }
 
   /** Wraps a command so that it runs in this cgroup from the start. */
-  public List<String> around(List<String> command) {
+  public List<String> wrap(List<String> command) {
     List<String> all =
         new ArrayList<>(
             List.of(

@@ -1,7 +1,7 @@
 package io.raftoral.benchmarks.cluster;
 
 import io.raftoral.benchmarks.load.ChildProcess;
-import io.raftoral.benchmarks.load.Computing;
+import io.raftoral.benchmarks.load.CpuWork;
 import io.raftoral.benchmarks.load.QuotaProcesses;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -11,27 +11,27 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Does the CPU work of {@link BurningNode} without a cluster, to find the maximum speedup on this
+ * Does the CPU work of {@link CpuLoadNode} without a cluster, to find the maximum speedup on this
  * machine. Its argument is the measurement time in seconds.
  */
-public final class BareBurning {
+public final class CpuLoadBaseline {
   private static final int MICROS = 1_000;
 
-  private BareBurning() {}
+  private CpuLoadBaseline() {}
 
   public static void main(String[] args) throws InterruptedException {
     LongAdder done = new LongAdder();
     Runnable compute =
         () -> {
           while (true) {
-            Computing.take(MICROS);
+            CpuWork.spin(MICROS);
             done.increment();
           }
         };
     for (int i = 0; i < Runtime.getRuntime().availableProcessors(); i++) {
       Thread.ofPlatform().daemon().start(compute);
     }
-    TimeUnit.SECONDS.sleep(BurningCluster.SETTLING_SECONDS);
+    TimeUnit.SECONDS.sleep(CpuLoadCluster.SETTLING_SECONDS);
     long before = done.sum();
     TimeUnit.SECONDS.sleep(Long.parseLong(args[0]));
     System.out.println(done.sum() - before);
@@ -42,8 +42,8 @@ public final class BareBurning {
       throws IOException, InterruptedException {
     try (QuotaProcesses processes = new QuotaProcesses(directory)) {
       for (int i = 0; i < count; i++) {
-        processes.launch("bare-" + i, BareBurning.class, List.of("" + seconds));
-        processes.quota("bare-" + i).cap(cores);
+        processes.launch("bare-" + i, CpuLoadBaseline.class, List.of("" + seconds));
+        processes.quota("bare-" + i).limit(cores);
       }
       long done = 0;
       for (String name : processes.names()) {

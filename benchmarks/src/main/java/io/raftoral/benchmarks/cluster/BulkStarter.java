@@ -13,16 +13,16 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /** Starts many workflows with bounded concurrency. Their IDs are {@code prefix-0} and so on. */
-public final class Crowd<I, O extends @Nullable Object> {
-  private static final int AT_A_TIME = 512;
-  private static final int TOLD_EVERY = 1_000;
+public final class BulkStarter<I, O extends @Nullable Object> {
+  private static final int CONCURRENCY = 512;
+  private static final int PROGRESS_INTERVAL = 1_000;
 
   private final RaftoralClient client;
   private final WorkflowType<I, O> type;
   private final IntConsumer progress;
 
   /** Creates a starter that periodically reports its count to {@code progress}. */
-  public Crowd(RaftoralClient client, WorkflowType<I, O> type, IntConsumer progress) {
+  public BulkStarter(RaftoralClient client, WorkflowType<I, O> type, IntConsumer progress) {
     this.client = client;
     this.type = type;
     this.progress = progress;
@@ -30,27 +30,27 @@ public final class Crowd<I, O extends @Nullable Object> {
 
   /** Starts the workflows without waiting for their results. */
   public void start(String prefix, int count, I input) throws InterruptedException {
-    each(prefix, count, _ -> input, started -> {});
+    startAll(prefix, count, _ -> input, started -> {});
   }
 
   /** Starts the workflows and waits for their results. */
   public void run(String prefix, int count, I input) throws InterruptedException {
-    each(prefix, count, _ -> input, WorkflowHandle::result);
+    startAll(prefix, count, _ -> input, WorkflowHandle::result);
   }
 
   /** Like {@link #run}, with a separate input for each workflow. */
   public void runEach(String prefix, int count, IntFunction<I> inputs) throws InterruptedException {
-    each(prefix, count, inputs, WorkflowHandle::result);
+    startAll(prefix, count, inputs, WorkflowHandle::result);
   }
 
-  private void each(
+  private void startAll(
       String prefix, int count, IntFunction<I> inputs, Consumer<WorkflowHandle<O>> then)
       throws InterruptedException {
-    Semaphore slots = new Semaphore(AT_A_TIME);
+    Semaphore slots = new Semaphore(CONCURRENCY);
     AtomicReference<@Nullable RuntimeException> failure = new AtomicReference<>();
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (int i = 0; i < count && failure.get() == null; i++) {
-        if (i % TOLD_EVERY == 0) {
+        if (i % PROGRESS_INTERVAL == 0) {
           progress.accept(i);
         }
         String id = prefix + "-" + i;

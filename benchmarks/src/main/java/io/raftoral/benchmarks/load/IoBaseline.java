@@ -19,14 +19,14 @@ import java.util.Arrays;
  * @param syncNanos the median time to overwrite and sync one page of a file
  * @param tripNanos the median round-trip time over loopback TCP
  */
-public record Yardstick(long syncNanos, long tripNanos) {
+public record IoBaseline(long syncNanos, long tripNanos) {
   private static final int SYNCS = 200;
   private static final int TRIPS = 2_000;
   private static final int PAGE_BYTES = 4096;
 
   /** Measures on the disk of {@code directory}. */
-  public static Yardstick measure(Path directory) throws IOException, InterruptedException {
-    return new Yardstick(sync(directory), trip());
+  public static IoBaseline measure(Path directory) throws IOException, InterruptedException {
+    return new IoBaseline(sync(directory), trip());
   }
 
   /** A sync and a round trip. */
@@ -35,8 +35,8 @@ public record Yardstick(long syncNanos, long tripNanos) {
   }
 
   /** Averages two baselines, taken before and after a measurement. */
-  public Yardstick with(Yardstick other) {
-    return new Yardstick((syncNanos + other.syncNanos) / 2, (tripNanos + other.tripNanos) / 2);
+  public IoBaseline averagedWith(IoBaseline other) {
+    return new IoBaseline((syncNanos + other.syncNanos) / 2, (tripNanos + other.tripNanos) / 2);
   }
 
   private static long sync(Path directory) throws IOException {

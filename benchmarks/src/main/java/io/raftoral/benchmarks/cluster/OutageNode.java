@@ -9,7 +9,7 @@ import java.io.IOException;
  * A node process whose workflows call short side effects forever, and print the time and workflow
  * of each. Takes {@link NodeArguments} and the number of workflows to start.
  */
-public final class SteppingNode {
+public final class OutageNode {
   /** The line prefix for the start of a side effect. */
   public static final String STEP = "step";
 
@@ -18,9 +18,9 @@ public final class SteppingNode {
 
   private static final int EFFECT_MS = 20;
 
-  private SteppingNode() {}
+  private OutageNode() {}
 
-  private static void tell(String what, String of) {
+  private static void printEvent(String what, String of) {
     System.out.println(what + " " + System.nanoTime() + " " + of);
   }
 
@@ -37,7 +37,7 @@ public final class SteppingNode {
                     "step",
                     Boolean.class,
                     effect -> {
-                      tell(STEP, name);
+                      printEvent(STEP, name);
                       Thread.sleep(EFFECT_MS);
                       return true;
                     })
@@ -58,7 +58,7 @@ public final class SteppingNode {
                 new NodeListener() {
                   @Override
                   public void activated(String self, long term) {
-                    tell(LEADS, self);
+                    printEvent(LEADS, self);
                   }
                 })
             .start();

@@ -1,6 +1,6 @@
 package io.raftoral.benchmarks.cluster;
 
-import io.raftoral.benchmarks.load.Computing;
+import io.raftoral.benchmarks.load.CpuWork;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
@@ -17,28 +17,28 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 
 /** A node process whose side effects compute or sleep. Takes {@link NodeArguments}. */
-public final class BurningNode {
+public final class CpuLoadNode {
   private static final LongAdder EFFECTS = new LongAdder();
-  private static final int COUNTED_EVERY_MS = 20;
+  private static final int PUBLISH_INTERVAL_MS = 20;
 
   /** The number of sequential side effects, and the CPU time and sleep time of each. */
   public record Work(int effects, int micros, long sleepMs) {}
 
   /** Returns the name of the node that executed the last side effect. */
   public static final WorkflowType<Work, String> TYPE =
-      WorkflowType.of("burn", 1, Work.class, String.class, BurningNode::runEffects);
+      WorkflowType.of("burn", 1, Work.class, String.class, CpuLoadNode::runEffects);
 
   /** Where and when a side effect began, by the monotonic clock of that node's process. */
-  public record Began(String node, long nanos) {}
+  public record StepStart(String node, long nanos) {}
 
   /** The side effects of one workflow, in their order. */
-  public record Timed(List<Began> effects) {}
+  public record StepStarts(List<StepStart> effects) {}
 
   /** Runs empty side effects sequentially, so the interval between two starts is the latency. */
-  public static final WorkflowType<Integer, Timed> TIMED =
-      WorkflowType.of("timed", 1, Integer.class, Timed.class, BurningNode::timeEffects);
+  public static final WorkflowType<Integer, StepStarts> TIMED =
+      WorkflowType.of("timed", 1, Integer.class, StepStarts.class, CpuLoadNode::timeEffects);
 
-  private BurningNode() {}
+  private CpuLoadNode() {}
 
   private static String runEffects(WorkflowContext context, Work work) {
     String node = "";
@@ -49,7 +49,7 @@ public final class BurningNode {
   }
 
   private static String execute(Work work, EffectContext effect) throws InterruptedException {
-    Computing.take(work.micros());
+    CpuWork.spin(work.micros());
     if (work.sleepMs() > 0) {
       Thread.sleep(work.sleepMs());
     }
@@ -57,20 +57,22 @@ public final class BurningNode {
     return effect.node();
   }
 
-  private static Timed timeEffects(WorkflowContext context, int count) {
-    List<Began> effects = new ArrayList<>();
+  private static StepStarts timeEffects(WorkflowContext context, int count) {
+    List<StepStart> effects = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       effects.add(
           context
               .sideEffect(
-                  "timed", Began.class, effect -> new Began(effect.node(), System.nanoTime()))
+                  "timed",
+                  StepStart.class,
+                  effect -> new StepStart(effect.node(), System.nanoTime()))
               .call());
     }
-    return new Timed(effects);
+    return new StepStarts(effects);
   }
 
   /** Reads the number of completed side effects or tasks from a process's counter file. */
-  public static long effects(Path directory, String name) throws IOException {
+  public static long completedCount(Path directory, String name) throws IOException {
     return ByteBuffer.wrap(Files.readAllBytes(counter(directory, name))).getLong();
   }
 
@@ -84,14 +86,14 @@ public final class BurningNode {
     NodeArguments.builder(args)
         .register(TYPE)
         .register(TIMED)
-        .register(BurningWorker.TYPE)
-        .register(BurningWorker.TIMED)
+        .register(CpuLoadWorker.TYPE)
+        .register(CpuLoadWorker.TIMED)
         .start();
 
     publishForever(EFFECTS, Path.of(args[3]), args[0]);
   }
 
-  /** Keeps the count that {@link #effects} reads up to date. */
+  /** Keeps the count that {@link #completedCount} reads up to date. */
   static void publishForever(LongAdder count, Path directory, String name)
       throws IOException, InterruptedException {
     try (FileChannel file =
@@ -103,7 +105,7 @@ public final class BurningNode {
       MappedByteBuffer counted = file.map(FileChannel.MapMode.READ_WRITE, 0, Long.BYTES);
       while (true) {
         counted.putLong(0, count.sum());
-        TimeUnit.MILLISECONDS.sleep(COUNTED_EVERY_MS);
+        TimeUnit.MILLISECONDS.sleep(PUBLISH_INTERVAL_MS);
       }
     }
   }

@@ -5,11 +5,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Builds the command lines of child JVMs. */
-public final class OtherJvm {
+public final class ChildJvm {
   /** The class path of this JVM. */
   public static final String CLASS_PATH = System.getProperty("java.class.path");
 
-  private OtherJvm() {}
+  private ChildJvm() {}
 
   /** Returns the flags of a JVM that starts quickly and is not measured. */
   public static List<String> quickStartFlags(int heapMib) {

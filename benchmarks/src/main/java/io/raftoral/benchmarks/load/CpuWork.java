@@ -13,7 +13,7 @@ import java.lang.invoke.MethodHandle;
  * report the CPU time of virtual threads.
  */
 @SuppressWarnings("restricted") // Child JVMs enable native access.
-public final class Computing {
+public final class CpuWork {
   private static final int CLOCK_THREAD_CPUTIME_ID = 3;
 
   private static final MethodHandle CLOCK_GETTIME =
@@ -23,10 +23,10 @@ public final class Computing {
               FunctionDescriptor.of(
                   ValueLayout.JAVA_INT, ValueLayout.JAVA_INT, ValueLayout.ADDRESS));
 
-  private Computing() {}
+  private CpuWork() {}
 
   /** Spins until this thread has used {@code micros} of CPU time. */
-  public static void take(long micros) {
+  public static void spin(long micros) {
     if (micros == 0) {
       return;
     }

@@ -1,8 +1,8 @@
 package io.raftoral.benchmarks.cluster;
 
-import io.raftoral.benchmarks.cluster.BurningNode.Began;
-import io.raftoral.benchmarks.cluster.BurningNode.Timed;
-import io.raftoral.benchmarks.load.Computing;
+import io.raftoral.benchmarks.cluster.CpuLoadNode.StepStart;
+import io.raftoral.benchmarks.cluster.CpuLoadNode.StepStarts;
+import io.raftoral.benchmarks.load.CpuWork;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.TaskType;
@@ -23,7 +23,7 @@ import java.util.stream.IntStream;
  * <p>Each pool size has its own task name, which that many workers handle. A workflow thereby
  * selects the number of workers, and no process has to be restarted and warmed up again.
  */
-public final class BurningWorker {
+public final class CpuLoadWorker {
   /** The numbers of workers that a workflow can select, in ascending order. */
   public static final List<Integer> POOL_SIZES = List.of(1, 2, 4);
 
@@ -54,25 +54,25 @@ public final class BurningWorker {
           });
 
   /** Only the first worker handles this task, so all its times come from one clock. */
-  private static final TaskType<Integer, Began> TIMED_TASK =
-      TaskType.of("timed", Integer.class, Began.class).withRetry(RetryPolicy.NONE);
+  private static final TaskType<Integer, StepStart> TIMED_TASK =
+      TaskType.of("timed", Integer.class, StepStart.class).withRetry(RetryPolicy.NONE);
 
-  /** Like {@link BurningNode#TIMED}, with tasks instead of local side effects. */
-  public static final WorkflowType<Integer, Timed> TIMED =
+  /** Like {@link CpuLoadNode#TIMED}, with tasks instead of local side effects. */
+  public static final WorkflowType<Integer, StepStarts> TIMED =
       WorkflowType.of(
           "timed-tasks",
           1,
           Integer.class,
-          Timed.class,
+          StepStarts.class,
           (context, count) -> {
-            List<Began> tasks = new ArrayList<>();
+            List<StepStart> tasks = new ArrayList<>();
             for (int i = 0; i < count; i++) {
               tasks.add(context.task(TIMED_TASK, i).call());
             }
-            return new Timed(tasks);
+            return new StepStarts(tasks);
           });
 
-  private BurningWorker() {}
+  private CpuLoadWorker() {}
 
   /** Has no retries, so that no task is counted twice. */
   private static TaskType<Integer, String> computeTask(int poolSize) {
@@ -97,16 +97,16 @@ public final class BurningWorker {
         builder.handle(
             computeTask(poolSize),
             (micros, _) -> {
-              Computing.take(micros);
+              CpuWork.spin(micros);
               completed.increment();
               return name;
             });
       }
     }
     if (pool(1).contains(name)) {
-      builder.handle(TIMED_TASK, (_, effect) -> new Began(effect.node(), System.nanoTime()));
+      builder.handle(TIMED_TASK, (_, effect) -> new StepStart(effect.node(), System.nanoTime()));
     }
     builder.start();
-    BurningNode.publishForever(completed, Path.of(args[2]), name);
+    CpuLoadNode.publishForever(completed, Path.of(args[2]), name);
   }
 }

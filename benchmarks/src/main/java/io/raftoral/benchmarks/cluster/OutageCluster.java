@@ -3,9 +3,9 @@ package io.raftoral.benchmarks.cluster;
 import static io.raftoral.benchmarks.load.ClusterProcesses.NAMES;
 
 import io.raftoral.benchmarks.load.Await;
+import io.raftoral.benchmarks.load.ChildJvm;
 import io.raftoral.benchmarks.load.ChildProcess;
 import io.raftoral.benchmarks.load.ClusterProcesses;
-import io.raftoral.benchmarks.load.OtherJvm;
 import io.raftoral.benchmarks.load.PrivateNetwork;
 import io.raftoral.workflow.Owners;
 import java.io.BufferedReader;
@@ -19,8 +19,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Runs three {@link SteppingNode}s, injects faults, and records their workflows' steps. */
-public final class SteppingCluster implements AutoCloseable {
+/** Runs three {@link OutageNode}s, injects faults, and records their workflows' steps. */
+public final class OutageCluster implements AutoCloseable {
   /** How many nodes there are, numbered from 1. */
   public static final int NODES = 3;
 
@@ -39,7 +39,7 @@ public final class SteppingCluster implements AutoCloseable {
   public record Step(long nanos, int node) {}
 
   /** Starts the nodes and their workflows. Without a network, they use loopback. */
-  public SteppingCluster(Path directory, Owners policy, @Nullable PrivateNetwork network)
+  public OutageCluster(Path directory, Owners policy, @Nullable PrivateNetwork network)
       throws IOException {
 
     this.policy = policy;
@@ -53,7 +53,7 @@ public final class SteppingCluster implements AutoCloseable {
       for (int node = 1; node <= NODES; node++) {
         start(node, node == 1 ? WORKFLOWS : 0);
       }
-      awaitShares();
+      awaitBalanced();
     } catch (IOException | RuntimeException failed) {
       processes.close();
       throw failed;
@@ -68,9 +68,9 @@ public final class SteppingCluster implements AutoCloseable {
   private void start(int node, int workflows) throws IOException {
     String name = NAMES.get(node - 1);
     List<String> arguments = NodeArguments.of(processes, name, policy, workflows);
-    List<String> command = OtherJvm.command(HEAP_MIB, SteppingNode.class, arguments);
+    List<String> command = ChildJvm.command(HEAP_MIB, OutageNode.class, arguments);
     ChildProcess process =
-        processes.launchPiped(name, network == null ? command : network.around(node, command));
+        processes.launchPiped(name, network == null ? command : network.wrap(node, command));
     // Reading a pipe would block a virtual thread's carrier.
     Thread.ofPlatform().daemon().name("output-" + name).start(() -> read(node, process));
   }
@@ -79,9 +79,9 @@ public final class SteppingCluster implements AutoCloseable {
     try (BufferedReader lines = process.stdout()) {
       for (String line = lines.readLine(); line != null; line = lines.readLine()) {
         String[] words = line.split(" ", 3);
-        if (words[0].equals(SteppingNode.LEADS)) {
+        if (words[0].equals(OutageNode.LEADS)) {
           leader = node;
-        } else if (words[0].equals(SteppingNode.STEP)) {
+        } else if (words[0].equals(OutageNode.STEP)) {
           synchronized (steps) {
             steps
                 .computeIfAbsent(words[2], each -> new ArrayList<>())
@@ -115,23 +115,23 @@ public final class SteppingCluster implements AutoCloseable {
     return recent;
   }
 
-  public void forget() {
+  public void clearSteps() {
     synchronized (steps) {
       steps.values().forEach(List::clear);
     }
   }
 
   /** Waits until all workflows make progress and are distributed as the owner policy requires. */
-  public void awaitShares() {
+  public void awaitBalanced() {
     try {
-      Await.until("work on every node", this::isShared);
-    } catch (IllegalStateException vain) {
+      Await.until("work on every node", this::isBalanced);
+    } catch (IllegalStateException timeout) {
       throw new IllegalStateException(
-          vain.getMessage() + "; workflows by node: " + workflowsByNode(), vain);
+          timeout.getMessage() + "; workflows by node: " + workflowsByNode(), timeout);
     }
   }
 
-  private boolean isShared() {
+  private boolean isBalanced() {
     Map<Integer, Long> byNode = workflowsByNode();
     return byNode.values().stream().mapToLong(Long::longValue).sum() == WORKFLOWS
         && (policy.equals(Owners.LEADER) || byNode.size() == NODES);
@@ -145,17 +145,17 @@ public final class SteppingCluster implements AutoCloseable {
   }
 
   /** Starts or stops dropping a node's packets in the selected directions. */
-  public void cut(int node, boolean sends, boolean hears, boolean lost) throws IOException {
-    PrivateNetwork there = network;
-    if (there == null) {
+  public void cut(int node, boolean outbound, boolean inbound, boolean drop) throws IOException {
+    PrivateNetwork namespaces = network;
+    if (namespaces == null) {
       throw new IllegalStateException("nodes on loopback cannot be partitioned");
     }
     for (int other = 1; other <= NODES; other++) {
-      if (other != node && sends) {
-        there.lose(node, other, lost);
+      if (other != node && outbound) {
+        namespaces.dropPackets(node, other, drop);
       }
-      if (other != node && hears) {
-        there.lose(other, node, lost);
+      if (other != node && inbound) {
+        namespaces.dropPackets(other, node, drop);
       }
     }
   }

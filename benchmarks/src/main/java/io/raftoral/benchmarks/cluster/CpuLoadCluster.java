@@ -2,8 +2,8 @@ package io.raftoral.benchmarks.cluster;
 
 import static io.raftoral.benchmarks.load.ClusterProcesses.NAMES;
 
-import io.raftoral.benchmarks.cluster.BurningNode.Began;
-import io.raftoral.benchmarks.cluster.BurningNode.Timed;
+import io.raftoral.benchmarks.cluster.CpuLoadNode.StepStart;
+import io.raftoral.benchmarks.cluster.CpuLoadNode.StepStarts;
 import io.raftoral.benchmarks.load.QuotaProcesses;
 import io.raftoral.benchmarks.load.ScratchDirectories;
 import io.raftoral.workflow.ClientOptions;
@@ -34,15 +34,15 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Three {@link BurningNode}s, optional {@link BurningWorker}s, and their client. CPU quotas apply
+ * Three {@link CpuLoadNode}s, optional {@link CpuLoadWorker}s, and their client. CPU quotas apply
  * only during a throughput measurement.
  */
-public final class BurningCluster implements AutoCloseable {
+public final class CpuLoadCluster implements AutoCloseable {
 
   /** The time for the load to saturate the nodes before each measurement. */
   public static final int SETTLING_SECONDS = 2;
 
-  private static final Duration PATIENCE = Duration.ofMinutes(5);
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   private final QuotaProcesses processes;
   private final RaftoralClient client;
@@ -69,15 +69,15 @@ public final class BurningCluster implements AutoCloseable {
     }
   }
 
-  private BurningCluster(Path directory) throws IOException {
+  private CpuLoadCluster(Path directory) throws IOException {
     processes = new QuotaProcesses(ScratchDirectories.create(directory));
-    client = RaftoralClient.connect(ClientOptions.of(processes.addresses()).withTimeout(PATIENCE));
+    client = RaftoralClient.connect(ClientOptions.of(processes.addresses()).withTimeout(TIMEOUT));
   }
 
   /** Starts the processes, and waits until ownership is balanced and the workers are connected. */
-  public static BurningCluster start(Owners policy, int workers, Path directory)
+  public static CpuLoadCluster start(Owners policy, int workers, Path directory)
       throws IOException, InterruptedException {
-    BurningCluster cluster = new BurningCluster(directory);
+    CpuLoadCluster cluster = new CpuLoadCluster(directory);
     try {
       cluster.launch(policy, workers);
       return cluster;
@@ -89,24 +89,24 @@ public final class BurningCluster implements AutoCloseable {
 
   private void launch(Owners policy, int workers) throws IOException, InterruptedException {
     for (String name : NAMES) {
-      processes.launch(name, BurningNode.class, NodeArguments.of(processes, name, policy));
+      processes.launch(name, CpuLoadNode.class, NodeArguments.of(processes, name, policy));
     }
     await(
         "balanced ownership", () -> hasOwners(policy.equals(Owners.EVERY_NODE) ? NAMES.size() : 1));
     String addresses = String.join(",", processes.addresses());
-    for (String name : BurningWorker.pool(workers)) {
+    for (String name : CpuLoadWorker.pool(workers)) {
       processes.launch(
-          name, BurningWorker.class, List.of(name, addresses, processes.directory().toString()));
+          name, CpuLoadWorker.class, List.of(name, addresses, processes.directory().toString()));
     }
     await("the workers", () -> workers == 0 || client.tasks().status().workers().size() >= workers);
   }
 
   private void await(String what, BooleanSupplier condition) throws InterruptedException {
-    long endNanos = System.nanoTime() + PATIENCE.toNanos();
+    long endNanos = System.nanoTime() + TIMEOUT.toNanos();
     while (!condition.getAsBoolean()) {
       requireAlive();
       if (System.nanoTime() - endNanos > 0) {
-        throw new IllegalStateException("timed out after " + PATIENCE + " waiting for " + what);
+        throw new IllegalStateException("timed out after " + TIMEOUT + " waiting for " + what);
       }
       TimeUnit.MILLISECONDS.sleep(100);
     }
@@ -136,7 +136,7 @@ public final class BurningCluster implements AutoCloseable {
   /** Sets the CPU quota of each of these processes until the end of the next measurement. */
   public void limit(List<String> names, double cores) throws IOException {
     for (String name : names) {
-      processes.quota(name).cap(cores);
+      processes.quota(name).limit(cores);
     }
   }
 
@@ -157,7 +157,7 @@ public final class BurningCluster implements AutoCloseable {
           .toList();
     } finally {
       for (String name : processes.names()) {
-        processes.quota(name).uncap();
+        processes.quota(name).removeLimit();
       }
     }
   }
@@ -165,16 +165,16 @@ public final class BurningCluster implements AutoCloseable {
   private List<Counters> counters() throws IOException {
     List<Counters> counters = new ArrayList<>();
     for (String name : processes.names()) {
-      long completed = BurningNode.effects(processes.directory(), name);
+      long completed = CpuLoadNode.completedCount(processes.directory(), name);
       counters.add(new Counters(completed, processes.process(name).cpuSeconds()));
     }
     return counters;
   }
 
   /** Times the steps of one workflow. Records nothing if its owner or the leader changes. */
-  public void time(WorkflowType<Integer, Timed> type, int count, Latencies latencies) {
+  public void time(WorkflowType<Integer, StepStarts> type, int count, Latencies latencies) {
     List<String> leaders = leaders();
-    List<Began> steps =
+    List<StepStart> steps =
         client.start(type, "lone-" + ids.incrementAndGet(), count).result().effects();
     String owner = steps.getFirst().node();
     if (leaders.size() == 1
@@ -203,7 +203,7 @@ public final class BurningCluster implements AutoCloseable {
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private final Set<WorkflowHandle<String>> open = ConcurrentHashMap.newKeySet();
     private final AtomicReference<@Nullable RuntimeException> failure = new AtomicReference<>();
-    private volatile boolean over;
+    private volatile boolean stopped;
 
     private Callers(Function<String, WorkflowHandle<String>> start, int count) {
       for (int i = 0; i < count; i++) {
@@ -219,16 +219,16 @@ public final class BurningCluster implements AutoCloseable {
     }
 
     private void call(Function<String, WorkflowHandle<String>> start) {
-      while (!over) {
+      while (!stopped) {
         WorkflowHandle<String> run = start.apply("burn-" + ids.incrementAndGet());
         open.add(run);
         try {
-          if (over) {
+          if (stopped) {
             terminate(run);
           }
           run.result();
         } catch (WorkflowFailedException failed) {
-          if (!over) {
+          if (!stopped) {
             throw failed;
           }
         }
@@ -246,16 +246,16 @@ public final class BurningCluster implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-      over = true;
+      stopped = true;
       for (String name : NAMES) {
         // Unlimited high-priority nodes would starve this process, which must end their workflows.
-        processes.quota(name).favor(false);
-        processes.quota(name).uncap();
+        processes.quota(name).setHighPriority(false);
+        processes.quota(name).removeLimit();
       }
       open.forEach(run -> threads.execute(() -> terminate(run)));
       threads.close();
       for (String name : NAMES) {
-        processes.quota(name).favor(true);
+        processes.quota(name).setHighPriority(true);
       }
       RuntimeException failed = failure.get();
       if (failed != null) {
