@@ -30,26 +30,26 @@ public final class BulkStarter<I, O extends @Nullable Object> {
 
   /** Starts the workflows without waiting for their results. */
   public void start(String prefix, int count, I input) throws InterruptedException {
-    startAll(prefix, count, _ -> input, started -> {});
+    startAll(prefix, 0, count, _ -> input, started -> {});
   }
 
-  /** Starts the workflows and waits for their results. */
-  public void run(String prefix, int count, I input) throws InterruptedException {
-    startAll(prefix, count, _ -> input, WorkflowHandle::result);
+  /** Runs the workflows numbered {@code from} to {@code to}, exclusive, to completion. */
+  public void run(String prefix, int from, int to, I input) throws InterruptedException {
+    startAll(prefix, from, to, _ -> input, WorkflowHandle::result);
   }
 
   /** Like {@link #run}, with a separate input for each workflow. */
   public void runEach(String prefix, int count, IntFunction<I> inputs) throws InterruptedException {
-    startAll(prefix, count, inputs, WorkflowHandle::result);
+    startAll(prefix, 0, count, inputs, WorkflowHandle::result);
   }
 
   private void startAll(
-      String prefix, int count, IntFunction<I> inputs, Consumer<WorkflowHandle<O>> then)
+      String prefix, int from, int to, IntFunction<I> inputs, Consumer<WorkflowHandle<O>> then)
       throws InterruptedException {
     Semaphore slots = new Semaphore(CONCURRENCY);
     AtomicReference<@Nullable RuntimeException> failure = new AtomicReference<>();
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      for (int i = 0; i < count && failure.get() == null; i++) {
+      for (int i = from; i < to && failure.get() == null; i++) {
         if (i % PROGRESS_INTERVAL == 0) {
           progress.accept(i);
         }

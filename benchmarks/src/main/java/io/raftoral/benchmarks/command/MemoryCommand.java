@@ -10,7 +10,10 @@ import io.raftoral.benchmarks.cluster.StepWorkflows;
 import io.raftoral.benchmarks.load.Await;
 import io.raftoral.benchmarks.load.Footprint;
 import io.raftoral.benchmarks.load.ScratchDirectories;
-import io.raftoral.workflow.node.Measurements;
+import io.raftoral.benchmarks.load.Usage;
+import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RunSearch;
+import io.raftoral.workflow.WorkflowType;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,13 +25,14 @@ import picocli.CommandLine.Option;
 @Command(
     name = "memory",
     description = {
-      "Measure heap and disk usage per sleeping workflow, cold start time, and disk usage per checkpoint.",
+      "Measure heap and disk usage per sleeping workflow, cold start time, and the cost of retaining finished runs.",
       "",
       "A workflow is hot while every node keeps its thread. It is at rest (suspended) after ten seconds of a long wait.",
     })
 final class MemoryCommand extends InProcessCommand {
   private static final int VALUE_BYTES = 256;
   private static final int SLEEP_HOURS = 720;
+  private static final Duration INDEX_TIMEOUT = Duration.ofMinutes(30);
 
   /** How long to wait until all workflows are suspended. */
   private static final Duration SUSPEND_TIMEOUT = Duration.ofMinutes(5);
@@ -43,8 +47,7 @@ final class MemoryCommand extends InProcessCommand {
   @Option(
       names = "--ended",
       defaultValue = "2000",
-      description =
-          "Number of finished workflows for the disk measurement (default: ${DEFAULT-VALUE}).")
+      description = "Number of finished workflows to retain (default: ${DEFAULT-VALUE}).")
   private int ended;
 
   @Option(
@@ -77,7 +80,7 @@ final class MemoryCommand extends InProcessCommand {
             + ELECTION_TIMEOUT.toSeconds()
             + " s. node start: until a killed node has caught up.");
     print("");
-    measureCheckpoints();
+    measureFinished();
     return 0;
   }
 
@@ -153,35 +156,90 @@ final class MemoryCommand extends InProcessCommand {
     return cluster.measurements().stream().mapToLong(node -> node.engine().awakeRuns()).sum();
   }
 
-  private void measureCheckpoints() throws IOException, InterruptedException {
+  private void measureFinished() throws IOException, InterruptedException {
     StepWorkflows workflows = new StepWorkflows(VALUE_BYTES);
     Path directory = freshDirectory();
-    double logEach;
     long count = (long) ended * steps;
+    int tenth = Math.ceilDiv(ended, 10);
+    ResultRow result = result("disk").field("checkpoints", count).field("value_bytes", VALUE_BYTES);
+    long emptyHeap = Footprint.settledHeapBytes();
+    double logEach;
     try (EngineCluster cluster = start(directory, workflows)) {
-      new BulkStarter<>(
-              cluster.client(),
-              workflows.type(StepWorkflows.Kind.ASSIGN),
-              done -> progress("disk: ran " + done + " of " + ended))
-          .run("ended", ended, steps);
-      cluster.awaitAllCaughtUp();
-      Measurements node = cluster.measurements(cluster.awaitActive());
-      logEach = (double) node.log().bytes() / count;
+      double first = runRange(cluster, workflows, 0, tenth);
+      show(result, "CPU us per run, first tenth", "first_cpu_us_per_run", first);
+      if (ended > 1) {
+        runRange(cluster, workflows, tenth, ended - tenth);
+        double last = runRange(cluster, workflows, ended - tenth, ended);
+        show(result, "CPU us per run, last tenth", "last_cpu_us_per_run", last);
+      }
+      logEach = (double) cluster.measurements(cluster.awaitActive()).log().bytes() / count;
+      show(
+          result, "Live heap MiB per node", "heap_mib_per_node", heapMibAbove(emptyHeap) / nodes());
     }
     // The graceful shutdown has flushed the state to disk.
-    double stateEach =
-        (double) ScratchDirectories.bytes(directory.resolve("n1").resolve("state")) / count;
+    double stateBytes = (double) ScratchDirectories.bytes(directory.resolve("n1").resolve("state"));
     print(
         String.format(
             "A checkpoint of %d bytes takes %,.0f bytes of the state on each node's disk, for as long as its run is kept; %,.0f"
                 + " bytes were written to the log for it.",
-            VALUE_BYTES, stateEach, logEach));
-    save(
-        result("disk")
-            .json()
-            .put("checkpoints", count)
-            .put("value_bytes", VALUE_BYTES)
-            .put("state_bytes_each", stateEach)
-            .put("log_bytes_each", logEach));
+            VALUE_BYTES, stateBytes / count, logEach));
+    result.field("state_bytes_each", stateBytes / count).field("log_bytes_each", logEach);
+    show(result, "State bytes per run", "state_bytes_per_run", stateBytes / ended);
+    try (EngineCluster cluster = start(directory, workflows)) {
+      measureIndex(cluster, result);
+      if (nodes() >= 3) {
+        // Give the follower unflushed entries to replay.
+        runRange(cluster, workflows, ended, ended + Math.min(tenth, 10_000));
+        measureRecovery(cluster, directory, result);
+      }
+      cluster.kill();
+    }
+    save(result.field("runs", ended).json());
+  }
+
+  /** Runs workflows to completion, and returns this process's CPU microseconds per run. */
+  private double runRange(EngineCluster cluster, StepWorkflows workflows, int from, int to)
+      throws InterruptedException {
+    Usage before = Usage.now();
+    WorkflowType<Integer, Integer> type = workflows.type(StepWorkflows.Kind.ASSIGN);
+    new BulkStarter<>(
+            cluster.client(), type, done -> progress("disk: ran " + done + " of " + ended))
+        .run("ended", from, to, steps);
+    cluster.awaitAllCaughtUp();
+    return Usage.now().since(before).own().cpuMicrosPer(to - from);
+  }
+
+  /** Builds the search index, on the leader only. */
+  private void measureIndex(EngineCluster cluster, ResultRow result) throws InterruptedException {
+    RaftoralClient client = cluster.client();
+    long heapBefore = Footprint.settledHeapBytes();
+    long startNanos = System.nanoTime();
+    Await.until(
+        "the search index", INDEX_TIMEOUT, () -> client.search(RunSearch.ALL).index().complete());
+    show(
+        result, "Search index build, ms", "index_build_ms", (System.nanoTime() - startNanos) / 1e6);
+    show(result, "Search index heap, MiB", "index_heap_mib", heapMibAbove(heapBefore));
+    long omitted = client.search(RunSearch.ALL).index().omitted();
+    show(result, "Runs beyond the index's budget", "index_omitted_runs", omitted);
+  }
+
+  private void measureRecovery(EngineCluster cluster, Path directory, ResultRow result)
+      throws IOException {
+    long restartMs = cluster.restart(cluster.killFollower());
+    show(result, "Catch-up of a killed follower, ms", "killed_node_ms", restartMs);
+    String wiped = cluster.killFollower();
+    ScratchDirectories.delete(directory.resolve(wiped));
+    show(result, "Catch-up of a wiped follower, ms", "wiped_node_ms", cluster.restart(wiped));
+  }
+
+  private static double heapMibAbove(long baselineBytes) {
+    return Math.max(0, (double) (Footprint.liveHeapBytes() - baselineBytes) / (1 << 20));
+  }
+
+  /** Prints a figure immediately, because the next one may take minutes. */
+  private void show(ResultRow result, String label, String field, Number value) {
+    print(
+        label + ": " + String.format(value instanceof Long ? WHOLE : TENTHS, value.doubleValue()));
+    result.field(field, value);
   }
 }

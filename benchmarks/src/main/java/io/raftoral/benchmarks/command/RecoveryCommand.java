@@ -77,7 +77,7 @@ final class RecoveryCommand extends InProcessCommand {
               cluster.client(),
               workflows.type(StepWorkflows.Kind.ASSIGN),
               done -> progress(mib + " MiB: replicated " + done / RUNS_PER_MIB))
-          .run("filling", runs, STEPS);
+          .run("filling", 0, runs, STEPS);
       cluster.awaitAllCaughtUp();
       full = cluster.measurements(cluster.awaitActive());
       progress(mib + " MiB: restarting a node that missed the whole log");

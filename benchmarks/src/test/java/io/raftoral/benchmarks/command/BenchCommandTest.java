@@ -156,8 +156,8 @@ class BenchCommandTest {
   }
 
   @Test
-  void memoryOfOpenWorkflowsIsMeasured() throws IOException {
-    runSuccessfully("memory --nodes 1 --open 200 --ended 20 --rehearse 100");
+  void memoryReportsTheCostOfOpenAndFinishedRuns() throws IOException {
+    runSuccessfully("memory --open 200 --ended 20 --rehearse 100");
     assertThat(results())
         .satisfiesExactly(
             open ->
@@ -166,7 +166,11 @@ class BenchCommandTest {
                             open.path("cold_start_ms").asLong(),
                             open.path("node_start_ms").asLong()))
                     .allMatch(ms -> ms > 0),
-            disk -> assertThat(disk.path("log_bytes_each").asDouble()).isGreaterThan(256));
+            disk -> {
+              assertThat(disk.path("log_bytes_each").asDouble()).isGreaterThan(256);
+              assertThat(List.of("state_bytes_per_run", "index_build_ms", "wiped_node_ms"))
+                  .allMatch(field -> disk.path(field).asDouble() > 0);
+            });
   }
 
   @Test
