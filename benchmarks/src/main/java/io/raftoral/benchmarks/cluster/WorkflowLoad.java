@@ -10,6 +10,7 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.WorkflowType;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -30,6 +31,7 @@ public final class WorkflowLoad implements Workload.Paced {
   private final EngineCluster cluster;
   private final WorkflowType<Integer, Integer> type;
   private final int steps;
+  private final List<RaftoralClient> remoteClients = new ArrayList<>();
   private final ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor();
   private final AtomicLong runs = new AtomicLong();
 
@@ -88,9 +90,10 @@ public final class WorkflowLoad implements Workload.Paced {
         .counting(() -> cluster.activeCheckpoints() * steps / (steps + OTHER_CHECKPOINTS));
   }
 
-  /** Connects a client over TCP. The caller closes it. */
+  /** Connects a client over TCP, which is closed with this load. */
   public RaftoralClient connect() {
-    return cluster.connect();
+    remoteClients.add(cluster.connect());
+    return remoteClients.getLast();
   }
 
   public void putQueue(String name, QueueLimits limits) {
@@ -104,6 +107,7 @@ public final class WorkflowLoad implements Workload.Paced {
 
   @Override
   public void close() {
+    remoteClients.forEach(RaftoralClient::close);
     clients.shutdownNow();
     cluster.kill();
   }

@@ -2,31 +2,27 @@ package io.raftoral.benchmarks.command;
 
 import io.raftoral.benchmarks.compare.Comparison;
 import io.raftoral.benchmarks.compare.ComparisonReport;
-import io.raftoral.benchmarks.compare.Contender;
 import io.raftoral.benchmarks.compare.Discipline;
 import io.raftoral.benchmarks.compare.Entrant;
 import io.raftoral.benchmarks.compare.ResultFile;
 import io.raftoral.benchmarks.compare.RoundResult;
+import io.raftoral.benchmarks.compare.Trial;
 import io.raftoral.benchmarks.compare.TrialProcess;
 import io.raftoral.benchmarks.load.Machine;
-import io.raftoral.benchmarks.load.StatusLine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Our figures beside those of other systems. */
+/** Compares Raftoral with other systems. */
 @Command(
     name = "compare",
-    mixinStandardHelpOptions = true,
     description = {
       "Run the same load on Raftoral and on other systems, one after the other, each in its own JVM with the same"
           + " flags. A system whose server is not installed is skipped, with instructions for installing it.",
@@ -47,8 +43,7 @@ import picocli.CommandLine.Option;
       "  ./raftoral bench compare --rounds 3 --json figures.jsonl",
       "  ./raftoral bench compare --from figures.jsonl --chart chart.svg",
     })
-final class CompareCommand implements Callable<Integer> {
-  @Mixin private CommonOptions common = new CommonOptions();
+final class CompareCommand extends MeasuringCommand {
 
   @Option(
       names = "--only",
@@ -150,13 +145,13 @@ final class CompareCommand implements Callable<Integer> {
   private @Nullable Path from;
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
-    common.checked("--rounds", rounds, 1, 1_000);
-    common.checked("--seconds", seconds, 1, 3_600);
-    common.checked("--value-bytes", valueBytes, 16, 1 << 16);
-    outstanding.forEach(each -> common.checked("--outstanding", each, 1, 32_768));
+  int run() throws IOException, InterruptedException {
+    checkRange("--rounds", rounds, 1, 1_000);
+    checkRange("--seconds", seconds, 1, 3_600);
+    checkRange("--value-bytes", valueBytes, 16, 1 << 16);
+    outstanding.forEach(each -> checkRange("--outstanding", each, 1, 32_768));
     if (temporal != null && !(Files.isRegularFile(temporal) && Files.isExecutable(temporal))) {
-      throw common.usage("--temporal " + temporal + " is not an executable file");
+      throw usage("--temporal " + temporal + " is not an executable file");
     }
     ResultFile.Content content =
         from == null
@@ -164,17 +159,17 @@ final class CompareCommand implements Callable<Integer> {
             : read(from);
     List<RoundResult> results = content.results();
     ComparisonReport report = new ComparisonReport(results);
-    report.tables().forEach(common::print);
+    report.tables().forEach(this::print);
     if (chart != null) {
       Files.writeString(chart, report.chart(String.join("; ", content.machines())));
-      common.print("chart: " + chart);
+      print("chart: " + chart);
     }
     return results.isEmpty() ? 1 : 0;
   }
 
   private ResultFile.Content read(Path file) throws IOException {
     if (!Files.isReadable(file)) {
-      throw common.usage("--from " + file + " cannot be read");
+      throw usage("--from " + file + " cannot be read");
     }
     return ResultFile.read(file);
   }
@@ -186,26 +181,21 @@ final class CompareCommand implements Callable<Integer> {
     Comparison.Load load =
         new Comparison.Load(
             valueBytes, prewarmSeconds, maxWarmSeconds, warmSeconds, seconds, loads);
-    common.introduce(
+    String titles =
         entrants.stream()
-                .map(each -> each.discipline().title())
-                .distinct()
-                .collect(Collectors.joining(", "))
-            + " with values of "
-            + valueBytes
-            + " bytes, rounds: "
-            + rounds
-            + ", heap "
-            + heap
-            + " for each JVM"
-            + (durable ? "" : ", NOTHING synced"));
+            .map(each -> each.discipline().title())
+            .distinct()
+            .collect(Collectors.joining(", "));
+    printTitle(
+        "%s with values of %d bytes, rounds: %d, heap %s for each JVM%s"
+            .formatted(titles, valueBytes, rounds, heap, durable ? "" : ", NOTHING synced"));
     Path root = Path.of(System.getProperty("raftoral.root", "")).toAbsolutePath();
     Reporter reporter = new Reporter(entrants.size());
     List<String> properties =
         temporal == null
             ? List.of()
-            : List.of("-D" + Contender.TEMPORAL_PROPERTY + "=" + temporal.toAbsolutePath());
-    new Comparison(new TrialProcess(root, heap, properties), common.directory(), reporter)
+            : List.of("-D" + Trial.TEMPORAL_PROPERTY + "=" + temporal.toAbsolutePath());
+    new Comparison(new TrialProcess(root, heap, properties), parentDirectory(), reporter)
         .run(entrants, load, durable, rounds);
     return reporter.results;
   }
@@ -223,23 +213,22 @@ final class CompareCommand implements Callable<Integer> {
       List<Entrant> named = only.stream().map(Entrant::named).toList();
       if (named.stream()
           .anyMatch(each -> !each.discipline().goesWith(named.getFirst().discipline()))) {
-        throw common.usage(
+        throw usage(
             "--only names systems that do different things: choose assignments, workflow steps, transactional steps or"
                 + " five-step workflows");
       }
       if (workflows && transactions) {
-        throw common.usage(
-            "--workflows and --transactions compare different things: give one of them");
+        throw usage("--workflows and --transactions compare different things: give one of them");
       }
       if (fiveSteps && (workflows || transactions)) {
-        throw common.usage("--five-steps cannot be combined with --workflows or --transactions");
+        throw usage("--five-steps cannot be combined with --workflows or --transactions");
       }
       Discipline discipline = selectedDiscipline();
       return named.isEmpty()
           ? Entrant.ALL.stream().filter(each -> each.discipline().goesWith(discipline)).toList()
           : named;
     } catch (IllegalArgumentException e) {
-      throw common.usage("--only: " + e.getMessage());
+      throw usage("--only: " + e.getMessage());
     }
   }
 
@@ -251,7 +240,6 @@ final class CompareCommand implements Callable<Integer> {
   }
 
   private final class Reporter implements Comparison.Listener {
-    private final StatusLine progress = common.progress();
     private final List<RoundResult> results = new ArrayList<>();
     private final int trials;
     private int begun;
@@ -262,29 +250,20 @@ final class CompareCommand implements Callable<Integer> {
 
     @Override
     public void begins(int round, Entrant entrant) {
-      progress.now(
-          "round "
-              + round
-              + " of "
-              + rounds
-              + ", trial "
-              + ++begun
-              + " of "
-              + trials
-              + ": "
-              + entrant.title());
+      progress(
+          "round %d of %d, trial %d of %d: %s"
+              .formatted(round, rounds, ++begun, trials, entrant.title()));
     }
 
     @Override
     public void measured(RoundResult result) throws IOException {
       results.add(result);
-      common.record(ResultFile.json(result));
+      save(ResultFile.json(result));
     }
 
     @Override
     public void leftOut(Entrant entrant, String reason) {
-      progress.clear();
-      common.print(entrant.title() + " is skipped: " + reason);
+      print(entrant.title() + " is skipped: " + reason);
     }
   }
 }

@@ -58,13 +58,17 @@ abstract class MeasuringCommand implements Callable<Integer> {
     }
   }
 
-  /** Returns an empty data directory, and deletes the one that the previous call returned. */
-  final Path freshDirectory() throws IOException {
+  final Path parentDirectory() {
     if (!Files.isDirectory(parent)) {
       throw usage("--dir " + parent + " is not a directory");
     }
+    return parent;
+  }
+
+  /** Returns an empty data directory, and deletes the one that the previous call returned. */
+  final Path freshDirectory() throws IOException {
     deleteDirectory();
-    directory = ScratchDirectories.create(parent);
+    directory = ScratchDirectories.create(parentDirectory());
     return directory;
   }
 

@@ -1,6 +1,6 @@
 package io.raftoral.benchmarks.compare;
 
-import io.raftoral.benchmarks.compare.Contender.UnavailableException;
+import io.raftoral.benchmarks.compare.Trial.UnavailableException;
 import io.raftoral.benchmarks.load.ScratchDirectories;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -9,34 +9,31 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Rounds of trials. In each, every entrant runs once, and each round begins with another one:
- * whatever else happens on the machine, and the disk that fills, hits all alike.
+ * Runs every system once per round. Each round starts with a different system, so that machine
+ * drift affects all of them equally.
  */
 public final class Comparison {
   private final TrialProcess trials;
   private final Path directory;
   private final Listener listener;
 
-  /** Told how far it is. */
+  /** Receives progress and results. */
   public interface Listener {
-    /** Told before each trial. */
     void begins(int round, Entrant entrant);
 
-    /** A trial has given a result. */
     void measured(RoundResult result) throws IOException;
 
-    /** An entrant takes no part, and why. */
     void leftOut(Entrant entrant, String reason);
   }
 
-  /** Data of all trials goes into {@code directory}, one after another, and is removed. */
+  /** Creates a comparison whose trials use temporary directories under {@code directory}. */
   public Comparison(TrialProcess trials, Path directory, Listener listener) {
     this.trials = trials;
     this.directory = directory;
     this.listener = listener;
   }
 
-  /** What all entrants of a comparison have in common. */
+  /** The load parameters, which are the same for all systems. */
   public record Load(
       int valueBytes,
       double prewarmSeconds,
@@ -61,10 +58,7 @@ public final class Comparison {
     }
   }
 
-  /**
-   * Runs everything. A contender that fails ends the comparison; one that lacks something is left
-   * out.
-   */
+  /** Runs all rounds. Unavailable systems are skipped, and any other failure ends the run. */
   public void run(List<Entrant> entrants, Load load, boolean durable, int rounds)
       throws IOException, InterruptedException {
     List<Entrant> order = new ArrayList<>(entrants);

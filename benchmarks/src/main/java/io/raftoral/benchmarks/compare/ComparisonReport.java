@@ -13,12 +13,11 @@ public final class ComparisonReport {
 
   private final List<RoundResult> results;
 
-  /** A report of {@code results}, of however many rounds. */
   public ComparisonReport(List<RoundResult> results) {
     this.results = List.copyOf(results);
   }
 
-  /** A table for each discipline that has results. */
+  /** Returns the lines of a table for each operation type that has results. */
   public List<String> tables() {
     List<String> lines = new ArrayList<>();
     for (Discipline discipline : Discipline.values()) {
@@ -84,7 +83,7 @@ public final class ComparisonReport {
         .forEach(entrant -> lines.add("  " + entrant.title() + ": " + entrant.kept()));
   }
 
-  /** Our rate at a load: the first of ours, 0 if there is none. */
+  /** Returns the throughput of the first Raftoral setup at this concurrency, or 0. */
   private static double ours(List<Summary> summaries, int load) {
     return summaries.stream()
         .filter(each -> each.outstanding() == load && each.entrant().ours())
@@ -94,8 +93,8 @@ public final class ComparisonReport {
   }
 
   /**
-   * A chart with a panel for each load. A bare core without disk and network is left out: beside it
-   * the others could not be told apart.
+   * Returns a chart with a panel per concurrency. Omits in-memory Raft libraries, whose bars would
+   * dwarf the others.
    */
   public String chart(String machine) {
     List<Summary> drawn =
@@ -130,7 +129,7 @@ public final class ComparisonReport {
     };
   }
 
-  /** Where the figures come from, how to read the bars, and what is not like for like. */
+  /** Describes the machine, the bars, and the differences between the setups. */
   private static List<String> captions(String machine, List<Summary> drawn) {
     List<String> captions = new ArrayList<>(List.of(machine));
     boolean pale = drawn.stream().anyMatch(each -> !each.entrant().durable());

@@ -1,14 +1,14 @@
 package io.raftoral.benchmarks.compare;
 
-/** What is compared. */
+/** The type of operation that a comparison measures. */
 public enum Discipline {
   /** Values replicated to a map on every node, without a workflow engine. */
   ASSIGNMENTS("Raw log: assignments/s", "outstanding"),
-  /** Steps of workflows, each of which keeps a value. */
+  /** Workflow steps that each store a value. */
   STEPS("Workflow steps/s", "concurrent workflows"),
   /** Workflows put into a queue, where they wait. */
   PUTS("Workflows put into a queue/s", "clients"),
-  /** Workflows that a queue lets begin, until they have ended. */
+  /** Queued workflows, from enqueueing to completion. */
   QUEUED("Workflows that come from a queue and end/s", "workflows in it"),
   /** Steps of workflows, each of which commits with a row of the application in PostgreSQL. */
   ROWS("Workflow steps with a row in PostgreSQL/s", "concurrent workflows"),
@@ -23,7 +23,7 @@ public enum Discipline {
     this.load = load;
   }
 
-  /** Its unit, as a heading. */
+  /** Returns the table heading, including the unit. */
   public String title() {
     return title;
   }
@@ -53,7 +53,7 @@ public enum Discipline {
     return this == STEPS || this == PUTS || this == QUEUED;
   }
 
-  /** What there are so many of at a time. */
+  /** Returns the label for the concurrency, such as "clients". */
   public String load() {
     return load;
   }

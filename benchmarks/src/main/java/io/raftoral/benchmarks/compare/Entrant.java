@@ -5,13 +5,13 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One way of running one system.
+ * A system in one configuration.
  *
- * @param name on the command line and in files
- * @param title for people
- * @param variant for {@link TrialPlan}
- * @param mainClass that starts it in a JVM of its own
- * @param kept what survives, and where: what is not like for like
+ * @param name the name on the command line and in result files
+ * @param title the name in tables and charts
+ * @param variant the value of {@link TrialPlan#variant}
+ * @param mainClass the class that runs its trial
+ * @param kept a description of its replication and durability
  */
 public record Entrant(
     String name,
@@ -120,7 +120,7 @@ public record Entrant(
               "raftoral-put",
               "Raftoral",
               Discipline.PUTS,
-              Contender.INTO_QUEUE,
+              Trial.INTO_QUEUE,
               true,
               OURS,
               "3 nodes, synced"),
@@ -128,7 +128,7 @@ public record Entrant(
               "dbos-put",
               "DBOS Transact",
               Discipline.PUTS,
-              Contender.INTO_QUEUE,
+              Trial.INTO_QUEUE,
               true,
               PEERS + "dbos.DbosQueueTrial",
               "1 PostgreSQL, synced"),
@@ -136,7 +136,7 @@ public record Entrant(
               "raftoral-queue",
               "Raftoral",
               Discipline.QUEUED,
-              Contender.THROUGH_QUEUE,
+              Trial.THROUGH_QUEUE,
               true,
               OURS,
               "3 nodes, synced; one side effect each, 100 at a time"),
@@ -144,7 +144,7 @@ public record Entrant(
               "dbos-queue",
               "DBOS Transact",
               Discipline.QUEUED,
-              Contender.THROUGH_QUEUE,
+              Trial.THROUGH_QUEUE,
               true,
               PEERS + "dbos.DbosQueueTrial",
               "1 PostgreSQL, synced; one step each, 100 at a time, a queue that is polled every 10 ms in place of every second"),
@@ -200,7 +200,7 @@ public record Entrant(
               "raftoral-five-workers",
               "Raftoral, tasks",
               Discipline.FIVE_STEPS,
-              Contender.WORKERS,
+              Trial.WORKERS,
               true,
               OURS,
               "3 nodes, synced; Owners.EVERY_NODE; finished runs are deleted after 10 s; 1 worker"),
@@ -232,7 +232,7 @@ public record Entrant(
               "temporal-five-workers",
               "Temporal dev server, activities",
               Discipline.FIVE_STEPS,
-              Contender.WORKERS,
+              Trial.WORKERS,
               true,
               TEMPORAL_SERVER,
               "1 development server on SQLite, synced; 1 worker"));
@@ -247,11 +247,7 @@ public record Entrant(
     return new Entrant(name, title, discipline, "", durable, PEERS + name + "." + mainClass, kept);
   }
 
-  /**
-   * The one of that name.
-   *
-   * @throws IllegalArgumentException naming all there are, if there is none
-   */
+  /** Looks up a setup by name, or throws {@link IllegalArgumentException}. */
   public static Entrant named(String name) {
     return ALL.stream()
         .filter(each -> each.name().equals(name.toLowerCase(Locale.ROOT)))
@@ -265,15 +261,11 @@ public record Entrant(
                         + String.join(", ", ALL.stream().map(Entrant::name).toList())));
   }
 
-  /** Whether it is Raftoral. */
   public boolean ours() {
     return name.startsWith("raftoral");
   }
 
-  /**
-   * The directory below {@code benchmarks/peers} that it is built in, since it has libraries of its
-   * own; null if it has none.
-   */
+  /** Returns its module under {@code benchmarks/peers}, or null if it is in this module. */
   @Nullable String peer() {
     return mainClass.startsWith(PEERS)
         ? mainClass.substring(PEERS.length(), mainClass.lastIndexOf('.'))

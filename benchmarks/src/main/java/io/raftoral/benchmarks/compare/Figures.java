@@ -6,16 +6,15 @@ import java.util.stream.Collectors;
 import java.util.stream.DoubleStream;
 
 /**
- * What one measurement came to. Travels as a line of text from the JVM that measured.
+ * The result of a trial, which its JVM prints as one line. The components are JSON field names.
  *
- * @param outstanding operations at a time
- * @param perSecond assignments, steps or workflows
- * @param p50Micros latency of whole operations, median
- * @param p99Micros latency of whole operations, 99th percentile
- * @param longestPauseMs without the end of any operation
- * @param cpuMicros for each assignment or step, of all processes of the contender
- * @param cores that were busy for the contender
- * @param othersCores that were busy for others
+ * @param outstanding the number of concurrent operations
+ * @param perSecond the throughput in assignments, steps or workflows
+ * @param p50Micros the median latency of whole operations
+ * @param longestPauseMs the longest interval without progress
+ * @param cpuMicros the CPU time of all the system's processes, per unit of throughput
+ * @param cores the mean number of cores that the system used
+ * @param othersCores the mean number of cores that unrelated processes used
  * @param coldPerSecond the throughput directly after startup, or 0 if it was not measured
  * @param warmUpSeconds the duration of the load before the measurement
  * @param steady whether the steady state was detected before the measurement
@@ -32,7 +31,7 @@ public record Figures(
     double coldPerSecond,
     double warmUpSeconds,
     boolean steady) {
-  /** Begins the lines that are meant for the parent; libraries print others. */
+  /** Distinguishes the result line from the output of libraries. */
   private static final String MARK = "@figures ";
 
   static Figures of(

@@ -1,23 +1,23 @@
 package io.raftoral.benchmarks.compare;
 
-import io.raftoral.benchmarks.compare.Contender.UnavailableException;
+import io.raftoral.benchmarks.compare.Trial.UnavailableException;
 import io.raftoral.benchmarks.load.Await;
+import io.raftoral.benchmarks.load.ChildProcess;
 import io.raftoral.benchmarks.load.FreePorts;
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** A PostgreSQL server with an empty database, for one run: the same for all that need one. */
+/** A temporary PostgreSQL server, configured identically for every system that needs one. */
 public final class Postgres implements AutoCloseable {
-  /** Who may do everything; local connections are trusted, whatever password they come with. */
+  /** The superuser. Local connections are trusted, so the password is ignored. */
   public static final String USER = "postgres";
 
   /** How many connections the pool of an application has. */
@@ -27,21 +27,16 @@ public final class Postgres implements AutoCloseable {
   private static final Path DEBIAN = Path.of("/usr/lib/postgresql");
 
   private static final int NOBODY = 65_534;
-  private static final int STOP_SECONDS = 10;
 
-  private final Process server;
+  private final ChildProcess server;
   private final String url;
 
-  private Postgres(Process server, String url) {
+  private Postgres(ChildProcess server, String url) {
     this.server = server;
     this.url = url;
   }
 
-  /**
-   * Starts a server whose data are in an empty directory.
-   *
-   * @param durable whether each commit is synced before it is answered
-   */
+  /** Starts a server with an empty database. {@code durable} enables synchronous commits. */
   public static Postgres start(Path directory, boolean durable)
       throws IOException, InterruptedException, UnavailableException {
     List<String> as = new ArrayList<>();
@@ -50,74 +45,35 @@ public final class Postgres implements AutoCloseable {
       Files.setAttribute(directory, "unix:uid", NOBODY);
       as.addAll(List.of("setpriv", "--reuid=" + NOBODY, "--regid=" + NOBODY, "--clear-groups"));
     }
-    Path data = directory.resolve("data");
-    File log = directory.resolve("log").toFile();
-    Process creation =
-        launch(
-            as,
-            log,
-            program("initdb"),
-            "-D",
-            data.toString(),
-            "-U",
-            USER,
-            "-A",
-            "trust",
-            "-E",
-            "UTF8");
-    if (creation.waitFor() != 0) {
-      throw new IllegalStateException("initdb has failed: " + Files.readString(log.toPath()));
-    }
+    String data = directory.resolve("data").toString();
+    List<String> init = new ArrayList<>(as);
+    init.addAll(List.of(program("initdb"), "-D", data, "-U", USER, "-A", "trust", "-E", "UTF8"));
+    ChildProcess.run(directory, Duration.ofMinutes(2), init);
     int port = FreePorts.next();
-    Process server =
-        launch(
-            as,
-            log,
-            program("postgres"),
-            "-D",
-            data.toString(),
-            "-p",
-            String.valueOf(port),
-            "-c",
+    List<String> command = new ArrayList<>(as);
+    command.addAll(List.of(program("postgres"), "-D", data, "-p", String.valueOf(port)));
+    Stream.of(
             "listen_addresses=127.0.0.1",
-            "-c",
             "unix_socket_directories=",
-            "-c",
             "max_connections=200",
-            "-c",
             "shared_buffers=256MB",
-            "-c",
             "max_wal_size=4GB",
-            "-c",
-            "synchronous_commit=" + (durable ? "on" : "off"));
+            "synchronous_commit=" + (durable ? "on" : "off"))
+        .forEach(setting -> command.addAll(List.of("-c", setting)));
+    ChildProcess server = ChildProcess.start("postgres", directory, new ProcessBuilder(command));
     Postgres postgres = new Postgres(server, "jdbc:postgresql://127.0.0.1:" + port + "/postgres");
     Await.until("PostgreSQL", postgres::answers);
     return postgres;
   }
 
-  private static Process launch(List<String> as, File log, String... command) throws IOException {
-    List<String> all = new ArrayList<>(as);
-    all.addAll(List.of(command));
-    return new ProcessBuilder(all)
-        .redirectErrorStream(true)
-        .redirectOutput(ProcessBuilder.Redirect.appendTo(log))
-        .start();
-  }
-
   private static String program(String name) throws IOException, UnavailableException {
-    List<Path> directories = new ArrayList<>();
-    for (String directory : System.getenv("PATH").split(File.pathSeparator, -1)) {
-      directories.add(Path.of(directory));
-    }
+    List<Path> directories = new ArrayList<>(Trial.searchPath().toList());
     if (Files.isDirectory(DEBIAN)) {
       try (Stream<Path> versions = Files.list(DEBIAN)) {
         versions.map(version -> version.resolve("bin")).forEach(directories::add);
       }
     }
-    return directories.stream()
-        .map(directory -> directory.resolve(name))
-        .filter(Files::isExecutable)
-        .findFirst()
+    return Trial.findProgram(name, directories.stream())
         .orElseThrow(
             () ->
                 new UnavailableException(
@@ -130,9 +86,7 @@ public final class Postgres implements AutoCloseable {
   }
 
   private boolean answers() {
-    if (!server.isAlive()) {
-      throw new IllegalStateException("PostgreSQL exited with code " + server.exitValue());
-    }
+    server.requireAlive();
     try (Connection connection = DriverManager.getConnection(url, USER, "")) {
       return connection.isValid(1);
     } catch (SQLException e) {
@@ -140,18 +94,13 @@ public final class Postgres implements AutoCloseable {
     }
   }
 
-  /** Its address for JDBC. */
+  /** Returns the JDBC URL. */
   public String url() {
     return url;
   }
 
   @Override
   public void close() {
-    server.destroy();
-    try {
-      server.waitFor(STOP_SECONDS, TimeUnit.SECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    server.closeGracefully();
   }
 }

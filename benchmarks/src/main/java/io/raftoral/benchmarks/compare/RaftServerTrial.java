@@ -1,10 +1,12 @@
 package io.raftoral.benchmarks.compare;
 
+import io.raftoral.benchmarks.compare.Trial.UnavailableException;
 import io.raftoral.benchmarks.load.Assignments;
 import io.raftoral.benchmarks.load.Await;
 import io.raftoral.benchmarks.load.ClosedLoop;
 import io.raftoral.benchmarks.load.FreePorts;
 import io.raftoral.benchmarks.load.HeapValues;
+import io.raftoral.benchmarks.load.Workload;
 import io.raftoral.server.RaftServer;
 import io.raftoral.server.RaftServerBuilder.LogStorageType;
 import io.raftoral.server.RaftStateMachine;
@@ -23,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * submitted to the leader. Every command returns a result, which is checked. The plan's variant is
  * the name of the log store.
  */
-final class RaftServerTrial implements Contender {
+final class RaftServerTrial implements Workload {
   private static final List<String> NAMES = List.of("n1", "n2", "n3");
 
   /** As for the other systems: long enough that a busy machine causes no election. */
@@ -56,7 +58,7 @@ final class RaftServerTrial implements Contender {
               .peers(peers)
               .dataDir(plan.directory().resolve(name))
               .logStore(LogStorageType.valueOf(plan.variant()))
-              .snapshotThresholdBytes(SNAPSHOT_BYTES)
+              .snapshotThresholdBytes(Trial.SNAPSHOT_BYTES)
               .electionTimeout(ELECTION_TIMEOUT)
               .maxPending(MAX_PENDING, MAX_PENDING_BYTES)
               .stateMachine(new AssignmentMap())

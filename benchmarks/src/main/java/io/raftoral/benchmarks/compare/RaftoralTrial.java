@@ -5,10 +5,11 @@ import io.raftoral.benchmarks.cluster.ProcessLoad;
 import io.raftoral.benchmarks.cluster.QueueLoad;
 import io.raftoral.benchmarks.cluster.StepWorkflows;
 import io.raftoral.benchmarks.cluster.WorkflowLoad;
-import io.raftoral.benchmarks.load.ClosedLoop;
 import io.raftoral.benchmarks.load.SampleOrder;
 import io.raftoral.benchmarks.load.SampleOrders;
+import io.raftoral.benchmarks.load.Workload;
 import io.raftoral.workflow.LogStoreType;
+import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RetryPolicy;
@@ -16,10 +17,9 @@ import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.WorkflowType;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.function.Consumer;
 
-/**
- * Raftoral as one of the contenders: three nodes and their client, as in all other benchmarks here.
- */
+/** Runs Raftoral's trials, on three nodes. */
 final class RaftoralTrial {
   static final String ASSIGNMENTS = "assignments";
   static final String ASSIGN_STEPS = "assign-steps";
@@ -43,43 +43,21 @@ final class RaftoralTrial {
     Trial.main(arguments, RaftoralTrial::start);
   }
 
-  private static Contender start(TrialPlan plan) throws IOException, InterruptedException {
+  private static Workload start(TrialPlan plan) throws IOException, InterruptedException {
     return switch (plan.variant()) {
-      case ASSIGNMENTS -> {
-        MapCluster cluster =
-            MapCluster.start(
-                new MapCluster.Options(NODES, 1, plan.durable(), false, plan.valueBytes()),
-                plan.directory());
-        yield new Started(cluster::run, cluster::close);
-      }
-      case ASSIGN_STEPS -> contender(workflows(plan, StepWorkflows.Kind.ASSIGN));
-      case EFFECT_STEPS -> contender(workflows(plan, StepWorkflows.Kind.EFFECT));
-      case SERVICE_EFFECTS -> contender(service(plan, effects(plan)));
-      case DEFAULTS ->
-          contender(new WorkflowLoad(NODES, plan.directory(), effects(plan), plan.steps(), true));
-      case SEGMENTS ->
-          contender(
-              new WorkflowLoad(
-                  NODES,
-                  plan.directory(),
-                  effects(plan),
-                  plan.steps(),
-                  node -> node.logStore(LogStoreType.SEGMENTS)));
-      case PROCESSES -> {
-        ProcessLoad processes = new ProcessLoad(plan.directory(), plan.steps(), plan.valueBytes());
-        yield new Started(processes::run, processes::close);
-      }
-      case Contender.WORKERS -> withWorker(plan);
-      case Contender.INTO_QUEUE, Contender.THROUGH_QUEUE -> {
-        QueueLoad queue =
-            new QueueLoad(
-                NODES,
-                plan.directory(),
-                Contender.QUEUE_LETS_RUN,
-                plan.valueBytes(),
-                plan.variant().equals(Contender.THROUGH_QUEUE));
-        yield new Started(queue::run, queue::close);
-      }
+      case ASSIGNMENTS ->
+          MapCluster.start(
+              new MapCluster.Options(NODES, 1, plan.durable(), false, plan.valueBytes()),
+              plan.directory());
+      case ASSIGN_STEPS -> workflows(plan, StepWorkflows.Kind.ASSIGN);
+      case EFFECT_STEPS -> workflows(plan, StepWorkflows.Kind.EFFECT);
+      case SERVICE_EFFECTS -> service(plan, effects(plan));
+      case DEFAULTS -> cluster(plan, effects(plan), _ -> {});
+      case SEGMENTS -> cluster(plan, effects(plan), node -> node.logStore(LogStoreType.SEGMENTS));
+      case PROCESSES -> new ProcessLoad(plan.directory(), plan.steps(), plan.valueBytes());
+      case Trial.WORKERS -> withWorker(plan);
+      case Trial.INTO_QUEUE -> queue(plan, false);
+      case Trial.THROUGH_QUEUE -> queue(plan, true);
       default -> throw new IllegalArgumentException("unknown variant " + plan.variant());
     };
   }
@@ -95,18 +73,13 @@ final class RaftoralTrial {
 
   /** Starts a cluster that is configured like a production service. */
   private static WorkflowLoad service(TrialPlan plan, WorkflowType<Integer, Integer> type) {
-    return new WorkflowLoad(
-        NODES,
-        plan.directory(),
-        type,
-        plan.steps(),
-        node -> node.owners(Owners.EVERY_NODE).retention(RETENTION));
+    return cluster(plan, type, node -> node.owners(Owners.EVERY_NODE).retention(RETENTION));
   }
 
   /**
    * Starts a cluster whose steps are tasks, and one worker in this JVM that takes them over TCP.
    */
-  private static Contender withWorker(TrialPlan plan) {
+  private static Workload withWorker(TrialPlan plan) {
     TaskType<Integer, SampleOrder> step =
         TaskType.of("step", Integer.class, SampleOrder.class).withRetry(RetryPolicy.NONE);
     WorkflowType<Integer, Integer> type =
@@ -127,35 +100,18 @@ final class RaftoralTrial {
     client
         .worker()
         .handle(step, (_, _) -> values.next())
-        .concurrency(Contender.WORKER_CONCURRENCY)
+        .concurrency(Trial.WORKER_CONCURRENCY)
         .start();
-    return new Started(
-        workflows::run,
-        () -> {
-          client.close();
-          workflows.close();
-        });
+    return workflows;
   }
 
-  private static Contender contender(WorkflowLoad workflows) {
-    return new Started(workflows::run, workflows::close);
+  private static WorkflowLoad cluster(
+      TrialPlan plan, WorkflowType<Integer, Integer> type, Consumer<NodeBuilder> settings) {
+    return new WorkflowLoad(NODES, plan.directory(), type, plan.steps(), settings);
   }
 
-  private interface Runner {
-    ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
-        throws InterruptedException;
-  }
-
-  private record Started(Runner runner, Runnable stop) implements Contender {
-    @Override
-    public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
-        throws InterruptedException {
-      return runner.run(outstanding, warmSeconds, seconds);
-    }
-
-    @Override
-    public void close() {
-      stop.run();
-    }
+  private static Workload queue(TrialPlan plan, boolean awaitResults) {
+    return new QueueLoad(
+        NODES, plan.directory(), Trial.QUEUE_LETS_RUN, plan.valueBytes(), awaitResults);
   }
 }

@@ -14,9 +14,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
-/**
- * Results as JSON, one object a line, so that a comparison can be made in pieces and shown again.
- */
+/** Stores results as JSON lines, so that several runs can be combined into one report. */
 public final class ResultFile {
   private static final String BENCHMARK = "compare";
 
@@ -28,7 +26,6 @@ public final class ResultFile {
 
   private ResultFile() {}
 
-  /** The fields of a result. */
   public static ObjectNode json(RoundResult result) {
     return MAPPER
         .createObjectNode()
@@ -37,11 +34,7 @@ public final class ResultFile {
         .setAll((ObjectNode) MAPPER.valueToTree(result.figures()));
   }
 
-  /**
-   * What a file has.
-   *
-   * @param machines that the results come from: one, if they may be compared
-   */
+  /** The results in a file, and their machines. Only results from one machine are comparable. */
   public record Content(List<RoundResult> results, Set<String> machines) {}
 
   /** The results in {@code file}; lines of other benchmarks are skipped. */

@@ -1,4 +1,4 @@
 package io.raftoral.benchmarks.compare;
 
-/** What one entrant came to in one round at one load. */
+/** The result of one system in one round, at one concurrency. */
 public record RoundResult(Entrant entrant, Figures figures) {}

@@ -8,8 +8,8 @@ import java.sql.Statement;
 import javax.sql.DataSource;
 
 /**
- * The application's own table, to which each step of a workflow adds one row. No key keeps a row from being there twice: that is for
- * those who are compared.
+ * An application table into which each workflow step inserts a row. It has no unique key, because
+ * preventing duplicates is the job of the measured system.
  */
 public final class StepRows {
   private final DataSource database;
@@ -19,14 +19,17 @@ public final class StepRows {
     this.database = database;
     try (Connection connection = database.getConnection();
         Statement create = connection.createStatement()) {
-      create.execute("CREATE TABLE payments (workflow text NOT NULL, step int NOT NULL, note text NOT NULL)");
+      create.execute(
+          "CREATE TABLE payments (workflow text NOT NULL, step int NOT NULL, note text NOT NULL)");
     }
   }
 
   /** Adds a step's row in the transaction of a connection. */
-  public static void insert(Connection connection, String workflow, int step, String note) throws SQLException {
+  public static void insert(Connection connection, String workflow, int step, String note)
+      throws SQLException {
     try (PreparedStatement insert =
-        connection.prepareStatement("INSERT INTO payments (workflow, step, note) VALUES (?, ?, ?)")) {
+        connection.prepareStatement(
+            "INSERT INTO payments (workflow, step, note) VALUES (?, ?, ?)")) {
       insert.setString(1, workflow);
       insert.setInt(2, step);
       insert.setString(3, note);
@@ -34,11 +37,7 @@ public final class StepRows {
     }
   }
 
-  /**
-   * Checks that the table has the rows of {@code steps} steps, each once.
-   *
-   * @throws IllegalStateException if rows are missing or there twice: figures of such a run are worth nothing
-   */
+  /** Throws {@link IllegalStateException} unless each of the steps has exactly one row. */
   public void check(long steps) {
     try (Connection connection = database.getConnection();
         Statement count = connection.createStatement();
@@ -49,7 +48,12 @@ public final class StepRows {
       found.next();
       if (found.getLong(1) != steps || found.getLong(2) != steps) {
         throw new IllegalStateException(
-            steps + " steps were made, but there are " + found.getLong(1) + " rows of " + found.getLong(2) + " steps");
+            steps
+                + " steps were made, but there are "
+                + found.getLong(1)
+                + " rows of "
+                + found.getLong(2)
+                + " steps");
       }
     } catch (SQLException failed) {
       throw new IllegalStateException("the rows cannot be counted: " + failed.getMessage(), failed);

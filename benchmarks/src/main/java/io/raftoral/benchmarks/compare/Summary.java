@@ -4,14 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ToDoubleFunction;
 
-/**
- * All rounds of one entrant at one load.
- *
- * @param rounds at least one
- */
+/** All rounds of one system at one concurrency. There is at least one. */
 record Summary(Entrant entrant, int outstanding, List<Figures> rounds) {
 
-  /** The middle of a figure over all rounds; of an even number, the mean of the two in the middle. */
   double median(ToDoubleFunction<Figures> figure) {
     double[] sorted = rounds.stream().mapToDouble(figure).sorted().toArray();
     int middle = sorted.length / 2;
@@ -30,14 +25,22 @@ record Summary(Entrant entrant, int outstanding, List<Figures> rounds) {
     return rounds.stream().mapToDouble(Figures::perSecond).max().orElseThrow();
   }
 
-  /** Summaries of everything in {@code results}, by load, and within it in the order of {@link Entrant#ALL}. */
+  /** Groups results by concurrency, and then by system in the order of {@link Entrant#ALL}. */
   static List<Summary> of(Discipline discipline, List<RoundResult> results) {
     List<Summary> summaries = new ArrayList<>();
-    for (int outstanding : results.stream().mapToInt(each -> each.figures().outstanding()).sorted().distinct().toArray()) {
+    for (int outstanding :
+        results.stream()
+            .mapToInt(each -> each.figures().outstanding())
+            .sorted()
+            .distinct()
+            .toArray()) {
       for (Entrant entrant : Entrant.ALL) {
         List<Figures> rounds =
             results.stream()
-                .filter(each -> each.entrant().equals(entrant) && each.figures().outstanding() == outstanding)
+                .filter(
+                    each ->
+                        each.entrant().equals(entrant)
+                            && each.figures().outstanding() == outstanding)
                 .map(RoundResult::figures)
                 .toList();
         if (entrant.discipline() == discipline && !rounds.isEmpty()) {

@@ -2,35 +2,82 @@ package io.raftoral.benchmarks.compare;
 
 import io.raftoral.benchmarks.load.ClosedLoop;
 import io.raftoral.benchmarks.load.JitTime;
+import io.raftoral.benchmarks.load.Workload;
+import java.io.File;
 import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.stream.Stream;
 
-/**
- * The main method of every contender: starts it, measures it, prints the figures, and ends the JVM.
- */
+/** The code and settings that all trials share. A trial measures one system in its own JVM. */
 public final class Trial {
-  /**
-   * Exit code of a JVM whose contender lacks something. What, is on the last line of standard
-   * output.
-   */
+  /** The exit code if the system is unavailable. The last line of output gives the reason. */
   static final int UNAVAILABLE = 3;
+
+  /** The variant that only enqueues workflows. */
+  public static final String INTO_QUEUE = "into-queue";
+
+  /** The variant that enqueues workflows and runs them to completion. */
+  public static final String THROUGH_QUEUE = "through-queue";
+
+  /** The variant whose steps are dispatched to workers through the server. */
+  public static final String WORKERS = "workers";
+
+  /** The number of steps that a worker may run concurrently, in every system. */
+  public static final int WORKER_CONCURRENCY = 256;
+
+  /** The concurrency limit of the queue, in every system. */
+  public static final int QUEUE_LETS_RUN = 100;
+
+  /** The command bytes between snapshots of RaftServer, whose default this is, and of SOFAJRaft. */
+  public static final long SNAPSHOT_BYTES = 64L << 20;
+
+  /** The system property that overrides the path of the {@code temporal} executable. */
+  public static final String TEMPORAL_PROPERTY = "raftoral.bench.temporal";
+
+  /** Starts a system, and returns when it accepts load. */
+  @FunctionalInterface
+  public interface Factory {
+    Workload start(TrialPlan plan) throws Exception;
+  }
+
+  /** A system cannot run on this machine. The message says what to install. */
+  public static final class UnavailableException extends Exception {
+    private static final long serialVersionUID = 1;
+
+    public UnavailableException(String message) {
+      super(message);
+    }
+  }
 
   private Trial() {}
 
-  /**
-   * Carries out the plan that {@code arguments} hold. Does not return: some systems leave threads
-   * behind.
-   */
-  public static void main(String[] arguments, Contender.Factory factory) {
+  /** Searches {@code directories}, in order, for an executable. */
+  public static Optional<Path> findProgram(String name, Stream<Path> directories) {
+    return directories
+        .map(directory -> directory.resolve(name))
+        .filter(file -> Files.isRegularFile(file) && Files.isExecutable(file))
+        .findFirst();
+  }
+
+  /** Returns the directories on the {@code PATH}. */
+  public static Stream<Path> searchPath() {
+    return Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
+        .map(Path::of);
+  }
+
+  /** Runs a {@link TrialPlan}, prints the result, and exits: some systems leave threads behind. */
+  public static void main(String[] arguments, Factory factory) {
     TrialPlan plan = TrialPlan.parse(arguments);
     int exit = 0;
-    try (Contender contender = factory.start(plan)) {
+    try (Workload contender = factory.start(plan)) {
       measure(plan, contender, System.out);
-    } catch (Contender.UnavailableException e) {
+    } catch (UnavailableException e) {
       System.out.println(e.getMessage());
       exit = UNAVAILABLE;
-    } catch (
-        Throwable
-            e) { // A library that is missing is an Error, and the JVM would not end by itself.
+    } catch (Throwable e) {
+      // A missing library throws an Error, and other threads would keep the JVM alive.
       e.printStackTrace();
       exit = 1;
     }
@@ -38,7 +85,7 @@ public final class Trial {
     System.exit(exit);
   }
 
-  static void measure(TrialPlan plan, Contender contender, PrintStream out)
+  static void measure(TrialPlan plan, Workload contender, PrintStream out)
       throws InterruptedException {
     long start = System.nanoTime();
     double coldPerSecond = 0;

@@ -5,20 +5,18 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * What one JVM does with its contender. Travels as command-line arguments.
+ * The parameters of a trial, which are passed to its JVM as arguments.
  *
- * @param variant which way of running the system, where it knows several; else empty
- * @param durable whether everything acknowledged must survive a power cut
- * @param directory an empty one, removed afterwards by its creator
- * @param valueBytes of each value
- * @param steps of each workflow; not used for assignments
+ * @param variant the system's configuration, or empty if it has only one
+ * @param durable whether acknowledged operations must survive a power failure
+ * @param directory a new data directory, which the parent process deletes
+ * @param steps the number of steps per workflow
  * @param countsSteps whether throughput is reported per step instead of per complete operation
  * @param prewarmSeconds the duration of the cold measurement; 0 also skips the steady-state
  *     detection
  * @param maxWarmSeconds when to stop waiting for the steady state, from the start of the load
- * @param warmSeconds of load before each measurement
- * @param seconds of each measurement
- * @param outstanding operations at a time
+ * @param warmSeconds the warm-up directly before the measurement
+ * @param outstanding the number of concurrent operations
  */
 public record TrialPlan(
     String variant,
@@ -39,7 +37,6 @@ public record TrialPlan(
     return countsSteps ? outcome.stepsPerSecond() : outcome.perSecond();
   }
 
-  /** As arguments of {@link Trial}. */
   List<String> arguments() {
     return List.of(
         variant,
@@ -55,7 +52,7 @@ public record TrialPlan(
         String.valueOf(outstanding));
   }
 
-  /** What {@link #arguments()} has written. */
+  /** Parses the result of {@link #arguments()}. */
   static TrialPlan parse(String[] arguments) {
     if (arguments.length != FIELDS) {
       throw new IllegalArgumentException(

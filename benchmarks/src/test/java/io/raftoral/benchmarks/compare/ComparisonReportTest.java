@@ -51,7 +51,7 @@ class ComparisonReportTest {
         DocumentBuilderFactory.newInstance()
             .newDocumentBuilder()
             .parse(new InputSource(new StringReader(svg)));
-    // The paper, and three bars.
+    // The background and three bars.
     assertThat(document.getElementsByTagName("rect").getLength()).isEqualTo(4);
     assertThat(svg).contains("prefers-color-scheme: dark", ">300</text>", ">95</text>");
   }

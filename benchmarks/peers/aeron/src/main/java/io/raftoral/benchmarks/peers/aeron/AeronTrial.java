@@ -3,24 +3,24 @@ package io.raftoral.benchmarks.peers.aeron;
 import io.aeron.cluster.client.AeronCluster;
 import io.aeron.driver.MediaDriver;
 import io.aeron.driver.ThreadingMode;
-import io.raftoral.benchmarks.compare.Contender;
 import io.raftoral.benchmarks.compare.Trial;
 import io.raftoral.benchmarks.compare.TrialPlan;
 import io.raftoral.benchmarks.load.Assignments;
 import io.raftoral.benchmarks.load.ClosedLoop;
+import io.raftoral.benchmarks.load.Workload;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.agrona.CloseHelper;
 import org.agrona.concurrent.AgentRunner;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Aeron Cluster: three members, each with a media driver and an archive of its own, UDP over loopback; and a client with its
- * driver. Members and client are as Aeron's own samples set them up, with shared threads, because there are fewer cores than
- * threads, and idle strategies that sleep.
+ * Aeron Cluster: three members, each with a media driver and an archive of its own, UDP over
+ * loopback; and a client with its driver. Members and client are as Aeron's own samples set them
+ * up, with shared threads, because there are fewer cores than threads, and idle strategies that
+ * sleep.
  */
-public final class AeronTrial implements Contender {
+public final class AeronTrial implements Workload {
   private static final int MEMBERS = 3;
 
   private final int valueBytes;
@@ -64,7 +64,8 @@ public final class AeronTrial implements Contender {
   }
 
   @Override
-  public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds) throws InterruptedException {
+  public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
+      throws InterruptedException {
     long first = begun;
     ClosedLoop loop =
         new ClosedLoop(

@@ -13,16 +13,17 @@ import org.agrona.concurrent.OneToOneConcurrentArrayQueue;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** The client's thread: an {@link AeronCluster} belongs to one. It sends what others queue, and reports the answers. */
+/** Sends queued commands and reports responses, because {@link AeronCluster} is single-threaded. */
 final class ClientAgent implements Agent, EgressListener {
-  /** More than there are ever outstanding. */
+  /** Exceeds the maximum number of operations in flight. */
   private static final int QUEUE_CAPACITY = 1 << 16;
 
   private static final int SENDS_AT_A_TIME = 64;
   private static final long KEEP_ALIVE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Function<EgressListener, AeronCluster> connect;
-  private final OneToOneConcurrentArrayQueue<byte[]> queue = new OneToOneConcurrentArrayQueue<>(QUEUE_CAPACITY);
+  private final OneToOneConcurrentArrayQueue<byte[]> queue =
+      new OneToOneConcurrentArrayQueue<>(QUEUE_CAPACITY);
   private final UnsafeBuffer buffer = new UnsafeBuffer();
   private volatile @Nullable Receiver receiver;
   private @Nullable AeronCluster cluster;
@@ -34,7 +35,7 @@ final class ClientAgent implements Agent, EgressListener {
     this.connect = connect;
   }
 
-  /** From now on answers are reported to {@code loop}, whose operation 0 is number {@code first} here. */
+  /** Reports further responses to {@code loop}, with their numbers reduced by {@code first}. */
   void report(@Nullable ClosedLoop loop, long first) {
     receiver = loop == null ? null : new Receiver(loop, first);
   }
@@ -46,7 +47,8 @@ final class ClientAgent implements Agent, EgressListener {
   /** Queues a command. Called by one thread. */
   void send(byte[] command) {
     if (!queue.offer(command)) {
-      throw new IllegalStateException("more than " + QUEUE_CAPACITY + " operations are outstanding");
+      throw new IllegalStateException(
+          "more than " + QUEUE_CAPACITY + " operations are outstanding");
     }
   }
 
@@ -81,7 +83,12 @@ final class ClientAgent implements Agent, EgressListener {
 
   @Override
   public void onMessage(
-      long clusterSessionId, long timestamp, DirectBuffer answer, int offset, int length, Header header) {
+      long clusterSessionId,
+      long timestamp,
+      DirectBuffer answer,
+      int offset,
+      int length,
+      Header header) {
     Receiver to = receiver;
     if (to != null) {
       to.loop().completed(answer.getLong(offset) - to.first());

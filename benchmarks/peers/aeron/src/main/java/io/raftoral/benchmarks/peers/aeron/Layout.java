@@ -13,9 +13,12 @@ import java.util.stream.IntStream;
 import org.agrona.concurrent.BackoffIdleStrategy;
 import org.agrona.concurrent.IdleStrategy;
 
-/** Where the members of a cluster keep things, and which ports they use. */
+/** The directories and ports of a cluster's members. */
 final class Layout {
-  /** Endpoints of a member in the order in which {@code clusterMembers} wants them, and one for the log's control. */
+  /**
+   * Endpoints of a member in the order in which {@code clusterMembers} wants them, and one for the
+   * log's control.
+   */
   enum Port {
     INGRESS,
     CONSENSUS,
@@ -41,7 +44,10 @@ final class Layout {
     }
   }
 
-  /** Spins and yields a little, then sleeps up to a tenth of a millisecond: there are more threads than cores. */
+  /**
+   * Spins and yields a little, then sleeps up to a tenth of a millisecond: there are more threads
+   * than cores.
+   */
   static IdleStrategy idleStrategy() {
     return new BackoffIdleStrategy(10, 20, 1_000, 100_000);
   }
@@ -50,7 +56,7 @@ final class Layout {
     return "127.0.0.1:" + ports.get(member).get(port);
   }
 
-  /** All members as the consensus module wants them. */
+  /** Returns the members in the format of {@code clusterMembers}. */
   String members() {
     return IntStream.range(0, ports.size())
         .mapToObj(
@@ -62,20 +68,21 @@ final class Layout {
         .collect(Collectors.joining("|"));
   }
 
-  /** All members as clients want them. */
   String ingressEndpoints() {
     return IntStream.range(0, ports.size())
         .mapToObj(id -> id + "=" + endpoint(id, Port.INGRESS))
         .collect(Collectors.joining(","));
   }
 
-  /** Where the buffers of a media driver are: in memory, as Aeron recommends, where the system has a place for it. */
+  /** Returns a media driver's directory: in shared memory if available, as Aeron recommends. */
   String mediaDirectory(String owner) {
     Path parent = Files.isDirectory(SHARED_MEMORY) ? SHARED_MEMORY : directory;
-    return parent.resolve("raftoral-bench-aeron-" + ProcessHandle.current().pid() + "-" + owner).toString();
+    return parent
+        .resolve("raftoral-bench-aeron-" + ProcessHandle.current().pid() + "-" + owner)
+        .toString();
   }
 
-  /** Where a member keeps its log and its marks: on the disk that is measured. */
+  /** Returns a directory for a member's log or mark files, on the measured disk. */
   Path dataDirectory(int member, String part) {
     return directory.resolve("member-" + member).resolve(part);
   }

@@ -29,7 +29,12 @@ final class MapService implements ClusteredService {
 
   @Override
   public void onSessionMessage(
-      @Nullable ClientSession session, long timestamp, DirectBuffer buffer, int offset, int length, Header header) {
+      @Nullable ClientSession session,
+      long timestamp,
+      DirectBuffer buffer,
+      int offset,
+      int length,
+      Header header) {
     byte[] command = values.place(buffer.getInt(offset, ByteOrder.BIG_ENDIAN), length);
     buffer.getBytes(offset, command);
     answer.putLong(0, Assignments.number(command));
@@ -47,7 +52,7 @@ final class MapService implements ClusteredService {
   @Override
   public void onTimerEvent(long correlationId, long timestamp) {}
 
-  /** None is ever requested: the log of a run is kept whole. */
+  /** The benchmark never requests a snapshot. */
   @Override
   public void onTakeSnapshot(ExclusivePublication publication) {}
 

@@ -18,13 +18,16 @@ import org.agrona.concurrent.NoOpLock;
 final class Member implements AutoCloseable {
   private static final String LOCAL_CONTROL = "aeron:ipc?term-length=64k";
 
-  /** Longer than any pause of a machine that is busy to the last: no election in between. */
+  /** Long enough that a saturated machine causes no election. */
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(20);
 
   private final ClusteredMediaDriver driver;
   private final ClusteredServiceContainer service;
 
-  /** {@code durable}: the archive's recording is forced to disk before a position in it is acknowledged. */
+  /**
+   * {@code durable}: the archive's recording is forced to disk before a position in it is
+   * acknowledged.
+   */
   Member(int id, Layout layout, boolean durable) {
     String media = layout.mediaDirectory("member-" + id);
     int fileSyncLevel = durable ? 1 : 0;

@@ -1,4 +1,4 @@
-/** Aeron Cluster as a contender of {@code ./raftoral bench compare}. */
+/** Aeron Cluster, for {@code ./raftoral bench compare}. */
 @NullMarked
 package io.raftoral.benchmarks.peers.aeron;
 

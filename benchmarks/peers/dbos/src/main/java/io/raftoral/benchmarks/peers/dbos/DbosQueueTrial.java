@@ -4,22 +4,21 @@ import dev.dbos.transact.DBOS;
 import dev.dbos.transact.StartWorkflowOptions;
 import dev.dbos.transact.config.DBOSConfig;
 import dev.dbos.transact.workflow.Queue;
-import io.raftoral.benchmarks.compare.Contender;
 import io.raftoral.benchmarks.compare.Postgres;
 import io.raftoral.benchmarks.compare.Trial;
 import io.raftoral.benchmarks.compare.TrialPlan;
 import io.raftoral.benchmarks.load.ClosedLoop;
 import io.raftoral.benchmarks.load.SampleOrders;
+import io.raftoral.benchmarks.load.Workload;
 import java.time.Duration;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
- * DBOS Transact with workflows that come from a queue. Its handles ask the database once a second
- * whether a workflow has ended, so here the workflow's own code says so, just before its end is
- * stored.
+ * DBOS Transact with queued workflows. Its handles poll for results only once per second, so the
+ * workflow code reports completion instead, just before its result is stored.
  */
-public final class DbosQueueTrial implements Contender {
+public final class DbosQueueTrial implements Workload {
   /** The default is a second. */
   private static final Duration POLLED = Duration.ofMillis(10);
 
@@ -32,7 +31,7 @@ public final class DbosQueueTrial implements Contender {
   private final ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor();
 
   private DbosQueueTrial(TrialPlan plan) throws Exception {
-    through = plan.variant().equals(Contender.THROUGH_QUEUE);
+    through = plan.variant().equals(Trial.THROUGH_QUEUE);
     postgres = Postgres.start(plan.directory(), plan.durable());
     dbos =
         new DBOS(
@@ -42,10 +41,10 @@ public final class DbosQueueTrial implements Contender {
                 .withDbPassword("unused: local connections are trusted")
                 .withAppVersion("1"));
     Queue named = new Queue("bench");
-    // What is only put in is not looked at.
+    // The enqueue-only variant effectively disables polling.
     queue =
         through
-            ? named.withConcurrency(Contender.QUEUE_LETS_RUN).withPollingInterval(POLLED)
+            ? named.withConcurrency(Trial.QUEUE_LETS_RUN).withPollingInterval(POLLED)
             : named.withPollingInterval(Duration.ofHours(1));
     dbos.registerQueue(queue);
     workflow = new QueuedWorkflow(dbos, new SampleOrders(plan.valueBytes()));

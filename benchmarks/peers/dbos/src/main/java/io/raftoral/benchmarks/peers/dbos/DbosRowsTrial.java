@@ -4,13 +4,13 @@ import com.zaxxer.hikari.HikariDataSource;
 import dev.dbos.transact.DBOS;
 import dev.dbos.transact.config.DBOSConfig;
 import dev.dbos.transact.txstep.JdbcStepFactory;
-import io.raftoral.benchmarks.compare.Contender;
 import io.raftoral.benchmarks.compare.Postgres;
 import io.raftoral.benchmarks.compare.StepRows;
 import io.raftoral.benchmarks.compare.Trial;
 import io.raftoral.benchmarks.compare.TrialPlan;
 import io.raftoral.benchmarks.load.ClosedLoop;
 import io.raftoral.benchmarks.load.SampleOrders;
+import io.raftoral.benchmarks.load.Workload;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
@@ -18,7 +18,7 @@ import java.util.concurrent.Executors;
  * DBOS Transact with steps that commit with a row of the application, in the PostgreSQL that also
  * has its own tables.
  */
-public final class DbosRowsTrial implements Contender {
+public final class DbosRowsTrial implements Workload {
   private final Postgres postgres;
   private final HikariDataSource pool = new HikariDataSource();
   private final StepRows rows;
@@ -50,21 +50,11 @@ public final class DbosRowsTrial implements Contender {
   @Override
   public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
       throws InterruptedException {
-    ClosedLoop load =
-        new ClosedLoop(outstanding, (number, loop) -> clients.execute(() -> work(number, loop)));
+    ClosedLoop load = ClosedLoop.blocking(outstanding, clients, () -> steps.run(stepsEach));
     ClosedLoop.Outcome outcome = load.counting(workflow::done).run(warmSeconds, seconds);
     runs += load.begun();
     rows.check(runs * stepsEach);
     return outcome;
-  }
-
-  private void work(long number, ClosedLoop loop) {
-    try {
-      steps.run(stepsEach);
-      loop.completed(number);
-    } catch (RuntimeException e) {
-      loop.failed(e);
-    }
   }
 
   @Override

@@ -2,17 +2,17 @@ package io.raftoral.benchmarks.peers.dbos;
 
 import dev.dbos.transact.DBOS;
 import dev.dbos.transact.config.DBOSConfig;
-import io.raftoral.benchmarks.compare.Contender;
 import io.raftoral.benchmarks.compare.Postgres;
 import io.raftoral.benchmarks.compare.Trial;
 import io.raftoral.benchmarks.compare.TrialPlan;
 import io.raftoral.benchmarks.load.ClosedLoop;
 import io.raftoral.benchmarks.load.SampleOrders;
+import io.raftoral.benchmarks.load.Workload;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /** DBOS Transact in this JVM on a PostgreSQL that is started here: one database, no replica. */
-public final class DbosTrial implements Contender {
+public final class DbosTrial implements Workload {
   private final Postgres postgres;
   private final DBOS dbos;
   private final StepsWorkflow workflow;
@@ -42,18 +42,9 @@ public final class DbosTrial implements Contender {
   @Override
   public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
       throws InterruptedException {
-    return new ClosedLoop(outstanding, (number, loop) -> clients.execute(() -> work(number, loop)))
+    return ClosedLoop.blocking(outstanding, clients, () -> steps.run(stepsEach))
         .counting(workflow::done)
         .run(warmSeconds, seconds);
-  }
-
-  private void work(long number, ClosedLoop loop) {
-    try {
-      steps.run(stepsEach);
-      loop.completed(number);
-    } catch (RuntimeException e) {
-      loop.failed(e);
-    }
   }
 
   @Override

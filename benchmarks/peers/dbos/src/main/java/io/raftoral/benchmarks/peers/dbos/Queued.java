@@ -2,6 +2,6 @@ package io.raftoral.benchmarks.peers.dbos;
 
 /** A workflow that comes from a queue. */
 public interface Queued {
-  /** Makes one step; returns the number of the operation that it is. */
+  /** Runs one step, and returns the operation's number. */
   long run(long number);
 }

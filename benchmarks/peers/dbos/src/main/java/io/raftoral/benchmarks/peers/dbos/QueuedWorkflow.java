@@ -7,7 +7,7 @@ import io.raftoral.benchmarks.load.SampleOrders;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Makes a step that stores a value, and says that it is done. */
+/** Runs one step that stores a value, and reports its completion. */
 public final class QueuedWorkflow implements Queued {
   private final DBOS dbos;
   private final SampleOrders values;
@@ -18,7 +18,7 @@ public final class QueuedWorkflow implements Queued {
     this.values = values;
   }
 
-  /** Who is told when a workflow is done. */
+  /** Sets the loop to which completions are reported. */
   void report(ClosedLoop listener) {
     loop = listener;
   }

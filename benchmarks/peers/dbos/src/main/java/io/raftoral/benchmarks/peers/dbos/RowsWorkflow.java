@@ -11,7 +11,7 @@ import java.sql.SQLException;
 import java.util.Objects;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Makes its steps one after another; each commits with a row, and stores a value. */
+/** Runs sequential steps that each commit a row and store a value. */
 public final class RowsWorkflow implements Steps {
   private final JdbcStepFactory transactions;
   private final SampleOrders values;

@@ -1,7 +1,7 @@
 package io.raftoral.benchmarks.peers.dbos;
 
-/** A workflow of so many steps. */
+/** A workflow of sequential steps. */
 public interface Steps {
-  /** Makes so many steps; returns how many were made. */
+  /** Runs the given number of steps, and returns that number. */
   int run(int steps);
 }

@@ -6,7 +6,7 @@ import io.raftoral.benchmarks.load.SampleOrder;
 import io.raftoral.benchmarks.load.SampleOrders;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Makes its steps one after another; each stores a value. */
+/** Runs sequential steps that each store a value. */
 public final class StepsWorkflow implements Steps {
   private final DBOS dbos;
   private final SampleOrders values;

@@ -1,4 +1,4 @@
-/** DBOS Transact as a contender of {@code ./raftoral bench compare}. */
+/** DBOS Transact, for {@code ./raftoral bench compare}. */
 @NullMarked
 package io.raftoral.benchmarks.peers.dbos;
 

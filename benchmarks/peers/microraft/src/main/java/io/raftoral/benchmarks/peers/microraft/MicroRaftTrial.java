@@ -4,23 +4,24 @@ import io.microraft.RaftEndpoint;
 import io.microraft.RaftNode;
 import io.microraft.model.message.RaftMessage;
 import io.microraft.transport.Transport;
-import io.raftoral.benchmarks.compare.Contender;
 import io.raftoral.benchmarks.compare.Trial;
 import io.raftoral.benchmarks.compare.TrialPlan;
 import io.raftoral.benchmarks.load.Assignments;
 import io.raftoral.benchmarks.load.Await;
 import io.raftoral.benchmarks.load.ClosedLoop;
+import io.raftoral.benchmarks.load.Workload;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * MicroRaft: three nodes that hand each other messages by reference and keep their logs on the heap, since it comes without
- * transport and disk. So this is the ceiling of a core on this machine, not a peer of the durable ones.
+ * MicroRaft: three nodes with in-memory logs that pass messages by reference. It shows the upper
+ * bound for a Raft core on this machine, and is not comparable with the durable systems.
  */
-public final class MicroRaftTrial implements Contender {
-  private static final List<RaftEndpoint> MEMBERS = List.of(new Member("n1"), new Member("n2"), new Member("n3"));
+public final class MicroRaftTrial implements Workload {
+  private static final List<RaftEndpoint> MEMBERS =
+      List.of(new Member("n1"), new Member("n2"), new Member("n3"));
 
   private final int valueBytes;
   private final Map<RaftEndpoint, RaftNode> nodes = new ConcurrentHashMap<>();
@@ -74,7 +75,8 @@ public final class MicroRaftTrial implements Contender {
   }
 
   @Override
-  public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds) throws InterruptedException {
+  public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
+      throws InterruptedException {
     return new ClosedLoop(
             outstanding,
             (number, loop) ->

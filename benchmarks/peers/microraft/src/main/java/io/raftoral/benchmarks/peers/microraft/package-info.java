@@ -1,4 +1,4 @@
-/** MicroRaft as a contender of {@code ./raftoral bench compare}. */
+/** MicroRaft, for {@code ./raftoral bench compare}. */
 @NullMarked
 package io.raftoral.benchmarks.peers.microraft;
 

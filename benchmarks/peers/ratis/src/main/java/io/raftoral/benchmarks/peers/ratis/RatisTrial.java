@@ -1,12 +1,12 @@
 package io.raftoral.benchmarks.peers.ratis;
 
-import io.raftoral.benchmarks.compare.Contender;
 import io.raftoral.benchmarks.compare.Trial;
 import io.raftoral.benchmarks.compare.TrialPlan;
 import io.raftoral.benchmarks.load.Assignments;
 import io.raftoral.benchmarks.load.Await;
 import io.raftoral.benchmarks.load.ClosedLoop;
 import io.raftoral.benchmarks.load.FreePorts;
+import io.raftoral.benchmarks.load.Workload;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -30,11 +30,14 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.apache.ratis.util.NetUtils;
 import org.apache.ratis.util.TimeDuration;
 
-/** Apache Ratis: three servers with segmented logs, gRPC over loopback; requests are handed to the leader in process. */
-public final class RatisTrial implements Contender {
+/**
+ * Apache Ratis: three servers with segmented logs, gRPC over loopback; requests are handed to the
+ * leader in process.
+ */
+public final class RatisTrial implements Workload {
   private static final int SERVERS = 3;
 
-  /** Longer than any pause of a machine that is busy to the last: no election in between. */
+  /** Long enough that a saturated machine causes no election. */
   private static final TimeDuration ELECTION_TIMEOUT = TimeDuration.ONE_SECOND.multiply(2);
 
   private final int valueBytes;
@@ -48,7 +51,8 @@ public final class RatisTrial implements Contender {
     valueBytes = plan.valueBytes();
     List<RaftPeer> peers = new ArrayList<>();
     for (int i = 1; i <= SERVERS; i++) {
-      peers.add(RaftPeer.newBuilder().setId("n" + i).setAddress("127.0.0.1:" + FreePorts.next()).build());
+      peers.add(
+          RaftPeer.newBuilder().setId("n" + i).setAddress("127.0.0.1:" + FreePorts.next()).build());
     }
     group = RaftGroup.valueOf(RaftGroupId.valueOf(new UUID(1, 2)), peers);
     for (RaftPeer peer : peers) {
@@ -68,8 +72,10 @@ public final class RatisTrial implements Contender {
   private static RaftProperties properties(RaftPeer peer, Path directory, boolean durable) {
     RaftProperties properties = new RaftProperties();
     RaftConfigKeys.Rpc.setType(properties, SupportedRpcType.GRPC);
-    GrpcConfigKeys.Server.setPort(properties, NetUtils.createSocketAddr(peer.getAddress()).getPort());
-    RaftServerConfigKeys.setStorageDir(properties, List.of(directory.resolve(peer.getId().toString()).toFile()));
+    GrpcConfigKeys.Server.setPort(
+        properties, NetUtils.createSocketAddr(peer.getAddress()).getPort());
+    RaftServerConfigKeys.setStorageDir(
+        properties, List.of(directory.resolve(peer.getId().toString()).toFile()));
     RaftServerConfigKeys.Log.setUnsafeFlushEnabled(properties, !durable);
     RaftServerConfigKeys.Rpc.setTimeoutMin(properties, ELECTION_TIMEOUT);
     RaftServerConfigKeys.Rpc.setTimeoutMax(properties, ELECTION_TIMEOUT.multiply(2));
@@ -89,7 +95,8 @@ public final class RatisTrial implements Contender {
   }
 
   @Override
-  public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds) throws InterruptedException {
+  public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
+      throws InterruptedException {
     return new ClosedLoop(outstanding, this::submit).run(warmSeconds, seconds);
   }
 
@@ -100,7 +107,9 @@ public final class RatisTrial implements Contender {
             .setServerId(leader.getId())
             .setGroupId(group.getGroupId())
             .setCallId(++calls)
-            .setMessage(Message.valueOf(UnsafeByteOperations.unsafeWrap(Assignments.command(number, valueBytes))))
+            .setMessage(
+                Message.valueOf(
+                    UnsafeByteOperations.unsafeWrap(Assignments.command(number, valueBytes))))
             .setType(RaftClientRequest.writeRequestType())
             .build();
     try {

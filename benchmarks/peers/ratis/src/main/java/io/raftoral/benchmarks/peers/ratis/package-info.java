@@ -1,4 +1,4 @@
-/** Apache Ratis as a contender of {@code ./raftoral bench compare}. */
+/** Apache Ratis, for {@code ./raftoral bench compare}. */
 @NullMarked
 package io.raftoral.benchmarks.peers.ratis;
 

@@ -1,15 +1,15 @@
 package io.raftoral.benchmarks.peers.restate;
 
-import io.raftoral.benchmarks.compare.Contender.UnavailableException;
+import io.raftoral.benchmarks.compare.Trial;
+import io.raftoral.benchmarks.compare.Trial.UnavailableException;
 import io.raftoral.benchmarks.load.Await;
+import io.raftoral.benchmarks.load.ChildProcess;
 import io.raftoral.benchmarks.load.FreePorts;
-import java.io.File;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -26,75 +26,87 @@ final class RestateServer implements AutoCloseable {
   private static final String NPM_PLACE = "node_modules/@restatedev/restate-server-linux-x64/bin";
 
   private static final int PARTITIONS = 4;
-  private static final int STOP_SECONDS = 5;
+  private static final int REGISTER_TIMEOUT_SECONDS = 5;
 
-  private final Process process;
+  private final ChildProcess process;
   private final String ingress;
   private final String admin;
-  private final HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_2).build();
+  private final HttpClient http =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_2).build();
 
-  private RestateServer(Process process, String ingress, String admin) {
+  private RestateServer(ChildProcess process, String ingress, String admin) {
     this.process = process;
     this.ingress = ingress;
     this.admin = admin;
   }
 
-  static RestateServer start(Path directory, boolean durable) throws IOException, UnavailableException {
+  static RestateServer start(Path directory, boolean durable)
+      throws IOException, UnavailableException {
     String node = "127.0.0.1:" + FreePorts.next();
     String ingress = "127.0.0.1:" + FreePorts.next();
     String admin = "127.0.0.1:" + FreePorts.next();
     ProcessBuilder builder =
-        new ProcessBuilder(program().toString(), "--base-dir", directory.resolve("restate").toString())
-            .redirectErrorStream(true)
-            .redirectOutput(directory.resolve("log").toFile());
+        new ProcessBuilder(
+            program().toString(), "--base-dir", directory.resolve("restate").toString());
     builder
         .environment()
         .putAll(
             Map.of(
-                "RESTATE_DISABLE_TELEMETRY", "true",
-                "RESTATE_NODE_NAME", "n1",
-                "RESTATE_AUTO_PROVISION", "true",
-                "RESTATE_LISTEN_MODE", "tcp",
-                "RESTATE_BIND_ADDRESS", node,
-                "RESTATE_ADVERTISED_ADDRESS", "http://" + node,
-                "RESTATE_INGRESS__BIND_ADDRESS", ingress,
-                "RESTATE_ADMIN__BIND_ADDRESS", admin,
-                "RESTATE_DEFAULT_NUM_PARTITIONS", String.valueOf(PARTITIONS),
-                "RESTATE_LOG_FILTER", "warn"));
+                "RESTATE_DISABLE_TELEMETRY",
+                "true",
+                "RESTATE_NODE_NAME",
+                "n1",
+                "RESTATE_AUTO_PROVISION",
+                "true",
+                "RESTATE_LISTEN_MODE",
+                "tcp",
+                "RESTATE_BIND_ADDRESS",
+                node,
+                "RESTATE_ADVERTISED_ADDRESS",
+                "http://" + node,
+                "RESTATE_INGRESS__BIND_ADDRESS",
+                ingress,
+                "RESTATE_ADMIN__BIND_ADDRESS",
+                admin,
+                "RESTATE_DEFAULT_NUM_PARTITIONS",
+                String.valueOf(PARTITIONS),
+                "RESTATE_LOG_FILTER",
+                "warn"));
     if (!durable) {
       builder.environment().put("RESTATE_BIFROST__LOCAL__ROCKSDB_DISABLE_WAL_FSYNC", "true");
     }
-    return new RestateServer(builder.start(), ingress, admin);
+    return new RestateServer(ChildProcess.start("restate", directory, builder), ingress, admin);
   }
 
   private static Path program() throws UnavailableException {
-    Path installed = Path.of(System.getProperty("raftoral.root", "."), "benchmarks/peers/restate/target/server");
-    return Stream.concat(
-            Stream.of(installed.resolve(NPM_PLACE)),
-            Stream.of(System.getenv("PATH").split(File.pathSeparator, -1)).map(Path::of))
-        .map(place -> place.resolve(PROGRAM))
-        .filter(Files::isExecutable)
-        .findFirst()
+    Path installed =
+        Path.of(System.getProperty("raftoral.root", "."), "benchmarks/peers/restate/target/server");
+    return Trial.findProgram(
+            PROGRAM, Stream.concat(Stream.of(installed.resolve(NPM_PLACE)), Trial.searchPath()))
         .orElseThrow(
             () ->
                 new UnavailableException(
-                    PROGRAM + " is not on the path; get it with: npm install --ignore-scripts --prefix " + installed
+                    PROGRAM
+                        + " is not on the path; get it with: npm install --ignore-scripts --prefix "
+                        + installed
                         + " @restatedev/restate-server-linux-x64@1.7.12"));
   }
 
-  /** Tells the server of a service in this JVM, as soon as it listens. */
+  /** Registers a service in this JVM, retrying until the server is up. */
   void register(int servicePort) {
     Await.until("Restate", () -> registered(servicePort));
   }
 
   private boolean registered(int servicePort) {
-    if (!process.isAlive()) {
-      throw new IllegalStateException("Restate has ended with code " + process.exitValue());
-    }
+    process.requireAlive();
     try {
-      return post(admin + "/deployments", "{\"uri\":\"http://127.0.0.1:" + servicePort + "\",\"force\":true}")
-          .get(STOP_SECONDS, TimeUnit.SECONDS)
-          .statusCode() / 100 == 2;
+      return post(
+                      admin + "/deployments",
+                      "{\"uri\":\"http://127.0.0.1:" + servicePort + "\",\"force\":true}")
+                  .get(REGISTER_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                  .statusCode()
+              / 100
+          == 2;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException(e);
@@ -126,11 +138,6 @@ final class RestateServer implements AutoCloseable {
 
   @Override
   public void close() {
-    process.destroy();
-    try {
-      process.waitFor(STOP_SECONDS, TimeUnit.SECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    process.closeGracefully();
   }
 }

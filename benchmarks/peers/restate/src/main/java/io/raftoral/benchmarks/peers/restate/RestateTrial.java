@@ -9,21 +9,18 @@ import dev.restate.sdk.endpoint.definition.ServiceDefinition;
 import dev.restate.sdk.endpoint.definition.ServiceType;
 import dev.restate.sdk.http.vertx.RestateHttpServer;
 import dev.restate.serde.jackson.JacksonSerdeFactory;
-import io.raftoral.benchmarks.compare.Contender;
 import io.raftoral.benchmarks.compare.Trial;
 import io.raftoral.benchmarks.compare.TrialPlan;
 import io.raftoral.benchmarks.load.ClosedLoop;
 import io.raftoral.benchmarks.load.FreePorts;
 import io.raftoral.benchmarks.load.SampleOrder;
 import io.raftoral.benchmarks.load.SampleOrders;
+import io.raftoral.benchmarks.load.Workload;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 
-/**
- * One Restate server beside this JVM, and a service of its Java SDK in it: the server keeps the
- * journal, on one node.
- */
-public final class RestateTrial implements Contender {
+/** A single-node Restate server, and a service in this JVM that uses its Java SDK. */
+public final class RestateTrial implements Workload {
   private static final String SERVICE = "Bench";
   private static final String HANDLER = "steps";
 

@@ -1,4 +1,4 @@
-/** Restate as a contender of {@code ./raftoral bench compare}. */
+/** Restate, for {@code ./raftoral bench compare}. */
 @NullMarked
 package io.raftoral.benchmarks.peers.restate;
 

@@ -8,7 +8,7 @@ import com.alipay.sofa.jraft.core.StateMachineAdapter;
 import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotWriter;
-import io.raftoral.benchmarks.compare.Contender;
+import io.raftoral.benchmarks.compare.Trial;
 import io.raftoral.benchmarks.load.HeapValues;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
@@ -40,7 +40,7 @@ final class MapMachine extends StateMachineAdapter {
     for (; entries.hasNext(); entries.next()) {
       ByteBuffer data = entries.getData().duplicate();
       bytesSinceSnapshot += data.remaining();
-      if (bytesSinceSnapshot >= Contender.SNAPSHOT_BYTES) {
+      if (bytesSinceSnapshot >= Trial.SNAPSHOT_BYTES) {
         bytesSinceSnapshot = 0;
         requestSnapshot.run();
       }

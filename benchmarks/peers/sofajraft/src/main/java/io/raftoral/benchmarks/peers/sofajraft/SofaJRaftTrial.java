@@ -9,13 +9,13 @@ import com.alipay.sofa.jraft.entity.Task;
 import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.option.NodeOptions;
 import com.alipay.sofa.jraft.option.RaftOptions;
-import io.raftoral.benchmarks.compare.Contender;
 import io.raftoral.benchmarks.compare.Trial;
 import io.raftoral.benchmarks.compare.TrialPlan;
 import io.raftoral.benchmarks.load.Assignments;
 import io.raftoral.benchmarks.load.Await;
 import io.raftoral.benchmarks.load.ClosedLoop;
 import io.raftoral.benchmarks.load.FreePorts;
+import io.raftoral.benchmarks.load.Workload;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -29,10 +29,10 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  * SOFAJRaft: three nodes with their logs in RocksDB, Bolt over loopback; commands are applied at
  * the leader.
  */
-public final class SofaJRaftTrial implements Contender {
+public final class SofaJRaftTrial implements Workload {
   private static final int NODES = 3;
 
-  /** Longer than any pause of a machine that is busy to the last: no election in between. */
+  /** Long enough that a saturated machine causes no election. */
   private static final int ELECTION_TIMEOUT_MS = 2_000;
 
   private final int valueBytes;

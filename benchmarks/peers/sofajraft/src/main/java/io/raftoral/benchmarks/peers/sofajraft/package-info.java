@@ -1,4 +1,4 @@
-/** SOFAJRaft as a contender of {@code ./raftoral bench compare}. */
+/** SOFAJRaft, for {@code ./raftoral bench compare}. */
 @NullMarked
 package io.raftoral.benchmarks.peers.sofajraft;
 

@@ -1,16 +1,11 @@
 package io.raftoral.benchmarks.peers.temporal;
 
-import io.raftoral.benchmarks.compare.Contender;
-import io.raftoral.benchmarks.compare.Contender.UnavailableException;
-import io.raftoral.benchmarks.load.Await;
+import io.raftoral.benchmarks.compare.Trial;
+import io.raftoral.benchmarks.compare.Trial.UnavailableException;
+import io.raftoral.benchmarks.load.ChildProcess;
 import io.raftoral.benchmarks.load.FreePorts;
-import java.io.File;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /**
  * A {@code temporal server start-dev} process with a SQLite database file. It listens on loopback
@@ -18,18 +13,17 @@ import java.util.stream.Stream;
  */
 final class DevServer implements AutoCloseable {
   private static final String HOST = "127.0.0.1";
-  private static final int STOP_SECONDS = 5;
 
   /** The last line that the server prints when it has started. */
   private static final String STARTED = "Metrics:";
 
   private final int port = FreePorts.next();
-  private final Path log;
-  private final Process process;
+  private final ChildProcess process;
 
   /** Starts the server, and waits until it accepts requests. */
-  DevServer(Path directory, boolean durable) throws IOException, UnavailableException {
-    log = directory.resolve("temporal.log");
+  DevServer(Path directory, boolean durable)
+      throws IOException, InterruptedException, UnavailableException {
+
     ProcessBuilder builder =
         new ProcessBuilder(
             program().toString(),
@@ -54,46 +48,21 @@ final class DevServer implements AutoCloseable {
             "synchronous=" + (durable ? "FULL" : "OFF"),
             "--dynamic-config-value",
             "frontend.enableServerVersionCheck=false");
-    process = builder.redirectErrorStream(true).redirectOutput(log.toFile()).start();
-    boolean started = false;
-    try {
-      Await.until("the Temporal development server", this::hasStarted);
-      started = true;
-    } finally {
-      if (!started) {
-        process.destroyForcibly();
-      }
-    }
+    process = ChildProcess.start("temporal", directory, builder);
+    process.awaitOutput(STARTED);
   }
 
   private static Path program() throws UnavailableException {
-    String configured = System.getProperty(Contender.TEMPORAL_PROPERTY);
+    String configured = System.getProperty(Trial.TEMPORAL_PROPERTY);
     if (configured != null) {
       return Path.of(configured);
     }
-    return Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
-        .map(directory -> Path.of(directory, "temporal"))
-        .filter(file -> Files.isRegularFile(file) && Files.isExecutable(file))
-        .findFirst()
+    return Trial.findProgram("temporal", Trial.searchPath())
         .orElseThrow(
             () ->
                 new UnavailableException(
                     "temporal is not on the PATH. Install the Temporal CLI (micromamba create -p DIR -c conda-forge"
                         + " temporalio-cli), and add it to the PATH or pass --temporal DIR/bin/temporal"));
-  }
-
-  private boolean hasStarted() {
-    try {
-      boolean alive = process.isAlive();
-      String output = Files.readString(log);
-      if (!alive) {
-        throw new IllegalStateException(
-            "Temporal exited with code " + process.exitValue() + ": " + output.strip());
-      }
-      return output.contains(STARTED);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 
   /** Returns the {@code host:port} of the gRPC frontend. */
@@ -103,14 +72,6 @@ final class DevServer implements AutoCloseable {
 
   @Override
   public void close() {
-    process.destroy();
-    try {
-      if (!process.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {
-        process.destroyForcibly().waitFor();
-      }
-    } catch (InterruptedException e) {
-      process.destroyForcibly();
-      Thread.currentThread().interrupt();
-    }
+    process.closeGracefully();
   }
 }

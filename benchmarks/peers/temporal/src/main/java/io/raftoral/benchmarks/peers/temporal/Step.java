@@ -6,6 +6,5 @@ import io.temporal.activity.ActivityInterface;
 /** One step: returns a value, which the history keeps. */
 @ActivityInterface
 public interface Step {
-  /** Makes it. */
   SampleOrder make();
 }

@@ -3,10 +3,10 @@ package io.raftoral.benchmarks.peers.temporal;
 import io.temporal.workflow.WorkflowInterface;
 import io.temporal.workflow.WorkflowMethod;
 
-/** A workflow of so many steps. */
+/** A workflow of sequential steps. */
 @WorkflowInterface
 public interface Steps {
-  /** Makes so many steps; returns how many were made. */
+  /** Runs the given number of steps, and returns that number. */
   @WorkflowMethod
   int run(int steps);
 }

@@ -4,11 +4,12 @@ import io.temporal.activity.LocalActivityOptions;
 import io.temporal.workflow.Workflow;
 import java.time.Duration;
 
-/** Makes its steps one after another. */
+/** Runs its steps sequentially as local activities. */
 public final class StepsWorkflow implements Steps {
   private final Step step =
       Workflow.newLocalActivityStub(
-          Step.class, LocalActivityOptions.newBuilder().setStartToCloseTimeout(Duration.ofMinutes(1)).build());
+          Step.class,
+          LocalActivityOptions.newBuilder().setStartToCloseTimeout(Duration.ofMinutes(1)).build());
 
   @Override
   public int run(int steps) {

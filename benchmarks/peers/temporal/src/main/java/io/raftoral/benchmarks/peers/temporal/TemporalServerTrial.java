@@ -1,10 +1,11 @@
 package io.raftoral.benchmarks.peers.temporal;
 
-import io.raftoral.benchmarks.compare.Contender;
 import io.raftoral.benchmarks.compare.Trial;
+import io.raftoral.benchmarks.compare.Trial.UnavailableException;
 import io.raftoral.benchmarks.compare.TrialPlan;
 import io.raftoral.benchmarks.load.ClosedLoop;
 import io.raftoral.benchmarks.load.SampleOrders;
+import io.raftoral.benchmarks.load.Workload;
 import io.temporal.client.WorkflowClient;
 import io.temporal.client.WorkflowOptions;
 import io.temporal.serviceclient.WorkflowServiceStubs;
@@ -15,14 +16,15 @@ import io.temporal.worker.WorkerOptions;
 import java.io.IOException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
  * The real Temporal server in its development configuration (one process on SQLite), with a worker
  * in this JVM. A step is a local activity, or a regular activity in the variant {@link
- * Contender#WORKERS}.
+ * Trial#WORKERS}.
  */
-public final class TemporalServerTrial implements Contender {
+public final class TemporalServerTrial implements Workload {
   private static final String QUEUE = "bench";
 
   /**
@@ -37,9 +39,10 @@ public final class TemporalServerTrial implements Contender {
   private final WorkerFactory workers;
   private final LongAdder done = new LongAdder();
   private final ExecutorService callers = Executors.newVirtualThreadPerTaskExecutor();
-  private long runs;
+  private final AtomicLong runs = new AtomicLong();
 
-  private TemporalServerTrial(TrialPlan plan) throws IOException, UnavailableException {
+  private TemporalServerTrial(TrialPlan plan)
+      throws IOException, InterruptedException, UnavailableException {
     steps = plan.steps();
     server = new DevServer(plan.directory(), plan.durable());
     service =
@@ -53,12 +56,12 @@ public final class TemporalServerTrial implements Contender {
             WorkerOptions.newBuilder()
                 .setMaxConcurrentWorkflowTaskPollers(POLLERS)
                 .setMaxConcurrentActivityTaskPollers(POLLERS)
-                .setMaxConcurrentWorkflowTaskExecutionSize(WORKER_CONCURRENCY)
-                .setMaxConcurrentActivityExecutionSize(WORKER_CONCURRENCY)
-                .setMaxConcurrentLocalActivityExecutionSize(WORKER_CONCURRENCY)
+                .setMaxConcurrentWorkflowTaskExecutionSize(Trial.WORKER_CONCURRENCY)
+                .setMaxConcurrentActivityExecutionSize(Trial.WORKER_CONCURRENCY)
+                .setMaxConcurrentLocalActivityExecutionSize(Trial.WORKER_CONCURRENCY)
                 .build());
     worker.registerWorkflowImplementationTypes(
-        plan.variant().equals(WORKERS) ? ActivitiesWorkflow.class : StepsWorkflow.class);
+        plan.variant().equals(Trial.WORKERS) ? ActivitiesWorkflow.class : StepsWorkflow.class);
     SampleOrders values = new SampleOrders(plan.valueBytes());
     worker.registerActivitiesImplementations(
         (Step)
@@ -76,21 +79,16 @@ public final class TemporalServerTrial implements Contender {
   @Override
   public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
       throws InterruptedException {
-    return new ClosedLoop(outstanding, this::start).counting(done::sum).run(warmSeconds, seconds);
+    return ClosedLoop.blocking(outstanding, callers, this::runWorkflow)
+        .counting(done::sum)
+        .run(warmSeconds, seconds);
   }
 
-  private void start(long number, ClosedLoop loop) {
+  private void runWorkflow() {
+    String id = "run-" + runs.getAndIncrement();
     WorkflowOptions options =
-        WorkflowOptions.newBuilder().setTaskQueue(QUEUE).setWorkflowId("run-" + runs++).build();
-    callers.execute(
-        () -> {
-          try {
-            client.newWorkflowStub(Steps.class, options).run(steps);
-            loop.completed(number);
-          } catch (RuntimeException e) {
-            loop.failed(e);
-          }
-        });
+        WorkflowOptions.newBuilder().setTaskQueue(QUEUE).setWorkflowId(id).build();
+    client.newWorkflowStub(Steps.class, options).run(steps);
   }
 
   @Override

@@ -1,10 +1,10 @@
 package io.raftoral.benchmarks.peers.temporal;
 
-import io.raftoral.benchmarks.compare.Contender;
 import io.raftoral.benchmarks.compare.Trial;
 import io.raftoral.benchmarks.compare.TrialPlan;
 import io.raftoral.benchmarks.load.ClosedLoop;
 import io.raftoral.benchmarks.load.SampleOrders;
+import io.raftoral.benchmarks.load.Workload;
 import io.temporal.client.WorkflowClient;
 import io.temporal.client.WorkflowOptions;
 import io.temporal.client.WorkflowStub;
@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.LongAdder;
  * Temporal's in-memory test server with a worker in this JVM: nothing is durable and nothing is
  * replicated. A step is a local activity, the cheapest that Temporal has.
  */
-public final class TemporalTrial implements Contender {
+public final class TemporalTrial implements Workload {
   private static final String QUEUE = "bench";
 
   private final int steps;

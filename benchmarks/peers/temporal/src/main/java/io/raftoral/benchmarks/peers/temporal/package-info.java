@@ -1,6 +1,4 @@
-/**
- * Temporal's test server and development server as contenders of {@code ./raftoral bench compare}.
- */
+/** Temporal's test server and development server, for {@code ./raftoral bench compare}. */
 @NullMarked
 package io.raftoral.benchmarks.peers.temporal;
 

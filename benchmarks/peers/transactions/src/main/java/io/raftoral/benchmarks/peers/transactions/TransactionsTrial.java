@@ -2,7 +2,6 @@ package io.raftoral.benchmarks.peers.transactions;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.raftoral.benchmarks.cluster.WorkflowLoad;
-import io.raftoral.benchmarks.compare.Contender;
 import io.raftoral.benchmarks.compare.Postgres;
 import io.raftoral.benchmarks.compare.StepRows;
 import io.raftoral.benchmarks.compare.Trial;
@@ -10,15 +9,13 @@ import io.raftoral.benchmarks.compare.TrialPlan;
 import io.raftoral.benchmarks.load.ClosedLoop;
 import io.raftoral.benchmarks.load.SampleOrder;
 import io.raftoral.benchmarks.load.SampleOrders;
+import io.raftoral.benchmarks.load.Workload;
 import io.raftoral.transactions.Transactions;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 
-/**
- * Three nodes in this JVM, whose workflows make steps that commit with a row of the application in
- * a PostgreSQL of its own.
- */
-public final class TransactionsTrial implements Contender {
+/** Three nodes in this JVM, whose workflow steps each commit an application row in PostgreSQL. */
+public final class TransactionsTrial implements Workload {
   private static final int NODES = 3;
 
   private final Postgres postgres;

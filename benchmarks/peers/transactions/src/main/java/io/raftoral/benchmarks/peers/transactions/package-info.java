@@ -1,4 +1,4 @@
-/** Raftoral's steps that commit with rows of an application, as a contender of {@code ./raftoral bench compare --transactions}. */
+/** Raftoral's transactional steps, for {@code ./raftoral bench compare --transactions}. */
 @NullMarked
 package io.raftoral.benchmarks.peers.transactions;
 
