@@ -1,11 +1,11 @@
 package io.raftoral.benchmarks.command;
 
+import io.raftoral.benchmarks.compare.ComparedOperation;
 import io.raftoral.benchmarks.compare.Comparison;
 import io.raftoral.benchmarks.compare.ComparisonReport;
-import io.raftoral.benchmarks.compare.Discipline;
-import io.raftoral.benchmarks.compare.Entrant;
 import io.raftoral.benchmarks.compare.ResultFile;
 import io.raftoral.benchmarks.compare.RoundResult;
+import io.raftoral.benchmarks.compare.SystemSetup;
 import io.raftoral.benchmarks.compare.Trial;
 import io.raftoral.benchmarks.compare.TrialProcess;
 import io.raftoral.benchmarks.load.Machine;
@@ -155,7 +155,7 @@ final class CompareCommand extends MeasuringCommand {
     }
     ResultFile.Content content =
         from == null
-            ? new ResultFile.Content(measure(), Set.of(Machine.here().place()))
+            ? new ResultFile.Content(measure(), Set.of(Machine.here().summary()))
             : read(from);
     List<RoundResult> results = content.results();
     ComparisonReport report = new ComparisonReport(results);
@@ -175,44 +175,44 @@ final class CompareCommand extends MeasuringCommand {
   }
 
   private List<RoundResult> measure() throws IOException, InterruptedException {
-    List<Entrant> entrants = entrants();
-    Discipline discipline = entrants.getFirst().discipline();
-    List<Integer> loads = outstanding.isEmpty() ? loads(discipline) : outstanding;
+    List<SystemSetup> systems = systems();
+    ComparedOperation operation = systems.getFirst().operation();
+    List<Integer> loads = outstanding.isEmpty() ? loads(operation) : outstanding;
     Comparison.Load load =
         new Comparison.Load(
             valueBytes, prewarmSeconds, maxWarmSeconds, warmSeconds, seconds, loads);
     String titles =
-        entrants.stream()
-            .map(each -> each.discipline().title())
+        systems.stream()
+            .map(each -> each.operation().title())
             .distinct()
             .collect(Collectors.joining(", "));
     printTitle(
         "%s with values of %d bytes, rounds: %d, heap %s for each JVM%s"
             .formatted(titles, valueBytes, rounds, heap, durable ? "" : ", NOTHING synced"));
     Path root = Path.of(System.getProperty("raftoral.root", "")).toAbsolutePath();
-    Reporter reporter = new Reporter(entrants.size());
+    Reporter reporter = new Reporter(systems.size());
     List<String> properties =
         temporal == null
             ? List.of()
             : List.of("-D" + Trial.TEMPORAL_PROPERTY + "=" + temporal.toAbsolutePath());
     new Comparison(new TrialProcess(root, heap, properties), parentDirectory(), reporter)
-        .run(entrants, load, durable, rounds);
+        .run(systems, load, durable, rounds);
     return reporter.results;
   }
 
-  private static List<Integer> loads(Discipline discipline) {
-    return switch (discipline) {
+  private static List<Integer> loads(ComparedOperation operation) {
+    return switch (operation) {
       case ASSIGNMENTS -> List.of(1, 16, 256, 1024);
       case STEPS, PUTS, QUEUED -> List.of(16, 256);
       case ROWS, FIVE_STEPS -> List.of(1, 16, 64);
     };
   }
 
-  private List<Entrant> entrants() {
+  private List<SystemSetup> systems() {
     try {
-      List<Entrant> named = only.stream().map(Entrant::named).toList();
+      List<SystemSetup> named = only.stream().map(SystemSetup::named).toList();
       if (named.stream()
-          .anyMatch(each -> !each.discipline().goesWith(named.getFirst().discipline()))) {
+          .anyMatch(each -> !each.operation().canRunWith(named.getFirst().operation()))) {
         throw usage(
             "--only names systems that do different things: choose assignments, workflow steps, transactional steps or"
                 + " five-step workflows");
@@ -223,20 +223,22 @@ final class CompareCommand extends MeasuringCommand {
       if (fiveSteps && (workflows || transactions)) {
         throw usage("--five-steps cannot be combined with --workflows or --transactions");
       }
-      Discipline discipline = selectedDiscipline();
+      ComparedOperation operation = selectedOperation();
       return named.isEmpty()
-          ? Entrant.ALL.stream().filter(each -> each.discipline().goesWith(discipline)).toList()
+          ? SystemSetup.ALL.stream().filter(each -> each.operation().canRunWith(operation)).toList()
           : named;
     } catch (IllegalArgumentException e) {
       throw usage("--only: " + e.getMessage());
     }
   }
 
-  private Discipline selectedDiscipline() {
+  private ComparedOperation selectedOperation() {
     if (fiveSteps) {
-      return Discipline.FIVE_STEPS;
+      return ComparedOperation.FIVE_STEPS;
     }
-    return workflows ? Discipline.STEPS : transactions ? Discipline.ROWS : Discipline.ASSIGNMENTS;
+    return workflows
+        ? ComparedOperation.STEPS
+        : transactions ? ComparedOperation.ROWS : ComparedOperation.ASSIGNMENTS;
   }
 
   private final class Reporter implements Comparison.Listener {
@@ -244,15 +246,15 @@ final class CompareCommand extends MeasuringCommand {
     private final int trials;
     private int begun;
 
-    Reporter(int entrants) {
-      trials = entrants * rounds;
+    Reporter(int systems) {
+      trials = systems * rounds;
     }
 
     @Override
-    public void begins(int round, Entrant entrant) {
+    public void trialStarted(int round, SystemSetup system) {
       progress(
           "round %d of %d, trial %d of %d: %s"
-              .formatted(round, rounds, ++begun, trials, entrant.title()));
+              .formatted(round, rounds, ++begun, trials, system.title()));
     }
 
     @Override
@@ -262,8 +264,8 @@ final class CompareCommand extends MeasuringCommand {
     }
 
     @Override
-    public void leftOut(Entrant entrant, String reason) {
-      print(entrant.title() + " is skipped: " + reason);
+    public void skipped(SystemSetup system, String reason) {
+      print(system.title() + " is skipped: " + reason);
     }
   }
 }

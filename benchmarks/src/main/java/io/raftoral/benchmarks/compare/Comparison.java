@@ -19,11 +19,11 @@ public final class Comparison {
 
   /** Receives progress and results. */
   public interface Listener {
-    void begins(int round, Entrant entrant);
+    void trialStarted(int round, SystemSetup system);
 
     void measured(RoundResult result) throws IOException;
 
-    void leftOut(Entrant entrant, String reason);
+    void skipped(SystemSetup system, String reason);
   }
 
   /** Creates a comparison whose trials use temporary directories under {@code directory}. */
@@ -41,17 +41,17 @@ public final class Comparison {
       double warmSeconds,
       double seconds,
       List<Integer> outstanding) {
-    private TrialPlan plan(Entrant entrant, boolean durable, Path directory, int concurrency) {
+    private TrialPlan plan(SystemSetup system, boolean durable, Path directory, int concurrency) {
       return new TrialPlan(
-          entrant.variant(),
-          durable && entrant.durable(),
+          system.variant(),
+          durable && system.durable(),
           directory,
           valueBytes,
-          entrant.discipline().steps(),
-          entrant.discipline().countsSteps(),
+          system.operation().steps(),
+          system.operation().countsSteps(),
           prewarmSeconds,
           // A queue that only grows has no steady state.
-          entrant.discipline() == Discipline.PUTS ? 0 : maxWarmSeconds,
+          system.operation() == ComparedOperation.PUTS ? 0 : maxWarmSeconds,
           warmSeconds,
           seconds,
           concurrency);
@@ -59,19 +59,19 @@ public final class Comparison {
   }
 
   /** Runs all rounds. Unavailable systems are skipped, and any other failure ends the run. */
-  public void run(List<Entrant> entrants, Load load, boolean durable, int rounds)
+  public void run(List<SystemSetup> systems, Load load, boolean durable, int rounds)
       throws IOException, InterruptedException {
-    List<Entrant> order = new ArrayList<>(entrants);
+    List<SystemSetup> order = new ArrayList<>(systems);
     for (int round = 1; round <= rounds; round++) {
-      for (Entrant entrant : List.copyOf(order)) {
-        listener.begins(round, entrant);
+      for (SystemSetup system : List.copyOf(order)) {
+        listener.trialStarted(round, system);
         try {
           for (int concurrency : load.outstanding()) {
-            runCase(entrant, load, durable, concurrency);
+            runCase(system, load, durable, concurrency);
           }
         } catch (UnavailableException e) {
-          listener.leftOut(entrant, String.valueOf(e.getMessage()));
-          order.remove(entrant);
+          listener.skipped(system, String.valueOf(e.getMessage()));
+          order.remove(system);
         }
       }
       Collections.rotate(order, -1);
@@ -82,13 +82,13 @@ public final class Comparison {
    * Uses new processes and an empty directory, so that no case inherits compiled code or a deletion
    * backlog.
    */
-  private void runCase(Entrant entrant, Load load, boolean durable, int concurrency)
+  private void runCase(SystemSetup system, Load load, boolean durable, int concurrency)
       throws IOException, InterruptedException, UnavailableException {
     Path data = ScratchDirectories.create(directory);
     try {
       listener.measured(
           new RoundResult(
-              entrant, trials.run(entrant, load.plan(entrant, durable, data, concurrency))));
+              system, trials.run(system, load.plan(system, durable, data, concurrency))));
     } finally {
       ScratchDirectories.delete(data);
     }

@@ -20,13 +20,13 @@ public final class ComparisonReport {
   /** Returns the lines of a table for each operation type that has results. */
   public List<String> tables() {
     List<String> lines = new ArrayList<>();
-    for (Discipline discipline : Discipline.values()) {
-      List<Summary> summaries = Summary.of(discipline, results);
+    for (ComparedOperation operation : ComparedOperation.values()) {
+      List<Summary> summaries = Summary.of(operation, results);
       if (!summaries.isEmpty()) {
         lines.add(
-            discipline.title()
+            operation.title()
                 + " by number of "
-                + discipline.load()
+                + operation.load()
                 + ": median and range of the rounds");
         table(summaries, lines);
         lines.add("");
@@ -60,14 +60,14 @@ public final class ComparisonReport {
       lines.add(
           table.row(
               first ? String.format("%,d", load) : "",
-              each.entrant().title(),
+              each.system().title(),
               String.format("%,.0f", each.perSecond()),
               String.format("%,.0f-%,.0f", each.slowest(), each.fastest()),
               String.format("%,.2f", each.median(Figures::p50Micros) / 1e3),
               String.format("%,.1f", each.median(Figures::p99Micros) / 1e3),
               String.format("%,.1f", each.median(Figures::cpuMicros)),
-              ours(summaries, load) > 0
-                  ? String.format("%,.2f", each.perSecond() / ours(summaries, load))
+              raftoralRate(summaries, load) > 0
+                  ? String.format("%,.2f", each.perSecond() / raftoralRate(summaries, load))
                   : "",
               cold > 0 ? String.format("%,.0f", cold) : "",
               warmUp > 0 ? String.format("%,.0f", warmUp) : "",
@@ -78,15 +78,15 @@ public final class ComparisonReport {
     lines.add(
         "  Nodes share one JVM and its compiled code, unless they are described as processes.");
     summaries.stream()
-        .map(Summary::entrant)
+        .map(Summary::system)
         .distinct()
-        .forEach(entrant -> lines.add("  " + entrant.title() + ": " + entrant.kept()));
+        .forEach(system -> lines.add("  " + system.title() + ": " + system.description()));
   }
 
   /** Returns the throughput of the first Raftoral setup at this concurrency, or 0. */
-  private static double ours(List<Summary> summaries, int load) {
+  private static double raftoralRate(List<Summary> summaries, int load) {
     return summaries.stream()
-        .filter(each -> each.outstanding() == load && each.entrant().ours())
+        .filter(each -> each.outstanding() == load && each.system().isRaftoral())
         .findFirst()
         .map(Summary::perSecond)
         .orElse(0.0);
@@ -98,21 +98,21 @@ public final class ComparisonReport {
    */
   public String chart(String machine) {
     List<Summary> drawn =
-        Arrays.stream(Discipline.values())
-            .flatMap(discipline -> Summary.of(discipline, results).stream())
+        Arrays.stream(ComparedOperation.values())
+            .flatMap(operation -> Summary.of(operation, results).stream())
             .filter(ComparisonReport::isDrawn)
             .toList();
     BarChart chart = new BarChart("Raftoral compared with other systems", captions(machine, drawn));
-    for (Discipline discipline : Discipline.values()) {
+    for (ComparedOperation operation : ComparedOperation.values()) {
       List<Summary> summaries =
-          drawn.stream().filter(each -> each.entrant().discipline() == discipline).toList();
+          drawn.stream().filter(each -> each.system().operation() == operation).toList();
       summaries.stream()
           .map(Summary::outstanding)
           .distinct()
           .forEach(
               load ->
                   chart.panel(
-                      String.format("%s, %,d %s", discipline.title(), load, discipline.load()),
+                      String.format("%s, %,d %s", operation.title(), load, operation.load()),
                       summaries.stream()
                           .filter(each -> each.outstanding() == load)
                           .map(ComparisonReport::bar)
@@ -122,8 +122,8 @@ public final class ComparisonReport {
   }
 
   private static boolean isDrawn(Summary each) {
-    return switch (each.entrant().discipline()) {
-      case ASSIGNMENTS -> each.entrant().durable();
+    return switch (each.system().operation()) {
+      case ASSIGNMENTS -> each.system().durable();
       case STEPS, PUTS, QUEUED -> each.outstanding() == DRAWN_STEPS_LOAD;
       case ROWS, FIVE_STEPS -> true;
     };
@@ -132,25 +132,25 @@ public final class ComparisonReport {
   /** Describes the machine, the bars, and the differences between the setups. */
   private static List<String> captions(String machine, List<Summary> drawn) {
     List<String> captions = new ArrayList<>(List.of(machine));
-    boolean pale = drawn.stream().anyMatch(each -> !each.entrant().durable());
+    boolean pale = drawn.stream().anyMatch(each -> !each.system().durable());
     captions.add(
         "Bars: median of the rounds. Lines: lowest to highest."
             + (pale ? " Pale: in memory only." : ""));
     drawn.stream()
-        .map(Summary::entrant)
+        .map(Summary::system)
         .distinct()
-        .forEach(entrant -> captions.add(entrant.title() + ": " + entrant.kept() + "."));
+        .forEach(system -> captions.add(system.title() + ": " + system.description() + "."));
     return captions;
   }
 
   private static BarChart.Bar bar(Summary each) {
     return new BarChart.Bar(
-        each.entrant().title(),
-        each.entrant().kept(),
+        each.system().title(),
+        each.system().description(),
         each.perSecond(),
         each.slowest(),
         each.fastest(),
-        each.entrant().ours(),
-        !each.entrant().durable());
+        each.system().isRaftoral(),
+        !each.system().durable());
   }
 }

@@ -39,18 +39,18 @@ public final class Postgres implements AutoCloseable {
   /** Starts a server with an empty database. {@code durable} enables synchronous commits. */
   public static Postgres start(Path directory, boolean durable)
       throws IOException, InterruptedException, UnavailableException {
-    List<String> as = new ArrayList<>();
+    List<String> runAs = new ArrayList<>();
     if ("root".equals(System.getProperty("user.name"))) {
       // The server refuses to run as root.
       Files.setAttribute(directory, "unix:uid", NOBODY);
-      as.addAll(List.of("setpriv", "--reuid=" + NOBODY, "--regid=" + NOBODY, "--clear-groups"));
+      runAs.addAll(List.of("setpriv", "--reuid=" + NOBODY, "--regid=" + NOBODY, "--clear-groups"));
     }
     String data = directory.resolve("data").toString();
-    List<String> init = new ArrayList<>(as);
+    List<String> init = new ArrayList<>(runAs);
     init.addAll(List.of(program("initdb"), "-D", data, "-U", USER, "-A", "trust", "-E", "UTF8"));
     ChildProcess.run(directory, Duration.ofMinutes(2), init);
     int port = FreePorts.next();
-    List<String> command = new ArrayList<>(as);
+    List<String> command = new ArrayList<>(runAs);
     command.addAll(List.of(program("postgres"), "-D", data, "-p", String.valueOf(port)));
     Stream.of(
             "listen_addresses=127.0.0.1",
@@ -62,7 +62,7 @@ public final class Postgres implements AutoCloseable {
         .forEach(setting -> command.addAll(List.of("-c", setting)));
     ChildProcess server = ChildProcess.start("postgres", directory, new ProcessBuilder(command));
     Postgres postgres = new Postgres(server, "jdbc:postgresql://127.0.0.1:" + port + "/postgres");
-    Await.until("PostgreSQL", postgres::answers);
+    Await.until("PostgreSQL", postgres::acceptsConnections);
     return postgres;
   }
 
@@ -85,7 +85,7 @@ public final class Postgres implements AutoCloseable {
         .toString();
   }
 
-  private boolean answers() {
+  private boolean acceptsConnections() {
     server.requireAlive();
     try (Connection connection = DriverManager.getConnection(url, USER, "")) {
       return connection.isValid(1);

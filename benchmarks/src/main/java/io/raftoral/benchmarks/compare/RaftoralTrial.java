@@ -112,6 +112,6 @@ final class RaftoralTrial {
 
   private static Workload queue(TrialPlan plan, boolean awaitResults) {
     return new QueueLoad(
-        NODES, plan.directory(), Trial.QUEUE_LETS_RUN, plan.valueBytes(), awaitResults);
+        NODES, plan.directory(), Trial.QUEUE_CONCURRENCY, plan.valueBytes(), awaitResults);
   }
 }

@@ -29,7 +29,7 @@ public final class ResultFile {
   public static ObjectNode json(RoundResult result) {
     return MAPPER
         .createObjectNode()
-        .put("system", result.entrant().name())
+        .put("system", result.system().name())
         .put("benchmark", BENCHMARK)
         .setAll((ObjectNode) MAPPER.valueToTree(result.figures()));
   }
@@ -46,10 +46,10 @@ public final class ResultFile {
       if (fields.path("benchmark").asString("").equals(BENCHMARK)) {
         results.add(
             new RoundResult(
-                Entrant.named(fields.path("system").asString()),
+                SystemSetup.named(fields.path("system").asString()),
                 MAPPER.treeToValue(fields, Figures.class)));
         if (fields.has("machine")) {
-          machines.add(MAPPER.treeToValue(fields.path("machine"), Machine.class).place());
+          machines.add(MAPPER.treeToValue(fields.path("machine"), Machine.class).summary());
         }
       }
     }

@@ -1,4 +1,4 @@
 package io.raftoral.benchmarks.compare;
 
 /** The result of one system in one round, at one concurrency. */
-public record RoundResult(Entrant entrant, Figures figures) {}
+public record RoundResult(SystemSetup system, Figures figures) {}

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.function.ToDoubleFunction;
 
 /** All rounds of one system at one concurrency. There is at least one. */
-record Summary(Entrant entrant, int outstanding, List<Figures> rounds) {
+record Summary(SystemSetup system, int outstanding, List<Figures> rounds) {
 
   double median(ToDoubleFunction<Figures> figure) {
     double[] sorted = rounds.stream().mapToDouble(figure).sorted().toArray();
@@ -25,8 +25,8 @@ record Summary(Entrant entrant, int outstanding, List<Figures> rounds) {
     return rounds.stream().mapToDouble(Figures::perSecond).max().orElseThrow();
   }
 
-  /** Groups results by concurrency, and then by system in the order of {@link Entrant#ALL}. */
-  static List<Summary> of(Discipline discipline, List<RoundResult> results) {
+  /** Groups results by concurrency, and then by system in the order of {@link SystemSetup#ALL}. */
+  static List<Summary> of(ComparedOperation operation, List<RoundResult> results) {
     List<Summary> summaries = new ArrayList<>();
     for (int outstanding :
         results.stream()
@@ -34,17 +34,16 @@ record Summary(Entrant entrant, int outstanding, List<Figures> rounds) {
             .sorted()
             .distinct()
             .toArray()) {
-      for (Entrant entrant : Entrant.ALL) {
+      for (SystemSetup system : SystemSetup.ALL) {
         List<Figures> rounds =
             results.stream()
                 .filter(
                     each ->
-                        each.entrant().equals(entrant)
-                            && each.figures().outstanding() == outstanding)
+                        each.system().equals(system) && each.figures().outstanding() == outstanding)
                 .map(RoundResult::figures)
                 .toList();
-        if (entrant.discipline() == discipline && !rounds.isEmpty()) {
-          summaries.add(new Summary(entrant, outstanding, rounds));
+        if (system.operation() == operation && !rounds.isEmpty()) {
+          summaries.add(new Summary(system, outstanding, rounds));
         }
       }
     }

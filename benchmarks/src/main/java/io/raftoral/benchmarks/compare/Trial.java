@@ -28,7 +28,7 @@ public final class Trial {
   public static final int WORKER_CONCURRENCY = 256;
 
   /** The concurrency limit of the queue, in every system. */
-  public static final int QUEUE_LETS_RUN = 100;
+  public static final int QUEUE_CONCURRENCY = 100;
 
   /** The command bytes between snapshots of RaftServer, whose default this is, and of SOFAJRaft. */
   public static final long SNAPSHOT_BYTES = 64L << 20;
@@ -71,8 +71,8 @@ public final class Trial {
   public static void main(String[] arguments, Factory factory) {
     TrialPlan plan = TrialPlan.parse(arguments);
     int exit = 0;
-    try (Workload contender = factory.start(plan)) {
-      measure(plan, contender, System.out);
+    try (Workload workload = factory.start(plan)) {
+      measure(plan, workload, System.out);
     } catch (UnavailableException e) {
       System.out.println(e.getMessage());
       exit = UNAVAILABLE;
@@ -85,25 +85,24 @@ public final class Trial {
     System.exit(exit);
   }
 
-  static void measure(TrialPlan plan, Workload contender, PrintStream out)
+  static void measure(TrialPlan plan, Workload workload, PrintStream out)
       throws InterruptedException {
     long start = System.nanoTime();
     double coldPerSecond = 0;
     SteadyState steady = new SteadyState();
     if (plan.prewarmSeconds() > 0) {
-      coldPerSecond = plan.perSecond(contender.run(plan.outstanding(), 0, plan.prewarmSeconds()));
+      coldPerSecond = plan.perSecond(workload.run(plan.outstanding(), 0, plan.prewarmSeconds()));
       while (!steady.isReached() && secondsSince(start) < plan.maxWarmSeconds()) {
         long windowStart = System.nanoTime();
         double jitBefore = JitTime.seconds();
-        ClosedLoop.Outcome window =
-            contender.run(plan.outstanding(), 0, SteadyState.WINDOW_SECONDS);
+        ClosedLoop.Outcome window = workload.run(plan.outstanding(), 0, SteadyState.WINDOW_SECONDS);
         steady.add(
             plan.perSecond(window), (JitTime.seconds() - jitBefore) / secondsSince(windowStart));
       }
     }
     double warmUpSeconds = secondsSince(start) + plan.warmSeconds();
     ClosedLoop.Outcome outcome =
-        contender.run(plan.outstanding(), plan.warmSeconds(), plan.seconds());
+        workload.run(plan.outstanding(), plan.warmSeconds(), plan.seconds());
     out.println(Figures.of(plan, outcome, coldPerSecond, warmUpSeconds, steady.isReached()).line());
   }
 

@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 /** Runs each trial in a new JVM, with the same flags. */
 public final class TrialProcess {
   /** The time allowed for startup and shutdown, in addition to the load. */
-  private static final long PATIENCE_SECONDS = 120;
+  private static final long OVERHEAD_SECONDS = 120;
 
   /** Flags that some system needs. Every system gets all of them. */
   private static final List<String> FLAGS =
@@ -48,23 +48,22 @@ public final class TrialProcess {
    * @throws UnavailableException if the system was not built or is not installed
    * @throws IllegalStateException if the trial fails
    */
-  Figures run(Entrant entrant, TrialPlan plan)
+  Figures run(SystemSetup system, TrialPlan plan)
       throws IOException, InterruptedException, UnavailableException {
     List<String> flags = new ArrayList<>(FLAGS);
     flags.addAll(
         List.of("-Xms" + heap, "-Xmx" + heap, "-XX:+AlwaysPreTouch", "-Draftoral.root=" + root));
     flags.addAll(properties);
     List<String> command =
-        ChildJvm.command(flags, classPath(entrant), entrant.mainClass(), plan.arguments());
+        ChildJvm.command(flags, classPath(system), system.mainClass(), plan.arguments());
     double loadSeconds =
         Math.max(plan.prewarmSeconds(), plan.maxWarmSeconds())
             + plan.warmSeconds()
             + plan.seconds();
-    try (ChildProcess process =
-        ChildProcess.startPiped(entrant.name(), plan.directory(), command)) {
+    try (ChildProcess process = ChildProcess.startPiped(system.name(), plan.directory(), command)) {
       CompletableFuture<List<String>> output =
           CompletableFuture.supplyAsync(() -> process.stdout().lines().toList());
-      return switch (process.awaitExit(Duration.ofSeconds(PATIENCE_SECONDS + (long) loadSeconds))) {
+      return switch (process.awaitExit(Duration.ofSeconds(OVERHEAD_SECONDS + (long) loadSeconds))) {
         case 0 ->
             Figures.parse(output.join().stream().filter(Figures::isLine).findFirst().orElseThrow());
         case Trial.UNAVAILABLE ->
@@ -75,8 +74,8 @@ public final class TrialProcess {
     }
   }
 
-  private String classPath(Entrant entrant) throws IOException, UnavailableException {
-    String peer = entrant.peer();
+  private String classPath(SystemSetup system) throws IOException, UnavailableException {
+    String peer = system.peer();
     if (peer == null) {
       return ChildJvm.CLASS_PATH;
     }

@@ -16,18 +16,18 @@ public final class HeapValues {
   private final byte[][] values = new byte[Assignments.KEYS][0];
 
   /** Returns the array into which the caller copies a command, including its key. */
-  public byte[] place(int key, int length) {
-    byte[] place = values[key];
-    if (place.length != length) {
-      place = new byte[length];
-      values[key] = place;
+  public byte[] bufferFor(int key, int length) {
+    byte[] buffer = values[key];
+    if (buffer.length != length) {
+      buffer = new byte[length];
+      values[key] = buffer;
     }
-    return place;
+    return buffer;
   }
 
   public void assign(byte[] command) {
     System.arraycopy(
-        command, 0, place(Assignments.key(command), command.length), 0, command.length);
+        command, 0, bufferFor(Assignments.key(command), command.length), 0, command.length);
   }
 
   /** Returns the key's latest command, or an empty array. The caller must not modify it. */
@@ -48,7 +48,7 @@ public final class HeapValues {
   public void readFrom(InputStream in) throws IOException {
     DataInputStream data = new DataInputStream(in);
     for (int key = 0; key < values.length; key++) {
-      data.readFully(place(key, data.readInt()));
+      data.readFully(bufferFor(key, data.readInt()));
     }
   }
 }

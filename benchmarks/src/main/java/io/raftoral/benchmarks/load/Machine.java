@@ -42,7 +42,7 @@ public record Machine(
   }
 
   /** Describes the machine and date, without the heap size and time of day. */
-  public String place() {
+  public String summary() {
     return processor
         + ", "
         + cores

@@ -18,7 +18,7 @@ import org.xml.sax.InputSource;
 class ComparisonReportTest {
   private static RoundResult result(String name, int outstanding, double perSecond) {
     return new RoundResult(
-        Entrant.named(name),
+        SystemSetup.named(name),
         new Figures(outstanding, perSecond, 1_000, 2_000, 3, 4, 1.5, 0, 77, 65, perSecond < 1_000));
   }
 
@@ -32,7 +32,7 @@ class ComparisonReportTest {
           result("restate", 256, 50));
 
   @Test
-  void tablesShowTheMedianTheSpreadAndTheRatioToOurs() {
+  void tablesShowTheMedianTheRangeAndTheRatioToRaftoral() {
     List<String> lines = new ComparisonReport(RESULTS).tables();
     assertThat(lines)
         .anySatisfy(
@@ -67,7 +67,7 @@ class ComparisonReportTest {
   }
 
   @Test
-  void plansAndFiguresSurviveTheWayToAnotherJvmAndBack() {
+  void plansAndResultsRoundTripThroughTheirTextFormats() {
     TrialPlan plan =
         new TrialPlan("", true, Path.of("/tmp/a b"), 256, 100, true, 10, 240, 0.5, 5, 16);
     assertThat(TrialPlan.parse(plan.arguments().toArray(String[]::new))).isEqualTo(plan);

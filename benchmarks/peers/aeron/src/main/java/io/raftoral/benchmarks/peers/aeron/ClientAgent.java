@@ -18,7 +18,7 @@ final class ClientAgent implements Agent, EgressListener {
   /** Exceeds the maximum number of operations in flight. */
   private static final int QUEUE_CAPACITY = 1 << 16;
 
-  private static final int SENDS_AT_A_TIME = 64;
+  private static final int MAX_SEND_BATCH = 64;
   private static final long KEEP_ALIVE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Function<EgressListener, AeronCluster> connect;
@@ -64,7 +64,7 @@ final class ClientAgent implements Agent, EgressListener {
       return 0;
     }
     int work = 0;
-    for (byte[] head = queue.peek(); head != null && work < SENDS_AT_A_TIME; head = queue.peek()) {
+    for (byte[] head = queue.peek(); head != null && work < MAX_SEND_BATCH; head = queue.peek()) {
       buffer.wrap(head);
       if (connected.offer(buffer, 0, head.length) < 0) {
         break;
@@ -85,13 +85,13 @@ final class ClientAgent implements Agent, EgressListener {
   public void onMessage(
       long clusterSessionId,
       long timestamp,
-      DirectBuffer answer,
+      DirectBuffer response,
       int offset,
       int length,
       Header header) {
     Receiver to = receiver;
     if (to != null) {
-      to.loop().completed(answer.getLong(offset) - to.first());
+      to.loop().completed(response.getLong(offset) - to.first());
     }
   }
 

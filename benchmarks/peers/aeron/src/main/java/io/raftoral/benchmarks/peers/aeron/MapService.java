@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /** The replicated map on one member. Answers every assignment with its number. */
 final class MapService implements ClusteredService {
   private final HeapValues values = new HeapValues();
-  private final UnsafeBuffer answer = new UnsafeBuffer(new byte[Long.BYTES]);
+  private final UnsafeBuffer response = new UnsafeBuffer(new byte[Long.BYTES]);
   private IdleStrategy idle = NoOpIdleStrategy.INSTANCE;
 
   @Override
@@ -35,10 +35,10 @@ final class MapService implements ClusteredService {
       int offset,
       int length,
       Header header) {
-    byte[] command = values.place(buffer.getInt(offset, ByteOrder.BIG_ENDIAN), length);
+    byte[] command = values.bufferFor(buffer.getInt(offset, ByteOrder.BIG_ENDIAN), length);
     buffer.getBytes(offset, command);
-    answer.putLong(0, Assignments.number(command));
-    while (session != null && session.offer(answer, 0, Long.BYTES) < 0) {
+    response.putLong(0, Assignments.number(command));
+    while (session != null && session.offer(response, 0, Long.BYTES) < 0) {
       idle.idle();
     }
   }

@@ -20,18 +20,18 @@ import java.util.concurrent.Executors;
  */
 public final class DbosQueueTrial implements Workload {
   /** The default is a second. */
-  private static final Duration POLLED = Duration.ofMillis(10);
+  private static final Duration POLLING_INTERVAL = Duration.ofMillis(10);
 
   private final Postgres postgres;
   private final DBOS dbos;
   private final Queue queue;
   private final Queued workflows;
   private final QueuedWorkflow workflow;
-  private final boolean through;
+  private final boolean awaitResults;
   private final ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor();
 
   private DbosQueueTrial(TrialPlan plan) throws Exception {
-    through = plan.variant().equals(Trial.THROUGH_QUEUE);
+    awaitResults = plan.variant().equals(Trial.THROUGH_QUEUE);
     postgres = Postgres.start(plan.directory(), plan.durable());
     dbos =
         new DBOS(
@@ -43,8 +43,8 @@ public final class DbosQueueTrial implements Workload {
     Queue named = new Queue("bench");
     // The enqueue-only variant effectively disables polling.
     queue =
-        through
-            ? named.withConcurrency(Trial.QUEUE_LETS_RUN).withPollingInterval(POLLED)
+        awaitResults
+            ? named.withConcurrency(Trial.QUEUE_CONCURRENCY).withPollingInterval(POLLING_INTERVAL)
             : named.withPollingInterval(Duration.ofHours(1));
     dbos.registerQueue(queue);
     workflow = new QueuedWorkflow(dbos, new SampleOrders(plan.valueBytes()));
@@ -70,7 +70,7 @@ public final class DbosQueueTrial implements Workload {
       var _ =
           dbos.startWorkflow(
               () -> workflows.run(number), new StartWorkflowOptions().withQueue(queue));
-      if (!through) {
+      if (!awaitResults) {
         loop.completed(number);
       }
     } catch (RuntimeException e) {

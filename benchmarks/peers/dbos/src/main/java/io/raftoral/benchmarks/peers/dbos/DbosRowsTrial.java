@@ -25,7 +25,7 @@ public final class DbosRowsTrial implements Workload {
   private final DBOS dbos;
   private final RowsWorkflow workflow;
   private final Steps steps;
-  private final int stepsEach;
+  private final int stepsPerWorkflow;
   private final ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor();
   private long runs;
 
@@ -39,7 +39,7 @@ public final class DbosRowsTrial implements Workload {
     workflow =
         new RowsWorkflow(new JdbcStepFactory(dbos, pool), new SampleOrders(plan.valueBytes()));
     steps = dbos.registerProxy(Steps.class, workflow);
-    stepsEach = plan.steps();
+    stepsPerWorkflow = plan.steps();
     dbos.launch();
   }
 
@@ -50,10 +50,10 @@ public final class DbosRowsTrial implements Workload {
   @Override
   public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
       throws InterruptedException {
-    ClosedLoop load = ClosedLoop.blocking(outstanding, clients, () -> steps.run(stepsEach));
+    ClosedLoop load = ClosedLoop.blocking(outstanding, clients, () -> steps.run(stepsPerWorkflow));
     ClosedLoop.Outcome outcome = load.counting(workflow::done).run(warmSeconds, seconds);
     runs += load.begun();
-    rows.check(runs * stepsEach);
+    rows.check(runs * stepsPerWorkflow);
     return outcome;
   }
 

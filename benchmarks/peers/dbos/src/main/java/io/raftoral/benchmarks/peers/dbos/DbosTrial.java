@@ -17,7 +17,7 @@ public final class DbosTrial implements Workload {
   private final DBOS dbos;
   private final StepsWorkflow workflow;
   private final Steps steps;
-  private final int stepsEach;
+  private final int stepsPerWorkflow;
   private final ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor();
 
   private DbosTrial(TrialPlan plan) throws Exception {
@@ -31,7 +31,7 @@ public final class DbosTrial implements Workload {
                 .withAppVersion("1"));
     workflow = new StepsWorkflow(dbos, new SampleOrders(plan.valueBytes()));
     steps = dbos.registerProxy(Steps.class, workflow);
-    stepsEach = plan.steps();
+    stepsPerWorkflow = plan.steps();
     dbos.launch();
   }
 
@@ -42,7 +42,7 @@ public final class DbosTrial implements Workload {
   @Override
   public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
       throws InterruptedException {
-    return ClosedLoop.blocking(outstanding, clients, () -> steps.run(stepsEach))
+    return ClosedLoop.blocking(outstanding, clients, () -> steps.run(stepsPerWorkflow))
         .counting(workflow::done)
         .run(warmSeconds, seconds);
   }

@@ -16,7 +16,7 @@ final class MapMachine extends BaseStateMachine {
   public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
     LogEntryProto entry = transaction.getLogEntry();
     ByteString command = entry.getStateMachineLogEntry().getLogData();
-    command.copyTo(values.place(command.asReadOnlyByteBuffer().getInt(), command.size()), 0);
+    command.copyTo(values.bufferFor(command.asReadOnlyByteBuffer().getInt(), command.size()), 0);
     updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
     return CompletableFuture.completedFuture(Message.EMPTY);
   }

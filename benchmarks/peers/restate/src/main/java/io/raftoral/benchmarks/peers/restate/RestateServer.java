@@ -23,7 +23,8 @@ final class RestateServer implements AutoCloseable {
   private static final String PROGRAM = "restate-server";
 
   /** Where npm puts the program, below the directory into which its package is installed. */
-  private static final String NPM_PLACE = "node_modules/@restatedev/restate-server-linux-x64/bin";
+  private static final String NPM_DIRECTORY =
+      "node_modules/@restatedev/restate-server-linux-x64/bin";
 
   private static final int PARTITIONS = 4;
   private static final int REGISTER_TIMEOUT_SECONDS = 5;
@@ -82,7 +83,7 @@ final class RestateServer implements AutoCloseable {
     Path installed =
         Path.of(System.getProperty("raftoral.root", "."), "benchmarks/peers/restate/target/server");
     return Trial.findProgram(
-            PROGRAM, Stream.concat(Stream.of(installed.resolve(NPM_PLACE)), Trial.searchPath()))
+            PROGRAM, Stream.concat(Stream.of(installed.resolve(NPM_DIRECTORY)), Trial.searchPath()))
         .orElseThrow(
             () ->
                 new UnavailableException(
@@ -127,9 +128,9 @@ final class RestateServer implements AutoCloseable {
             });
   }
 
-  private CompletableFuture<HttpResponse<String>> post(String place, String json) {
+  private CompletableFuture<HttpResponse<String>> post(String target, String json) {
     HttpRequest request =
-        HttpRequest.newBuilder(URI.create("http://" + place))
+        HttpRequest.newBuilder(URI.create("http://" + target))
             .header("content-type", "application/json")
             .POST(HttpRequest.BodyPublishers.ofString(json))
             .build();

@@ -44,7 +44,7 @@ final class MapMachine extends StateMachineAdapter {
         bytesSinceSnapshot = 0;
         requestSnapshot.run();
       }
-      data.get(values.place(data.getInt(data.position()), data.remaining()));
+      data.get(values.bufferFor(data.getInt(data.position()), data.remaining()));
       if (entries.done() != null) {
         entries.done().run(Status.OK());
       }

@@ -24,7 +24,7 @@ public final class TransactionsTrial implements Workload {
   private final Transactions transactions;
   private final WorkflowLoad workflows;
   private final SampleOrders values;
-  private final int stepsEach;
+  private final int stepsPerWorkflow;
 
   private TransactionsTrial(TrialPlan plan) throws Exception {
     postgres = Postgres.start(plan.directory(), plan.durable());
@@ -35,10 +35,10 @@ public final class TransactionsTrial implements Workload {
     transactions = Transactions.of(pool);
     transactions.createTables();
     values = new SampleOrders(plan.valueBytes());
-    stepsEach = plan.steps();
+    stepsPerWorkflow = plan.steps();
     WorkflowType<Integer, Integer> type =
         WorkflowType.of("rows", 1, Integer.class, Integer.class, this::run);
-    workflows = new WorkflowLoad(NODES, plan.directory(), type, stepsEach, true);
+    workflows = new WorkflowLoad(NODES, plan.directory(), type, stepsPerWorkflow, true);
   }
 
   public static void main(String[] arguments) {
@@ -67,7 +67,7 @@ public final class TransactionsTrial implements Workload {
   public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
       throws InterruptedException {
     ClosedLoop.Outcome outcome = workflows.run(outstanding, warmSeconds, seconds);
-    rows.check(workflows.runs() * stepsEach);
+    rows.check(workflows.runs() * stepsPerWorkflow);
     return outcome;
   }
 

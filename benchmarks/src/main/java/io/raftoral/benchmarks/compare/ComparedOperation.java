@@ -1,7 +1,7 @@
 package io.raftoral.benchmarks.compare;
 
 /** The type of operation that a comparison measures. */
-public enum Discipline {
+public enum ComparedOperation {
   /** Values replicated to a map on every node, without a workflow engine. */
   ASSIGNMENTS("Raw log: assignments/s", "outstanding"),
   /** Workflow steps that each store a value. */
@@ -18,7 +18,7 @@ public enum Discipline {
   private final String title;
   private final String load;
 
-  Discipline(String title, String load) {
+  ComparedOperation(String title, String load) {
     this.title = title;
     this.load = load;
   }
@@ -29,8 +29,7 @@ public enum Discipline {
   }
 
   /**
-   * Returns the number of steps in each workflow, for the disciplines that run multi-step
-   * workflows.
+   * Returns the number of steps in each workflow, for the operations that run multi-step workflows.
    */
   int steps() {
     return this == FIVE_STEPS ? 5 : 100;
@@ -45,11 +44,11 @@ public enum Discipline {
   }
 
   /** Whether both can be compared with one command, one after the other. */
-  public boolean goesWith(Discipline other) {
-    return this == other || isOfWorkflows() && other.isOfWorkflows();
+  public boolean canRunWith(ComparedOperation other) {
+    return this == other || isWorkflowOperation() && other.isWorkflowOperation();
   }
 
-  private boolean isOfWorkflows() {
+  private boolean isWorkflowOperation() {
     return this == STEPS || this == PUTS || this == QUEUED;
   }
 

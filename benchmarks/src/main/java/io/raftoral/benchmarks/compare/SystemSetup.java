@@ -11,244 +11,256 @@ import org.jspecify.annotations.Nullable;
  * @param title the name in tables and charts
  * @param variant the value of {@link TrialPlan#variant}
  * @param mainClass the class that runs its trial
- * @param kept a description of its replication and durability
+ * @param description a description of its replication and durability
  */
-public record Entrant(
+public record SystemSetup(
     String name,
     String title,
-    Discipline discipline,
+    ComparedOperation operation,
     String variant,
     boolean durable,
     String mainClass,
-    String kept) {
+    String description) {
 
   private static final String PEERS = "io.raftoral.benchmarks.peers.";
-  private static final String OURS = RaftoralTrial.class.getName();
+  private static final String RAFTORAL = RaftoralTrial.class.getName();
   private static final String SERVER = RaftServerTrial.class.getName();
   private static final String TEMPORAL_SERVER = PEERS + "temporal.TemporalServerTrial";
 
   /** All systems that can be compared. */
-  public static final List<Entrant> ALL =
+  public static final List<SystemSetup> ALL =
       List.of(
-          new Entrant(
+          new SystemSetup(
               "raftoral",
               "Raftoral",
-              Discipline.ASSIGNMENTS,
+              ComparedOperation.ASSIGNMENTS,
               "ROCKSDB",
               true,
               SERVER,
               "3 RaftServers, synced, log in RocksDB; with results and snapshots; assignments share log entries"),
-          new Entrant(
+          new SystemSetup(
               "raftoral-segments",
               "Raftoral, segment files",
-              Discipline.ASSIGNMENTS,
+              ComparedOperation.ASSIGNMENTS,
               "SEGMENTS",
               true,
               SERVER,
               "the same, with the log in segment files"),
-          new Entrant(
+          new SystemSetup(
               "raftoral-driver",
               "Raftoral, internal driver",
-              Discipline.ASSIGNMENTS,
+              ComparedOperation.ASSIGNMENTS,
               RaftoralTrial.ASSIGNMENTS,
               true,
-              OURS,
+              RAFTORAL,
               "3 nodes, synced, log in segment files; not a supported API, and no results"),
           peer(
               "aeron",
               "Aeron Cluster",
-              Discipline.ASSIGNMENTS,
+              ComparedOperation.ASSIGNMENTS,
               true,
               "AeronTrial",
               "3 members, synced (file sync level 1); threads that spin, which few cores hurt"),
           peer(
               "sofajraft",
               "SOFAJRaft",
-              Discipline.ASSIGNMENTS,
+              ComparedOperation.ASSIGNMENTS,
               true,
               "SofaJRaftTrial",
               "3 nodes, synced, log in RocksDB; with snapshots; one log entry each"),
           peer(
               "ratis",
               "Apache Ratis",
-              Discipline.ASSIGNMENTS,
+              ComparedOperation.ASSIGNMENTS,
               true,
               "RatisTrial",
               "3 servers, synced; one log entry each"),
           peer(
               "microraft",
               "MicroRaft",
-              Discipline.ASSIGNMENTS,
+              ComparedOperation.ASSIGNMENTS,
               false,
               "MicroRaftTrial",
               "3 nodes, no disk, no network: the ceiling of a bare core"),
-          new Entrant(
+          new SystemSetup(
               "raftoral-assign",
               "Raftoral, assignments",
-              Discipline.STEPS,
+              ComparedOperation.STEPS,
               RaftoralTrial.ASSIGN_STEPS,
               true,
-              OURS,
+              RAFTORAL,
               "3 nodes, synced; finished runs are deleted after 20 s"),
-          new Entrant(
+          new SystemSetup(
               "raftoral-effect",
               "Raftoral, side effects",
-              Discipline.STEPS,
+              ComparedOperation.STEPS,
               RaftoralTrial.EFFECT_STEPS,
               true,
-              OURS,
+              RAFTORAL,
               "3 nodes, synced; finished runs are deleted after 20 s"),
-          peer("restate", "Restate", Discipline.STEPS, true, "RestateTrial", "1 node, synced"),
           peer(
-              "dbos", "DBOS Transact", Discipline.STEPS, true, "DbosTrial", "1 PostgreSQL, synced"),
+              "restate",
+              "Restate",
+              ComparedOperation.STEPS,
+              true,
+              "RestateTrial",
+              "1 node, synced"),
+          peer(
+              "dbos",
+              "DBOS Transact",
+              ComparedOperation.STEPS,
+              true,
+              "DbosTrial",
+              "1 PostgreSQL, synced"),
           peer(
               "temporal",
               "Temporal test server",
-              Discipline.STEPS,
+              ComparedOperation.STEPS,
               false,
               "TemporalTrial",
               "1 process, in memory; local activities"),
-          new Entrant(
+          new SystemSetup(
               "temporal-server",
               "Temporal dev server",
-              Discipline.STEPS,
+              ComparedOperation.STEPS,
               "",
               true,
               TEMPORAL_SERVER,
               "1 development server on SQLite, synced; local activities, which are persisted in batches"),
-          new Entrant(
+          new SystemSetup(
               "raftoral-put",
               "Raftoral",
-              Discipline.PUTS,
+              ComparedOperation.PUTS,
               Trial.INTO_QUEUE,
               true,
-              OURS,
+              RAFTORAL,
               "3 nodes, synced"),
-          new Entrant(
+          new SystemSetup(
               "dbos-put",
               "DBOS Transact",
-              Discipline.PUTS,
+              ComparedOperation.PUTS,
               Trial.INTO_QUEUE,
               true,
               PEERS + "dbos.DbosQueueTrial",
               "1 PostgreSQL, synced"),
-          new Entrant(
+          new SystemSetup(
               "raftoral-queue",
               "Raftoral",
-              Discipline.QUEUED,
+              ComparedOperation.QUEUED,
               Trial.THROUGH_QUEUE,
               true,
-              OURS,
+              RAFTORAL,
               "3 nodes, synced; one side effect each, 100 at a time"),
-          new Entrant(
+          new SystemSetup(
               "dbos-queue",
               "DBOS Transact",
-              Discipline.QUEUED,
+              ComparedOperation.QUEUED,
               Trial.THROUGH_QUEUE,
               true,
               PEERS + "dbos.DbosQueueTrial",
               "1 PostgreSQL, synced; one step each, 100 at a time, a queue that is polled every 10 ms in place of every second"),
-          new Entrant(
+          new SystemSetup(
               "raftoral-rows",
               "Raftoral",
-              Discipline.ROWS,
+              ComparedOperation.ROWS,
               "",
               true,
               PEERS + "transactions.TransactionsTrial",
               "3 nodes and 1 PostgreSQL, synced; Transactions.once"),
-          new Entrant(
+          new SystemSetup(
               "dbos-rows",
               "DBOS Transact",
-              Discipline.ROWS,
+              ComparedOperation.ROWS,
               "",
               true,
               PEERS + "dbos.DbosRowsTrial",
               "1 PostgreSQL, synced; JdbcStepFactory.txStep"),
-          new Entrant(
+          new SystemSetup(
               "raftoral-five-defaults",
               "Raftoral, defaults",
-              Discipline.FIVE_STEPS,
+              ComparedOperation.FIVE_STEPS,
               RaftoralTrial.DEFAULTS,
               true,
-              OURS,
+              RAFTORAL,
               "3 nodes, synced; default log store, owners and retention; embedded client"),
-          new Entrant(
+          new SystemSetup(
               "raftoral-five-processes",
               "Raftoral, three processes",
-              Discipline.FIVE_STEPS,
+              ComparedOperation.FIVE_STEPS,
               RaftoralTrial.PROCESSES,
               true,
-              OURS,
+              RAFTORAL,
               "3 node processes, synced; default configuration; client over TCP"),
-          new Entrant(
+          new SystemSetup(
               "raftoral-five-segments",
               "Raftoral, segment files",
-              Discipline.FIVE_STEPS,
+              ComparedOperation.FIVE_STEPS,
               RaftoralTrial.SEGMENTS,
               true,
-              OURS,
+              RAFTORAL,
               "like the defaults, with the log in segment files"),
-          new Entrant(
+          new SystemSetup(
               "raftoral-five",
               "Raftoral, side effects",
-              Discipline.FIVE_STEPS,
+              ComparedOperation.FIVE_STEPS,
               RaftoralTrial.SERVICE_EFFECTS,
               true,
-              OURS,
+              RAFTORAL,
               "3 nodes, synced; Owners.EVERY_NODE; finished runs are deleted after 10 s"),
-          new Entrant(
+          new SystemSetup(
               "raftoral-five-workers",
               "Raftoral, tasks",
-              Discipline.FIVE_STEPS,
+              ComparedOperation.FIVE_STEPS,
               Trial.WORKERS,
               true,
-              OURS,
+              RAFTORAL,
               "3 nodes, synced; Owners.EVERY_NODE; finished runs are deleted after 10 s; 1 worker"),
-          new Entrant(
+          new SystemSetup(
               "restate-five",
               "Restate",
-              Discipline.FIVE_STEPS,
+              ComparedOperation.FIVE_STEPS,
               "",
               true,
               PEERS + "restate.RestateTrial",
               "1 node, synced; a service handler"),
-          new Entrant(
+          new SystemSetup(
               "dbos-five",
               "DBOS Transact",
-              Discipline.FIVE_STEPS,
+              ComparedOperation.FIVE_STEPS,
               "",
               true,
               PEERS + "dbos.DbosTrial",
               "1 PostgreSQL, synced"),
-          new Entrant(
+          new SystemSetup(
               "temporal-five",
               "Temporal dev server, local activities",
-              Discipline.FIVE_STEPS,
+              ComparedOperation.FIVE_STEPS,
               "",
               true,
               TEMPORAL_SERVER,
               "1 development server on SQLite, synced; the five results are persisted together"),
-          new Entrant(
+          new SystemSetup(
               "temporal-five-workers",
               "Temporal dev server, activities",
-              Discipline.FIVE_STEPS,
+              ComparedOperation.FIVE_STEPS,
               Trial.WORKERS,
               true,
               TEMPORAL_SERVER,
               "1 development server on SQLite, synced; 1 worker"));
 
-  private static Entrant peer(
+  private static SystemSetup peer(
       String name,
       String title,
-      Discipline discipline,
+      ComparedOperation operation,
       boolean durable,
       String mainClass,
-      String kept) {
-    return new Entrant(name, title, discipline, "", durable, PEERS + name + "." + mainClass, kept);
+      String description) {
+    return new SystemSetup(
+        name, title, operation, "", durable, PEERS + name + "." + mainClass, description);
   }
 
   /** Looks up a setup by name, or throws {@link IllegalArgumentException}. */
-  public static Entrant named(String name) {
+  public static SystemSetup named(String name) {
     return ALL.stream()
         .filter(each -> each.name().equals(name.toLowerCase(Locale.ROOT)))
         .findFirst()
@@ -258,10 +270,10 @@ public record Entrant(
                     "unknown system \""
                         + name
                         + "\"; valid systems are "
-                        + String.join(", ", ALL.stream().map(Entrant::name).toList())));
+                        + String.join(", ", ALL.stream().map(SystemSetup::name).toList())));
   }
 
-  public boolean ours() {
+  public boolean isRaftoral() {
     return name.startsWith("raftoral");
   }
 
