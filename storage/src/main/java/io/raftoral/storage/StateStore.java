@@ -37,7 +37,7 @@ public interface StateStore extends AutoCloseable {
    * key to seek to. Cheaper than one {@link #scan} per key when the keys are far apart. The visitor
    * may read the store.
    */
-  void leap(byte[] from, byte[] to, Leaper visitor);
+  void skipScan(byte[] from, byte[] to, SeekingVisitor visitor);
 
   /**
    * Returns a key, at or above {@code from}, such that the store has no key from {@code from} up to
@@ -126,7 +126,7 @@ public interface StateStore extends AutoCloseable {
 
   /** The visitor of a skip scan. */
   @FunctionalInterface
-  interface Leaper {
+  interface SeekingVisitor {
     /** Returns the key to seek to next, which must be greater than {@code key}, or null to stop. */
     byte @Nullable [] visit(byte[] key, byte[] value);
   }

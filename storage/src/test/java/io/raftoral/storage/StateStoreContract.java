@@ -221,7 +221,7 @@ public abstract class StateStoreContract {
         put(key, key);
       }
       List<String> seen = new ArrayList<>();
-      store.leap(
+      store.skipScan(
           bytes("a"),
           bytes("e"),
           (key, value) -> {
@@ -232,7 +232,7 @@ public abstract class StateStoreContract {
           });
       assertThat(seen).containsExactly("ae", "be", "de");
       seen.clear();
-      store.leap(
+      store.skipScan(
           bytes("a"),
           bytes("e"),
           (key, value) -> {

@@ -1,7 +1,7 @@
 package io.raftoral.storage.rocksdb;
 
 import io.raftoral.storage.StateStore;
-import io.raftoral.storage.StateStore.Leaper;
+import io.raftoral.storage.StateStore.SeekingVisitor;
 import io.raftoral.storage.StateStore.Visitor;
 import io.raftoral.storage.StorageException;
 import io.raftoral.storage.table.RawBatch;
@@ -129,7 +129,7 @@ final class RocksTable implements Table {
   }
 
   @Override
-  public void leap(Family family, byte[] from, byte[] to, Leaper visitor) {
+  public void skipScan(Family family, byte[] from, byte[] to, SeekingVisitor visitor) {
     enter();
     try (Slice upper = new Slice(to);
         ReadOptions options = new ReadOptions().setIterateUpperBound(upper);

@@ -1,7 +1,7 @@
 package io.raftoral.storage.table;
 
 import io.raftoral.storage.StateStore;
-import io.raftoral.storage.StateStore.Leaper;
+import io.raftoral.storage.StateStore.SeekingVisitor;
 import io.raftoral.storage.StateStore.Visitor;
 import io.raftoral.storage.table.RawBatch.Family;
 import org.jspecify.annotations.Nullable;
@@ -25,8 +25,8 @@ public interface Table extends AutoCloseable {
   /** Scans a snapshot of {@code [from, to)} in descending order. */
   void scanBackwards(Family family, byte[] from, byte[] to, Visitor visitor);
 
-  /** Performs an ascending skip scan of {@code [from, to)}; see {@link StateStore#leap}. */
-  default void leap(Family family, byte[] from, byte[] to, Leaper visitor) {
+  /** Performs an ascending skip scan of {@code [from, to)}; see {@link StateStore#skipScan}. */
+  default void skipScan(Family family, byte[] from, byte[] to, SeekingVisitor visitor) {
     for (byte[] next = from; next != null; ) {
       byte[] @Nullable [] further = new byte[1][];
       scan(

@@ -123,8 +123,8 @@ public class TableStateStore implements StateStore {
   }
 
   @Override
-  public void leap(byte[] from, byte[] to, Leaper visitor) {
-    table.leap(
+  public void skipScan(byte[] from, byte[] to, SeekingVisitor visitor) {
+    table.skipScan(
         Family.STATE, from, to, (key, stored) -> visitor.visit(key, open(name, key, stored)));
   }
 

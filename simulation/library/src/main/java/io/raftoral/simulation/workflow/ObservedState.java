@@ -1,7 +1,7 @@
 package io.raftoral.simulation.workflow;
 
 import io.raftoral.simulation.world.SimRandom;
-import io.raftoral.storage.StateStore.Leaper;
+import io.raftoral.storage.StateStore.SeekingVisitor;
 import io.raftoral.storage.StateStore.Visitor;
 import io.raftoral.storage.StorageException;
 import io.raftoral.storage.table.ForwardingTable;
@@ -155,8 +155,8 @@ public final class ObservedState extends ForwardingTable {
   }
 
   @Override
-  public void leap(Family family, byte[] from, byte[] to, Leaper visitor) {
-    table.leap(family, from, to, visitor);
+  public void skipScan(Family family, byte[] from, byte[] to, SeekingVisitor visitor) {
+    table.skipScan(family, from, to, visitor);
   }
 
   @Override

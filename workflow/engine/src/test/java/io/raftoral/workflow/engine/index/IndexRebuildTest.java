@@ -114,15 +114,15 @@ class IndexRebuildTest {
             getClass().getClassLoader(),
             new Class<?>[] {StateStore.class},
             (_, method, arguments) -> {
-              if (!method.getName().equals("leap")) {
+              if (!method.getName().equals("skipScan")) {
                 return method.invoke(store, arguments);
               }
-              store.leap(
+              store.skipScan(
                   (byte[]) arguments[0],
                   (byte[]) arguments[1],
                   (key, value) -> {
                     keysRead++;
-                    return ((StateStore.Leaper) arguments[2]).visit(key, value);
+                    return ((StateStore.SeekingVisitor) arguments[2]).visit(key, value);
                   });
               for (; keysRead >= 4 && started.get() < MAX_RUNS; keysRead -= 4) {
                 start();

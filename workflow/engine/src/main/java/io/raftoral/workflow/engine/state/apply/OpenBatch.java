@@ -216,8 +216,8 @@ public final class OpenBatch {
     }
 
     @Override
-    public void leap(byte[] from, byte[] to, Leaper visitor) {
-      runScan(() -> store.leap(from, to, visitor));
+    public void skipScan(byte[] from, byte[] to, SeekingVisitor visitor) {
+      runScan(() -> store.skipScan(from, to, visitor));
     }
 
     @Override

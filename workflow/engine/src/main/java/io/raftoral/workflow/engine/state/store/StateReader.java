@@ -315,7 +315,7 @@ public sealed class StateReader permits StateWriter {
       int currentSlot = slot;
       KeyLayout.Range runs =
           keys.runs(slot, Math.max(minRun, slot == fromSlot ? fromRun : 0), endRun);
-      store.leap(
+      store.skipScan(
           runs.from(),
           runs.to(),
           (key, value) -> {

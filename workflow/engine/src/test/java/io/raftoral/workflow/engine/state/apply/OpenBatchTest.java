@@ -77,7 +77,7 @@ class OpenBatchTest {
             current -> current.get(keys.meta()),
             current -> current.scan(all.from(), all.to(), (key, value) -> false),
             current -> current.scanBackwards(all.from(), all.to(), (key, value) -> false),
-            current -> current.leap(all.from(), all.to(), (key, value) -> null),
+            current -> current.skipScan(all.from(), all.to(), (key, value) -> null),
             current -> current.view().close(),
             StateStore::flush);
     for (Consumer<StateStore> way : ways) {
