@@ -41,7 +41,7 @@ class DocumentationTest {
   private static final Pattern NAME = Pattern.compile("\\b([A-Z]\\w+)");
 
   /** Pages that also name classes of other systems. */
-  private static final Set<String> NAMES_OF_OTHERS =
+  private static final Set<String> PAGES_WITH_EXTERNAL_CLASSES =
       Set.of("docs/raft-core.md", "docs/compare-api.md", "docs/spec/README.md");
 
   private static final Pattern SOURCE = Pattern.compile("/(\\w+)/(\\w+)\\.java$");
@@ -84,7 +84,7 @@ class DocumentationTest {
     PAGES.forEach(
         (page, text) -> {
           for (String link : groups(LINK, CODE.matcher(text).replaceAll("code"))) {
-            if (!link.matches("[a-z]+:.*") && !leadsSomewhere(page, link)) {
+            if (!link.matches("[a-z]+:.*") && !targetExists(page, link)) {
               broken.add(ROOT.relativize(page) + ": " + link);
             }
           }
@@ -92,7 +92,7 @@ class DocumentationTest {
     assertThat(broken).as("links to files or headings that are not there").isEmpty();
   }
 
-  private static boolean leadsSomewhere(Path page, String link) {
+  private static boolean targetExists(Path page, String link) {
     int hash = link.indexOf('#');
     String file = hash < 0 ? link : link.substring(0, hash);
     Path target = file.isEmpty() ? page : page.resolveSibling(file).normalize();
@@ -155,7 +155,7 @@ class DocumentationTest {
             boolean known =
                 named.group(1) == null
                     ? words.contains(named.group(2))
-                        || NAMES_OF_OTHERS.contains(ROOT.relativize(page).toString())
+                        || PAGES_WITH_EXTERNAL_CLASSES.contains(ROOT.relativize(page).toString())
                     : packages.getOrDefault(named.group(2), Set.of()).contains(named.group(1));
             if (!known) {
               unknown.add(ROOT.relativize(page) + ": " + named.group().substring(1));

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
  */
 class MachineDefaultsTest {
   /** A call with a parameter of one of these types does not use a platform default. */
-  private static final Set<String> GIVEN =
+  private static final Set<String> EXPLICIT_TYPES =
       Set.of(
           Locale.class.getName(),
           ZoneId.class.getName(),
@@ -32,36 +32,38 @@ class MachineDefaultsTest {
           Charset.class.getName());
 
   /** Class and method name patterns of calls that can use a platform default. */
-  private record Asking(String owner, String methods) {
+  private record CallPattern(String owner, String methods) {
     boolean matches(CodeUnitAccessTarget target) {
       return target.getOwner().getFullName().matches(owner) && target.getName().matches(methods);
     }
   }
 
-  private static final List<Asking> ASKING =
+  private static final List<CallPattern> DEFAULTING_CALLS =
       List.of(
-          new Asking("java\\.lang\\.String", "format|formatted|toLowerCase|toUpperCase|getBytes"),
-          new Asking("java\\.io\\.Print(Stream|Writer)", "format|printf"),
-          new Asking(
+          new CallPattern(
+              "java\\.lang\\.String", "format|formatted|toLowerCase|toUpperCase|getBytes"),
+          new CallPattern("java\\.io\\.Print(Stream|Writer)", "format|printf"),
+          new CallPattern(
               "java\\.io\\.(InputStreamReader|OutputStreamWriter|FileReader|FileWriter)", "<init>"),
-          new Asking("java\\.util\\.(Formatter|Scanner)", "<init>"),
-          new Asking("java\\.io\\.ByteArrayOutputStream", "toString"),
-          new Asking("java\\.lang\\.Process", "(input|error)Reader|outputWriter"),
-          new Asking("java\\.text\\..*", "<init>|get.*Instance"),
-          new Asking("java\\.time\\.format\\.DateTimeFormatter", "ofPattern|ofLocalized.*"),
-          new Asking("java\\.time\\.(Local|Zoned|Offset|Year|Month).*", "now"),
-          new Asking("java\\.util\\.(Locale|TimeZone)", "getDefault"),
-          new Asking("java\\.time\\.(ZoneId|Clock)", "systemDefault.*"),
-          new Asking("java\\.nio\\.charset\\.Charset", "defaultCharset"));
+          new CallPattern("java\\.util\\.(Formatter|Scanner)", "<init>"),
+          new CallPattern("java\\.io\\.ByteArrayOutputStream", "toString"),
+          new CallPattern("java\\.lang\\.Process", "(input|error)Reader|outputWriter"),
+          new CallPattern("java\\.text\\..*", "<init>|get.*Instance"),
+          new CallPattern("java\\.time\\.format\\.DateTimeFormatter", "ofPattern|ofLocalized.*"),
+          new CallPattern("java\\.time\\.(Local|Zoned|Offset|Year|Month).*", "now"),
+          new CallPattern("java\\.util\\.(Locale|TimeZone)", "getDefault"),
+          new CallPattern("java\\.time\\.(ZoneId|Clock)", "systemDefault.*"),
+          new CallPattern("java\\.nio\\.charset\\.Charset", "defaultCharset"));
 
-  private static final DescribedPredicate<JavaAccess<?>> ASKS_THE_MACHINE =
-      new DescribedPredicate<>("a locale, time zone or charset that nobody names") {
+  private static final DescribedPredicate<JavaAccess<?>> USES_PLATFORM_DEFAULT =
+      new DescribedPredicate<>("the default locale, time zone or charset is used") {
         @Override
         public boolean test(JavaAccess<?> access) {
           return access.getTarget() instanceof CodeUnitAccessTarget target
               && target.getRawParameterTypes().stream()
-                  .noneMatch(type -> GIVEN.contains(type.getFullName()))
-              && (ASKING.stream().anyMatch(asking -> asking.matches(target)) || decodes(target));
+                  .noneMatch(type -> EXPLICIT_TYPES.contains(type.getFullName()))
+              && (DEFAULTING_CALLS.stream().anyMatch(pattern -> pattern.matches(target))
+                  || decodes(target));
         }
       };
 
@@ -77,8 +79,8 @@ class MachineDefaultsTest {
   private static final ArchRule RULE =
       noClasses()
           .should()
-          .accessTargetWhere(ASKS_THE_MACHINE)
-          .because("it has to work alike everywhere: name it");
+          .accessTargetWhere(USES_PLATFORM_DEFAULT)
+          .because("behaviour must not depend on the machine");
 
   @Test
   void productionCodeSpecifiesLocaleTimeZoneAndCharset() {
@@ -96,7 +98,7 @@ class MachineDefaultsTest {
   }
 
   /** Violates the rule by formatting with the default locale. */
-  static final class Careless {
+  static final class UsesDefaultLocale {
     String fileName(int number) {
       return String.format("%06d", number);
     }
@@ -104,8 +106,9 @@ class MachineDefaultsTest {
 
   @Test
   void useOfAPlatformDefaultIsDetected() {
-    assertThatThrownBy(() -> RULE.check(new ClassFileImporter().importClasses(Careless.class)))
+    assertThatThrownBy(
+            () -> RULE.check(new ClassFileImporter().importClasses(UsesDefaultLocale.class)))
         .isInstanceOf(AssertionError.class)
-        .hasMessageContaining("Careless.fileName(int)");
+        .hasMessageContaining("UsesDefaultLocale.fileName(int)");
   }
 }

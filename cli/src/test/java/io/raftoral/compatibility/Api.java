@@ -51,7 +51,7 @@ final class Api {
           "io/raftoral/workflow/NodeSettings");
 
   /** Internal classes that users' woven class files, command lines and build files refer to. */
-  private static final List<String> BUILT_IN =
+  private static final List<String> USED_BY_BUILDS =
       List.of(
           "io/raftoral/workflow/weave/Bootstraps",
           "io/raftoral/workflow/weave/EffectMethod",
@@ -65,7 +65,7 @@ final class Api {
 
   /** Returns a jar of stubs of a release's core API. */
   static byte[] of(List<Path> jars) {
-    return of(jars, BUILT_IN, PACKAGES);
+    return of(jars, USED_BY_BUILDS, PACKAGES);
   }
 
   /** Returns stubs of a release's Spring Boot API, which may be empty. */
@@ -107,7 +107,7 @@ final class Api {
   }
 
   /** Returns stubs of the current versions of the classes in an older stub jar. */
-  static byte[] today(byte[] older) {
+  static byte[] current(byte[] older) {
     return ApiStubs.jar(Api.class.getClassLoader(), StubJar.names(older));
   }
 }

@@ -54,11 +54,11 @@ final class ApiStubs {
   private static final Pattern OWN_CLASS = Pattern.compile("L(io/raftoral/[\\w/$]+)");
 
   /** A fixed timestamp for ZIP entries, which makes archives reproducible. */
-  static final LocalDateTime ANY_TIME = LocalDateTime.of(1980, 1, 1, 0, 0);
+  static final LocalDateTime FIXED_TIME = LocalDateTime.of(1980, 1, 1, 0, 0);
 
   private final ClassLoader classes;
   private final Map<String, byte[]> stubs = new TreeMap<>();
-  private final Deque<String> wanted = new ArrayDeque<>();
+  private final Deque<String> pending = new ArrayDeque<>();
 
   private ApiStubs(ClassLoader classes) {
     this.classes = classes;
@@ -70,9 +70,9 @@ final class ApiStubs {
    */
   static byte[] jar(ClassLoader classes, Collection<String> names) {
     ApiStubs api = new ApiStubs(classes);
-    names.forEach(api::wantIfVisible);
-    while (!api.wanted.isEmpty()) {
-      api.add(api.wanted.remove());
+    names.forEach(api::enqueueIfVisible);
+    while (!api.pending.isEmpty()) {
+      api.add(api.pending.remove());
     }
     return zip(api.stubs);
   }
@@ -93,17 +93,17 @@ final class ApiStubs {
         .superclass()
         .map(ClassEntry::asInternalName)
         .filter(ApiStubs::isOwn)
-        .ifPresent(wanted::add);
+        .ifPresent(pending::add);
     model.interfaces().stream()
         .map(ClassEntry::asInternalName)
         .filter(ApiStubs::isOwn)
-        .forEach(wanted::add);
-    mentioned(PARSER.parse(stub)).forEach(this::wantIfVisible);
+        .forEach(pending::add);
+    referencedTypes(PARSER.parse(stub)).forEach(this::enqueueIfVisible);
   }
 
-  private void wantIfVisible(String name) {
+  private void enqueueIfVisible(String name) {
     if (isVisible(name)) {
-      wanted.add(name);
+      pending.add(name);
     }
   }
 
@@ -139,7 +139,7 @@ final class ApiStubs {
     return name.startsWith("io/raftoral/");
   }
 
-  private static Set<String> mentioned(ClassModel stub) {
+  private static Set<String> referencedTypes(ClassModel stub) {
     Set<String> names = new TreeSet<>();
     List<String> types = new ArrayList<>();
     stub.findAttribute(Attributes.signature())
@@ -194,7 +194,7 @@ final class ApiStubs {
                   builder.with(element);
               case InnerClassesAttribute _, RuntimeVisibleAnnotationsAttribute _ ->
                   builder.with(element);
-              case MethodModel method when isSeen(method.flags()) ->
+              case MethodModel method when isApiMember(method.flags()) ->
                   builder.withMethod(
                       method.methodName(),
                       method.methodType(),
@@ -210,7 +210,7 @@ final class ApiStubs {
                                   default -> {} // code, and what belongs to it
                                 }
                               }));
-              case FieldModel field when isSeen(field.flags()) ->
+              case FieldModel field when isApiMember(field.flags()) ->
                   builder.withField(
                       field.fieldName(),
                       field.fieldType(),
@@ -231,7 +231,7 @@ final class ApiStubs {
         });
   }
 
-  private static boolean isSeen(AccessFlags flags) {
+  private static boolean isApiMember(AccessFlags flags) {
     return (flags.has(AccessFlag.PUBLIC) || flags.has(AccessFlag.PROTECTED))
         && !flags.has(AccessFlag.SYNTHETIC);
   }
@@ -241,7 +241,7 @@ final class ApiStubs {
     try (ZipOutputStream out = new ZipOutputStream(bytes)) {
       for (Map.Entry<String, byte[]> stub : stubs.entrySet()) {
         ZipEntry entry = new ZipEntry(stub.getKey() + ".class");
-        entry.setTimeLocal(ANY_TIME);
+        entry.setTimeLocal(FIXED_TIME);
         out.putNextEntry(entry);
         out.write(stub.getValue());
         out.closeEntry();

@@ -19,18 +19,18 @@ class ApiTest {
 
   static List<Release> releasesWithIntegrations() {
     return Release.all().stream()
-        .filter(release -> Files.exists(release.kept("integrations.jar")))
+        .filter(release -> Files.exists(release.fixture("integrations.jar")))
         .toList();
   }
 
   @ParameterizedTest
   @MethodSource("releases")
   void theReleasedApiRemainsCompatible(Release release) throws IOException {
-    byte[] before = Files.readAllBytes(release.kept("api.jar"));
+    byte[] before = Files.readAllBytes(release.fixture("api.jar"));
 
-    assertThat(ApiDifferences.between(before, Api.today(before)))
+    assertThat(ApiDifferences.between(before, Api.current(before)))
         .as(
-            "what would break programs of release %s; give back what is missing, and see docs/compatibility.md",
+            "what would break programs of release %s; restore what is missing, and see docs/compatibility.md",
             release)
         .isEmpty();
   }
@@ -38,9 +38,9 @@ class ApiTest {
   @ParameterizedTest
   @MethodSource("releasesWithIntegrations")
   void theReleasedTransactionAndAgentApisRemainCompatible(Release release) throws IOException {
-    byte[] before = Files.readAllBytes(release.kept("integrations.jar"));
+    byte[] before = Files.readAllBytes(release.fixture("integrations.jar"));
 
-    assertThat(ApiDifferences.between(before, Api.today(before)))
+    assertThat(ApiDifferences.between(before, Api.current(before)))
         .as("what would break programs of release %s", release)
         .isEmpty();
   }

@@ -22,15 +22,15 @@ class CommandsTest {
   @ParameterizedTest
   @MethodSource("releases")
   void releasedCommandsAndOptionsStillExist(Release release) throws IOException {
-    Map<String, Synopsis> today =
+    Map<String, Synopsis> current =
         CommandSynopses.all().stream()
             .map(Synopsis::parse)
             .collect(Collectors.toMap(Synopsis::command, Function.identity()));
 
-    for (String line : Files.readAllLines(release.kept("commands.txt"))) {
+    for (String line : Files.readAllLines(release.fixture("commands.txt"))) {
       Synopsis before = Synopsis.parse(line);
-      Synopsis now = today.get(before.command());
-      assertThat(now == null ? List.of(before.command() + " is gone") : now.breaks(before))
+      Synopsis now = current.get(before.command());
+      assertThat(now == null ? List.of(before.command() + " is gone") : now.breakingChanges(before))
           .isEmpty();
     }
   }
@@ -45,10 +45,13 @@ class CommandsTest {
         "raftoral x [-h] [--json] --id=NAME ID TYPE           | took [ID] and now takes [ID, TYPE]",
         "raftoral x [-h] [--json] --id=NAME                   | took [ID] and now takes []",
       })
-  void breakingChangesAreDetected(String today, String problem) {
+  void breakingChangesAreDetected(String current, String problem) {
     Synopsis before = Synopsis.parse("raftoral x [-h] [--json] --id=NAME ID");
 
-    assertThat(Synopsis.parse(today).breaks(before)).singleElement().asString().contains(problem);
+    assertThat(Synopsis.parse(current).breakingChanges(before))
+        .singleElement()
+        .asString()
+        .contains(problem);
   }
 
   @Test
@@ -59,7 +62,7 @@ class CommandsTest {
     assertThat(
             Synopsis.parse(
                     "raftoral x [-hV] [--json] [--more] [--id=NAME] (--backup=FILE | --data=DIR) ID [TYPE]")
-                .breaks(before))
+                .breakingChanges(before))
         .isEmpty();
   }
 }

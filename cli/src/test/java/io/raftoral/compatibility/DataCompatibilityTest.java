@@ -33,23 +33,23 @@ class DataCompatibilityTest {
   @MethodSource("directories")
   void anOldDataDirectoryOpensAndItsRunsFinishWithTheSameResults(Release release, String data)
       throws IOException {
-    Zip.extract(release.kept(data), directory);
+    Zip.extract(release.fixture(data), directory);
 
-    try (Program program = new Program(release);
+    try (FixtureProgram program = new FixtureProgram(release);
         RaftoralNode node = program.node(directory).start()) {
-      assertThat(program.picture(node.client()))
-          .containsAll(Files.readAllLines(release.kept("picture.txt")));
-      assertThat(program.ends(node.client())).isEqualTo(Ends.kept(release));
+      assertThat(program.visibleState(node.client()))
+          .containsAll(Files.readAllLines(release.fixture("picture.txt")));
+      assertThat(program.ends(node.client())).isEqualTo(RunOutcomes.fixture(release));
     }
   }
 
   @ParameterizedTest
   @MethodSource("releases")
   void anOldBackupIsRestoredAndItsRunsFinishWithTheSameResults(Release release) throws IOException {
-    try (Program program = new Program(release)) {
-      program.node(directory).restore(release.kept("state.backup"));
+    try (FixtureProgram program = new FixtureProgram(release)) {
+      program.node(directory).restore(release.fixture("state.backup"));
       try (RaftoralNode node = program.node(directory).start()) {
-        assertThat(program.ends(node.client())).isEqualTo(Ends.kept(release));
+        assertThat(program.ends(node.client())).isEqualTo(RunOutcomes.fixture(release));
       }
     }
   }
@@ -57,12 +57,12 @@ class DataCompatibilityTest {
   @ParameterizedTest
   @MethodSource("releases")
   void anOldProgramRunsWithoutRecompiling(Release release) throws IOException {
-    try (Program program = new Program(release);
+    try (FixtureProgram program = new FixtureProgram(release);
         RaftoralNode node = program.node(directory).start()) {
       program.open(node.client(), "today ", 0);
 
-      assertThat(Ends.statuses(program.finish(node.client(), "today ")))
-          .isEqualTo(Ends.statuses(release, "today "));
+      assertThat(RunOutcomes.statuses(program.finish(node.client(), "today ")))
+          .isEqualTo(RunOutcomes.statuses(release, "today "));
     }
   }
 }

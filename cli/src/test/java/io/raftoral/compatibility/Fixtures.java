@@ -31,19 +31,21 @@ final class Fixtures {
 
   /** Writes the fixtures of the release's Java API, commands, meters, HTTP API and properties. */
   void writeApi() throws IOException, InterruptedException {
-    Files.write(release.kept("api.jar"), Api.of(release.jars()));
-    Path here = Jvm.testClasses();
+    Files.write(release.fixture("api.jar"), Api.of(release.jars()));
+    Path testClasses = Jvm.testClasses();
     String synopses =
         Jvm.run(
-            directory, Jvm.command(Jvm.classPath(release), here, CommandSynopses.class.getName()));
+            directory,
+            Jvm.command(Jvm.classPath(release), testClasses, CommandSynopses.class.getName()));
     // bench and simulate are development tools without a compatibility guarantee.
     Files.write(
-        release.kept("commands.txt"),
+        release.fixture("commands.txt"),
         synopses.lines().filter(line -> !line.matches("raftoral (bench|simulate).*")).toList());
     String meters =
-        Jvm.run(directory, Jvm.command(Jvm.classPath(release), here, Meters.class.getName()));
+        Jvm.run(
+            directory, Jvm.command(Jvm.classPath(release), testClasses, Meters.class.getName()));
     Files.write(
-        release.kept("meters.txt"),
+        release.fixture("meters.txt"),
         meters.lines().filter(line -> line.startsWith(Meters.NAME)).toList());
     writeStubs(Api.forSpring(release.jars()), "spring.jar");
     writeStubs(Api.forIntegrations(release.jars()), "integrations.jar");
@@ -51,14 +53,15 @@ final class Fixtures {
     writeLines(SpringTest.PROPERTIES, SpringTest::properties, "properties.txt");
   }
 
-  private void writeStubs(byte[] stubs, String kept) throws IOException {
+  private void writeStubs(byte[] stubs, String fixture) throws IOException {
     if (!StubJar.names(stubs).isEmpty()) {
-      Files.write(release.kept(kept), stubs);
+      Files.write(release.fixture(fixture), stubs);
     }
   }
 
   /** Keeps the lines of a resource from every jar that has it. */
-  private void writeLines(String resource, Function<byte[], Collection<String>> lines, String kept)
+  private void writeLines(
+      String resource, Function<byte[], Collection<String>> lines, String fixture)
       throws IOException {
     List<String> all = new ArrayList<>();
     for (Path jar : release.jars()) {
@@ -70,7 +73,7 @@ final class Fixtures {
       }
     }
     if (!all.isEmpty()) {
-      Files.write(release.kept(kept), all);
+      Files.write(release.fixture(fixture), all);
     }
   }
 
@@ -89,7 +92,7 @@ final class Fixtures {
                 classes.toString(),
                 "-cp",
                 jars));
-    try (Stream<Path> sources = Files.walk(release.kept("program"))) {
+    try (Stream<Path> sources = Files.walk(release.fixture("program"))) {
       sources
           .map(Path::toString)
           .filter(name -> name.endsWith(".java"))
@@ -97,13 +100,13 @@ final class Fixtures {
           .forEach(compile::add);
     }
     Jvm.run(directory, compile);
-    Path apart = Files.createDirectories(woven.resolve("shop")).resolve("woven");
-    Files.move(classes.resolve("shop/woven"), apart);
+    Path toWeave = Files.createDirectories(woven.resolve("shop")).resolve("woven");
+    Files.move(classes.resolve("shop/woven"), toWeave);
     Jvm.run(
         directory,
         Jvm.command(jars, classes, "io.raftoral.workflow.weave.WeaveMain", woven.toString()));
-    Files.move(apart, classes.resolve("shop/woven"));
-    Zip.pack(classes, Program.jar(release));
+    Files.move(toWeave, classes.resolve("shop/woven"));
+    Zip.pack(classes, FixtureProgram.jar(release));
   }
 
   /** Archives the directory of a crashed Raft server, for each log store. */
@@ -114,8 +117,8 @@ final class Fixtures {
           directory,
           Jvm.command(
               Jvm.classPath(release),
-              Program.jar(release),
-              Program.SERVER_MAIN,
+              FixtureProgram.jar(release),
+              FixtureProgram.SERVER_MAIN,
               data.toString(),
               store.name()));
       Zip.pack(data, release.serverDirectory(store));
@@ -124,22 +127,25 @@ final class Fixtures {
 
   /** Archives data with open runs, and records the outcomes that the release produces for them. */
   void writeData() throws IOException, InterruptedException {
-    Path left = Files.createDirectory(directory.resolve("left"));
+    Path output = Files.createDirectory(directory.resolve("left"));
     String jars = Jvm.classPath(release);
     Jvm.run(
         directory,
-        Jvm.command(jars, Program.jar(release), "shop.Fixture", "leave", left.toString()));
-    try (Stream<Path> found = Files.list(left)) {
+        Jvm.command(jars, FixtureProgram.jar(release), "shop.Fixture", "leave", output.toString()));
+    try (Stream<Path> found = Files.list(output)) {
       for (Path data : found.filter(Files::isDirectory).toList()) {
-        Zip.pack(data, release.kept(data.getFileName() + ".zip"));
+        Zip.pack(data, release.fixture(data.getFileName() + ".zip"));
       }
     }
     for (String file : List.of("picture.txt", "state.backup")) {
-      Files.copy(left.resolve(file), release.kept(file), StandardCopyOption.REPLACE_EXISTING);
+      Files.copy(output.resolve(file), release.fixture(file), StandardCopyOption.REPLACE_EXISTING);
     }
     Jvm.run(
-        directory, Jvm.command(jars, Program.jar(release), "shop.Fixture", "end", left.toString()));
+        directory,
+        Jvm.command(jars, FixtureProgram.jar(release), "shop.Fixture", "end", output.toString()));
     Files.copy(
-        left.resolve("ends.txt"), release.kept("ends.txt"), StandardCopyOption.REPLACE_EXISTING);
+        output.resolve("ends.txt"),
+        release.fixture("ends.txt"),
+        StandardCopyOption.REPLACE_EXISTING);
   }
 }

@@ -46,11 +46,11 @@ final class HttpInterface {
   }
 
   /** Returns the breaking changes: removed elements and new requirements. */
-  static List<String> breaks(Collection<String> before, Collection<String> now) {
-    List<String> breaks = new ArrayList<>();
+  static List<String> breakingChanges(Collection<String> before, Collection<String> now) {
+    List<String> breakingChanges = new ArrayList<>();
     before.stream()
         .filter(line -> !line.contains(" needs ") && !now.contains(line))
-        .forEach(line -> breaks.add("gone: " + line));
+        .forEach(line -> breakingChanges.add("gone: " + line));
     Set<String> operations =
         before.stream().map(HttpInterface::operation).collect(Collectors.toSet());
     now.stream()
@@ -59,9 +59,9 @@ final class HttpInterface {
                 line.contains(" needs ")
                     && operations.contains(operation(line))
                     && !before.contains(line))
-        .filter(line -> before.stream().anyMatch(known -> known.startsWith(holder(line))))
-        .forEach(line -> breaks.add("new: " + line));
-    return breaks;
+        .filter(line -> before.stream().anyMatch(known -> known.startsWith(parentPrefix(line))))
+        .forEach(line -> breakingChanges.add("new: " + line));
+    return breakingChanges;
   }
 
   private static String operation(String line) {
@@ -73,10 +73,10 @@ final class HttpInterface {
    * Returns the line prefix of a required element's parent. A requirement inside a new, optional
    * parent breaks no client.
    */
-  private static String holder(String need) {
-    String part = need.substring(need.lastIndexOf(' ') + 1);
+  private static String parentPrefix(String requirement) {
+    String part = requirement.substring(requirement.lastIndexOf(' ') + 1);
     int dot = part.lastIndexOf('.');
-    return operation(need)
+    return operation(requirement)
         + (part.startsWith("body.") ? " takes " + part.substring(0, dot) + " " : " ");
   }
 
@@ -87,7 +87,7 @@ final class HttpInterface {
     for (JsonNode each : parameters) {
       JsonNode parameter = resolved(each);
       String name = parameter.path("in").asString() + "." + parameter.path("name").asString();
-      addTaken(
+      addRequestElement(
           operation,
           name,
           parameter.path("required").asBoolean(false),
@@ -96,24 +96,28 @@ final class HttpInterface {
     }
     JsonNode body = resolved(described.path("requestBody"));
     for (Map.Entry<String, JsonNode> content : body.path("content").properties()) {
-      addTaken(
+      addRequestElement(
           operation,
           "body",
           body.path("required").asBoolean(false),
           content.getValue().path("schema"),
           new HashSet<>());
     }
-    for (Map.Entry<String, JsonNode> answer : described.path("responses").properties()) {
+    for (Map.Entry<String, JsonNode> response : described.path("responses").properties()) {
       for (Map.Entry<String, JsonNode> content :
-          resolved(answer.getValue()).path("content").properties()) {
-        String answers = operation + " answers " + answer.getKey() + " " + content.getKey();
-        addGiven(answers, "", content.getValue().path("schema"), new HashSet<>());
+          resolved(response.getValue()).path("content").properties()) {
+        String prefix = operation + " answers " + response.getKey() + " " + content.getKey();
+        addResponseElement(prefix, "", content.getValue().path("schema"), new HashSet<>());
       }
     }
   }
 
-  private void addTaken(
-      String operation, String name, boolean required, JsonNode declared, Set<String> above) {
+  private void addRequestElement(
+      String operation,
+      String name,
+      boolean required,
+      JsonNode declared,
+      Set<String> enclosingSchemas) {
     if (required) {
       lines.add(operation + " needs " + name);
     }
@@ -123,7 +127,7 @@ final class HttpInterface {
     for (JsonNode value : schema.path("enum")) {
       lines.add(operation + " takes " + name + " = " + value.asString());
     }
-    if (!reference.isEmpty() && !above.add(reference)) {
+    if (!reference.isEmpty() && !enclosingSchemas.add(reference)) {
       return; // a recursive schema
     }
     for (Map.Entry<String, JsonNode> property : schema.path("properties").properties()) {
@@ -132,37 +136,39 @@ final class HttpInterface {
               .path("required")
               .valueStream()
               .anyMatch(each -> each.asString().equals(property.getKey()));
-      addTaken(operation, name + "." + property.getKey(), needed, property.getValue(), above);
+      addRequestElement(
+          operation, name + "." + property.getKey(), needed, property.getValue(), enclosingSchemas);
     }
     if (schema.has("items")) {
-      addTaken(operation, name + "[]", false, schema.path("items"), above);
+      addRequestElement(operation, name + "[]", false, schema.path("items"), enclosingSchemas);
     }
-    above.remove(reference);
+    enclosingSchemas.remove(reference);
   }
 
-  private void addGiven(String answers, String name, JsonNode declared, Set<String> above) {
+  private void addResponseElement(
+      String prefix, String name, JsonNode declared, Set<String> enclosingSchemas) {
     String reference = declared.path("$ref").asString("");
     JsonNode schema = resolved(declared);
-    lines.add((answers + " " + name + " " + type(schema)).replace("  ", " "));
-    if (!reference.isEmpty() && !above.add(reference)) {
+    lines.add((prefix + " " + name + " " + type(schema)).replace("  ", " "));
+    if (!reference.isEmpty() && !enclosingSchemas.add(reference)) {
       return; // a recursive schema
     }
     for (Map.Entry<String, JsonNode> property : schema.path("properties").properties()) {
-      addGiven(
-          answers,
+      addResponseElement(
+          prefix,
           (name.isEmpty() ? "" : name + ".") + property.getKey(),
           property.getValue(),
-          above);
+          enclosingSchemas);
     }
     if (schema.has("items")) {
-      addGiven(answers, name + "[]", schema.path("items"), above);
+      addResponseElement(prefix, name + "[]", schema.path("items"), enclosingSchemas);
     }
     for (String choice : List.of("oneOf", "allOf", "anyOf")) {
       for (JsonNode part : schema.path(choice)) {
-        addGiven(answers, name, part, above);
+        addResponseElement(prefix, name, part, enclosingSchemas);
       }
     }
-    above.remove(reference);
+    enclosingSchemas.remove(reference);
   }
 
   private static String type(JsonNode schema) {

@@ -31,18 +31,19 @@ class HttpInterfaceTest {
 
   static List<Release> releases() {
     return Release.all().stream()
-        .filter(release -> Files.exists(release.kept("http.txt")))
+        .filter(release -> Files.exists(release.fixture("http.txt")))
         .toList();
   }
 
   @ParameterizedTest
   @MethodSource("releases")
   void releasedPathsAndFieldsStillExist(Release release) throws IOException {
-    try (InputStream today =
+    try (InputStream current =
         Objects.requireNonNull(HttpInterface.class.getResourceAsStream("/" + HttpInterface.FILE))) {
-      List<String> before = Files.readAllLines(release.kept("http.txt"));
+      List<String> before = Files.readAllLines(release.fixture("http.txt"));
 
-      assertThat(HttpInterface.breaks(before, HttpInterface.lines(today.readAllBytes()))).isEmpty();
+      assertThat(HttpInterface.breakingChanges(before, HttpInterface.lines(current.readAllBytes())))
+          .isEmpty();
     }
   }
 
@@ -58,28 +59,29 @@ class HttpInterfaceTest {
         "in: query, schema     | in: query, required: true, schema | new: POST /runs needs query.wait",
       })
   void breakingChangesAreDetected(String old, String changed, String problem) {
-    assertThat(breaks(old, changed)).contains(problem);
+    assertThat(breakingChanges(old, changed)).contains(problem);
   }
 
   @Test
   void additionsAreCompatible() {
-    assertThat(breaks("id: {type: string}", "id: {type: string}, at: {type: string}")).isEmpty();
-    assertThat(breaks("[NEW, ANY]", "[NEW, ANY, OLD]")).isEmpty();
+    assertThat(breakingChanges("id: {type: string}", "id: {type: string}, at: {type: string}"))
+        .isEmpty();
+    assertThat(breakingChanges("[NEW, ANY]", "[NEW, ANY, OLD]")).isEmpty();
     assertThat(
-            breaks(
+            breakingChanges(
                 "{how: ",
                 "{at: {type: object, required: [day], properties: {day: {type: string}}}, how: "))
         .isEmpty();
     assertThat(
-            breaks(
+            breakingChanges(
                 "  /runs:",
                 "  /more: {get: {parameters: [{name: id, in: query, required: true}]}}\n  /runs:"))
         .isEmpty();
   }
 
-  private static List<String> breaks(String old, String changed) {
+  private static List<String> breakingChanges(String old, String changed) {
     assertThat(BEFORE).contains(old);
-    return HttpInterface.breaks(
+    return HttpInterface.breakingChanges(
         HttpInterface.lines(BEFORE.getBytes(UTF_8)),
         HttpInterface.lines(BEFORE.replace(old, changed).getBytes(UTF_8)));
   }

@@ -22,6 +22,7 @@ class MetersTest {
   @MethodSource("releases")
   void metersKeepTheirNamesUnitsAndTags(Release release, @TempDir Path directory)
       throws IOException {
-    assertThat(Meters.all(directory)).containsAll(Files.readAllLines(release.kept("meters.txt")));
+    assertThat(Meters.all(directory))
+        .containsAll(Files.readAllLines(release.fixture("meters.txt")));
   }
 }

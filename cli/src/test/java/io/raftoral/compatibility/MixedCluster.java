@@ -51,7 +51,10 @@ final class MixedCluster extends ClusterProcesses {
     client = RaftoralClient.connect(addresses(), TIMEOUT);
     String old = Jvm.classPath(release) + File.pathSeparator + Jvm.testClasses();
     for (String name : NAMES) {
-      start(name, old, owners == Owners.LEADER ? Program.MAIN : ShopWithOwners.class.getName());
+      start(
+          name,
+          old,
+          owners == Owners.LEADER ? FixtureProgram.MAIN : ShopWithOwners.class.getName());
     }
     awaitReady(NAMES);
     // A node that misses the bootstrap cannot vote at first, so no other node may stop yet.
@@ -75,15 +78,15 @@ final class MixedCluster extends ClusterProcesses {
 
   /** Starts a node on the release's jars, without waiting until it is ready. */
   ChildProcess startOld(String name) throws IOException {
-    return start(name, Jvm.classPath(release), Program.MAIN);
+    return start(name, Jvm.classPath(release), FixtureProgram.MAIN);
   }
 
-  void startToday(String name) throws IOException, InterruptedException {
-    start(name, ChildJvm.CLASS_PATH, Program.MAIN).awaitReady();
+  void startCurrent(String name) throws IOException, InterruptedException {
+    start(name, ChildJvm.CLASS_PATH, FixtureProgram.MAIN).awaitReady();
   }
 
   /** Starts a node on the current code with {@code Owners.EVERY_NODE}. */
-  void startWithOwners(String name) throws IOException, InterruptedException {
+  void startWithEveryNodeOwnership(String name) throws IOException, InterruptedException {
     start(name, ChildJvm.CLASS_PATH, ShopWithOwners.class.getName()).awaitReady();
   }
 
@@ -145,7 +148,7 @@ final class MixedCluster extends ClusterProcesses {
   }
 
   /** Runs the release's client against every feature, and returns each run's outcome. */
-  Map<String, String> serveOldClient(String prefix) throws IOException, InterruptedException {
+  Map<String, String> runOldClient(String prefix) throws IOException, InterruptedException {
     List<String> arguments = new ArrayList<>(List.of(prefix));
     arguments.addAll(addresses());
     String output =
@@ -153,7 +156,7 @@ final class MixedCluster extends ClusterProcesses {
             directory(),
             Jvm.command(
                 Jvm.classPath(release),
-                Program.jar(release),
+                FixtureProgram.jar(release),
                 "shop.Customer",
                 arguments.toArray(String[]::new)));
     String mark = "end of ";
@@ -176,7 +179,7 @@ final class MixedCluster extends ClusterProcesses {
 
   private ChildProcess start(String name, String classPath, String main) throws IOException {
     String[] arguments = {name, address(name), peers(), data(name).toString()};
-    return launch(name, Jvm.command(classPath, Program.jar(release), main, arguments));
+    return launch(name, Jvm.command(classPath, FixtureProgram.jar(release), main, arguments));
   }
 
   @Override

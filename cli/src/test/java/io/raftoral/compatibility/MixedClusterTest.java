@@ -42,7 +42,7 @@ class MixedClusterTest {
   }
 
   /** Returns the releases whose leaders let a node rejoin after it lost its data. */
-  static List<Release> releasesThatKnowLostData() {
+  static List<Release> releasesThatSupportRejoining() {
     return releases().stream().filter(release -> !release.equals(FIRST)).toList();
   }
 
@@ -57,9 +57,9 @@ class MixedClusterTest {
   @ParameterizedTest
   @MethodSource("releases")
   void nodesAreUpgradedOneByOneWithOpenRunsAndUnderLoad(Release release) throws Exception {
-    try (Program program = new Program(release);
+    try (FixtureProgram program = new FixtureProgram(release);
         MixedCluster cluster = new MixedCluster(release, directory);
-        Load load = new Load(cluster.client())) {
+        BackgroundWorkload load = new BackgroundWorkload(cluster.client())) {
       program.open(cluster.client(), "0 ", PAUSE_SECONDS);
       String leader = cluster.leader();
       List<String> followers =
@@ -67,38 +67,38 @@ class MixedClusterTest {
       String last = followers.getLast();
 
       cluster.process(followers.getFirst()).terminate();
-      cluster.startToday(followers.getFirst());
-      goBackAndForth(cluster, load, followers.getFirst());
-      openMore(program, cluster, load, "1 ");
+      cluster.startCurrent(followers.getFirst());
+      rollBackAndUpgradeAgain(cluster, load, followers.getFirst());
+      startMoreRuns(program, cluster, load, "1 ");
 
       cluster.process(leader).kill();
-      cluster.startToday(leader);
+      cluster.startCurrent(leader);
       if (cluster.leader().equals(last)) {
         cluster.process(last).kill();
         assertThat(cluster.leader()).isNotEqualTo(last);
         cluster.startOld(last).awaitReady();
       }
-      openMore(program, cluster, load, "2 ");
+      startMoreRuns(program, cluster, load, "2 ");
 
       cluster.process(last).terminate();
-      cluster.startToday(last);
-      openMore(program, cluster, load, "3 ");
+      cluster.startCurrent(last);
+      startMoreRuns(program, cluster, load, "3 ");
 
       boolean newest = release.equals(Release.previous());
       if (newest) {
-        switchOwnersOn(cluster, load);
+        enableEveryNodeOwnership(cluster, load);
       }
       assertThatRunsEndAsInTheRelease(release, program, cluster, "0 ", "2 ");
       if (newest) {
-        switchOwnersOff(cluster, load);
+        restoreLeaderOwnership(cluster, load);
       }
       assertThatRunsEndAsInTheRelease(release, program, cluster, "1 ", "3 ");
       assertThat(load.end()).isEmpty();
       assertThat(load.done()).isPositive();
       cluster.awaitEqualStates();
-      assertThat(Ends.statuses(cluster.serveOldClient("old ")))
-          .isEqualTo(Ends.statuses(release, "old "));
-      assertThatTheOldReleaseStopsAndTodaysGoesOn(cluster);
+      assertThat(RunOutcomes.statuses(cluster.runOldClient("old ")))
+          .isEqualTo(RunOutcomes.statuses(release, "old "));
+      assertRollbackIsRejectedWithoutDamage(cluster);
     }
   }
 
@@ -106,9 +106,9 @@ class MixedClusterTest {
   @Test
   void nodesThatEachOwnAShareAreUpgradedOneByOneUnderLoad() throws Exception {
     Release release = Release.previous();
-    try (Program program = new Program(release);
+    try (FixtureProgram program = new FixtureProgram(release);
         MixedCluster cluster = new MixedCluster(release, directory, Owners.EVERY_NODE);
-        Load load = new Load(cluster.client())) {
+        BackgroundWorkload load = new BackgroundWorkload(cluster.client())) {
       program.open(cluster.client(), "0 ", PAUSE_SECONDS);
       for (String name : MixedCluster.NAMES) {
         if (name.equals("n2")) {
@@ -116,10 +116,10 @@ class MixedClusterTest {
         } else {
           cluster.process(name).terminate();
         }
-        cluster.startWithOwners(name);
+        cluster.startWithEveryNodeOwnership(name);
         cluster.awaitEachNode(
             "a share for each node", node -> node.share() > 0.9 / MixedCluster.NAMES.size());
-        assertThatAllGoesOn(cluster, load);
+        assertClusterMakesProgress(cluster, load);
       }
 
       assertThatRunsEndAsInTheRelease(release, program, cluster, "0 ");
@@ -127,90 +127,93 @@ class MixedClusterTest {
     }
   }
 
-  private static void switchOwnersOn(MixedCluster cluster, Load load) throws Exception {
+  private static void enableEveryNodeOwnership(MixedCluster cluster, BackgroundWorkload load)
+      throws Exception {
     for (String name : MixedCluster.NAMES) {
-      awaitThatTheLeaderActsForAll(cluster);
+      awaitLeaderOwnsAllRuns(cluster);
       cluster.process(name).terminate();
-      cluster.startWithOwners(name);
+      cluster.startWithEveryNodeOwnership(name);
     }
     cluster.awaitEachNode(
         "a share for each node", node -> node.share() > 0.9 / MixedCluster.NAMES.size());
-    assertThatAllGoesOn(cluster, load);
+    assertClusterMakesProgress(cluster, load);
   }
 
   /** One member without {@code EVERY_NODE} makes the leader own all runs again. */
-  private static void switchOwnersOff(MixedCluster cluster, Load load) throws Exception {
+  private static void restoreLeaderOwnership(MixedCluster cluster, BackgroundWorkload load)
+      throws Exception {
     cluster.process("n1").terminate();
-    cluster.startToday("n1");
-    awaitThatTheLeaderActsForAll(cluster);
-    assertThatAllGoesOn(cluster, load);
+    cluster.startCurrent("n1");
+    awaitLeaderOwnsAllRuns(cluster);
+    assertClusterMakesProgress(cluster, load);
   }
 
-  private static void awaitThatTheLeaderActsForAll(MixedCluster cluster) {
+  private static void awaitLeaderOwnsAllRuns(MixedCluster cluster) {
     cluster.leader();
     cluster.awaitEachNode(
         "all workflows with the leader",
         node -> node.share() == (node.role().equals("leader") ? 1 : 0));
   }
 
-  private static void assertThatAllGoesOn(MixedCluster cluster, Load load) {
+  private static void assertClusterMakesProgress(MixedCluster cluster, BackgroundWorkload load) {
     load.awaitMore(RUNS_UNDER_A_POLICY);
-    load.pausedWhile(cluster::awaitEqualStates);
+    load.runPaused(cluster::awaitEqualStates);
     cluster.assertNothingIsBlocked();
   }
 
   private static void assertThatRunsEndAsInTheRelease(
-      Release release, Program program, MixedCluster cluster, String... prefixes) throws Exception {
+      Release release, FixtureProgram program, MixedCluster cluster, String... prefixes)
+      throws Exception {
     for (String prefix : prefixes) {
-      assertThat(Ends.statuses(program.finish(cluster.client(), prefix)))
-          .isEqualTo(Ends.statuses(release, prefix));
+      assertThat(RunOutcomes.statuses(program.finish(cluster.client(), prefix)))
+          .isEqualTo(RunOutcomes.statuses(release, prefix));
     }
   }
 
-  private static void openMore(Program program, MixedCluster cluster, Load load, String prefix) {
-    load.pausedWhile(cluster::awaitEqualStates);
+  private static void startMoreRuns(
+      FixtureProgram program, MixedCluster cluster, BackgroundWorkload load, String prefix) {
+    load.runPaused(cluster::awaitEqualStates);
     program.open(cluster.client(), prefix, 0);
     assertThat(cluster.queryEachNode(prefix + "account", "double")).containsOnly(24);
-    load.pausedWhile(cluster::awaitEqualStates);
+    load.runPaused(cluster::awaitEqualStates);
     cluster.assertNothingIsBlocked();
   }
 
   /** Rolls a node back and upgrades it again, which must work while any member is still old. */
-  private static void goBackAndForth(MixedCluster cluster, Load load, String name)
-      throws Exception {
+  private static void rollBackAndUpgradeAgain(
+      MixedCluster cluster, BackgroundWorkload load, String name) throws Exception {
     cluster.process(name).terminate();
     cluster.startOld(name).awaitReady();
-    load.pausedWhile(cluster::awaitEqualStates);
+    load.runPaused(cluster::awaitEqualStates);
     cluster.process(name).terminate();
-    cluster.startToday(name);
+    cluster.startCurrent(name);
   }
 
-  private static void assertThatTheOldReleaseStopsAndTodaysGoesOn(MixedCluster cluster)
-      throws Exception {
+  private static void assertRollbackIsRejectedWithoutDamage(MixedCluster cluster) throws Exception {
     cluster.process("n3").terminate();
     ChildProcess old = cluster.startOld("n3");
 
     assertThat(old.awaitExit()).isNotZero();
     assertThat(old.output()).contains("run a release at least as new");
 
-    cluster.startToday("n3");
+    cluster.startCurrent("n3");
     cluster.awaitEqualStates();
   }
 
   @ParameterizedTest
   @MethodSource("releases")
   void oldAndNewNodesReadEachOthersSnapshots(Release release) throws Exception {
-    try (Program program = new Program(release);
+    try (FixtureProgram program = new FixtureProgram(release);
         MixedCluster cluster = new MixedCluster(release, directory)) {
       program.open(cluster.client(), "", 0);
 
-      leaveBehind(cluster, "n3");
-      cluster.startToday("n3");
+      stopUntilSnapshotIsNeeded(cluster, "n3");
+      cluster.startCurrent("n3");
       cluster.awaitEqualStates();
 
       cluster.process("n2").terminate();
-      cluster.startToday("n2");
-      leaveBehind(cluster, "n1");
+      cluster.startCurrent("n2");
+      stopUntilSnapshotIsNeeded(cluster, "n1");
       cluster.startOld("n1").awaitReady();
       cluster.awaitEqualStates();
       cluster.assertNothingIsBlocked();
@@ -218,9 +221,9 @@ class MixedClusterTest {
   }
 
   @ParameterizedTest
-  @MethodSource("releasesThatKnowLostData")
+  @MethodSource("releasesThatSupportRejoining")
   void aNodeThatLostItsDataRejoinsUnderALeaderOfTheOldRelease(Release release) throws Exception {
-    try (Program program = new Program(release);
+    try (FixtureProgram program = new FixtureProgram(release);
         MixedCluster cluster = new MixedCluster(release, directory)) {
       program.open(cluster.client(), "0 ", 0);
       String leader = cluster.leader();
@@ -229,15 +232,15 @@ class MixedClusterTest {
       cluster.process(others.getFirst()).kill();
       cluster.wipe(others.getFirst());
 
-      cluster.startToday(others.getFirst());
+      cluster.startCurrent(others.getFirst());
       cluster.awaitEqualStates();
       assertThat(cluster.leader()).isEqualTo(leader);
 
       cluster.process(others.getLast()).kill();
       cluster.client().start("chance", "meanwhile", "\"x\"");
       cluster.startOld(others.getLast()).awaitReady();
-      assertThat(Ends.statuses(program.finish(cluster.client(), "0 ")))
-          .isEqualTo(Ends.statuses(release, "0 "));
+      assertThat(RunOutcomes.statuses(program.finish(cluster.client(), "0 ")))
+          .isEqualTo(RunOutcomes.statuses(release, "0 "));
     }
   }
 
@@ -247,7 +250,7 @@ class MixedClusterTest {
   @ParameterizedTest(allowZeroInvocations = true)
   @MethodSource("firstRelease")
   void aNodeThatLostItsDataMustWaitUnderALeaderOfTheFirstRelease(Release release) throws Exception {
-    try (Program program = new Program(release);
+    try (FixtureProgram program = new FixtureProgram(release);
         MixedCluster cluster = new MixedCluster(release, directory)) {
       program.open(cluster.client(), "0 ", 0);
       String leader = cluster.leader();
@@ -257,7 +260,7 @@ class MixedClusterTest {
       cluster.process(lost).kill();
       cluster.wipe(lost);
 
-      cluster.startToday(lost);
+      cluster.startCurrent(lost);
       cluster.awaitOutput(lost, "does not vote until it has them");
       cluster.client().start("chance", "meanwhile", "\"x\"");
       assertThat(cluster.status(lost).role()).isEqualTo("learner");
@@ -271,27 +274,28 @@ class MixedClusterTest {
 
       cluster.process(others.getLast()).kill();
       assertThat(cluster.leader())
-          .as("the majority has the one that came back")
+          .as("the quorum includes the node that rejoined")
           .isNotEqualTo(others.getLast());
       cluster.startOld(others.getLast()).awaitReady();
-      assertThat(Ends.statuses(program.finish(cluster.client(), "0 ")))
-          .isEqualTo(Ends.statuses(release, "0 "));
+      assertThat(RunOutcomes.statuses(program.finish(cluster.client(), "0 ")))
+          .isEqualTo(RunOutcomes.statuses(release, "0 "));
     }
   }
 
   /**
    * Stops a node, and writes until the leader has compacted the entries that the node needs next.
    */
-  private static void leaveBehind(MixedCluster cluster, String name) throws Exception {
+  private static void stopUntilSnapshotIsNeeded(MixedCluster cluster, String name)
+      throws Exception {
     cluster.process(name).terminate();
     long last = Inspector.inspect(cluster.data(name), inspector -> log(inspector).lastIndex());
     String input = "\"" + "x".repeat(500_000) + "\"";
-    for (int i = 0; first(cluster, cluster.leader()) <= last + 1; i++) {
+    for (int i = 0; firstLogIndex(cluster, cluster.leader()) <= last + 1; i++) {
       cluster.client().start("chance", "behind-" + name + "-" + i, input);
     }
   }
 
-  private static long first(MixedCluster cluster, String name) {
+  private static long firstLogIndex(MixedCluster cluster, String name) {
     return Inspector.inspect(cluster.data(name), inspector -> log(inspector).firstIndex());
   }
 

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 record Release(String name) {
   private static final Path ROOT =
       Path.of(System.getProperty("raftoral.root", ".")).toAbsolutePath();
-  private static final Path KEPT = ROOT.resolve("cli/src/test/resources/compatibility");
+  private static final Path FIXTURES = ROOT.resolve("cli/src/test/resources/compatibility");
 
   /** The directory of release jars, with one subdirectory per version. */
   private static final Path JARS =
@@ -29,7 +29,7 @@ record Release(String name) {
 
   /** Returns all releases that have fixtures, oldest first. */
   static List<Release> all() {
-    return names(KEPT).map(Release::new).toList();
+    return names(FIXTURES).map(Release::new).toList();
   }
 
   /** The release that main must form a cluster with. */
@@ -55,25 +55,25 @@ record Release(String name) {
   }
 
   /** Returns the path of one of this release's fixtures. */
-  Path kept(String file) {
-    return KEPT.resolve(name).resolve(file);
+  Path fixture(String file) {
+    return FIXTURES.resolve(name).resolve(file);
   }
 
   /** Returns the names of the archived data directories: one per log store, with the same runs. */
   List<String> directories() {
-    return names(KEPT.resolve(name))
+    return names(FIXTURES.resolve(name))
         .filter(file -> file.startsWith("data") && file.endsWith(".zip"))
         .toList();
   }
 
   /** Whether its program uses the standalone Raft server, which release 0.4.0 introduced. */
   boolean hasRaftServer() {
-    return Files.isDirectory(kept("program/ledger"));
+    return Files.isDirectory(fixture("program/ledger"));
   }
 
   /** The archive of a standalone Raft server's data directory. */
   Path serverDirectory(LogStorageType store) {
-    return kept("server-" + store.name().toLowerCase(Locale.ROOT) + ".zip");
+    return fixture("server-" + store.name().toLowerCase(Locale.ROOT) + ".zip");
   }
 
   /** Returns the release's jars, and builds them from the git history if they were not provided. */

@@ -15,26 +15,26 @@ import org.junit.jupiter.params.provider.MethodSource;
  * regenerates those of one release.
  */
 class ReleaseFixturesTest {
-  private static final String MADE_ANEW = "raftoral.compatibility";
+  private static final String REGENERATE_PROPERTY = "raftoral.compatibility";
 
   static List<Release> releases() {
     return Release.withJars();
   }
 
-  static List<Release> madeAnew() {
+  static List<Release> releasesToRegenerate() {
     return Release.all().stream()
-        .filter(release -> release.name().equals(System.getProperty(MADE_ANEW)))
+        .filter(release -> release.name().equals(System.getProperty(REGENERATE_PROPERTY)))
         .toList();
   }
 
   @ParameterizedTest
   @MethodSource("releases")
   void theApiFixtureMatchesTheReleasedJars(Release release) throws IOException {
-    assertThat(Api.of(release.jars())).isEqualTo(Files.readAllBytes(release.kept("api.jar")));
+    assertThat(Api.of(release.jars())).isEqualTo(Files.readAllBytes(release.fixture("api.jar")));
   }
 
   @ParameterizedTest(allowZeroInvocations = true)
-  @MethodSource("madeAnew")
+  @MethodSource("releasesToRegenerate")
   void regeneratesAllFixtures(Release release, @TempDir Path directory) throws Exception {
     Fixtures fixtures = new Fixtures(release, directory);
     fixtures.writeApi();
@@ -44,6 +44,6 @@ class ReleaseFixturesTest {
     }
     fixtures.writeData();
 
-    assertThat(release.kept("ends.txt")).isNotEmptyFile();
+    assertThat(release.fixture("ends.txt")).isNotEmptyFile();
   }
 }

@@ -29,7 +29,7 @@ class ServerDataTest {
       Release release, LogStorageType store, @TempDir Path directory) throws IOException {
     Zip.extract(release.serverDirectory(store), directory);
 
-    try (Program program = new Program(release)) {
+    try (FixtureProgram program = new FixtureProgram(release)) {
       // The second start reads what this release has added to the directory.
       for (int start = 0; start < 2; start++) {
         try (RaftServer server = program.startServer(directory, store)) {

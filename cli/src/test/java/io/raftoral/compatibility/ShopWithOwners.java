@@ -13,7 +13,7 @@ final class ShopWithOwners {
   public static void main(String[] args) throws ReflectiveOperationException, InterruptedException {
     NodeBuilder builder =
         (NodeBuilder)
-            Class.forName(Program.MAIN)
+            Class.forName(FixtureProgram.MAIN)
                 .getMethod("node", String.class, String.class, String.class, Path.class)
                 .invoke(null, args[0], args[1], args[2], Path.of(args[3]));
     RaftoralNode node = builder.owners(Owners.EVERY_NODE).start();

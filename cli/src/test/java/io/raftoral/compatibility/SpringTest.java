@@ -21,7 +21,7 @@ class SpringTest {
 
   static List<Release> releases() {
     return Release.all().stream()
-        .filter(release -> Files.exists(release.kept("spring.jar")))
+        .filter(release -> Files.exists(release.fixture("spring.jar")))
         .toList();
   }
 
@@ -39,16 +39,16 @@ class SpringTest {
   @ParameterizedTest
   @MethodSource("releases")
   void releasedPropertiesStillExist(Release release) throws IOException {
-    List<String> today = new ArrayList<>();
+    List<String> current = new ArrayList<>();
     for (URL metadata :
         Collections.list(SpringTest.class.getClassLoader().getResources(PROPERTIES))) {
       try (InputStream in = metadata.openStream()) {
-        today.addAll(properties(in.readAllBytes()));
+        current.addAll(properties(in.readAllBytes()));
       }
     }
-    assumeTrue(!today.isEmpty(), "the modules for Spring Boot were not built");
+    assumeTrue(!current.isEmpty(), "the modules for Spring Boot were not built");
 
-    assertThat(today).containsAll(Files.readAllLines(release.kept("properties.txt")));
+    assertThat(current).containsAll(Files.readAllLines(release.fixture("properties.txt")));
   }
 
   @ParameterizedTest
@@ -57,8 +57,8 @@ class SpringTest {
     assumeTrue(
         SpringTest.class.getResource("/" + PROPERTIES) != null,
         "the modules for Spring Boot were not built");
-    byte[] before = Files.readAllBytes(release.kept("spring.jar"));
+    byte[] before = Files.readAllBytes(release.fixture("spring.jar"));
 
-    assertThat(ApiDifferences.between(before, Api.today(before))).isEmpty();
+    assertThat(ApiDifferences.between(before, Api.current(before))).isEmpty();
   }
 }

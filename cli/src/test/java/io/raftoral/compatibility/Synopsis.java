@@ -46,7 +46,7 @@ record Synopsis(
   }
 
   /** Returns the changes that would break a script written for {@code before}. */
-  List<String> breaks(Synopsis before) {
+  List<String> breakingChanges(Synopsis before) {
     List<String> problems = new ArrayList<>();
     before.options.forEach(
         (option, takesValue) -> {

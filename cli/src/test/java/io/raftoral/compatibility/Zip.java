@@ -23,10 +23,14 @@ final class Zip {
         Stream<Path> found = Files.walk(directory)) {
       out.setLevel(Deflater.BEST_COMPRESSION);
       List<Path> files =
-          found.filter(Files::isRegularFile).filter(each -> !isTalk(each)).sorted().toList();
+          found
+              .filter(Files::isRegularFile)
+              .filter(each -> !isRocksDbInfoLog(each))
+              .sorted()
+              .toList();
       for (Path each : files) {
         ZipEntry entry = new ZipEntry(directory.relativize(each).toString().replace('\\', '/'));
-        entry.setTimeLocal(ApiStubs.ANY_TIME);
+        entry.setTimeLocal(ApiStubs.FIXED_TIME);
         out.putNextEntry(entry);
         Files.copy(each, out);
         out.closeEntry();
@@ -34,7 +38,7 @@ final class Zip {
     }
   }
 
-  private static boolean isTalk(Path file) {
+  private static boolean isRocksDbInfoLog(Path file) {
     return file.getFileName().toString().matches("LOG(\\.old.*)?");
   }
 

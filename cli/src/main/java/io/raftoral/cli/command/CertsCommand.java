@@ -90,14 +90,14 @@ public final class CertsCommand implements Callable<Integer> {
     }
     try {
       Duration lifetime = Duration.ofDays(days);
-      boolean known = DevelopmentAuthority.exists(out);
+      boolean exists = DevelopmentAuthority.exists(out);
       DevelopmentAuthority authority =
-          known
+          exists
               ? DevelopmentAuthority.open(out)
               : DevelopmentAuthority.create(
                   out, "Raftoral development authority of " + cluster, lifetime.multipliedBy(10));
-      checkEnd(authority.end());
-      screen.line((known ? "using the existing CA " : "created the CA ") + out.resolve("ca.pem"));
+      checkExpiry(authority.expiry());
+      screen.line((exists ? "using the existing CA " : "created the CA ") + out.resolve("ca.pem"));
       for (CertificateIdentity holder : holders) {
         TlsFiles files = authority.issue(holder, lifetime);
         screen.line(
@@ -127,19 +127,19 @@ public final class CertsCommand implements Callable<Integer> {
   }
 
   /** Checks the CA's expiry, which also limits the lifetime of the new certificates. */
-  private void checkEnd(Instant end) {
+  private void checkExpiry(Instant expiry) {
     Instant now = Instant.now();
-    if (now.plus(Duration.ofDays(days)).isAfter(end)) {
-      long left = Duration.between(now, end).toDays();
+    if (now.plus(Duration.ofDays(days)).isAfter(expiry)) {
+      long daysLeft = Duration.between(now, expiry).toDays();
       String authority =
           "the CA "
               + out.resolve("ca.pem")
-              + (left < 1 ? " expired at " : " expires at ")
-              + Times.seconds(end);
+              + (daysLeft < 1 ? " expired at " : " expires at ")
+              + Times.seconds(expiry);
       throw new UsageException(
           authority
               + ", which limits the validity of its certificates: "
-              + (left < 1 ? "" : "use --days " + left + " or less, or ")
+              + (daysLeft < 1 ? "" : "use --days " + daysLeft + " or less, or ")
               + "create a new CA in another directory. Nothing was written");
     }
   }

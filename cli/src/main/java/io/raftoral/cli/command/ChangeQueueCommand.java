@@ -12,7 +12,7 @@ import picocli.CommandLine.Parameters;
 abstract class ChangeQueueCommand implements Callable<Integer> {
   private final Screen screen;
   @Mixin private final ConnectionOptions client;
-  @Mixin private final RevisionOption seen = new RevisionOption();
+  @Mixin private final RevisionOption revision = new RevisionOption();
 
   @Parameters(index = "0", paramLabel = "NAME", description = "The queue's name.")
   private String name = "";
@@ -110,14 +110,14 @@ abstract class ChangeQueueCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    String what;
+    String outcome;
     try (RaftoralClient cluster = client.connect()) {
-      what = change(seen.of(cluster.queues()), name);
+      outcome = change(revision.of(cluster.queues()), name);
     }
     screen.line(
         client.json()
             ? Json.text(Json.object().put("queue", name).put("accepted", true))
-            : name + " " + what);
+            : name + " " + outcome);
     return ExitCode.OK;
   }
 }

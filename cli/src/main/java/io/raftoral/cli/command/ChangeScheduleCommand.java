@@ -19,7 +19,7 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
   @Parameters(index = "0", paramLabel = "ID", description = "The schedule ID.")
   private String id = "";
 
-  @Mixin private final RevisionOption seen = new RevisionOption();
+  @Mixin private final RevisionOption revision = new RevisionOption();
 
   private ChangeScheduleCommand(Screen screen, ConnectionOptions client) {
     this.screen = screen;
@@ -137,14 +137,14 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    String what;
+    String outcome;
     try (RaftoralClient cluster = client.connect()) {
-      what = change(seen.of(cluster.schedules()), id);
+      outcome = change(revision.of(cluster.schedules()), id);
     }
     screen.line(
         client.json()
             ? Json.text(Json.object().put("schedule", id).put("accepted", true))
-            : id + " " + what);
+            : id + " " + outcome);
     return ExitCode.OK;
   }
 }

@@ -30,7 +30,7 @@ public final class ClientCommands {
         .addSubcommand(new ExportCommand(screen, new ConnectionOptions(environment)))
         .addSubcommand(new RestartCommand(screen, new ConnectionOptions(environment)))
         .addSubcommand(new DeleteRunCommand(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new ReplicasCommand.Look(screen, new ConnectionOptions(environment)))
+        .addSubcommand(new ReplicasCommand.Show(screen, new ConnectionOptions(environment)))
         .addSubcommand(new ReplicasCommand.Retry(screen, new ConnectionOptions(environment)))
         .addSubcommand(new ReplicasCommand.Skip(screen, new ConnectionOptions(environment)));
   }
@@ -75,14 +75,18 @@ public final class ClientCommands {
     return new CommandLine(new ClusterGroup())
         .addSubcommand(new StatusCommand(screen, new ConnectionOptions(environment)))
         .addSubcommand(new KeyUsageCommand(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new MemberCommand.AcceptBuild(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new MemberCommand.Add(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new MemberCommand.Move(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new MemberCommand.Promote(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new MemberCommand.Remove(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new MemberCommand.DetachExporter(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new MemberCommand.AttachExporter(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new MemberCommand.SkipExport(screen, new ConnectionOptions(environment)));
+        .addSubcommand(
+            new ChangeClusterCommand.AcceptBuild(screen, new ConnectionOptions(environment)))
+        .addSubcommand(new ChangeClusterCommand.Add(screen, new ConnectionOptions(environment)))
+        .addSubcommand(new ChangeClusterCommand.Move(screen, new ConnectionOptions(environment)))
+        .addSubcommand(new ChangeClusterCommand.Promote(screen, new ConnectionOptions(environment)))
+        .addSubcommand(new ChangeClusterCommand.Remove(screen, new ConnectionOptions(environment)))
+        .addSubcommand(
+            new ChangeClusterCommand.DetachExporter(screen, new ConnectionOptions(environment)))
+        .addSubcommand(
+            new ChangeClusterCommand.AttachExporter(screen, new ConnectionOptions(environment)))
+        .addSubcommand(
+            new ChangeClusterCommand.SkipExport(screen, new ConnectionOptions(environment)));
   }
 
   /** A command that only groups subcommands. Running it without one is a usage error. */
@@ -91,10 +95,10 @@ public final class ClientCommands {
 
     @Override
     public void run() {
-      CommandSpec known = Objects.requireNonNull(spec, "picocli sets this");
+      CommandSpec command = Objects.requireNonNull(spec, "picocli sets this");
       throw new ParameterException(
-          known.commandLine(),
-          "missing command: " + String.join(", ", known.subcommands().keySet()));
+          command.commandLine(),
+          "missing command: " + String.join(", ", command.subcommands().keySet()));
     }
   }
 

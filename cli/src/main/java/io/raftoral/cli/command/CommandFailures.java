@@ -38,7 +38,7 @@ public final class CommandFailures {
   /** Handles invalid arguments. */
   public int onParameters(ParameterException e, String[] args) {
     CommandLine command = e.getCommandLine();
-    screen.err().println("raftoral: " + complaint(e));
+    screen.err().println("raftoral: " + usageError(e));
     if (command.getSubcommands().isEmpty()) {
       screen.err().println("Try: raftoral" + path(command) + " --help");
     } else {
@@ -48,7 +48,7 @@ public final class CommandFailures {
     return command.getCommandSpec().exitCodeOnInvalidInput();
   }
 
-  private static String complaint(ParameterException e) {
+  private static String usageError(ParameterException e) {
     boolean unknownCommand =
         e instanceof UnmatchedArgumentException unmatched
             && !unmatched.isUnknownOption()
@@ -64,7 +64,7 @@ public final class CommandFailures {
     int exitCode = exitCode(e);
     String message =
         e instanceof RaftoralException || e instanceof UsageException
-            ? e.getMessage() + root(e)
+            ? e.getMessage() + rootCause(e)
             : e.toString();
     if (e instanceof RefusedException refused
         && refused.code() == RefusedException.Code.NO_LEADER) {
@@ -84,7 +84,7 @@ public final class CommandFailures {
   }
 
   /** Describes the root cause of a workflow failure, if it has one. */
-  private static String root(Exception e) {
+  private static String rootCause(Exception e) {
     Throwable root =
         e.getCause() instanceof RecordedException recorded ? recorded.getCause() : null;
     while (root != null && root.getCause() != null) {

@@ -76,7 +76,7 @@ final class CreateScheduleCommand implements Callable<Integer> {
   @Option(
       names = "--overlap",
       paramLabel = "POLICY",
-      converter = Policies.class,
+      converter = OverlapArgument.class,
       description = {
         "Overlap policy, applied when the previous run is still open (default: skip):",
         "skip             skip this occurrence",
@@ -109,10 +109,10 @@ final class CreateScheduleCommand implements Callable<Integer> {
 
   @Mixin private final QueueOptions queue = new QueueOptions();
 
-  @Mixin private final RevisionOption seen = new RevisionOption();
+  @Mixin private final RevisionOption revision = new RevisionOption();
 
   /** Parses an overlap policy, written as {@code buffer-one} or {@code BUFFER_ONE}. */
-  static final class Policies implements ITypeConverter<OverlapPolicy> {
+  static final class OverlapArgument implements ITypeConverter<OverlapPolicy> {
     @Override
     public OverlapPolicy convert(String text) {
       return Stream.of(OverlapPolicy.values())
@@ -143,10 +143,10 @@ final class CreateScheduleCommand implements Callable<Integer> {
     try (RaftoralClient cluster = client.connect()) {
       ScheduleOptions options = new ScheduleOptions(overlap, catchUp, headers, queue.entry());
       if (replace) {
-        before = before(cluster.schedules());
-        seen.of(cluster.schedules()).put(id, timing, type, json, options);
+        before = describeExisting(cluster.schedules());
+        revision.of(cluster.schedules()).put(id, timing, type, json, options);
       } else {
-        seen.of(cluster.schedules()).create(id, timing, type, json, options);
+        revision.of(cluster.schedules()).create(id, timing, type, json, options);
       }
     }
     screen.line(
@@ -169,17 +169,17 @@ final class CreateScheduleCommand implements Callable<Integer> {
    * Describes the schedule that is being replaced, so that the user notices an overwritten
    * concurrent change.
    */
-  private String before(Schedules schedules) {
+  private String describeExisting(Schedules schedules) {
     if (schedules.list().stream().noneMatch(each -> each.id().equals(id))) {
       return "";
     }
-    ScheduleDescription known = schedules.describe(id);
+    ScheduleDescription existing = schedules.describe(id);
     return "; previously: "
-        + known.type()
+        + existing.type()
         + ", "
-        + ScheduleRows.timing(known.timing())
+        + ScheduleRows.timing(existing.timing())
         + ", with input "
-        + known.input();
+        + existing.input();
   }
 
   private ScheduleTiming timing() {

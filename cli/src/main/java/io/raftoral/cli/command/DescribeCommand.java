@@ -73,44 +73,44 @@ final class DescribeCommand implements Callable<Integer> {
   }
 
   private void print(RunDescription found, String scheduler) {
-    DetailTable facts = new DetailTable();
-    facts.add("workflow", found.summary().workflowId());
-    facts.add(
+    DetailTable details = new DetailTable();
+    details.add("workflow", found.summary().workflowId());
+    details.add(
         "run",
         found.summary().run()
             + (found.previous() == 0 ? "" : ", continues run " + found.previous()));
     if (!found.parent().isEmpty()) {
-      facts.add("started by", found.parent());
+      details.add("started by", found.parent());
     }
-    facts.add("type", found.summary().type() + ", version " + found.summary().version());
-    facts.add("scheduler", scheduler);
-    facts.add("status", RunRows.status(found.summary()));
-    facts.add("started", found.summary().startedAt().toString());
+    details.add("type", found.summary().type() + ", version " + found.summary().version());
+    details.add("scheduler", scheduler);
+    details.add("status", RunRows.status(found.summary()));
+    details.add("started", found.summary().startedAt().toString());
     if (found.summary().endedAt() != null) {
-      facts.add("ended", found.summary().endedAt().toString());
+      details.add("ended", found.summary().endedAt().toString());
     }
     if (found.owner() != null) {
-      facts.add("owner", found.owner());
+      details.add("owner", found.owner());
     }
     // The status line shows that the run is blocked, and the problem follows below.
     List<RunActivity> activities =
         found.activities().stream().filter(each -> !each.kind().equals("blocked")).toList();
     for (int i = 0; i < Math.min(MAX_SHOWN, activities.size()); i++) {
-      facts.add(i == 0 ? "now" : "", activities.get(i).text());
+      details.add(i == 0 ? "now" : "", activities.get(i).text());
     }
     if (activities.size() > MAX_SHOWN) {
-      facts.add("", "and other branches: --json shows " + activities.size());
+      details.add("", "and other branches: --json shows " + activities.size());
     }
     if (!found.signals().isEmpty()) {
-      facts.add("pending signals", String.join(", ", found.signals()));
+      details.add("pending signals", String.join(", ", found.signals()));
     }
     if (!found.headers().isEmpty()) {
-      facts.add("headers", RunRows.headers(found.headers()));
+      details.add("headers", RunRows.headers(found.headers()));
     }
-    facts.add("input", found.input());
-    found.variables().forEach((name, value) -> facts.add("  " + name, value));
+    details.add("input", found.input());
+    found.variables().forEach((name, value) -> details.add("  " + name, value));
     if (found.result() != null) {
-      facts.add("result", found.result());
+      details.add("result", found.result());
     }
     if (found.failureType() != null) {
       String trace = found.failureTrace();
@@ -118,11 +118,11 @@ final class DescribeCommand implements Callable<Integer> {
           (trace == null ? found.failureType() + ": " + found.failureMessage() : trace)
               .split("\n", -1);
       for (int i = 0; i < lines.length; i++) {
-        facts.add(i == 0 ? "failure" : "", lines[i].replace("\t", "  "));
+        details.add(i == 0 ? "failure" : "", lines[i].replace("\t", "  "));
       }
     }
     if (found.problem() != null) {
-      facts.add("problem", found.problem());
+      details.add("problem", found.problem());
     }
     Map<String, List<String>> diverged = new LinkedHashMap<>();
     for (RunDivergence divergence : found.divergences()) {
@@ -133,13 +133,13 @@ final class DescribeCommand implements Callable<Integer> {
     // The message is usually the same on all nodes, and repeats the problem of a blocked run.
     diverged.forEach(
         (message, where) ->
-            facts.add(
+            details.add(
                 "diverged",
                 "on "
                     + String.join(", ", where)
                     + (message.equals(found.problem()) ? "" : ": " + message)));
-    facts.add("checkpoints", checkpoints(found));
-    facts.print(screen);
+    details.add("checkpoints", checkpoints(found));
+    details.print(screen);
     String shownId = found.summary().workflowId();
     if (!found.journal().isEmpty()) {
       screen.line(

@@ -44,16 +44,16 @@ final class DescribeQueueCommand implements Callable<Integer> {
     }
     if (client.json()) {
       ObjectNode json = QueueRows.json(queue);
-      ArrayNode places = json.putArray("places");
-      for (QueuePlace place : queue.places()) {
-        places
+      ArrayNode permits = json.putArray("places");
+      for (QueuePlace permit : queue.places()) {
+        permits
             .addObject()
-            .put("workflow", place.workflowId())
-            .put("run", place.run())
-            .put("effect", place.effect())
-            .put("key", place.key())
-            .put("since", place.since().toString())
-            .put("blocked", blocked.get(place.workflowId()));
+            .put("workflow", permit.workflowId())
+            .put("run", permit.run())
+            .put("effect", permit.effect())
+            .put("key", permit.key())
+            .put("since", permit.since().toString())
+            .put("blocked", blocked.get(permit.workflowId()));
       }
       ArrayNode waits = json.putArray("waits");
       for (QueueWait wait : queue.waits()) {
@@ -101,69 +101,69 @@ final class DescribeQueueCommand implements Callable<Integer> {
   }
 
   private void print(QueueDescription queue, Map<String, String> blocked) {
-    DetailTable facts = new DetailTable();
-    facts.add("queue", queue.name());
-    facts.add("limits", QueueRows.limits(queue.limits()));
+    DetailTable details = new DetailTable();
+    details.add("queue", queue.name());
+    details.add("limits", QueueRows.limits(queue.limits()));
     if (queue.limits().rate() > 0) {
-      facts.add("burst", "at most " + queue.limits().burst());
+      details.add("burst", "at most " + queue.limits().burst());
     }
     if (!queue.limits().keptFor().equals(QueueLimits.DEFAULT_KEPT)) {
-      facts.add(
+      details.add(
           "retained",
           Durations.text(queue.limits().keptFor())
               + " minimum, for permits of interrupted side effects");
     }
     if (!queue.limits().longSleep().isZero()) {
-      facts.add(
+      details.add(
           "long sleep",
           Durations.text(queue.limits().longSleep())
               + ": a run that sleeps at least this long releases its permit");
     }
-    facts.add("state", QueueRows.state(queue));
-    facts.add("created", Times.seconds(queue.createdAt()));
+    details.add("state", QueueRows.state(queue));
+    details.add("created", Times.seconds(queue.createdAt()));
     String waits = queue.oldest() == null ? "" : ", oldest for " + QueueRows.age(queue.oldest());
-    facts.add("revision", queue.revision());
-    facts.add("waiting", queue.waiting() + " of at most " + queue.limits().waiting() + waits);
+    details.add("revision", queue.revision());
+    details.add("waiting", queue.waiting() + " of at most " + queue.limits().waiting() + waits);
     for (QueueWait wait : queue.waits()) {
-      facts.add(
+      details.add(
           "",
-          who(wait.effect(), wait.workflowId(), wait.key())
+          describeEntry(wait.effect(), wait.workflowId(), wait.key())
               + ", since "
               + Times.seconds(wait.since()));
     }
     if (queue.waiting() > queue.waits().size()) {
-      facts.add("", "… and " + (queue.waiting() - queue.waits().size()) + " more");
+      details.add("", "… and " + (queue.waiting() - queue.waits().size()) + " more");
     }
-    facts.add(
+    details.add(
         "started",
         queue.begun()
             + ", "
             + QueueRows.rate(queue)
             + " per second in the last "
             + Durations.text(QueueDescription.RATE_WINDOW));
-    facts.add("running", String.valueOf(queue.running()));
-    for (QueuePlace place : queue.places()) {
-      facts.add(
+    details.add("running", String.valueOf(queue.running()));
+    for (QueuePlace permit : queue.places()) {
+      details.add(
           "",
-          who(place.effect(), place.workflowId(), place.key())
+          describeEntry(permit.effect(), permit.workflowId(), permit.key())
               + ", since "
-              + Times.seconds(place.since())
-              + (blocked.containsKey(place.workflowId()) ? ", BLOCKED" : ""));
+              + Times.seconds(permit.since())
+              + (blocked.containsKey(permit.workflowId()) ? ", BLOCKED" : ""));
     }
     if (queue.running() > queue.places().size()) {
-      facts.add("", "… and " + (queue.running() - queue.places().size()) + " more");
+      details.add("", "… and " + (queue.running() - queue.places().size()) + " more");
     }
     if (!blocked.isEmpty()) {
-      facts.add(
+      details.add(
           "blocked",
           blocked.size()
               + " of the listed runs; they keep their permits until they continue or are terminated");
-      facts.add("", "raftoral workflow replicas ID shows the cause");
+      details.add("", "raftoral workflow replicas ID shows the cause");
     }
-    facts.print(screen);
+    details.print(screen);
   }
 
-  private static String who(String effect, String workflowId, String key) {
+  private static String describeEntry(String effect, String workflowId, String key) {
     return (effect.isEmpty() ? "" : "effect " + effect + " of ")
         + workflowId
         + (key.isEmpty() ? "" : " with key " + key);

@@ -54,7 +54,7 @@ final class DescribeScheduleCommand implements Callable<Integer> {
     boolean queueMissing;
     try (RaftoralClient cluster = client.connect()) {
       schedule = cluster.schedules().describe(id);
-      last = last(cluster, schedule.lastWorkflowId());
+      last = latestRun(cluster, schedule.lastWorkflowId());
       queueMissing = isMissing(cluster, schedule.options().queue());
     }
     List<Instant> upcoming = schedule.upcoming(times);
@@ -80,10 +80,10 @@ final class DescribeScheduleCommand implements Callable<Integer> {
   }
 
   /** Returns the schedule's latest run, or null if there is none or it was deleted. */
-  private static @Nullable RunDescription last(RaftoralClient cluster, String workflow) {
+  private static @Nullable RunDescription latestRun(RaftoralClient cluster, String workflow) {
     try {
       return workflow.isEmpty() ? null : cluster.describe(workflow);
-    } catch (RefusedException forgotten) {
+    } catch (RefusedException deleted) {
       return null;
     }
   }
@@ -98,24 +98,24 @@ final class DescribeScheduleCommand implements Callable<Integer> {
       @Nullable RunDescription last,
       List<Instant> upcoming,
       boolean queueMissing) {
-    DetailTable facts = new DetailTable();
-    facts.add("schedule", schedule.id());
-    facts.add("type", schedule.type());
-    facts.add("input", schedule.input());
+    DetailTable details = new DetailTable();
+    details.add("schedule", schedule.id());
+    details.add("type", schedule.type());
+    details.add("input", schedule.input());
     if (!schedule.options().headers().isEmpty()) {
-      facts.add("headers", RunRows.headers(schedule.options().headers()));
+      details.add("headers", RunRows.headers(schedule.options().headers()));
     }
-    facts.add("when", ScheduleRows.timing(schedule.timing()));
-    facts.add("overlap", ScheduleRows.overlap(schedule.options().overlap()));
-    facts.add("catch-up", Durations.text(schedule.options().catchUp()));
+    details.add("when", ScheduleRows.timing(schedule.timing()));
+    details.add("overlap", ScheduleRows.overlap(schedule.options().overlap()));
+    details.add("catch-up", Durations.text(schedule.options().catchUp()));
     if (schedule.options().queue() != null) {
-      facts.add(
+      details.add(
           "queue",
           schedule.options().queue().queue()
               + (queueMissing ? " (does not exist: every run is skipped)" : ""));
     }
-    facts.add("created", Times.seconds(schedule.created()));
-    facts.add(
+    details.add("created", Times.seconds(schedule.created()));
+    details.add(
         "runs",
         schedule.started()
             + " started, "
@@ -124,23 +124,23 @@ final class DescribeScheduleCommand implements Callable<Integer> {
             + schedule.waiting()
             + " waiting");
     if (!schedule.lastWorkflowId().isEmpty()) {
-      facts.add(
+      details.add(
           "last run",
           schedule.lastWorkflowId() + (last == null ? "" : ", " + RunRows.status(last.summary())));
       if (last != null && last.failureMessage() != null) {
-        facts.add("", last.failureMessage());
+        details.add("", last.failureMessage());
       }
     }
     String title = "ended";
     for (ScheduledRun run : schedule.ended()) {
-      facts.add(title, RunRows.status(run.status()) + ", due " + Times.seconds(run.due()));
+      details.add(title, RunRows.status(run.status()) + ", due " + Times.seconds(run.due()));
       title = "";
     }
     if (!schedule.revision().isEmpty()) {
-      facts.add("revision", schedule.revision());
+      details.add("revision", schedule.revision());
     }
-    facts.add("next", ScheduleRows.next(schedule));
-    upcoming.stream().skip(1).forEach(time -> facts.add("", Times.seconds(time)));
-    facts.print(screen);
+    details.add("next", ScheduleRows.next(schedule));
+    upcoming.stream().skip(1).forEach(time -> details.add("", Times.seconds(time)));
+    details.print(screen);
   }
 }

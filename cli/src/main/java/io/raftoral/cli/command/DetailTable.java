@@ -14,10 +14,11 @@ final class DetailTable {
   private final ScreenTable table = new ScreenTable(List.of(Column.text(""), Column.text("")));
 
   void add(String name, String value) {
-    table.row(List.of(Cell.of(name), Cell.of(value.length() <= MAX_SHOWN ? value : start(value))));
+    table.row(
+        List.of(Cell.of(name), Cell.of(value.length() <= MAX_SHOWN ? value : truncate(value))));
   }
 
-  private static String start(String value) {
+  private static String truncate(String value) {
     int end = Character.isHighSurrogate(value.charAt(MAX_SHOWN - 1)) ? MAX_SHOWN - 1 : MAX_SHOWN;
     return value.substring(0, end) + "… (" + value.length() + " characters; --json shows them all)";
   }

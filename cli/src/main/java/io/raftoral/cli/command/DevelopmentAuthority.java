@@ -57,7 +57,7 @@ final class DevelopmentAuthority {
   private static final SecureRandom RANDOM = new SecureRandom();
 
   /** Certificates are backdated by this much to tolerate clock skew. */
-  private static final Duration CLOCK_DIFFERENCE = Duration.ofMinutes(10);
+  private static final Duration CLOCK_SKEW = Duration.ofMinutes(10);
 
   private final Path directory;
   private final X509CertificateHolder certificate;
@@ -138,7 +138,7 @@ final class DevelopmentAuthority {
   }
 
   /** Returns when the CA expires, and with it all certificates that it has issued. */
-  Instant end() {
+  Instant expiry() {
     return certificate.getNotAfter().toInstant();
   }
 
@@ -201,7 +201,7 @@ final class DevelopmentAuthority {
                   certificate.getSubject(),
                   name(commonName),
                   keys,
-                  wanted.isAfter(end()) ? end() : wanted)
+                  wanted.isAfter(expiry()) ? expiry() : wanted)
               .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
               .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
               .addExtension(Extension.extendedKeyUsage, false, purposes)
@@ -229,12 +229,12 @@ final class DevelopmentAuthority {
   }
 
   private static X509v3CertificateBuilder certificate(
-      X500Name issuer, X500Name subject, KeyPair keys, Instant end) throws IOException {
+      X500Name issuer, X500Name subject, KeyPair keys, Instant expiry) throws IOException {
     SubjectPublicKeyInfo publicKey =
         SubjectPublicKeyInfo.getInstance(keys.getPublic().getEncoded());
-    Date from = Date.from(Instant.now().minus(CLOCK_DIFFERENCE));
+    Date from = Date.from(Instant.now().minus(CLOCK_SKEW));
     return new X509v3CertificateBuilder(
-            issuer, new BigInteger(127, RANDOM), from, Date.from(end), subject, publicKey)
+            issuer, new BigInteger(127, RANDOM), from, Date.from(expiry), subject, publicKey)
         .addExtension(
             Extension.subjectKeyIdentifier, false, KEY_IDS.createSubjectKeyIdentifier(publicKey));
   }
@@ -244,10 +244,10 @@ final class DevelopmentAuthority {
     return certificate.build(new JcaContentSignerBuilder("SHA256withECDSA").build(authority));
   }
 
-  private void write(String name, PrivateKey secret, X509CertificateHolder shown)
+  private void write(String name, PrivateKey privateKey, X509CertificateHolder issued)
       throws IOException {
-    write(name + ".key", new PemObject(PRIVATE_KEY, secret.getEncoded()), "rw-------");
-    write(name + ".pem", new PemObject(CERTIFICATE, shown.getEncoded()), "rw-r--r--");
+    write(name + ".key", new PemObject(PRIVATE_KEY, privateKey.getEncoded()), "rw-------");
+    write(name + ".pem", new PemObject(CERTIFICATE, issued.getEncoded()), "rw-r--r--");
   }
 
   /**

@@ -71,17 +71,17 @@ abstract class EndCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     String requestId = run.requestId();
-    String what;
+    String outcome;
     BlockedNotice blocked;
     try (RaftoralClient cluster = client.connect()) {
-      what = end(run.of(cluster), id, reason, requestId);
+      outcome = end(run.of(cluster), id, reason, requestId);
       blocked =
           this instanceof Cancel ? BlockedNotice.of(cluster, id) : new BlockedNotice(id, null);
     }
     screen.line(
         client.json()
             ? Json.text(blocked.addTo(Json.object().put("workflow", id).put("accepted", true)))
-            : id + " " + what);
+            : id + " " + outcome);
     if (!client.json()) {
       blocked.print(
           screen,

@@ -31,7 +31,7 @@ final class PutQueueCommand implements Callable<Integer> {
 
   private final Screen screen;
   @Mixin private final ConnectionOptions client;
-  @Mixin private final RevisionOption seen = new RevisionOption();
+  @Mixin private final RevisionOption revision = new RevisionOption();
 
   @Parameters(index = "0", paramLabel = "NAME", description = "The queue's name.")
   private String name = "";
@@ -52,7 +52,7 @@ final class PutQueueCommand implements Callable<Integer> {
   @Option(
       names = "--rate",
       paramLabel = "N/TIME",
-      converter = Rates.class,
+      converter = RateArgument.class,
       description =
           "Rate limit in starts per period, for example 200/1s or 1000/1h; 0/1s for unlimited.")
   private @Nullable Rate rate;
@@ -90,7 +90,7 @@ final class PutQueueCommand implements Callable<Integer> {
   record Rate(int count, Duration period) {}
 
   /** Reads {@code 200/1s}. */
-  static final class Rates implements ITypeConverter<Rate> {
+  static final class RateArgument implements ITypeConverter<Rate> {
     @Override
     public Rate convert(String text) {
       int slash = text.indexOf('/');
@@ -125,20 +125,21 @@ final class PutQueueCommand implements Callable<Integer> {
 
   private QueueLimits put(Queues queues) {
     for (int attempt = 1; ; attempt++) {
-      QueueDescription present =
+      QueueDescription existing =
           queues.list().stream()
               .filter(queue -> queue.name().equals(name))
               .findFirst()
               .orElse(null);
-      QueueLimits limits = changed(present == null ? QueueLimits.NONE : present.limits());
+      QueueLimits limits = applyOptions(existing == null ? QueueLimits.NONE : existing.limits());
       // Compare-and-set, so that a concurrent change to the other limits is not overwritten.
-      Queues unchanged = queues.ifUnchanged(present == null ? Queues.NO_QUEUE : present.revision());
+      Queues unchanged =
+          queues.ifUnchanged(existing == null ? Queues.NO_QUEUE : existing.revision());
       try {
-        (seen.isGiven() ? seen.of(queues) : unchanged).put(name, limits);
+        (revision.isGiven() ? revision.of(queues) : unchanged).put(name, limits);
         return limits;
       } catch (RefusedException refused) {
         if (refused.code() != RefusedException.Code.ID_IN_USE
-            || seen.isGiven()
+            || revision.isGiven()
             || attempt == MAX_ATTEMPTS) {
           throw refused;
         }
@@ -146,7 +147,7 @@ final class PutQueueCommand implements Callable<Integer> {
     }
   }
 
-  private QueueLimits changed(QueueLimits limits) {
+  private QueueLimits applyOptions(QueueLimits limits) {
     QueueLimits changed = running == null ? limits : limits.withRunning(running);
     changed = runningPerKey == null ? changed : changed.withRunningPerKey(runningPerKey);
     changed = rate == null ? changed : changed.withRate(rate.count(), rate.period());

@@ -24,7 +24,7 @@ import tools.jackson.databind.node.ObjectNode;
  */
 abstract class ReplicasCommand implements Callable<Integer> {
   private final Screen screen;
-  private final BiFunction<RaftoralClient, String, List<RunReplica>> question;
+  private final BiFunction<RaftoralClient, String, List<RunReplica>> request;
   @Mixin private final ConnectionOptions client;
 
   @Parameters(index = "0", paramLabel = "ID", description = "The workflow ID.")
@@ -33,10 +33,10 @@ abstract class ReplicasCommand implements Callable<Integer> {
   private ReplicasCommand(
       Screen screen,
       ConnectionOptions client,
-      BiFunction<RaftoralClient, String, List<RunReplica>> question) {
+      BiFunction<RaftoralClient, String, List<RunReplica>> request) {
     this.screen = screen;
     this.client = client;
-    this.question = question;
+    this.request = request;
   }
 
   @Command(
@@ -46,8 +46,8 @@ abstract class ReplicasCommand implements Callable<Integer> {
         "Exit code 1 if the run is blocked on any node."
       },
       mixinStandardHelpOptions = true)
-  static final class Look extends ReplicasCommand {
-    Look(Screen screen, ConnectionOptions client) {
+  static final class Show extends ReplicasCommand {
+    Show(Screen screen, ConnectionOptions client) {
       super(screen, client, RaftoralClient::replicas);
     }
   }
@@ -78,7 +78,7 @@ abstract class ReplicasCommand implements Callable<Integer> {
   public Integer call() {
     List<RunReplica> replicas;
     try (RaftoralClient cluster = client.connect()) {
-      replicas = question.apply(cluster, id);
+      replicas = request.apply(cluster, id);
     }
     if (client.json()) {
       ObjectNode json = Json.object().put("workflow", id);

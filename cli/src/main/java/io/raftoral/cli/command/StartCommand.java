@@ -58,11 +58,11 @@ final class StartCommand implements Callable<Integer> {
   @Option(
       names = "--again",
       paramLabel = "WHEN",
-      converter = Again.class,
+      converter = IdReuseArgument.class,
       description =
           "ID reuse policy: whether to start a new run if the previous run with this ID has finished. One of"
               + " never, if-failed, if-ended (default: never).")
-  private IdReuse again = IdReuse.NEVER;
+  private IdReuse idReuse = IdReuse.NEVER;
 
   @Option(
       names = "--signal",
@@ -87,7 +87,7 @@ final class StartCommand implements Callable<Integer> {
   @Mixin private final QueueOptions queue = new QueueOptions();
 
   /** Reads the names of {@link IdReuse} as they are written on a command line. */
-  static final class Again implements ITypeConverter<IdReuse> {
+  static final class IdReuseArgument implements ITypeConverter<IdReuse> {
     @Override
     public IdReuse convert(String value) {
       try {
@@ -106,7 +106,7 @@ final class StartCommand implements Callable<Integer> {
 
   private StartOptions options() {
     StartOptions options =
-        new StartOptions(runTimeout).withDelay(delay).withIdReuse(again).withHeaders(headers);
+        new StartOptions(runTimeout).withDelay(delay).withIdReuse(idReuse).withHeaders(headers);
     if (requestId != null) {
       options = options.withRequestId(requestId);
     }

@@ -94,7 +94,7 @@ public final class DemoCommand implements Callable<Integer> {
       Logging.toFile(workspace.directory().resolve("demo.log"));
       boolean ok = run(orders, moment, workspace);
       if (ok) {
-        workspace.discardable();
+        workspace.deleteOnClose();
       }
       return ok ? ExitCode.OK : ExitCode.FAILED;
     } catch (IOException e) {
@@ -120,7 +120,7 @@ public final class DemoCommand implements Callable<Integer> {
     } catch (RuntimeException e) {
       // A port in use and the like: nothing has happened that would be worth keeping.
       timeline.done();
-      workspace.discardable();
+      workspace.deleteOnClose();
       throw e;
     }
     Verdict verdict = Verdict.of(evidence);

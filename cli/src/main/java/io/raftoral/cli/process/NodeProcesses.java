@@ -21,7 +21,7 @@ public final class NodeProcesses extends ClusterProcesses {
   private final int heapMb;
   private final List<String> options;
   private final Map<String, Relay> relays = new TreeMap<>();
-  private final CutNodes cuts = new CutNodes();
+  private final NodePartitions cuts = new NodePartitions();
 
   /** Prepares three nodes, each with the given options of {@code raftoral node}. */
   public NodeProcesses(Path directory, int heapMb, String... options) {
@@ -84,7 +84,7 @@ public final class NodeProcesses extends ClusterProcesses {
     cuts().cut(name, cut);
   }
 
-  CutNodes cuts() {
+  NodePartitions cuts() {
     if (relays.isEmpty()) {
       throw new IllegalStateException("the links of these nodes cannot be cut");
     }

@@ -17,19 +17,19 @@ import java.util.concurrent.ConcurrentHashMap;
 final class Relay implements AutoCloseable {
   private static final int BUFFER_BYTES = 64 * 1024;
 
-  private final ServerSocket door;
+  private final ServerSocket listener;
   private final String name;
   private final int port;
-  private final CutNodes cuts;
+  private final NodePartitions partitions;
   private final Set<Socket> open = ConcurrentHashMap.newKeySet();
 
   /** Listens on a free loopback port, and forwards to the given port of the node {@code name}. */
-  Relay(String name, int port, CutNodes cuts) {
+  Relay(String name, int port, NodePartitions partitions) {
     this.name = name;
     this.port = port;
-    this.cuts = cuts;
+    this.partitions = partitions;
     try {
-      door = new ServerSocket(0, 64, InetAddress.getLoopbackAddress());
+      listener = new ServerSocket(0, 64, InetAddress.getLoopbackAddress());
     } catch (IOException e) {
       throw new UncheckedIOException("no free port on loopback", e);
     }
@@ -37,13 +37,13 @@ final class Relay implements AutoCloseable {
   }
 
   String address() {
-    return "127.0.0.1:" + door.getLocalPort();
+    return "127.0.0.1:" + listener.getLocalPort();
   }
 
   private void accept() {
-    while (!door.isClosed()) {
+    while (!listener.isClosed()) {
       try {
-        Socket caller = door.accept();
+        Socket caller = listener.accept();
         open.add(caller);
         Thread.ofVirtual().name("relay").start(() -> connect(caller));
       } catch (IOException e) {
@@ -55,16 +55,19 @@ final class Relay implements AutoCloseable {
   private void connect(Socket caller) {
     try {
       Greeting greeting = Greeting.read(caller.getInputStream());
-      cuts.awaitWay(greeting.caller(), name, true);
+      partitions.awaitLink(greeting.caller(), name, true);
       Socket node = new Socket(InetAddress.getLoopbackAddress(), port);
       open.add(node);
       caller.setTcpNoDelay(true);
       node.setTcpNoDelay(true);
       Thread.ofVirtual()
           .name("relay")
-          .start(() -> pass(node, caller, () -> cuts.awaitWay(name, greeting.caller(), false)));
+          .start(
+              () ->
+                  forward(
+                      node, caller, () -> partitions.awaitLink(name, greeting.caller(), false)));
       greeting.writeTo(node.getOutputStream());
-      pass(caller, node, () -> cuts.awaitWay(greeting.caller(), name, true));
+      forward(caller, node, () -> partitions.awaitLink(greeting.caller(), name, true));
     } catch (IOException e) {
       // The node is down, so fail the caller's connection too.
       close(caller);
@@ -73,17 +76,17 @@ final class Relay implements AutoCloseable {
 
   /** One direction of a connection. */
   @FunctionalInterface
-  private interface Way {
-    void awaitWhole() throws IOException;
+  private interface Direction {
+    void awaitUnblocked() throws IOException;
   }
 
   /** Copies data until either socket closes, and then closes both. */
-  private void pass(Socket from, Socket to, Way way) {
+  private void forward(Socket from, Socket to, Direction direction) {
     byte[] buffer = new byte[BUFFER_BYTES];
     try {
       while (true) {
         int count = from.getInputStream().read(buffer);
-        way.awaitWhole();
+        direction.awaitUnblocked();
         if (count < 0) {
           return;
         }
@@ -109,11 +112,11 @@ final class Relay implements AutoCloseable {
   @Override
   public void close() {
     try {
-      door.close();
+      listener.close();
     } catch (IOException e) {
       // New connections are refused.
     }
-    cuts.heal(name);
+    partitions.heal(name);
     open.forEach(this::close);
   }
 }

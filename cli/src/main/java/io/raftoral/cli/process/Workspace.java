@@ -15,19 +15,19 @@ import org.jspecify.annotations.Nullable;
 public final class Workspace implements AutoCloseable {
   private final Path directory;
   private final boolean temporary;
-  private final Thread interrupted;
-  private boolean discardable;
+  private final Thread shutdownHook;
+  private boolean deleteOnClose;
 
   private Workspace(Path directory, boolean temporary, Screen screen) {
     this.directory = directory;
     this.temporary = temporary;
-    interrupted =
+    shutdownHook =
         new Thread(
             () ->
                 screen
                     .err()
                     .println("raftoral: interrupted; the nodes' data is left in " + directory));
-    Runtime.getRuntime().addShutdownHook(interrupted);
+    Runtime.getRuntime().addShutdownHook(shutdownHook);
   }
 
   /**
@@ -55,14 +55,14 @@ public final class Workspace implements AutoCloseable {
   }
 
   /** Allows a temporary directory to be deleted on close. */
-  public void discardable() {
-    discardable = true;
+  public void deleteOnClose() {
+    deleteOnClose = true;
   }
 
   @Override
   public void close() throws IOException {
-    Runtime.getRuntime().removeShutdownHook(interrupted);
-    if (temporary && discardable) {
+    Runtime.getRuntime().removeShutdownHook(shutdownHook);
+    if (temporary && deleteOnClose) {
       ScratchDirectories.delete(directory);
     }
   }

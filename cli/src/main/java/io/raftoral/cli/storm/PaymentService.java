@@ -34,9 +34,9 @@ final class PaymentService implements AutoCloseable {
    *
    * @param workflow the ID of the calling workflow
    * @param token the call's fencing token
-   * @param beganNanos a {@link System#nanoTime} value
+   * @param startedNanos a {@link System#nanoTime} value
    */
-  record Payment(String workflow, long token, long beganNanos, long endedNanos) {}
+  record Payment(String workflow, long token, long startedNanos, long endedNanos) {}
 
   private PaymentService(HttpServer server, Duration latency) {
     this.server = server;

@@ -51,10 +51,10 @@ record Reconciliation(
   /** Compares the reports with the ledger. */
   static Reconciliation of(
       Errand.Request request, List<ClientReport> reports, List<ServiceCall> ledger) {
-    return new Clerk(request).check(reports, ledger);
+    return new Checker(request).check(reports, ledger);
   }
 
-  private static final class Clerk {
+  private static final class Checker {
     private static final Comparator<ServiceCall> BY_TOKEN =
         Comparator.comparingLong(ServiceCall::term);
 
@@ -66,7 +66,7 @@ record Reconciliation(
     private int takenOver;
     private long late;
 
-    Clerk(Errand.Request request) {
+    Checker(Errand.Request request) {
       this.request = request;
     }
 
@@ -100,8 +100,8 @@ record Reconciliation(
       String workflow = report.workflow();
       Map<String, List<ServiceCall>> calls =
           arrived.stream().collect(Collectors.groupingBy(ServiceCall::step));
-      oneNodeForEachToken(workflow, arrived);
-      oneStepAfterTheOther(workflow, arrived, calls);
+      checkOneNodePerToken(workflow, arrived);
+      checkStepOrder(workflow, arrived, calls);
       Errand.Answer answer = report.answer();
       if (answer == null) {
         fault(workflow, "was accepted, and did not complete: " + report.failure());
@@ -115,13 +115,14 @@ record Reconciliation(
         fault(workflow, "was sent the signals " + sent + " and received " + answer.numbers());
       }
       for (int step = 1; step <= request.steps(); step++) {
-        atLeastOnce(workflow, Errand.step(step), calls.getOrDefault(Errand.step(step), List.of()));
+        checkAtLeastOnce(
+            workflow, Errand.step(step), calls.getOrDefault(Errand.step(step), List.of()));
       }
-      atMostOnce(workflow, answer.onceKnown(), calls.getOrDefault(Errand.ONCE, List.of()));
-      journal(report);
+      checkAtMostOnce(workflow, answer.onceKnown(), calls.getOrDefault(Errand.ONCE, List.of()));
+      checkJournal(report);
     }
 
-    private void oneNodeForEachToken(String workflow, List<ServiceCall> arrived) {
+    private void checkOneNodePerToken(String workflow, List<ServiceCall> arrived) {
       Map<Long, Set<String>> nodes = new TreeMap<>();
       long highest = Long.MIN_VALUE;
       for (ServiceCall call : arrived) {
@@ -144,7 +145,7 @@ record Reconciliation(
      * Checks that each step starts after the previous one has committed, and that no later owner
      * repeats a committed step.
      */
-    private void oneStepAfterTheOther(
+    private void checkStepOrder(
         String workflow, List<ServiceCall> arrived, Map<String, List<ServiceCall>> calls) {
       for (int step = 1; step <= request.steps(); step++) {
         List<ServiceCall> before = calls.get(Errand.step(step));
@@ -154,21 +155,25 @@ record Reconciliation(
           continue;
         }
         if (arrived.indexOf(after.getFirst()) < arrived.indexOf(before.getFirst())) {
-          fault(workflow, shown(after.getFirst()) + " arrived before " + shown(before.getFirst()));
+          fault(
+              workflow,
+              describe(after.getFirst()) + " arrived before " + describe(before.getFirst()));
         }
         ServiceCall highest = Collections.max(before, BY_TOKEN);
         ServiceCall lowest = Collections.min(after, BY_TOKEN);
         if (lowest.term() < highest.term()) {
-          fault(workflow, "its fencing token fell from " + shown(highest) + " to " + shown(lowest));
+          fault(
+              workflow,
+              "its fencing token fell from " + describe(highest) + " to " + describe(lowest));
         }
       }
     }
 
-    private static String shown(ServiceCall call) {
+    private static String describe(ServiceCall call) {
       return call.step() + " (on " + call.node() + ", token " + call.term() + ")";
     }
 
-    private void atLeastOnce(String workflow, String step, List<ServiceCall> calls) {
+    private void checkAtLeastOnce(String workflow, String step, List<ServiceCall> calls) {
       if (calls.isEmpty()) {
         fault(workflow, step + " was reported as completed, but is not in the ledger");
         return;
@@ -181,7 +186,7 @@ record Reconciliation(
       }
     }
 
-    private void atMostOnce(String workflow, boolean known, List<ServiceCall> calls) {
+    private void checkAtMostOnce(String workflow, boolean known, List<ServiceCall> calls) {
       if (calls.size() > 1) {
         fault(workflow, "an at-most-once side effect ran " + calls.size() + " times: " + calls);
       }
@@ -194,7 +199,7 @@ record Reconciliation(
     }
 
     /** Checks that the journal has no gap, and records each side effect exactly once. */
-    private void journal(ClientReport report) {
+    private void checkJournal(ClientReport report) {
       long next = 1;
       Map<String, Integer> effects = new HashMap<>();
       for (HistoryEntry entry : report.journal()) {

@@ -10,27 +10,27 @@ import java.util.function.Supplier;
  * client does.
  */
 final class RequestRetries {
-  private final AtomicInteger repeats = new AtomicInteger();
+  private final AtomicInteger retryCount = new AtomicInteger();
 
   /** Retries until there is a final response. */
-  <T> T ask(Supplier<T> question) throws InterruptedException {
+  <T> T call(Supplier<T> request) throws InterruptedException {
     while (true) {
       try {
-        return question.get();
+        return request.get();
       } catch (RequestOutcomeUnknownException e) {
-        repeats.incrementAndGet();
+        retryCount.incrementAndGet();
       } catch (RefusedException e) {
         if (!e.retryable()) {
           throw e;
         }
-        repeats.incrementAndGet();
+        retryCount.incrementAndGet();
         Thread.sleep(50);
       }
     }
   }
 
   /** Returns the number of retries. */
-  int repeats() {
-    return repeats.get();
+  int retryCount() {
+    return retryCount.get();
   }
 }

@@ -46,18 +46,18 @@ final class Sale {
    * The timeout for the first payment under the lowered limit, in addition to the time for which
    * dead nodes retain permits.
    */
-  private static final Duration FIRST_PAYMENT = Duration.ofMinutes(1);
+  private static final Duration FIRST_PAYMENT_TIMEOUT = Duration.ofMinutes(1);
 
   private final Plan plan;
   private final Path directory;
-  private final EventLog timeline;
-  private final RequestRetries insistence = new RequestRetries();
-  private volatile boolean over;
+  private final EventLog events;
+  private final RequestRetries retries = new RequestRetries();
+  private volatile boolean finished;
 
   /**
    * The parameters of a sale.
    *
-   * @param each the orders per customer
+   * @param ordersPerCustomer the orders per customer
    * @param payments the payment service's limits
    * @param lowered the temporarily lowered concurrency limit
    * @param latency the duration of a payment
@@ -66,14 +66,14 @@ final class Sale {
    */
   record Plan(
       int customers,
-      int each,
+      int ordersPerCustomer,
       QueueLimits payments,
       int lowered,
       Duration latency,
       Duration pause,
       long seed) {
     int orders() {
-      return customers * each;
+      return customers * ordersPerCustomer;
     }
   }
 
@@ -84,15 +84,15 @@ final class Sale {
    */
   record Outcome(long acceptedMs, SaleKills kills, @JsonUnwrapped SaleAudit audit) {}
 
-  Sale(Plan plan, Path directory, EventLog timeline) {
+  Sale(Plan plan, Path directory, EventLog events) {
     this.plan = plan;
     this.directory = directory;
-    this.timeline = timeline;
+    this.events = events;
   }
 
   /** A concurrent task. */
   @FunctionalInterface
-  private interface Part<T> {
+  private interface Task<T> {
     T run() throws IOException, InterruptedException;
   }
 
@@ -107,7 +107,7 @@ final class Sale {
                 "--owners",
                 "every-node")) {
       nodes.start(NodeProcesses.NAMES);
-      timeline.event("three nodes are running, with data and logs in " + directory);
+      events.event("three nodes are running, with data and logs in " + directory);
       try (RaftoralClient client =
               RaftoralClient.connect(
                   ClientOptions.of(nodes.addresses()).withTimeout(REQUEST_TIMEOUT));
@@ -115,43 +115,44 @@ final class Sale {
               Executors.newThreadPerTaskExecutor(Thread.ofPlatform().daemon().factory())) {
         put(client, ORDERS, QueueLimits.atMost(OPEN_ORDERS).withRunningPerKey(1));
         put(client, SaleOrder.PAYMENTS, plan.payments());
-        Future<SaleKills> killer = begin(threads, () -> kill(nodes));
-        Future<SaleAudit.Lowered> operator = begin(threads, () -> lower(client, service));
+        Future<SaleKills> killer = submit(threads, () -> kill(nodes));
+        Future<SaleAudit.Lowered> operator =
+            submit(threads, () -> lowerLimitTemporarily(client, service));
         try {
-          long beganNanos = System.nanoTime();
-          order(client, killer);
-          long acceptedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNanos);
-          timeline.event("all " + plan.orders() + " orders are accepted");
-          awaitEnd(client, service, killer);
-          over = true;
-          timeline.event("all orders have finished");
-          SaleKills kills = end(killer);
+          long startedNanos = System.nanoTime();
+          submitOrders(client, killer);
+          long acceptedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startedNanos);
+          events.event("all " + plan.orders() + " orders are accepted");
+          awaitAllOrders(client, service, killer);
+          finished = true;
+          events.event("all orders have finished");
+          SaleKills kills = join(killer);
           return new Outcome(
               acceptedMs,
               kills,
               SaleAudit.of(
                   plan.customers(),
-                  plan.each(),
+                  plan.ordersPerCustomer(),
                   plan.payments(),
-                  end(operator),
+                  join(operator),
                   service.payments()));
         } finally {
-          over = true;
+          finished = true;
           threads.shutdownNow();
         }
       }
     } finally {
-      timeline.done();
+      events.done();
     }
   }
 
-  private static <T> Future<T> begin(ExecutorService threads, Part<T> part) {
-    return threads.submit(part::run);
+  private static <T> Future<T> submit(ExecutorService threads, Task<T> task) {
+    return threads.submit(task::run);
   }
 
-  private static <T> T end(Future<T> part) throws InterruptedException {
+  private static <T> T join(Future<T> task) throws InterruptedException {
     try {
-      return part.get();
+      return task.get();
     } catch (ExecutionException e) {
       throw new IllegalStateException(String.valueOf(e.getCause()), e);
     }
@@ -159,7 +160,7 @@ final class Sale {
 
   private void put(RaftoralClient client, String queue, QueueLimits limits)
       throws InterruptedException {
-    insistence.ask(
+    retries.call(
         () -> {
           client.queues().put(queue, limits);
           return true;
@@ -167,28 +168,29 @@ final class Sale {
   }
 
   private QueueDescription queue(RaftoralClient client, String name) throws InterruptedException {
-    return insistence.ask(() -> client.queues().describe(name));
+    return retries.call(() -> client.queues().describe(name));
   }
 
   /** Submits each customer's orders sequentially. */
-  private void order(RaftoralClient client, Future<SaleKills> killer) throws InterruptedException {
+  private void submitOrders(RaftoralClient client, Future<SaleKills> killer)
+      throws InterruptedException {
     try (ExecutorService clients =
         Executors.newFixedThreadPool(CLIENTS, Thread.ofVirtual().factory())) {
       List<Future<Integer>> customers = new ArrayList<>();
       for (int i = 0; i < plan.customers(); i++) {
         int customer = i;
         customers.add(
-            begin(
+            submit(
                 clients,
                 () -> {
                   StartOptions options =
                       StartOptions.DEFAULT.withQueue(
                           QueueEntry.in(ORDERS).withKey("customer-" + customer));
-                  for (int number = 0; number < plan.each(); number++) {
+                  for (int number = 0; number < plan.ordersPerCustomer(); number++) {
                     String id = SaleAudit.id(customer, number);
-                    insistence.ask(() -> client.start(SaleOrder.TYPE, id, "\"a lamp\"", options));
+                    retries.call(() -> client.start(SaleOrder.TYPE, id, "\"a lamp\"", options));
                   }
-                  return plan.each();
+                  return plan.ordersPerCustomer();
                 }));
       }
       try {
@@ -197,7 +199,7 @@ final class Sale {
             checkKillerRunning(killer);
             Thread.sleep(POLL_MS);
           }
-          end(customer);
+          join(customer);
         }
       } finally {
         clients.shutdownNow();
@@ -208,11 +210,12 @@ final class Sale {
   /** Fails if the killer has stopped, because the sale would then prove nothing. */
   private static void checkKillerRunning(Future<SaleKills> killer) throws InterruptedException {
     if (killer.isDone()) {
-      end(killer);
+      join(killer);
     }
   }
 
-  private void awaitEnd(RaftoralClient client, PaymentService service, Future<SaleKills> killer)
+  private void awaitAllOrders(
+      RaftoralClient client, PaymentService service, Future<SaleKills> killer)
       throws InterruptedException {
     while (true) {
       checkKillerRunning(killer);
@@ -220,7 +223,7 @@ final class Sale {
       if (orders.waiting() + orders.running() == 0) {
         return;
       }
-      timeline.progress(
+      events.progress(
           () ->
               orders.waiting()
                   + " orders queued, "
@@ -228,7 +231,7 @@ final class Sale {
                   + " running, "
                   + service.count()
                   + " payments, "
-                  + insistence.repeats()
+                  + retries.retryCount()
                   + " requests retried");
       Thread.sleep(POLL_MS);
     }
@@ -236,28 +239,28 @@ final class Sale {
 
   private SaleKills kill(NodeProcesses nodes) throws IOException, InterruptedException {
     Random random = new Random(plan.seed());
-    return SaleKills.onABeat(
+    return SaleKills.killPeriodically(
         plan.pause(),
-        new SaleKills.Scene() {
+        new SaleKills.Environment() {
           @Override
           public long nowNanos() {
             return System.nanoTime();
           }
 
           @Override
-          public boolean lastsUntil(long nanos) throws InterruptedException {
-            while (!over && System.nanoTime() < nanos) {
+          public boolean awaitWhileRunning(long nanos) throws InterruptedException {
+            while (!finished && System.nanoTime() < nanos) {
               TimeUnit.NANOSECONDS.sleep(
                   Math.min(nanos - System.nanoTime(), TimeUnit.MILLISECONDS.toNanos(POLL_MS)));
             }
-            return !over;
+            return !finished;
           }
 
           @Override
           public void killAndRestart() throws IOException, InterruptedException {
             String victim = NodeProcesses.NAMES.get(random.nextInt(NodeProcesses.NAMES.size()));
             nodes.kill(List.of(victim));
-            timeline.event("kill -9 " + victim, Tone.STRONG);
+            events.event("kill -9 " + victim, Tone.STRONG);
             nodes.start(List.of(victim));
           }
         });
@@ -267,13 +270,13 @@ final class Sale {
    * Lowers the limit when a third of the orders are paid. Restores it after a pause, or at the
    * latest when a third remain.
    */
-  private SaleAudit.Lowered lower(RaftoralClient client, PaymentService service)
+  private SaleAudit.Lowered lowerLimitTemporarily(RaftoralClient client, PaymentService service)
       throws InterruptedException {
     while (service.count() < plan.orders() / 3) {
       Thread.sleep(POLL_MS);
     }
     put(client, SaleOrder.PAYMENTS, plan.payments().withRunning(plan.lowered()));
-    timeline.event("payment concurrency is limited to " + plan.lowered());
+    events.event("payment concurrency is limited to " + plan.lowered());
     QueueDescription payments;
     do {
       Thread.sleep(POLL_MS);
@@ -281,7 +284,7 @@ final class Sale {
       // A node that has just come back may not know of the lower limit yet.
     } while (payments.limits().running() != plan.lowered() || payments.running() > plan.lowered());
     long fromNanos = System.nanoTime();
-    timeline.event(
+    events.event(
         "payments started under the previous limit have finished, or their permits have expired");
     while (System.nanoTime() - fromNanos < plan.pause().toNanos()
         && service.count() < plan.orders() * 2 / 3) {
@@ -290,7 +293,7 @@ final class Sale {
     awaitPayment(service, fromNanos);
     long toNanos = System.nanoTime();
     put(client, SaleOrder.PAYMENTS, plan.payments());
-    timeline.event("payment concurrency is limited to " + plan.payments().running());
+    events.event("payment concurrency is limited to " + plan.payments().running());
     return new SaleAudit.Lowered(plan.lowered(), fromNanos, toNanos);
   }
 
@@ -300,10 +303,11 @@ final class Sale {
    */
   private void awaitPayment(PaymentService service, long fromNanos) throws InterruptedException {
     long endNanos =
-        System.nanoTime() + plan.payments().keptFor().multipliedBy(2).plus(FIRST_PAYMENT).toNanos();
-    while (!over
+        System.nanoTime()
+            + plan.payments().keptFor().multipliedBy(2).plus(FIRST_PAYMENT_TIMEOUT).toNanos();
+    while (!finished
         && System.nanoTime() < endNanos
-        && service.payments().stream().noneMatch(paid -> paid.beganNanos() >= fromNanos)) {
+        && service.payments().stream().noneMatch(paid -> paid.startedNanos() >= fromNanos)) {
       Thread.sleep(POLL_MS);
     }
   }

@@ -41,7 +41,7 @@ record SaleAudit(
   record Lowered(int running, long fromNanos, long toNanos) {
     /** Whether a payment started in this interval. */
     boolean covers(Payment payment) {
-      return payment.beganNanos() >= fromNanos && payment.beganNanos() < toNanos;
+      return payment.startedNanos() >= fromNanos && payment.startedNanos() < toNanos;
     }
   }
 
@@ -52,18 +52,24 @@ record SaleAudit(
 
   /** Audits the log. */
   static SaleAudit of(
-      int customers, int each, QueueLimits limits, Lowered lowered, List<Payment> log) {
+      int customers,
+      int ordersPerCustomer,
+      QueueLimits limits,
+      Lowered lowered,
+      List<Payment> log) {
     List<Payment> payments =
-        log.stream().sorted(Comparator.comparingLong(Payment::beganNanos)).toList();
+        log.stream().sorted(Comparator.comparingLong(Payment::startedNanos)).toList();
     List<String> faults = new ArrayList<>();
-    int most = peakConcurrency(payments, Long.MIN_VALUE, Long.MAX_VALUE);
-    int mostLowered = peakConcurrency(payments, lowered.fromNanos(), lowered.toNanos());
-    if (limits.running() > 0 && most > limits.running()) {
-      faults.add(most + " concurrent payments exceed the limit of " + limits.running());
+    int peak = peakConcurrency(payments, Long.MIN_VALUE, Long.MAX_VALUE);
+    int peakWhileLowered = peakConcurrency(payments, lowered.fromNanos(), lowered.toNanos());
+    if (limits.running() > 0 && peak > limits.running()) {
+      faults.add(peak + " concurrent payments exceed the limit of " + limits.running());
     }
-    if (lowered.running() > 0 && mostLowered > lowered.running()) {
+    if (lowered.running() > 0 && peakWhileLowered > lowered.running()) {
       faults.add(
-          mostLowered + " concurrent payments after the limit was lowered to " + lowered.running());
+          peakWhileLowered
+              + " concurrent payments after the limit was lowered to "
+              + lowered.running());
     }
     if (lowered.running() > 0 && payments.stream().noneMatch(lowered::covers)) {
       faults.add(
@@ -80,15 +86,15 @@ record SaleAudit(
               + limits.running()
               + ", so the increase was not tested; if demand was too low, raise --customers, --orders or --latency");
     }
-    int inASecond = rate(payments, limits, 1, faults);
-    int inTenSeconds = rate(payments, limits, 10, faults);
-    order(customers, each, payments, faults);
-    oneAtATime(customers, each, payments, faults);
+    int inASecond = checkRate(payments, limits, 1, faults);
+    int inTenSeconds = checkRate(payments, limits, 10, faults);
+    checkPaymentOrder(customers, ordersPerCustomer, payments, faults);
+    checkNoOverlapPerCustomer(customers, ordersPerCustomer, payments, faults);
     return new SaleAudit(
-        customers * each,
+        customers * ordersPerCustomer,
         payments.size(),
-        most,
-        mostLowered,
+        peak,
+        peakWhileLowered,
         mostAfterwards,
         inASecond,
         inTenSeconds,
@@ -99,55 +105,55 @@ record SaleAudit(
    * Returns the bound from docs/queues.md on calls that start in a window: the permits that the
    * rate grants in it, plus earlier permits whose calls were delayed.
    */
-  static long mayBegin(QueueLimits limits, int seconds) {
+  static long maxStarts(QueueLimits limits, int seconds) {
     return limits.burst()
         + limits.rate() * TimeUnit.SECONDS.toMillis(seconds) / limits.period().toMillis()
         + limits.running();
   }
 
   /** Checks the rate limit, and returns the most calls started in any window of this length. */
-  private static int rate(
+  private static int checkRate(
       List<Payment> payments, QueueLimits limits, int seconds, List<String> faults) {
-    int most = within(payments, TimeUnit.SECONDS.toNanos(seconds));
-    if (limits.rate() > 0 && most > mayBegin(limits, seconds)) {
+    int peak = peakStarts(payments, TimeUnit.SECONDS.toNanos(seconds));
+    if (limits.rate() > 0 && peak > maxStarts(limits, seconds)) {
       faults.add(
-          most
+          peak
               + " payments started within "
               + seconds
               + " s, but the rate limit allows "
-              + mayBegin(limits, seconds));
+              + maxStarts(limits, seconds));
     }
-    return most;
+    return peak;
   }
 
   /** Returns the peak concurrency in an interval. */
   private static int peakConcurrency(List<Payment> payments, long fromNanos, long toNanos) {
     long[] ends = payments.stream().mapToLong(Payment::endedNanos).sorted().toArray();
     int ended = 0;
-    int most = 0;
-    for (int begun = 0; begun < payments.size(); begun++) {
-      long now = payments.get(begun).beganNanos();
+    int peak = 0;
+    for (int started = 0; started < payments.size(); started++) {
+      long now = payments.get(started).startedNanos();
       while (ended < ends.length && ends[ended] <= now) {
         ended++;
       }
       if (now >= fromNanos && now < toNanos) {
-        most = Math.max(most, begun + 1 - ended);
+        peak = Math.max(peak, started + 1 - ended);
       }
     }
-    return most;
+    return peak;
   }
 
   /** Returns the most calls started in any window of this length. */
-  private static int within(List<Payment> payments, long nanos) {
-    int most = 0;
+  private static int peakStarts(List<Payment> payments, long nanos) {
+    int peak = 0;
     int first = 0;
     for (int last = 0; last < payments.size(); last++) {
-      while (payments.get(last).beganNanos() - payments.get(first).beganNanos() >= nanos) {
+      while (payments.get(last).startedNanos() - payments.get(first).startedNanos() >= nanos) {
         first++;
       }
-      most = Math.max(most, last + 1 - first);
+      peak = Math.max(peak, last + 1 - first);
     }
-    return most;
+    return peak;
   }
 
   /**
@@ -155,25 +161,25 @@ record SaleAudit(
    * fencing token has returned. A dead node's call may still be in flight, which the queue does not
    * rule out.
    */
-  private static void oneAtATime(
-      int customers, int each, List<Payment> payments, List<String> faults) {
+  private static void checkNoOverlapPerCustomer(
+      int customers, int ordersPerCustomer, List<Payment> payments, List<String> faults) {
     Map<String, Payment> first = new HashMap<>();
-    Map<String, Payment> counting = new HashMap<>();
+    Map<String, Payment> withHighestToken = new HashMap<>();
     for (Payment payment : payments) {
       first.putIfAbsent(payment.workflow(), payment);
-      counting.merge(
+      withHighestToken.merge(
           payment.workflow(),
           payment,
           (earlier, later) -> later.token() > earlier.token() ? later : earlier);
     }
     for (int customer = 0; customer < customers; customer++) {
-      for (int number = 1; number < each; number++) {
-        Payment before = counting.get(id(customer, number - 1));
+      for (int number = 1; number < ordersPerCustomer; number++) {
+        Payment before = withHighestToken.get(id(customer, number - 1));
         Payment next = first.get(id(customer, number));
         if (before != null
             && next != null
-            && next.beganNanos() < before.endedNanos()
-            && before.beganNanos() < next.endedNanos()) {
+            && next.startedNanos() < before.endedNanos()
+            && before.startedNanos() < next.endedNanos()) {
           faults.add(next.workflow() + " and " + before.workflow() + " were paid concurrently");
         }
       }
@@ -184,7 +190,8 @@ record SaleAudit(
    * Checks that every order is paid, in sequence for each customer. A payment may be repeated after
    * a node failure, but not after the customer's next payment.
    */
-  private static void order(int customers, int each, List<Payment> payments, List<String> faults) {
+  private static void checkPaymentOrder(
+      int customers, int ordersPerCustomer, List<Payment> payments, List<String> faults) {
     Map<String, Integer> last = new HashMap<>();
     Set<String> paid = new HashSet<>();
     for (Payment payment : payments) {
@@ -197,8 +204,8 @@ record SaleAudit(
       }
       paid.add(payment.workflow());
     }
-    if (paid.size() != customers * each) {
-      faults.add(paid.size() + " orders were paid, of " + customers * each);
+    if (paid.size() != customers * ordersPerCustomer) {
+      faults.add(paid.size() + " orders were paid, of " + customers * ordersPerCustomer);
     }
   }
 }

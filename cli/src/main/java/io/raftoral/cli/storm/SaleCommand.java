@@ -22,7 +22,7 @@ import picocli.CommandLine.Option;
       "Exit code 0 only if no limit was exceeded and each customer's orders were paid in order."
     },
     mixinStandardHelpOptions = true)
-public final class SaleCommand extends TrialCommand<Sale.Outcome> {
+public final class SaleCommand extends ChaosTestCommand<Sale.Outcome> {
   @Option(
       names = "--customers",
       paramLabel = "N",
@@ -96,11 +96,11 @@ public final class SaleCommand extends TrialCommand<Sale.Outcome> {
   }
 
   @Override
-  Sale.Outcome run(Path directory, EventLog timeline) throws IOException, InterruptedException {
+  Sale.Outcome run(Path directory, EventLog events) throws IOException, InterruptedException {
     return new Sale(
             new Sale.Plan(customers, orders, payments(), lowered, latency, pause, seed),
             directory,
-            timeline)
+            events)
         .run();
   }
 
@@ -135,15 +135,15 @@ public final class SaleCommand extends TrialCommand<Sale.Outcome> {
     line(audit.mostAtATime(), "concurrent payments at peak; limit " + running);
     line(audit.mostWhileLowered(), "at peak with the limit lowered to " + lowered);
     line(audit.mostAfterwards(), "at peak with the limit restored to " + running);
-    line(audit.mostInASecond(), "payments started in the busiest second" + mayBegin(1));
-    line(audit.mostInTenSeconds(), "payments started in the busiest ten seconds" + mayBegin(10));
+    line(audit.mostInASecond(), "payments started in the busiest second" + maxStarts(1));
+    line(audit.mostInTenSeconds(), "payments started in the busiest ten seconds" + maxStarts(10));
     line(audit.faults().size(), "violations");
   }
 
-  private String mayBegin(int seconds) {
+  private String maxStarts(int seconds) {
     return rate == 0
         ? ""
-        : String.format(Locale.ROOT, "; limit %,d", SaleAudit.mayBegin(payments(), seconds));
+        : String.format(Locale.ROOT, "; limit %,d", SaleAudit.maxStarts(payments(), seconds));
   }
 
   private static String seconds(long ms) {

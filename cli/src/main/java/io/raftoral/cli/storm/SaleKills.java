@@ -12,11 +12,11 @@ import java.util.concurrent.TimeUnit;
  */
 record SaleKills(int count, int late, long meanIntervalMs, long longestIntervalMs) {
   /** The clock and the nodes of a sale. */
-  interface Scene {
+  interface Environment {
     long nowNanos();
 
     /** Waits until the given time, and returns false if the sale has ended by then. */
-    boolean lastsUntil(long nanos) throws InterruptedException;
+    boolean awaitWhileRunning(long nanos) throws InterruptedException;
 
     /** Kills a node, and returns when it has restarted. */
     void killAndRestart() throws IOException, InterruptedException;
@@ -26,14 +26,15 @@ record SaleKills(int count, int late, long meanIntervalMs, long longestIntervalM
    * Kills a node at a fixed interval until the sale ends. To preserve the quorum, a kill waits
    * until the previous node is back, and the interval restarts from there.
    */
-  static SaleKills onABeat(Duration beat, Scene scene) throws IOException, InterruptedException {
+  static SaleKills killPeriodically(Duration interval, Environment scene)
+      throws IOException, InterruptedException {
     LongSummaryStatistics intervalsMs = new LongSummaryStatistics();
     int count = 0;
     int late = 0;
     long lastNanos = 0;
-    long dueNanos = scene.nowNanos() + beat.toNanos();
+    long dueNanos = scene.nowNanos() + interval.toNanos();
     boolean isLate = false;
-    while (scene.lastsUntil(dueNanos)) {
+    while (scene.awaitWhileRunning(dueNanos)) {
       long nowNanos = scene.nowNanos();
       if (count++ > 0) {
         intervalsMs.accept(TimeUnit.NANOSECONDS.toMillis(nowNanos - lastNanos));
@@ -42,8 +43,8 @@ record SaleKills(int count, int late, long meanIntervalMs, long longestIntervalM
       lastNanos = nowNanos;
       scene.killAndRestart();
       long backNanos = scene.nowNanos();
-      isLate = backNanos > dueNanos + beat.toNanos();
-      dueNanos = isLate ? backNanos : dueNanos + beat.toNanos();
+      isLate = backNanos > dueNanos + interval.toNanos();
+      dueNanos = isLate ? backNanos : dueNanos + interval.toNanos();
     }
     return new SaleKills(
         count, late, Math.round(intervalsMs.getAverage()), Math.max(0, intervalsMs.getMax()));

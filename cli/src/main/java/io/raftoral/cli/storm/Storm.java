@@ -33,11 +33,11 @@ final class Storm {
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
 
   /** How long the nodes may take to converge at the end. */
-  private static final Duration SETTLING = Duration.ofMinutes(2);
+  private static final Duration CONVERGENCE_TIMEOUT = Duration.ofMinutes(2);
 
   private final Plan plan;
   private final Path directory;
-  private final EventLog timeline;
+  private final EventLog events;
 
   /**
    * The parameters of a storm.
@@ -58,10 +58,10 @@ final class Storm {
       boolean rough,
       Owners owners) {}
 
-  Storm(Plan plan, Path directory, EventLog timeline) {
+  Storm(Plan plan, Path directory, EventLog events) {
     this.plan = plan;
     this.directory = directory;
-    this.timeline = timeline;
+    this.events = events;
   }
 
   /**
@@ -76,51 +76,54 @@ final class Storm {
             plan.rough()
                 ? NodeProcesses.withLinks(directory, NODE_HEAP_MB, options(ledger))
                 : new NodeProcesses(directory, NODE_HEAP_MB, options(ledger));
-        ScheduledExecutorService clock =
+        ScheduledExecutorService scheduler =
             Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().factory())) {
       nodes.start(NodeProcesses.NAMES);
-      timeline.event("three nodes are running, with data and logs in " + directory);
+      events.event("three nodes are running, with data and logs in " + directory);
       try (RaftoralClient client =
           RaftoralClient.connect(
               ClientOptions.of(nodes.addresses()).withTimeout(REQUEST_TIMEOUT))) {
-        Killer killer =
-            new Killer(
+        NodeKiller killer =
+            new NodeKiller(
                 nodes,
                 client,
-                timeline,
+                events,
                 new Random(plan.seed()),
                 plan.strikes(),
                 plan.pause(),
                 plan.rough());
-        Load load = new Load(client, plan.request(), plan.workflows(), killer, plan.strikes());
-        List<CompletableFuture<Void>> troubles = new ArrayList<>();
-        troubles.add(begin("killer", killer::run));
+        StormWorkload load =
+            new StormWorkload(client, plan.request(), plan.workflows(), killer, plan.strikes());
+        List<CompletableFuture<Void>> injectors = new ArrayList<>();
+        injectors.add(startThread("killer", killer::run));
         if (plan.rough()) {
-          Disturbances disturbances =
-              new Disturbances(nodes, killer, directory, timeline, new Random(plan.seed() + 1));
-          troubles.add(begin("disturbances", disturbances::run));
-          troubles.add(
-              begin(
-                  "operator", new Operator(nodes, client, killer, plan.strikes(), timeline)::run));
+          NetworkAndDiskFaults faults =
+              new NetworkAndDiskFaults(
+                  nodes, killer, directory, events, new Random(plan.seed() + 1));
+          injectors.add(startThread("disturbances", faults::run));
+          injectors.add(
+              startThread(
+                  "operator",
+                  new MemberReplacer(nodes, client, killer, plan.strikes(), events)::run));
         }
         var progress =
-            clock.scheduleWithFixedDelay(
+            scheduler.scheduleWithFixedDelay(
                 () ->
-                    timeline.progress(
+                    events.progress(
                         () -> load.progress() + ", " + Counted.of(ledger.calls().size(), "effect")),
                 1,
                 1,
                 TimeUnit.SECONDS);
         List<ClientReport> reports = load.run();
-        troubles.forEach(CompletableFuture::join);
+        injectors.forEach(CompletableFuture::join);
         progress.cancel(false);
-        timeline.event("all workflows have finished; " + load.progress());
+        events.event("all workflows have finished; " + load.progress());
         awaitAgreement(client);
-        timeline.event("the nodes' states match");
+        events.event("the nodes' states match");
         return Reconciliation.of(plan.request(), reports, ledger.calls());
       }
     } finally {
-      timeline.done();
+      events.done();
     }
   }
 
@@ -130,11 +133,11 @@ final class Storm {
 
   /** A fault injector that runs concurrently with the clients. */
   @FunctionalInterface
-  private interface Trouble {
+  private interface FaultInjector {
     void run() throws IOException, InterruptedException;
   }
 
-  private static CompletableFuture<Void> begin(String name, Trouble trouble) {
+  private static CompletableFuture<Void> startThread(String name, FaultInjector injector) {
     CompletableFuture<Void> end = new CompletableFuture<>();
     Thread.ofPlatform()
         .daemon()
@@ -142,7 +145,7 @@ final class Storm {
         .start(
             () -> {
               try {
-                trouble.run();
+                injector.run();
                 end.complete(null);
               } catch (IOException | InterruptedException | RuntimeException e) {
                 end.completeExceptionally(e);
@@ -153,7 +156,7 @@ final class Storm {
 
   /** Waits until the replicated state is the same on all nodes. */
   private static void awaitAgreement(RaftoralClient client) throws InterruptedException {
-    long endNanos = System.nanoTime() + SETTLING.toNanos();
+    long endNanos = System.nanoTime() + CONVERGENCE_TIMEOUT.toNanos();
     ClusterStatus status = null;
     while (System.nanoTime() < endNanos) {
       try {
@@ -173,6 +176,6 @@ final class Storm {
       Thread.sleep(200);
     }
     throw new IllegalStateException(
-        "the nodes' states still differ after " + SETTLING + ": " + status);
+        "the nodes' states still differ after " + CONVERGENCE_TIMEOUT + ": " + status);
   }
 }

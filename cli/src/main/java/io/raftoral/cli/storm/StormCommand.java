@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
       "Exit code 0 only if no guarantee was violated."
     },
     mixinStandardHelpOptions = true)
-public final class StormCommand extends TrialCommand<Reconciliation> {
+public final class StormCommand extends ChaosTestCommand<Reconciliation> {
   private static final int MAX_WORKFLOWS = 100_000;
   private static final int SIGNALS = 2;
 
@@ -77,12 +77,12 @@ public final class StormCommand extends TrialCommand<Reconciliation> {
   }
 
   @Override
-  Reconciliation run(Path directory, EventLog timeline) throws IOException, InterruptedException {
+  Reconciliation run(Path directory, EventLog events) throws IOException, InterruptedException {
     Errand.Request request = new Errand.Request(steps, pauseMs(), SIGNALS);
     return new Storm(
             new Storm.Plan(workflows, request, strikes, pause, seed, rough, Owners.of(owners)),
             directory,
-            timeline)
+            events)
         .run();
   }
 

@@ -50,7 +50,7 @@ import tools.jackson.databind.json.JsonMapper;
 @Isolated
 @Timeout(180)
 class AccessControlIT {
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final String SECRET = "-0123456789abcdef0123";
   private static final String RULES =
       """
@@ -171,13 +171,13 @@ class AccessControlIT {
   void aJavaWorkerNeedsOnlyTheWorkerRole() {
     try (RaftoralClient client = connect(NODES.getFirst(), "gpu");
         Worker _ = client.worker().handle(task("java"), (input, _) -> input + "!").start()) {
-      assertThat(NODES.getLast().client().start(JOB, "java", "java").result(PATIENCE))
+      assertThat(NODES.getLast().client().start(JOB, "java", "java").result(TIMEOUT))
           .isEqualTo("secret input!");
       assertThatThrownBy(
               () ->
                   client
                       .tasks()
-                      .take("w", List.of("http"), 1, PATIENCE, Duration.ofSeconds(10), () -> true))
+                      .take("w", List.of("http"), 1, TIMEOUT, Duration.ofSeconds(10), () -> true))
           .hasMessageContaining("only for the tasks [java]");
     }
   }
@@ -313,7 +313,7 @@ class AccessControlIT {
                     "{\"value\": \"secret result\"}")
                 .statusCode())
         .isEqualTo(200);
-    assertThat(NODES.getFirst().client().handle(id).result(PATIENCE)).contains("secret result");
+    assertThat(NODES.getFirst().client().handle(id).result(TIMEOUT)).contains("secret result");
     assertThat(send(console, bearer("reader"), "/runs/" + id, null).body())
         .contains("encrypted (key k1")
         .doesNotContain("secret");
@@ -341,7 +341,7 @@ class AccessControlIT {
       throws Exception {
     HttpRequest.Builder request =
         HttpRequest.newBuilder(URI.create("http://" + address + "/api/v1" + path))
-            .timeout(PATIENCE)
+            .timeout(TIMEOUT)
             .header("Authorization", authorization);
     if (json != null) {
       request
@@ -384,7 +384,7 @@ class AccessControlIT {
   }
 
   private static ConditionFactory eventually() {
-    return await().atMost(PATIENCE).pollInterval(Duration.ofMillis(300)).ignoreExceptions();
+    return await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(300)).ignoreExceptions();
   }
 
   private static String bearer(String role) {

@@ -37,9 +37,9 @@ class BackupCommandsTest {
       assertThat(CommandResult.of("backup", "--peers", node.address(), "--out", file).err())
           .contains("will not be overwritten");
     }
-    CommandResult seen = CommandResult.of("inspect", "--backup", file, "--json");
-    assertThat(seen.exitCode()).as(seen.toString()).isZero();
-    assertThat(seen.out()).contains("\"whole\":true", "\"cluster\":\"raftoral\"");
+    CommandResult inspected = CommandResult.of("inspect", "--backup", file, "--json");
+    assertThat(inspected.exitCode()).as(inspected.toString()).isZero();
+    assertThat(inspected.out()).contains("\"whole\":true", "\"cluster\":\"raftoral\"");
 
     Path data = temporary.resolve("new");
     String[] restore = {

@@ -41,7 +41,7 @@ class InspectCommandTest {
         node.client().start("counter", "run-" + i, "{\"steps\":2,\"pauseMs\":0}").result();
       }
       CommandResult running = inspect("--data", data.toString());
-      assertThat(running.exitCode()).as("of a node that runs: %s", running).isZero();
+      assertThat(running.exitCode()).as("while the node is running: %s", running).isZero();
     }
     return data;
   }
@@ -71,9 +71,9 @@ class InspectCommandTest {
     // Flip a bit in the first record of the write-ahead log.
     try (RandomAccessFile file = new RandomAccessFile(wal.toFile(), "rw")) {
       file.seek(20);
-      int there = file.read();
+      int original = file.read();
       file.seek(20);
-      file.write(there ^ 1);
+      file.write(original ^ 1);
     }
     CommandResult text = inspect("--data", data.toString());
     assertThat(text.exitCode()).isEqualTo(1);

@@ -88,7 +88,7 @@ class MonitoringTest {
   }
 
   /** Returns valid label values for events that this test does not trigger. */
-  private static Set<String> possible() {
+  private static Set<String> otherValidLabelValues() {
     return Stream.concat(
             Measurements.refusalCauses().stream(),
             Stream.concat(
@@ -99,7 +99,7 @@ class MonitoringTest {
   }
 
   /** Returns the metrics and labels that an expression uses but the node does not export. */
-  private static List<String> unknown(
+  private static List<String> unknownReferences(
       String expression, Map<String, Map<String, Set<String>>> series) {
     List<String> unknown = new ArrayList<>();
     for (MatchResult named : SERIES.matcher(expression).results().toList()) {
@@ -115,7 +115,7 @@ class MonitoringTest {
           if (values.isEmpty()
               || !value.equals(VARIABLE)
                   && !values.contains(value)
-                  && !possible().contains(value)) {
+                  && !otherValidLabelValues().contains(value)) {
             unknown.add(named.group(1) + "{" + matcher.group(1) + "=" + value + "}");
           }
         }
@@ -169,7 +169,7 @@ class MonitoringTest {
               () -> {
                 Map<String, Map<String, Set<String>>> series = series(registry.scrape());
                 assertThat(expressions)
-                    .flatExtracting(expression -> unknown(expression, series))
+                    .flatExtracting(expression -> unknownReferences(expression, series))
                     .isEmpty();
               });
     }

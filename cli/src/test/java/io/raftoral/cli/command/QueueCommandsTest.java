@@ -24,7 +24,7 @@ import tools.jackson.databind.json.JsonMapper;
 @Timeout(60)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class QueueCommandsTest {
-  private static final String ENDLESS = "{\"steps\":1,\"pauseMs\":3600000}";
+  private static final String LONG_RUNNING_INPUT = "{\"steps\":1,\"pauseMs\":3600000}";
 
   private RaftoralNode node;
 
@@ -56,7 +56,7 @@ class QueueCommandsTest {
                 "1"))
         .isEqualTo("mail has limits: 50 concurrent, 1 per key, 200 per 1s\n");
     assertThat(run("queue", "put", "mail", "--running", "5"))
-        .as("the rest stays")
+        .as("other limits are unchanged")
         .isEqualTo("mail has limits: 5 concurrent, 1 per key, 200 per 1s\n");
     JsonNode limits = json("queue", "describe", "mail").path("limits");
     assertThat(limits.path("burst").intValue()).isEqualTo(11);
@@ -91,9 +91,10 @@ class QueueCommandsTest {
         "2",
         "--revision",
         "none");
-    String seen = json("queue", "describe", "shared").path("revision").stringValue();
-    assertThat(run("queue", "describe", "shared")).contains("revision  " + seen);
-    assertThat(run("queue", "pause", "shared", "--revision", seen)).isEqualTo("shared is paused\n");
+    String revision = json("queue", "describe", "shared").path("revision").stringValue();
+    assertThat(run("queue", "describe", "shared")).contains("revision  " + revision);
+    assertThat(run("queue", "pause", "shared", "--revision", revision))
+        .isEqualTo("shared is paused\n");
     assertFails(
         ExitCode.REFUSED,
         "it was modified after you read it",
@@ -101,7 +102,7 @@ class QueueCommandsTest {
         "purge",
         "shared",
         "--revision",
-        seen);
+        revision);
     assertFails(
         ExitCode.REFUSED,
         "it was modified after you read it",
@@ -109,7 +110,7 @@ class QueueCommandsTest {
         "delete",
         "shared",
         "--revision",
-        seen);
+        revision);
     assertThat(run("queue", "delete", "shared")).isEqualTo("shared is deleted\n");
   }
 
@@ -117,7 +118,7 @@ class QueueCommandsTest {
   void queuedWorkflowsWaitForAPermit() {
     run("queue", "put", "calls", "--running", "1");
     String[] start = {
-      "workflow", "start", "counter", "first", "--input", ENDLESS, "--queue", "calls"
+      "workflow", "start", "counter", "first", "--input", LONG_RUNNING_INPUT, "--queue", "calls"
     };
     run(start);
     start[3] = "second";
@@ -199,7 +200,7 @@ class QueueCommandsTest {
         "counter",
         "x",
         "--input",
-        ENDLESS,
+        LONG_RUNNING_INPUT,
         "--queue",
         "q",
         "--priority",
@@ -212,7 +213,7 @@ class QueueCommandsTest {
         "counter",
         "x",
         "--input",
-        ENDLESS,
+        LONG_RUNNING_INPUT,
         "--key",
         "mia");
     assertFails(
@@ -223,7 +224,7 @@ class QueueCommandsTest {
         "counter",
         "x",
         "--input",
-        ENDLESS,
+        LONG_RUNNING_INPUT,
         "--queue",
         "q",
         "--delay",
@@ -236,7 +237,7 @@ class QueueCommandsTest {
         "counter",
         "x",
         "--input",
-        ENDLESS,
+        LONG_RUNNING_INPUT,
         "--queue",
         "nowhere");
   }
@@ -250,7 +251,7 @@ class QueueCommandsTest {
       "--type",
       "counter",
       "--input",
-      ENDLESS,
+      LONG_RUNNING_INPUT,
       "--every",
       "24h",
       "--queue",

@@ -63,7 +63,7 @@ class ScheduleCommandsTest {
       "90m"
     };
     assertThat(run(create)).isEqualTo("report is created: counter, 0 6 1 1 * Europe/Paris\n");
-    assertThat(run(create)).as("the same again").startsWith("report is created");
+    assertThat(run(create)).as("creation is idempotent").startsWith("report is created");
 
     assertThat(run("schedule", "describe", "report", "--times", "3").lines())
         .contains(
@@ -159,9 +159,9 @@ class ScheduleCommandsTest {
   void aSecondActionOnTheSameRevisionIsRejected() {
     String[] create = {"schedule", "create", "shared", "--type", "counter", "--input", INPUT};
     run(with(create, "--every", "24h"));
-    String seen = json("schedule", "describe", "shared").path("revision").stringValue();
-    assertThat(run("schedule", "describe", "shared")).contains("revision  " + seen);
-    assertThat(run("schedule", "trigger", "shared", "--revision", seen))
+    String revision = json("schedule", "describe", "shared").path("revision").stringValue();
+    assertThat(run("schedule", "describe", "shared")).contains("revision  " + revision);
+    assertThat(run("schedule", "trigger", "shared", "--revision", revision))
         .isEqualTo("shared is triggered\n");
     assertFails(
         ExitCode.REFUSED,
@@ -170,14 +170,14 @@ class ScheduleCommandsTest {
         "trigger",
         "shared",
         "--revision",
-        seen);
-    assertThat(run(with(create, "--every", "12h", "--replace", "--revision", seen)))
-        .as("a run changes no times")
+        revision);
+    assertThat(run(with(create, "--every", "12h", "--replace", "--revision", revision)))
+        .as("a triggered run does not prevent a replacement")
         .contains("every 12h");
     assertFails(
         ExitCode.REFUSED,
         "it was modified or triggered after you read it",
-        with(create, "--every", "6h", "--replace", "--revision", seen));
+        with(create, "--every", "6h", "--replace", "--revision", revision));
   }
 
   @Test
@@ -284,7 +284,7 @@ class ScheduleCommandsTest {
         .extracting(MemoryLedger.Entry::call)
         .filteredOn(call -> call.workflow().equals("mended"))
         .extracting(ServiceCall::step)
-        .as("what is kept is not done again")
+        .as("steps up to the position are not repeated")
         .containsExactly("step-1", "step-2", "step-2");
     assertThat(run("workflow", "restart", "mended", "--position", "0"))
         .isEqualTo("mended is restarted from the beginning\n");

@@ -32,7 +32,7 @@ class TlsCommandsTest {
         "cluster", "status", "--peers", node.address(), "--tls", tls.toString(), "--timeout", "3s");
   }
 
-  private static void make(Path directory, String... more) {
+  private static void generateCertificates(Path directory, String... more) {
     String[] args = new String[more.length + 5];
     System.arraycopy(
         new String[] {"certs", "--out", directory.toString(), "--nodes", "n1,n2"}, 0, args, 0, 5);
@@ -51,7 +51,7 @@ class TlsCommandsTest {
   @BeforeEach
   void makeCertificates() {
     certs = temporary.resolve("certs");
-    make(certs);
+    generateCertificates(certs);
   }
 
   @Test
@@ -74,13 +74,13 @@ class TlsCommandsTest {
   @Test
   void aClientCertificateWithTheWrongAuthorityClusterOrValidityIsExplained() throws Exception {
     Path other = temporary.resolve("other");
-    make(other);
+    generateCertificates(other);
     Path foreign = temporary.resolve("foreign");
     Files.createDirectories(foreign);
     for (String file : new String[] {"ca.pem", "ca.key"}) {
       Files.copy(certs.resolve(file), foreign.resolve(file));
     }
-    make(foreign, "--cluster", "elsewhere");
+    generateCertificates(foreign, "--cluster", "elsewhere");
     Path expired = temporary.resolve("expired");
     Files.createDirectories(expired);
     for (String file : new String[] {"ca.pem", "ca.key"}) {
@@ -148,7 +148,7 @@ class TlsCommandsTest {
       }
       Files.delete(certs.resolve("ca.key"));
       Files.delete(certs.resolve("ca.pem"));
-      make(certs);
+      generateCertificates(certs);
       await().atMost(Duration.ofSeconds(60)).until(() -> status(node, certs).exitCode() == 0);
       assertThat(status(node, old).exitCode()).isNotZero();
     }

@@ -73,7 +73,7 @@ class ClientCommandsTest {
   }
 
   @Test
-  void theRetryLoopOfTheOriginalProgramRuns() {
+  void theRetryLoopSampleRetriesUntilItSucceeds() {
     run(
         "workflow",
         "start",

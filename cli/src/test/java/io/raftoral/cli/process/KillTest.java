@@ -35,30 +35,30 @@ class KillTest {
   // Each step records four checkpoints, and describe shows only the latest 200.
   private static final int STEPS = 45;
   private static final String INPUT = "{\"steps\": " + STEPS + ", \"pauseMs\": 60}";
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private final List<String> acknowledged = new ArrayList<>();
 
   /** A fault that stops the named nodes simultaneously. */
   @FunctionalInterface
-  private interface Disaster {
-    void strike(ProcessCluster cluster, List<String> names) throws Exception;
+  private interface Fault {
+    void inject(ProcessCluster cluster, List<String> names) throws Exception;
   }
 
   @Test
   void nothingAcknowledgedIsLostWhenNodesAreKilled(@TempDir Path directory) throws Exception {
-    survives(ProcessCluster::kill, directory);
+    assertSurvives(ProcessCluster::kill, directory);
   }
 
   /** Skipped if the machine cannot create a {@link LoopDisk}. */
   @Test
   void nothingAcknowledgedIsLostWhenNodesLosePower(@TempDir Path directory) throws Exception {
     try (PowerSupply power = PowerSupply.of(directory)) {
-      survives(power::cut, directory);
+      assertSurvives(power::cut, directory);
     }
   }
 
-  private void survives(Disaster disaster, Path directory) throws Exception {
+  private void assertSurvives(Fault fault, Path directory) throws Exception {
     try (LedgerServer ledger = LedgerServer.start();
         ProcessCluster cluster = new ProcessCluster(directory, ledger.url())) {
       cluster.start(NodeProcesses.NAMES);
@@ -67,7 +67,7 @@ class KillTest {
       startCounters(cluster, "first", 6);
       awaitStep(ledger, "first-0", 5);
 
-      disaster.strike(cluster, List.of(leader));
+      fault.inject(cluster, List.of(leader));
       startCounters(cluster, "during-failover", 3);
       awaitStep(ledger, "during-failover-0", 3);
       cluster.start(List.of(leader));
@@ -75,11 +75,11 @@ class KillTest {
       String next = cluster.awaitLeader();
       String follower =
           NodeProcesses.NAMES.stream().filter(name -> !name.equals(next)).findFirst().orElseThrow();
-      disaster.strike(cluster, List.of(follower));
+      fault.inject(cluster, List.of(follower));
       startCounters(cluster, "without-follower", 3);
       awaitStep(ledger, "without-follower-0", 3);
 
-      disaster.strike(cluster, NodeProcesses.NAMES);
+      fault.inject(cluster, NodeProcesses.NAMES);
       Map<String, Integer> before = newestSteps(ledger.calls());
       int callsBefore = ledger.calls().size();
       cluster.start(NodeProcesses.NAMES);
@@ -90,10 +90,11 @@ class KillTest {
         assertThat(result.exitCode()).as("%s: %s", id, result.err()).isZero();
         assertThat(result.json().path("result").path("count").intValue()).as(id).isEqualTo(STEPS);
       }
-      everyStepRanAndItsKeyNeverChanged(ledger.calls());
-      nothingBeganAnew(before, ledger.calls().subList(callsBefore, ledger.calls().size()));
+      assertEveryStepRanWithOneIdempotencyKey(ledger.calls());
+      assertNoCheckpointedStepRepeated(
+          before, ledger.calls().subList(callsBefore, ledger.calls().size()));
       cluster.awaitEqualDigests();
-      journalsHoldEachStepOnce(cluster);
+      assertJournalsContainEachStepOnce(cluster);
     }
   }
 
@@ -111,11 +112,11 @@ class KillTest {
 
   private static void awaitStep(LedgerServer ledger, String id, int step) {
     Awaitility.await(id + " at step " + step)
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(() -> newestSteps(ledger.calls()).getOrDefault(id, 0) >= step);
   }
 
-  private void everyStepRanAndItsKeyNeverChanged(List<ServiceCall> calls) {
+  private void assertEveryStepRanWithOneIdempotencyKey(List<ServiceCall> calls) {
     List<String> allSteps =
         IntStream.rangeClosed(1, STEPS).mapToObj(step -> "step-" + step).sorted().toList();
     for (String id : acknowledged) {
@@ -135,7 +136,8 @@ class KillTest {
   }
 
   /** At most the newest step may be repeated: everything before it was checkpointed. */
-  private static void nothingBeganAnew(Map<String, Integer> before, List<ServiceCall> after) {
+  private static void assertNoCheckpointedStepRepeated(
+      Map<String, Integer> before, List<ServiceCall> after) {
     for (ServiceCall call : after) {
       assertThat(step(call))
           .as("%s of %s after the restart of all nodes", call.step(), call.workflow())
@@ -144,7 +146,7 @@ class KillTest {
     assertThat(after).isNotEmpty();
   }
 
-  private void journalsHoldEachStepOnce(ProcessCluster cluster) {
+  private void assertJournalsContainEachStepOnce(ProcessCluster cluster) {
     for (String id : acknowledged) {
       JsonNode run = cluster.client().run("workflow", "describe", id, "--json").json();
       assertThat(run.path("status").stringValue()).isEqualTo("COMPLETED");

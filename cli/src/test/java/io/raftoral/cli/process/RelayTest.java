@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests a relay that forwards other nodes' connections to n1. */
 class RelayTest {
-  private static final int PATIENCE_MS = 30_000;
+  private static final int TIMEOUT_MS = 30_000;
 
   /**
    * How long to wait for data that must not arrive. A slow machine can hide a leak, but cannot fail
@@ -29,13 +29,13 @@ class RelayTest {
    */
   private static final int SILENCE_MS = 50;
 
-  private final CutNodes cuts = new CutNodes();
+  private final NodePartitions partitions = new NodePartitions();
   private final ServerSocket port = new ServerSocket(0, 8, InetAddress.getLoopbackAddress());
-  private final Relay relay = new Relay("n1", port.getLocalPort(), cuts);
+  private final Relay relay = new Relay("n1", port.getLocalPort(), partitions);
   private final List<Socket> sockets = new ArrayList<>();
 
   RelayTest() throws IOException {
-    port.setSoTimeout(PATIENCE_MS);
+    port.setSoTimeout(TIMEOUT_MS);
   }
 
   @AfterEach
@@ -50,58 +50,59 @@ class RelayTest {
   @ParameterizedTest(name = "{0} is {1}")
   @CsvSource({
     // partitioned node, kind, whether n2's data reaches n1, whether n1's data reaches n2
-    "n1, DEAF,        false, true",
-    "n1, MUTE,        true,  false",
+    "n1, CANNOT_RECEIVE,        false, true",
+    "n1, CANNOT_SEND,        true,  false",
     "n1, UNREACHABLE, false, false",
-    "n2, DEAF,        true,  false",
-    "n2, MUTE,        false, true",
+    "n2, CANNOT_RECEIVE,        true,  false",
+    "n2, CANNOT_SEND,        false, true",
     "n2, UNREACHABLE, true,  true",
-    "n3, MUTE,        true,  true"
+    "n3, CANNOT_SEND,        true,  true"
   })
   void aOneWayPartitionDelaysTrafficUntilItIsHealed(
-      String node, LinkCut cut, boolean callerIsHeard, boolean callerHears) throws IOException {
-    Socket caller = call(greeting("n2"));
-    Socket called = accept(greeting("n2"));
+      String node, LinkCut cut, boolean callerCanSend, boolean callerCanReceive)
+      throws IOException {
+    Socket caller = connect(greeting("n2"));
+    Socket accepted = accept(greeting("n2"));
 
-    cuts.cut(node, cut);
+    partitions.cut(node, cut);
     caller.getOutputStream().write(1);
-    called.getOutputStream().write(2);
-    assertArrives(callerIsHeard, called, 1);
-    assertArrives(callerHears, caller, 2);
+    accepted.getOutputStream().write(2);
+    assertArrives(callerCanSend, accepted, 1);
+    assertArrives(callerCanReceive, caller, 2);
 
-    cuts.heal(node);
-    assertArrives(!callerIsHeard, called, 1);
-    assertArrives(!callerHears, caller, 2);
+    partitions.heal(node);
+    assertArrives(!callerCanSend, accepted, 1);
+    assertArrives(!callerCanReceive, caller, 2);
   }
 
   @Test
   void aNewConnectionFromAPartitionedNodeWaitsWhileOthersPass() throws IOException {
-    cuts.cut("n2", LinkCut.MUTE);
-    call(greeting("n2"));
-    call(greeting("n3"));
+    partitions.cut("n2", LinkCut.CANNOT_SEND);
+    connect(greeting("n2"));
+    connect(greeting("n3"));
     accept(greeting("n3"));
 
-    cuts.heal("n2");
+    partitions.heal("n2");
     accept(greeting("n2"));
   }
 
   @Test
   void aPartitionAlsoDelaysAConnectionClose() throws IOException {
-    Socket caller = call(greeting("n2"));
-    Socket called = accept(greeting("n2"));
+    Socket caller = connect(greeting("n2"));
+    Socket accepted = accept(greeting("n2"));
 
-    cuts.cut("n2", LinkCut.MUTE);
+    partitions.cut("n2", LinkCut.CANNOT_SEND);
     caller.close();
-    assertArrives(false, called, -1);
+    assertArrives(false, accepted, -1);
 
-    cuts.heal("n2");
-    assertArrives(true, called, -1);
+    partitions.heal("n2");
+    assertArrives(true, accepted, -1);
   }
 
   @Test
   void anotherProtocolPassesUnchanged() throws IOException {
     byte[] request = "GET /metrics HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
-    call(request);
+    connect(request);
     accept(request);
   }
 
@@ -117,7 +118,7 @@ class RelayTest {
         .array();
   }
 
-  private Socket call(byte[] first) throws IOException {
+  private Socket connect(byte[] first) throws IOException {
     String address = relay.address();
     Socket caller =
         new Socket(
@@ -129,15 +130,15 @@ class RelayTest {
   }
 
   private Socket accept(byte[] first) throws IOException {
-    Socket called = port.accept();
-    sockets.add(called);
-    called.setSoTimeout(PATIENCE_MS);
-    assertThat(called.getInputStream().readNBytes(first.length)).isEqualTo(first);
-    return called;
+    Socket accepted = port.accept();
+    sockets.add(accepted);
+    accepted.setSoTimeout(TIMEOUT_MS);
+    assertThat(accepted.getInputStream().readNBytes(first.length)).isEqualTo(first);
+    return accepted;
   }
 
   private static void assertArrives(boolean arrives, Socket at, int value) throws IOException {
-    at.setSoTimeout(arrives ? PATIENCE_MS : SILENCE_MS);
+    at.setSoTimeout(arrives ? TIMEOUT_MS : SILENCE_MS);
     if (arrives) {
       assertThat(at.getInputStream().read()).isEqualTo(value);
     } else {

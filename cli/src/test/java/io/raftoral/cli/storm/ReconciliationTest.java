@@ -147,7 +147,7 @@ class ReconciliationTest {
     assertFault(
         ANSWER, "at-most-once side effect was reported as completed, but is not in the ledger");
     assertThat(result(new Errand.Answer(2, false, List.of(1, 2))).faults())
-        .as("nobody claimed that it did")
+        .as("the outcome was reported as unknown")
         .isEmpty();
   }
 

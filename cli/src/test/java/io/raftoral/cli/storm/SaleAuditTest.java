@@ -21,7 +21,7 @@ class SaleAuditTest {
   private static final Lowered LOWERED = new Lowered(1, 1_000 * MS, 2_000 * MS);
 
   /** A payment under the lowered limit. */
-  private static final Payment LAST = payment(0, 1, 1_500, 1_600);
+  private static final Payment WHILE_LOWERED = payment(0, 1, 1_500, 1_600);
 
   /** Concurrent payments of two more customers, which show that the limit was restored. */
   private static final List<Payment> AFTERWARDS =
@@ -57,7 +57,7 @@ class SaleAuditTest {
             payment(0, 0, 0, 100),
             payment(1, 0, 50, 150),
             repeated(0, 0, 100, 200),
-            LAST);
+            WHILE_LOWERED);
     assertThat(audit.faults()).isEmpty();
     assertThat(audit).isEqualTo(new SaleAudit(8, 9, 2, 1, 2, 4, 9, List.of()));
   }
@@ -69,7 +69,7 @@ class SaleAuditTest {
             .readTree(
                 JsonMapper.shared()
                     .writeValueAsString(
-                        new Sale.Outcome(7, new SaleKills(3, 0, 0, 0), audit(LAST))));
+                        new Sale.Outcome(7, new SaleKills(3, 0, 0, 0), audit(WHILE_LOWERED))));
     assertThat(
             Stream.of("/acceptedMs", "/kills/count", "/orders")
                 .map(at -> json.requiredAt(at).asInt()))
@@ -121,7 +121,7 @@ class SaleAuditTest {
                     repeated(0, 0, 10, 100),
                     payment(1, 0, 20, 100),
                     payment(1, 1, 100, 200),
-                    LAST)
+                    WHILE_LOWERED)
                 .faults())
         .containsExactly("3 concurrent payments exceed the limit of 2");
     assertThat(

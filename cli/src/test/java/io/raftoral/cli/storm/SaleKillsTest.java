@@ -15,11 +15,11 @@ class SaleKillsTest {
   private final List<Long> killedAtSeconds = new ArrayList<>();
 
   /** Simulates a sale with a kill every ten seconds, and the given downtime after each kill. */
-  private SaleKills sale(long lastsSeconds, long... downSeconds)
+  private SaleKills sale(long durationSeconds, long... downSeconds)
       throws IOException, InterruptedException {
-    return SaleKills.onABeat(
+    return SaleKills.killPeriodically(
         Duration.ofSeconds(10),
-        new SaleKills.Scene() {
+        new SaleKills.Environment() {
           private long nowNanos;
 
           @Override
@@ -28,9 +28,9 @@ class SaleKillsTest {
           }
 
           @Override
-          public boolean lastsUntil(long nanos) {
+          public boolean awaitWhileRunning(long nanos) {
             nowNanos = Math.max(nowNanos, nanos);
-            return nowNanos < lastsSeconds * SECOND;
+            return nowNanos < durationSeconds * SECOND;
           }
 
           @Override

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class ClientOptionsTest {
+class ConnectionOptionsTest {
   @Test
   void peerNamesAreOptional() {
     assertThat(ConnectionOptions.addresses("n1=127.0.0.1:7101, n2=host:7102,[::1]:7103"))

@@ -13,28 +13,28 @@ import java.util.List;
  * Replaces members one at a time while nodes are killed, following {@code docs/members.md}. Runs on
  * one thread.
  */
-final class Operator {
+final class MemberReplacer {
   /** How long a step is retried. Every step is idempotent and resumable. */
-  private static final Duration PATIENCE = Duration.ofMinutes(3);
+  private static final Duration STEP_TIMEOUT = Duration.ofMinutes(3);
 
   private final NodeProcesses nodes;
   private final RaftoralClient client;
-  private final Killer killer;
+  private final NodeKiller killer;
   private final int strikes;
-  private final EventLog timeline;
+  private final EventLog events;
 
   /**
    * Creates the task.
    *
    * @param strikes the number of planned strikes, over which the replacements are spread
    */
-  Operator(
-      NodeProcesses nodes, RaftoralClient client, Killer killer, int strikes, EventLog timeline) {
+  MemberReplacer(
+      NodeProcesses nodes, RaftoralClient client, NodeKiller killer, int strikes, EventLog events) {
     this.nodes = nodes;
     this.client = client;
     this.killer = killer;
     this.strikes = strikes;
-    this.timeline = timeline;
+    this.events = events;
   }
 
   /** Replaces one member with each spare node. */
@@ -45,22 +45,22 @@ final class Operator {
     }
   }
 
-  private void replace(String old, String fresh) throws IOException, InterruptedException {
-    insist("add " + fresh, () -> client.addNode(fresh, nodes.reachedAt(fresh)));
+  private void replace(String old, String replacement) throws IOException, InterruptedException {
+    retry("add " + replacement, () -> client.addNode(replacement, nodes.reachedAt(replacement)));
     synchronized (nodes) {
-      nodes.start(List.of(fresh));
+      nodes.start(List.of(replacement));
     }
-    timeline.event(fresh + " joins", Tone.STRONG);
-    insist("let " + fresh + " vote", () -> client.promoteNode(fresh));
-    insist("remove " + old, () -> client.removeNode(old));
+    events.event(replacement + " joins", Tone.STRONG);
+    retry("let " + replacement + " vote", () -> client.promoteNode(replacement));
+    retry("remove " + old, () -> client.removeNode(old));
     synchronized (nodes) {
       nodes.retire(old);
     }
-    timeline.event(fresh + " has replaced " + old, Tone.STRONG);
+    events.event(replacement + " has replaced " + old, Tone.STRONG);
   }
 
-  private void insist(String what, Runnable step) throws InterruptedException {
-    long endNanos = System.nanoTime() + PATIENCE.toNanos();
+  private void retry(String action, Runnable step) throws InterruptedException {
+    long endNanos = System.nanoTime() + STEP_TIMEOUT.toNanos();
     while (true) {
       try {
         step.run();
@@ -68,9 +68,9 @@ final class Operator {
       } catch (RaftoralException e) {
         if (System.nanoTime() > endNanos) {
           throw new IllegalStateException(
-              "could not " + what + " within " + PATIENCE + ": " + e.getMessage(), e);
+              "could not " + action + " within " + STEP_TIMEOUT + ": " + e.getMessage(), e);
         }
-        timeline.progress(() -> "cannot " + what + " yet: " + e.getMessage());
+        events.progress(() -> "cannot " + action + " yet: " + e.getMessage());
       }
       Thread.sleep(200);
     }

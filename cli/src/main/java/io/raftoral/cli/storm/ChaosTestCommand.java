@@ -21,7 +21,7 @@ import tools.jackson.databind.json.JsonMapper;
  *
  * @param <R> the result type
  */
-abstract class TrialCommand<R> implements Callable<Integer> {
+abstract class ChaosTestCommand<R> implements Callable<Integer> {
   final Screen screen;
   private final String name;
 
@@ -41,7 +41,7 @@ abstract class TrialCommand<R> implements Callable<Integer> {
   @Option(names = "--json", description = "Print the result as one line of JSON.")
   private boolean json;
 
-  TrialCommand(Screen screen, String name) {
+  ChaosTestCommand(Screen screen, String name) {
     this.screen = screen;
     this.name = name;
   }
@@ -49,7 +49,7 @@ abstract class TrialCommand<R> implements Callable<Integer> {
   /** Validates the options. */
   abstract void checkOptions();
 
-  abstract R run(Path directory, EventLog timeline) throws IOException, InterruptedException;
+  abstract R run(Path directory, EventLog events) throws IOException, InterruptedException;
 
   abstract void print(R result);
 
@@ -60,16 +60,16 @@ abstract class TrialCommand<R> implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     checkOptions();
     Logging.quiet();
-    EventLog timeline =
+    EventLog events =
         new EventLog(
             json ? new Screen(screen.err(), screen.err(), false, false, screen.width()) : screen);
     try (Workspace workspace = Workspace.open(name, data, screen)) {
       R result;
       try {
-        result = run(workspace.directory(), timeline);
+        result = run(workspace.directory(), events);
       } catch (IllegalStateException | CompletionException e) {
         screen.line(name + ": failed: " + e.getMessage(), Tone.BAD);
-        sayWhere(workspace);
+        printDataLocation(workspace);
         return ExitCode.FAILED;
       }
       boolean ok = faults(result).isEmpty();
@@ -84,11 +84,11 @@ abstract class TrialCommand<R> implements Callable<Integer> {
         screen.line("");
         screen.line(name + (ok ? ": ok" : ": failed"), ok ? Tone.GOOD : Tone.BAD);
         if (!ok) {
-          sayWhere(workspace);
+          printDataLocation(workspace);
         }
       }
       if (ok) {
-        workspace.discardable();
+        workspace.deleteOnClose();
       }
       return ok ? ExitCode.OK : ExitCode.FAILED;
     } catch (IOException e) {
@@ -96,13 +96,13 @@ abstract class TrialCommand<R> implements Callable<Integer> {
     }
   }
 
-  private void sayWhere(Workspace workspace) {
+  private void printDataLocation(Workspace workspace) {
     screen.err().println("raftoral: data and logs are in " + workspace.directory());
   }
 
-  static void check(String option, long value, long least, long most) {
-    if (value < least || value > most) {
-      throw new UsageException(option + " must be " + least + " to " + most + ", but is " + value);
+  static void check(String option, long value, long min, long max) {
+    if (value < min || value > max) {
+      throw new UsageException(option + " must be " + min + " to " + max + ", but is " + value);
     }
   }
 }

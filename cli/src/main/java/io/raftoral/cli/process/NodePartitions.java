@@ -11,7 +11,7 @@ import java.util.Set;
  * The current network partitions of a cluster. All relays share one instance, because a node's
  * outgoing connections pass through the other nodes' relays.
  */
-final class CutNodes {
+final class NodePartitions {
   private final Map<String, LinkCut> cuts = new HashMap<>();
 
   /** The blocked links, as {@code [from, to]} pairs. */
@@ -39,11 +39,11 @@ final class CutNodes {
    *
    * @param fromCaller whether {@code from} opened the connection
    */
-  synchronized void awaitWay(String from, String to, boolean fromCaller)
+  synchronized void awaitLink(String from, String to, boolean fromCaller)
       throws InterruptedIOException {
     try {
-      while (holds(from, true, !fromCaller)
-          || holds(to, false, fromCaller)
+      while (blocks(from, true, !fromCaller)
+          || blocks(to, false, fromCaller)
           || separated.contains(List.of(from, to))) {
         wait();
       }
@@ -54,8 +54,8 @@ final class CutNodes {
     }
   }
 
-  private boolean holds(String node, boolean sends, boolean called) {
+  private boolean blocks(String node, boolean sends, boolean inbound) {
     LinkCut cut = cuts.get(node);
-    return cut != null && cut.holds(sends, called);
+    return cut != null && cut.blocks(sends, inbound);
   }
 }

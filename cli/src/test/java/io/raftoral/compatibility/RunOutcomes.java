@@ -7,24 +7,24 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /** The outcomes of the fixture program's runs. */
-final class Ends {
+final class RunOutcomes {
   /** The ID prefix of the last batch of runs that the release left open. */
-  private static final String KEPT = "late ";
+  private static final String FIXTURE_PREFIX = "late ";
 
-  private Ends() {}
+  private RunOutcomes() {}
 
   /** Returns the outcomes that the release itself produced for its open runs, one per line. */
-  static List<String> kept(Release release) throws IOException {
-    return Files.readAllLines(release.kept("ends.txt"));
+  static List<String> fixture(Release release) throws IOException {
+    return Files.readAllLines(release.fixture("ends.txt"));
   }
 
   /** Returns the expected final status of each run, for runs started with this ID prefix. */
   static Map<String, String> statuses(Release release, String prefix) throws IOException {
     Map<String, String> statuses = new TreeMap<>();
-    for (String line : kept(release)) {
-      if (line.startsWith(KEPT)) {
-        String[] end = line.split(": ", 2);
-        statuses.put(prefix + end[0].substring(KEPT.length()), status(end[1]));
+    for (String line : fixture(release)) {
+      if (line.startsWith(FIXTURE_PREFIX)) {
+        String[] outcome = line.split(": ", 2);
+        statuses.put(prefix + outcome[0].substring(FIXTURE_PREFIX.length()), status(outcome[1]));
       }
     }
     return statuses;
@@ -33,13 +33,13 @@ final class Ends {
   /**
    * Reduces outcomes to their statuses, because the rest contains timestamps and random numbers.
    */
-  static Map<String, String> statuses(Map<String, String> ends) {
+  static Map<String, String> statuses(Map<String, String> outcomes) {
     Map<String, String> statuses = new TreeMap<>();
-    ends.forEach((id, end) -> statuses.put(id, status(end)));
+    outcomes.forEach((id, outcome) -> statuses.put(id, status(outcome)));
     return statuses;
   }
 
-  private static String status(String end) {
-    return end.split(" ", 2)[0];
+  private static String status(String outcome) {
+    return outcome.split(" ", 2)[0];
   }
 }

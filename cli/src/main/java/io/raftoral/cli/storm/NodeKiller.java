@@ -17,7 +17,7 @@ import java.util.random.RandomGenerator;
  * Each such fault is a <em>strike</em>, during which the killer holds the monitor of {@code nodes}.
  * Runs on one thread.
  */
-final class Killer {
+final class NodeKiller {
   /** The maximum downtime of a killed node. */
   private static final int MAX_DOWN_MS = 2_000;
 
@@ -26,13 +26,13 @@ final class Killer {
 
   private final NodeProcesses nodes;
   private final RaftoralClient client;
-  private final EventLog timeline;
+  private final EventLog events;
   private final RandomGenerator random;
   private final int planned;
   private final Duration pause;
-  private final List<Target> turns;
+  private final List<Target> targets;
   private int strikes;
-  private boolean over;
+  private boolean finished;
 
   /** The target of a strike. */
   private enum Target {
@@ -48,10 +48,10 @@ final class Killer {
   }
 
   /** The targets rotate, so that even a short storm covers all of them. */
-  private static final List<Target> TURNS =
+  private static final List<Target> TARGETS =
       List.of(Target.LEADER, Target.ALL, Target.FOLLOWER, Target.LEADER);
 
-  private static final List<Target> ROUGH_TURNS =
+  private static final List<Target> ROUGH_TARGETS =
       List.of(
           Target.LEADER,
           Target.FROZEN,
@@ -69,21 +69,21 @@ final class Killer {
    * @param pause the delay before each strike, once all nodes are running
    * @param rough whether nodes are also paused and lose their data
    */
-  Killer(
+  NodeKiller(
       NodeProcesses nodes,
       RaftoralClient client,
-      EventLog timeline,
+      EventLog events,
       RandomGenerator random,
       int planned,
       Duration pause,
       boolean rough) {
     this.nodes = nodes;
     this.client = client;
-    this.timeline = timeline;
+    this.events = events;
     this.random = random;
     this.planned = planned;
     this.pause = pause;
-    turns = rough ? ROUGH_TURNS : TURNS;
+    targets = rough ? ROUGH_TARGETS : TARGETS;
   }
 
   /** Executes all planned strikes. Every node is running when this returns. */
@@ -91,10 +91,10 @@ final class Killer {
     try {
       for (int i = 0; i < planned; i++) {
         Thread.sleep(pause);
-        strike(turns.get(i % turns.size()));
+        strike(targets.get(i % targets.size()));
       }
     } finally {
-      end();
+      markFinished();
     }
   }
 
@@ -102,26 +102,26 @@ final class Killer {
     if (target == Target.DISK) {
       awaitVoters();
     }
-    String leader = target == Target.ALL ? "" : leader();
+    String leader = target == Target.ALL ? "" : awaitLeader();
     synchronized (nodes) {
       List<String> victims = victims(target, leader);
       if (target == Target.FROZEN) {
-        timeline.event(
+        events.event(
             victims.getFirst() + " is frozen for " + FROZEN.toSeconds() + " s", Tone.STRONG);
-        struck();
+        recordStrike();
         nodes.process(victims.getFirst()).freeze(true);
         Thread.sleep(FROZEN);
         nodes.process(victims.getFirst()).freeze(false);
         return;
       }
       nodes.kill(victims);
-      struck();
-      String whom =
+      recordStrike();
+      String description =
           target == Target.ALL
               ? "all nodes"
               : victims.getFirst() + (victims.contains(leader) ? " (leader)" : " (follower)");
-      timeline.event(
-          "kill -9 " + whom + (target == Target.DISK ? ", and its data is deleted" : ""),
+      events.event(
+          "kill -9 " + description + (target == Target.DISK ? ", and its data is deleted" : ""),
           Tone.STRONG);
       if (target == Target.DISK) {
         nodes.wipe(victims.getFirst());
@@ -153,14 +153,14 @@ final class Killer {
           return;
         }
       } catch (RaftoralException e) {
-        timeline.progress(() -> "cannot determine the voters: " + e.getMessage());
+        events.progress(() -> "cannot determine the voters: " + e.getMessage());
       }
       Thread.sleep(100);
     }
   }
 
   /** Waits for an active node, and returns the one with the highest term. */
-  private String leader() throws InterruptedException {
+  private String awaitLeader() throws InterruptedException {
     while (true) {
       try {
         NodeStatus active =
@@ -172,25 +172,25 @@ final class Killer {
           return active.node();
         }
       } catch (RaftoralException e) {
-        timeline.progress(() -> "cannot determine the leader: " + e.getMessage());
+        events.progress(() -> "cannot determine the leader: " + e.getMessage());
       }
       Thread.sleep(100);
     }
   }
 
-  private synchronized void struck() {
+  private synchronized void recordStrike() {
     strikes++;
     notifyAll();
   }
 
-  private synchronized void end() {
-    over = true;
+  private synchronized void markFinished() {
+    finished = true;
     notifyAll();
   }
 
   /** Whether there will be no more strikes. */
-  synchronized boolean isOver() {
-    return over;
+  synchronized boolean isFinished() {
+    return finished;
   }
 
   /** Returns the number of strikes so far. */
@@ -200,7 +200,7 @@ final class Killer {
 
   /** Waits for {@code count} strikes, or for the last one. */
   synchronized void awaitStrikes(int count) throws InterruptedException {
-    while (strikes < count && !over) {
+    while (strikes < count && !finished) {
       wait();
     }
   }

@@ -19,24 +19,29 @@ import tools.jackson.databind.json.JsonMapper;
  * The client workload. It starts all workflows and then signals them gradually, so that they finish
  * throughout the storm.
  */
-final class Load {
+final class StormWorkload {
   private static final int THREADS = 48;
 
   private final RaftoralClient client;
   private final Errand.Request request;
   private final int workflows;
-  private final Killer killer;
+  private final NodeKiller killer;
   private final int strikes;
   private final AtomicInteger started = new AtomicInteger();
   private final AtomicInteger finished = new AtomicInteger();
-  private final RequestRetries insistence = new RequestRetries();
+  private final RequestRetries retries = new RequestRetries();
 
   /**
    * Creates the workload.
    *
    * @param strikes the number of planned strikes
    */
-  Load(RaftoralClient client, Errand.Request request, int workflows, Killer killer, int strikes) {
+  StormWorkload(
+      RaftoralClient client,
+      Errand.Request request,
+      int workflows,
+      NodeKiller killer,
+      int strikes) {
     this.client = client;
     this.request = request;
     this.workflows = workflows;
@@ -83,7 +88,7 @@ final class Load {
 
   private boolean start(int workflow) throws InterruptedException {
     String input = JsonMapper.shared().writeValueAsString(request);
-    insistence.ask(() -> client.start(Errand.TYPE, id(workflow), input));
+    retries.call(() -> client.start(Errand.TYPE, id(workflow), input));
     started.incrementAndGet();
     return true;
   }
@@ -96,7 +101,7 @@ final class Load {
     for (int number = 1; number <= request.signals(); number++) {
       String json = Integer.toString(number);
       for (int times = 0; times < 2; times++) {
-        insistence.ask(
+        retries.call(
             () -> {
               client.signal(id, Errand.SIGNAL, "signal " + json, json);
               return true;
@@ -110,7 +115,7 @@ final class Load {
 
   private ClientReport report(String id) throws InterruptedException {
     try {
-      Errand.Answer answer = insistence.ask(() -> client.handle(id, Errand.Answer.class).result());
+      Errand.Answer answer = retries.call(() -> client.handle(id, Errand.Answer.class).result());
       return new ClientReport(id, answer, null, journal(id));
     } catch (WorkflowFailedException e) {
       return new ClientReport(id, null, e.toString(), journal(id));
@@ -122,7 +127,7 @@ final class Load {
     String token = "";
     do {
       String next = token;
-      HistoryPage page = insistence.ask(() -> client.history(id, next));
+      HistoryPage page = retries.call(() -> client.history(id, next));
       entries.addAll(page.entries());
       token = page.nextPageToken();
     } while (!token.isEmpty());
@@ -137,7 +142,7 @@ final class Load {
         + " started, "
         + finished.get()
         + " finished, "
-        + Counted.of(insistence.repeats(), "request")
+        + Counted.of(retries.retryCount(), "request")
         + " retried after a timeout";
   }
 }

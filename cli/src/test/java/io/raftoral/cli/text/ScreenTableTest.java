@@ -9,7 +9,7 @@ import io.raftoral.cli.text.ScreenTable.Fit;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class TableTest {
+class ScreenTableTest {
   private final ScreenTable table =
       new ScreenTable(
           List.of(

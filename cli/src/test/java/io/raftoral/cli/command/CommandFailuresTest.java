@@ -9,7 +9,7 @@ import io.raftoral.workflow.RequestOutcomeUnknownException;
 import io.raftoral.workflow.WorkflowFailedException;
 import org.junit.jupiter.api.Test;
 
-class FailuresTest {
+class CommandFailuresTest {
   @Test
   void exitCodesDistinguishKindsOfFailure() {
     assertThat(CommandFailures.exitCode(new UsageException("x"))).isEqualTo(2);

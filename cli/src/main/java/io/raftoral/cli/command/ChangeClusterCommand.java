@@ -12,11 +12,11 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The {@code cluster} subcommands that change members, accept builds and manage exporters. */
-abstract class MemberCommand implements Callable<Integer> {
+abstract class ChangeClusterCommand implements Callable<Integer> {
   private final Screen screen;
   @Mixin private final ConnectionOptions client;
 
-  private MemberCommand(Screen screen, ConnectionOptions client) {
+  private ChangeClusterCommand(Screen screen, ConnectionOptions client) {
     this.screen = screen;
     this.client = client;
   }
@@ -28,7 +28,7 @@ abstract class MemberCommand implements Callable<Integer> {
         "To replace a failed node, add the new node first, and remove the failed one when the new node is a voter."
       },
       mixinStandardHelpOptions = true)
-  static final class Add extends MemberCommand {
+  static final class Add extends ChangeClusterCommand {
     @Parameters(
         index = "0",
         paramLabel = "NAME=HOST:PORT",
@@ -71,7 +71,7 @@ abstract class MemberCommand implements Callable<Integer> {
         "Needs a quorum; without one, restart the nodes with --addresses."
       },
       mixinStandardHelpOptions = true)
-  static final class Move extends MemberCommand {
+  static final class Move extends ChangeClusterCommand {
     @Parameters(
         index = "0",
         paramLabel = "NAME=HOST:PORT",
@@ -99,7 +99,7 @@ abstract class MemberCommand implements Callable<Integer> {
       name = "promote",
       description = "Promote a learner to voter. Waits until it has caught up.",
       mixinStandardHelpOptions = true)
-  static final class Promote extends MemberCommand {
+  static final class Promote extends ChangeClusterCommand {
     @Parameters(index = "0", paramLabel = "NAME", description = "The node's name.")
     private String node = "";
 
@@ -127,7 +127,7 @@ abstract class MemberCommand implements Callable<Integer> {
         "Rejected if the remaining nodes could not form a quorum."
       },
       mixinStandardHelpOptions = true)
-  static final class Remove extends MemberCommand {
+  static final class Remove extends ChangeClusterCommand {
     @Parameters(index = "0", paramLabel = "NAME", description = "The node's name.")
     private String node = "";
 
@@ -155,7 +155,7 @@ abstract class MemberCommand implements Callable<Integer> {
         "Other nodes with the same build follow while this node is running."
       },
       mixinStandardHelpOptions = true)
-  static final class AcceptBuild extends MemberCommand {
+  static final class AcceptBuild extends ChangeClusterCommand {
     @Parameters(index = "0", paramLabel = "NAME", description = "The node's name.")
     private String node = "";
 
@@ -174,7 +174,7 @@ abstract class MemberCommand implements Callable<Integer> {
       name = "detach-exporter",
       description = "Stop an exporter. Retention then deletes runs that it has not exported.",
       mixinStandardHelpOptions = true)
-  static final class DetachExporter extends MemberCommand {
+  static final class DetachExporter extends ChangeClusterCommand {
     @Parameters(index = "0", paramLabel = "NAME", description = "The exporter's name.")
     private String exporter = "";
 
@@ -193,7 +193,7 @@ abstract class MemberCommand implements Callable<Integer> {
       name = "attach-exporter",
       description = "Resume a detached exporter.",
       mixinStandardHelpOptions = true)
-  static final class AttachExporter extends MemberCommand {
+  static final class AttachExporter extends ChangeClusterCommand {
     @Parameters(index = "0", paramLabel = "NAME", description = "The exporter's name.")
     private String exporter = "";
 
@@ -212,7 +212,7 @@ abstract class MemberCommand implements Callable<Integer> {
       name = "skip-export",
       description = "Let an exporter continue without one finished run.",
       mixinStandardHelpOptions = true)
-  static final class SkipExport extends MemberCommand {
+  static final class SkipExport extends ChangeClusterCommand {
     @Parameters(index = "0", paramLabel = "NAME", description = "The exporter's name.")
     private String exporter = "";
 

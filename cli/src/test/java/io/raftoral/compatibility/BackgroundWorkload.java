@@ -10,26 +10,26 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
 
 /** Runs small workflows sequentially, and records each unexpected outcome. */
-final class Load implements AutoCloseable {
+final class BackgroundWorkload implements AutoCloseable {
   private final RaftoralClient client;
-  private final Semaphore turn = new Semaphore(1);
+  private final Semaphore pauseLock = new Semaphore(1);
   private final List<String> faults = new ArrayList<>();
   private final Thread thread = new Thread(this::run, "load");
-  private volatile boolean over;
+  private volatile boolean stopped;
   private final AtomicInteger done = new AtomicInteger();
 
-  Load(RaftoralClient client) {
+  BackgroundWorkload(RaftoralClient client) {
     this.client = client;
     thread.start();
   }
 
   /** Pauses the workload while an action runs. */
-  void pausedWhile(Runnable look) {
-    turn.acquireUninterruptibly();
+  void runPaused(Runnable action) {
+    pauseLock.acquireUninterruptibly();
     try {
-      look.run();
+      action.run();
     } finally {
-      turn.release();
+      pauseLock.release();
     }
   }
 
@@ -40,15 +40,15 @@ final class Load implements AutoCloseable {
 
   /** Waits until {@code count} more workflows have succeeded. */
   void awaitMore(int count) {
-    int enough = done() + count;
-    Awaitility.await("the load to go on")
+    int target = done() + count;
+    Awaitility.await("more workflows to succeed")
         .atMost(Duration.ofMinutes(1))
-        .until(() -> done() >= enough);
+        .until(() -> done() >= target);
   }
 
   private void run() {
-    for (int i = 0; !over; i++) {
-      turn.acquireUninterruptibly();
+    for (int i = 0; !stopped; i++) {
+      pauseLock.acquireUninterruptibly();
       String id = "load-" + i;
       try {
         client.start("part", id, "7");
@@ -62,20 +62,20 @@ final class Load implements AutoCloseable {
       } catch (RaftoralException e) {
         faults.add(id + ": " + e);
       } finally {
-        turn.release();
+        pauseLock.release();
       }
     }
   }
 
   /** Stops the workload, and returns the unexpected outcomes. */
   List<String> end() throws InterruptedException {
-    over = true;
+    stopped = true;
     thread.join();
     return faults;
   }
 
   @Override
   public void close() {
-    over = true;
+    stopped = true;
   }
 }

@@ -19,7 +19,7 @@ import java.util.Map;
  * Runs a release's precompiled {@code program.jar} on the current classes. The program leaves runs
  * of every kind open and finishes them later. Its methods are documented in {@code shop.Shop}.
  */
-final class Program implements AutoCloseable {
+final class FixtureProgram implements AutoCloseable {
   static final String MAIN = "shop.Shop";
   static final String SERVER_MAIN = "ledger.Ledger";
 
@@ -27,11 +27,11 @@ final class Program implements AutoCloseable {
   private final Class<?> shop;
   private final Class<?> fixture;
 
-  Program(Release release) {
+  FixtureProgram(Release release) {
     try {
       classes =
           new URLClassLoader(
-              new URL[] {jar(release).toUri().toURL()}, Program.class.getClassLoader());
+              new URL[] {jar(release).toUri().toURL()}, FixtureProgram.class.getClassLoader());
       shop = classes.loadClass(MAIN);
       fixture = classes.loadClass("shop.Fixture");
     } catch (MalformedURLException | ClassNotFoundException e) {
@@ -40,7 +40,7 @@ final class Program implements AutoCloseable {
   }
 
   static Path jar(Release release) {
-    return release.kept("program.jar");
+    return release.fixture("program.jar");
   }
 
   /** Returns a builder for a single-node cluster. */
@@ -76,7 +76,7 @@ final class Program implements AutoCloseable {
 
   /** Returns the state that clients can read, in the format of {@code picture.txt}. */
   @SuppressWarnings("unchecked")
-  List<String> picture(RaftoralClient client) {
+  List<String> visibleState(RaftoralClient client) {
     return (List<String>) call(shop, "picture", client);
   }
 

@@ -15,8 +15,8 @@ import java.util.random.RandomGenerator;
  * Alternates between partitioning a node and saturating the disk, while nodes are being killed.
  * Runs on one thread.
  */
-final class Disturbances {
-  private static final int MAX_LASTS_MS = 3_000;
+final class NetworkAndDiskFaults {
+  private static final int MAX_DURATION_MS = 3_000;
   private static final int MAX_PAUSE_MS = 1_000;
   private static final List<LinkCut> CUTS = List.of(LinkCut.values());
 
@@ -24,9 +24,9 @@ final class Disturbances {
   private static final int BURST_BYTES = 32 * 1024 * 1024;
 
   private final NodeProcesses nodes;
-  private final Killer killer;
+  private final NodeKiller killer;
   private final Path directory;
-  private final EventLog timeline;
+  private final EventLog events;
   private final RandomGenerator random;
 
   /**
@@ -34,54 +34,54 @@ final class Disturbances {
    *
    * @param directory a directory on the same disk as the nodes' data
    */
-  Disturbances(
+  NetworkAndDiskFaults(
       NodeProcesses nodes,
-      Killer killer,
+      NodeKiller killer,
       Path directory,
-      EventLog timeline,
+      EventLog events,
       RandomGenerator random) {
     this.nodes = nodes;
     this.killer = killer;
     this.directory = directory;
-    this.timeline = timeline;
+    this.events = events;
     this.random = random;
   }
 
   /** Injects faults until the last kill. */
   void run() throws IOException, InterruptedException {
-    while (!killer.isOver()) {
+    while (!killer.isFinished()) {
       Thread.sleep(random.nextInt(MAX_PAUSE_MS));
-      long lastsMs = random.nextInt(MAX_LASTS_MS);
+      long durationMs = random.nextInt(MAX_DURATION_MS);
       if (random.nextBoolean()) {
-        cut(lastsMs);
+        cut(durationMs);
       } else {
-        keepDiskBusy(lastsMs);
+        keepDiskBusy(durationMs);
       }
     }
   }
 
-  private void cut(long lastsMs) throws InterruptedException {
+  private void cut(long durationMs) throws InterruptedException {
     List<String> names = nodes.names();
     String victim = names.get(random.nextInt(names.size()));
     LinkCut cut = CUTS.get(random.nextInt(CUTS.size()));
     String what =
         switch (cut) {
-          case DEAF -> victim + " cannot receive";
-          case MUTE -> victim + " cannot send";
+          case CANNOT_RECEIVE -> victim + " cannot receive";
+          case CANNOT_SEND -> victim + " cannot send";
           case UNREACHABLE -> "the links to " + victim + " are cut";
         };
-    timeline.event(what + " for " + lastsMs + " ms");
+    events.event(what + " for " + durationMs + " ms");
     nodes.cut(victim, cut);
     try {
-      Thread.sleep(lastsMs);
+      Thread.sleep(durationMs);
     } finally {
       nodes.heal(victim);
     }
   }
 
-  private void keepDiskBusy(long lastsMs) throws IOException {
-    timeline.event("the disk is slow for " + lastsMs + " ms");
-    long endNanos = System.nanoTime() + lastsMs * 1_000_000;
+  private void keepDiskBusy(long durationMs) throws IOException {
+    events.event("the disk is slow for " + durationMs + " ms");
+    long endNanos = System.nanoTime() + durationMs * 1_000_000;
     ByteBuffer burst = ByteBuffer.allocateDirect(BURST_BYTES);
     try (FileChannel file =
         FileChannel.open(
