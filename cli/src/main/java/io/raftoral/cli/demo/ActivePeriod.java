@@ -1,10 +1,10 @@
 package io.raftoral.cli.demo;
 
 /**
- * The time in which a node led.
+ * A period during which a node was the leader.
  *
- * @param from by {@link System#nanoTime}
- * @param until by {@link System#nanoTime}; {@link #OPEN} if it still does
+ * @param from the start, by {@link System#nanoTime}
+ * @param until the end, by {@link System#nanoTime}; {@link #OPEN} if the node is still the leader
  * @param killed whether it ended because the node was killed
  */
 record ActivePeriod(String node, long term, long from, long until, boolean killed) {

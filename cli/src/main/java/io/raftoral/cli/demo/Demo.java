@@ -19,10 +19,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * The plot: start three nodes, each of which acts for a third of the workflows; hand in the orders;
- * kill the leader when enough checkpoints are committed; see the others carry on with its share;
- * start the dead one again; wait until all orders have ended and all nodes agree; look at what was
- * promised. It gathers evidence and leaves judging it to {@link Verdict}.
+ * Runs the demo's scenario. It starts three nodes, submits the orders, and kills the leader after a
+ * number of checkpoints. Once the other nodes have taken over, it restarts the killed node, and waits until all orders
+ * have finished and all nodes have the same state. {@link Verdict} checks the resulting {@link Evidence}.
  */
 final class Demo {
   private static final Duration LEADER_PATIENCE = Duration.ofSeconds(30);
@@ -47,11 +46,11 @@ final class Demo {
   private final DemoCluster cluster;
 
   /**
-   * A run of the demo.
+   * Prepares the demo without starting any node.
    *
-   * @param directory where the nodes' directories are, or will be
+   * @param directory the parent of the nodes' data directories
    * @param basePort the first of three ports, 0 for any free ones
-   * @param killAfter the leader is killed when so many checkpoints are committed
+   * @param killAfter the number of committed checkpoints after which the leader is killed
    */
   Demo(List<Order> orders, Path directory, int basePort, long killAfter, EventLog timeline) {
     this.orders = orders;
@@ -70,24 +69,23 @@ final class Demo {
     this.cluster = new DemoCluster(directory, basePort, ledger, witness);
   }
 
-  /** What is done with the cluster before it stops. */
+  /** Uses the cluster after the scenario, before the nodes stop. */
   @FunctionalInterface
   interface Ending {
-    void with(Evidence evidence, RaftoralClient client) throws InterruptedException;
+    void accept(Evidence evidence, RaftoralClient client) throws InterruptedException;
   }
 
-  /** How many checkpoints {@code orders} make, if nothing is repeated. */
+  /** Returns the number of checkpoints that {@code orders} are expected to commit. */
   static long checkpoints(List<Order> orders) {
     return orders.stream().mapToLong(order -> Expectation.of(order).checkpoints()).sum();
   }
 
   /**
-   * Runs it all.
+   * Runs the scenario and then {@code epilogue}, and stops the nodes.
    *
-   * @param ending what is done before the nodes stop
    * @throws io.raftoral.workflow.ConfigurationException if a port is in use, or a directory cannot
    *     be used
-   * @throws DemoFailedException if it cannot go on
+   * @throws DemoFailedException if a phase of the scenario times out
    */
   Evidence run(Ending ending) throws InterruptedException, DemoFailedException {
     long startedAt = System.nanoTime();
@@ -106,7 +104,7 @@ final class Demo {
       try (RaftoralClient client = RaftoralClient.connect(cluster.addresses(), REQUEST_TIMEOUT);
           OrderDesk desk = new OrderDesk(client, prefix, patience)) {
         Evidence evidence = run(client, desk, startedAt);
-        ending.with(evidence, client);
+        ending.accept(evidence, client);
         return evidence;
       }
     }
@@ -169,13 +167,13 @@ final class Demo {
         System.nanoTime());
   }
 
-  /** What is computed for workflows that change hands from now on has a greater one. */
+  /** Returns the highest fencing token so far. Every later takeover has a higher one. */
   private long newestToken() {
     return ledger.entries().stream().mapToLong(entry -> entry.call().term()).max().orElse(0);
   }
 
   /**
-   * The moment is over in milliseconds, so this waits for a signal instead of looking now and then.
+   * Waits on a latch, because the orders could finish between two polls.
    */
   private void awaitKillMoment(OrderDesk desk) throws InterruptedException, DemoFailedException {
     long end = System.nanoTime() + patience.toNanos();
@@ -213,7 +211,7 @@ final class Demo {
     long end = System.nanoTime() + FAILOVER_PATIENCE.toNanos();
     for (int i = 1; !witness.failover().await(0, TimeUnit.MILLISECONDS); i++) {
       if (System.nanoTime() - end > 0) {
-        // That it did not happen is for the verdict to say.
+        // The verdict reports the missing failover.
         timeline.event(
             "none of its workflows resumed within " + FAILOVER_PATIENCE.toSeconds() + " s",
             Tone.BAD);
@@ -247,7 +245,7 @@ final class Demo {
     return Optional.empty();
   }
 
-  /** Waits until all nodes have the same state; returns what they have in the end, same or not. */
+  /** Waits until all nodes have the same state or the timeout expires, and returns their statuses. */
   private List<NodeStatus> awaitAgreement(RaftoralClient client) throws InterruptedException {
     long end = System.nanoTime() + AGREEMENT_PATIENCE.toNanos();
     while (true) {

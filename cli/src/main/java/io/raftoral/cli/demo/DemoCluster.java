@@ -18,8 +18,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Three nodes in this process, each with a data directory and a TCP listener on loopback of its
- * own: what three machines would run. Not safe for use by several threads.
+ * Three nodes in this process, each with its own data directory and loopback port. Not thread-safe.
  */
 final class DemoCluster implements AutoCloseable {
   static final List<String> NAMES = List.of("n1", "n2", "n3");
@@ -27,7 +26,7 @@ final class DemoCluster implements AutoCloseable {
   static final String CLUSTER = "demo";
   private static final String LOOPBACK = "127.0.0.1";
 
-  /** Shares are a third each, and may differ a little. */
+  /** Each node should own a third of the workflows, but the split is not exact. */
   private static final double LEAST_SHARE = 0.25;
 
   private static final Duration SERVICE_LATENCY = Duration.ofMillis(3);
@@ -40,7 +39,7 @@ final class DemoCluster implements AutoCloseable {
   private final Map<String, Witness.Seat> seats = new TreeMap<>();
 
   /**
-   * A cluster that is not started.
+   * Creates the cluster without starting its nodes.
    *
    * @param basePort the port of the first node, the others follow; 0 for any free ones
    */
@@ -80,11 +79,10 @@ final class DemoCluster implements AutoCloseable {
   }
 
   /**
-   * Ends a node without warning.
+   * Kills a node without a graceful shutdown.
    *
    * @param token the greatest fencing token that was seen
-   * @param announce told in the moment in which it happens: what follows may be reported sooner
-   *     than this returns
+   * @param announce called just before the kill, so that it is reported before the election that follows
    */
   Witness.Killing kill(String name, long token, Consumer<Witness.Killing> announce) {
     RaftoralNode node = running(name);
@@ -96,7 +94,7 @@ final class DemoCluster implements AutoCloseable {
     return killing;
   }
 
-  /** What a node that does not run has on its disk. */
+  /** Reads the data directory of a stopped node. */
   DataInspection.GroupData inspect(String name) {
     return DataInspection.of(directory.resolve(name), false, (what, done) -> {})
         .groups()
@@ -111,13 +109,13 @@ final class DemoCluster implements AutoCloseable {
     return node;
   }
 
-  /** Whether each node acts for its share of the workflows. */
+  /** Returns whether each node owns its share of the workflows. */
   boolean isShared() {
     return nodes.size() == NAMES.size()
         && nodes.values().stream().allMatch(node -> node.status().share() > LEAST_SHARE);
   }
 
-  /** The first by name of the nodes that run. */
+  /** Returns the first running node, by name. */
   RaftoralNode anyRunning() {
     return nodes.values().iterator().next();
   }
@@ -134,7 +132,7 @@ final class DemoCluster implements AutoCloseable {
     return List.copyOf(addresses.values());
   }
 
-  /** Stops what runs. What the nodes say while they stop is no part of the story. */
+  /** Stops the nodes, and ignores the events that their shutdown causes. */
   @Override
   public void close() {
     seats.values().forEach(Witness.Seat::leave);

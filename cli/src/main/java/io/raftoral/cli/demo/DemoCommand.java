@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code demo}. */
+/** The {@code demo} command: validates the options, runs the {@link Demo} and prints its report. */
 @Command(
     name = "demo",
     description = {
@@ -77,7 +77,7 @@ public final class DemoCommand implements Callable<Integer> {
   @Option(names = "--all", description = "List all orders instead of truncating the table.")
   private boolean all;
 
-  /** The command, writing to {@code screen}. */
+  /** Creates the command, which writes to {@code screen}. */
   public DemoCommand(Screen screen) {
     this.screen = screen;
   }
@@ -118,7 +118,7 @@ public final class DemoCommand implements Callable<Integer> {
       screen.line("demo: failed", Tone.BAD);
       return false;
     } catch (RuntimeException e) {
-      // A port in use and the like: nothing has happened that would be worth keeping.
+      // A startup error, such as a port in use, leaves no data worth keeping.
       timeline.done();
       workspace.deleteOnClose();
       throw e;

@@ -2,7 +2,7 @@ package io.raftoral.cli.demo;
 
 import java.util.List;
 
-/** The demo cannot go on to its end. */
+/** Thrown when a phase of the demo times out. */
 final class DemoFailedException extends Exception {
   private static final long serialVersionUID = 1L;
 

@@ -8,21 +8,18 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Everything the demo found out.
+ * The observations of one demo run, which {@link Verdict} checks and {@link Report} prints.
  *
- * @param orders what had to be done
- * @param prefix of the ids of the orders' workflows
- * @param ends what became of each, by order id
- * @param calls what the fake services were asked to do for them
- * @param periods who led when
- * @param killing who was killed, and when
- * @param failoverNanos from the kill to the first checkpoint of a workflow that another node has taken over; empty if there was none
- * @param probed whether that checkpoint was made by a run started for the purpose, because the dead node's orders had ended
- * @param restart how the killed node came back
- * @param checkpoints how many were committed in all
- * @param lost those that were committed before the kill and are not in the journals any more, one line each
- * @param statuses the nodes at the end
- * @param problems what the nodes themselves complained of
+ * @param prefix the prefix of the orders' workflow IDs
+ * @param ends each order's outcome, by order ID
+ * @param calls the orders' calls to the fake services
+ * @param failoverNanos the time from the kill to the first checkpoint by a new owner; empty if there was none
+ * @param probed whether that checkpoint belongs to a probe run instead of an order
+ * @param restart the killed node's recovery; empty if it did not catch up
+ * @param checkpoints the number of committed checkpoints
+ * @param lost one message per checkpoint that was committed before the kill and is now missing
+ * @param statuses the nodes' final statuses
+ * @param problems the problems that the nodes reported
  * @param startedAt by {@link System#nanoTime}
  * @param finishedAt by {@link System#nanoTime}
  */
@@ -44,12 +41,12 @@ record Evidence(
     long finishedAt) {
 
   /**
-   * The return of the killed node.
+   * The recovery of the killed node.
    *
-   * @param logIndex up to where its log was on its disk
-   * @param stateIndex up to where its state was: the log after it is applied again
-   * @param caughtUpIndex what the others had applied then, and it has now
-   * @param catchUpNanos how long that took, from the start of the node on
+   * @param logIndex the last log index on its disk
+   * @param stateIndex the applied index on its disk; later entries are replayed
+   * @param caughtUpIndex its applied index when it had caught up
+   * @param catchUpNanos the time from its restart until it had caught up
    */
   record Restart(long logIndex, long stateIndex, long caughtUpIndex, long catchUpNanos) {}
 }

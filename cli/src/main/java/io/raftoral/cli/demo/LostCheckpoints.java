@@ -19,7 +19,7 @@ import java.util.concurrent.TimeoutException;
 
 /** Finds checkpoints that were committed and are missing from the journals of their runs. */
 final class LostCheckpoints {
-  /** Journals read at a time. */
+  /** The number of journals that are read concurrently. */
   private static final int READERS = 32;
 
   private final RaftoralClient client;
@@ -30,7 +30,7 @@ final class LostCheckpoints {
     this.patience = patience;
   }
 
-  /** Those of {@code checkpoints} (by run and position, with their terms) that are not in the journals, a line each. */
+  /** Returns one message per missing checkpoint, given the expected terms by workflow ID and position. */
   List<String> missing(Map<String, NavigableMap<Long, Long>> checkpoints) throws InterruptedException {
     List<Future<List<String>>> answers = new ArrayList<>();
     List<String> missing = new ArrayList<>();
@@ -59,14 +59,14 @@ final class LostCheckpoints {
     return missing(run, positions);
   }
 
-  /** What one run's journal lacks of {@code positions}, a line each. */
+  /** Returns one message for each of {@code positions} that is missing from the run's journal. */
   static List<String> missing(RunDescription run, NavigableMap<Long, Long> positions) {
     NavigableMap<Long, Long> journal = new TreeMap<>();
     for (Checkpoint checkpoint : run.journal()) {
       journal.put(checkpoint.position(), checkpoint.term());
     }
     List<String> missing = new ArrayList<>();
-    // Of a long journal only the end is shown; what stood before it is vouched for by the length.
+    // Only the tail of a long journal is returned. Earlier positions are checked by its length.
     long firstShown = journal.isEmpty() ? Long.MAX_VALUE : journal.firstKey();
     positions.forEach(
         (position, term) -> {

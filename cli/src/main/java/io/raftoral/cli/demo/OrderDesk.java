@@ -19,12 +19,10 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Hands in all orders and waits for what becomes of them, as a patient customer of the cluster:
- * whatever is refused for the moment or gets no answer is asked again, because starts are
- * idempotent.
+ * Starts one workflow per order and collects the outcomes. It retries requests that are rejected temporarily or time out, which is safe because starts are idempotent.
  */
 final class OrderDesk implements AutoCloseable {
-  /** Requests under way at a time; the workflows themselves all run at once. */
+  /** Limits the requests in flight, but not the number of running workflows. */
   private static final int MAX_REQUESTS = 128;
 
   private static final Duration BETWEEN_TRIES = Duration.ofMillis(20);
@@ -38,7 +36,7 @@ final class OrderDesk implements AutoCloseable {
   private final Map<String, OrderEnd> ends = new ConcurrentHashMap<>();
 
   /**
-   * A desk.
+   * Creates a submitter.
    *
    * @param patience how long all orders together may take
    */
@@ -48,7 +46,7 @@ final class OrderDesk implements AutoCloseable {
     this.deadline = System.nanoTime() + patience.toNanos();
   }
 
-  /** Begins to hand in orders; returns at once. */
+  /** Submits the orders in the background. */
   List<Future<?>> handIn(List<Order> orders) {
     List<Future<?>> tasks = new ArrayList<>();
     List<Future<?>> starts = new ArrayList<>();
@@ -69,7 +67,7 @@ final class OrderDesk implements AutoCloseable {
     return tasks;
   }
 
-  /** What became of the orders that have ended, by order id. */
+  /** Returns the outcomes of the finished orders, by order ID. */
   Map<String, OrderEnd> ends() {
     return Map.copyOf(ends);
   }
@@ -104,7 +102,7 @@ final class OrderDesk implements AutoCloseable {
     }
   }
 
-  /** Repeats {@code request} until it succeeds; returns why it did not, or nothing. */
+  /** Retries {@code request}, and returns its final error, or an empty string on success. */
   private String patiently(Runnable request) {
     String refusal = "";
     while (System.nanoTime() - deadline < 0) {
@@ -139,7 +137,7 @@ final class OrderDesk implements AutoCloseable {
     return refusal.isEmpty() ? "the deadline had passed" : refusal;
   }
 
-  /** Gives up on what is not finished. */
+  /** Stops waiting for unfinished orders. */
   @Override
   public void close() {
     threads.shutdownNow();

@@ -2,11 +2,11 @@ package io.raftoral.cli.demo;
 
 import io.raftoral.examples.orders.OrderReceipt;
 
-/** What became of an order's workflow. */
+/** The outcome of an order's workflow. */
 sealed interface OrderEnd {
-  /** It ended with a receipt. */
+  /** The order was shipped or cancelled. */
   record Receipt(OrderReceipt receipt) implements OrderEnd {}
 
-  /** It failed, did not end in time, or could not even be started. */
+  /** The workflow failed unexpectedly, did not finish in time, or could not be started. */
   record Trouble(String what) implements OrderEnd {}
 }

@@ -22,9 +22,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Reads a file of orders: a JSON array of objects with the fields of {@link Order}, of which {@code
- * id}, {@code customer}, {@code item} and {@code amountCents} are required. It is read token by
- * token, because a tree would not know any more in which line a wrong value stands. The first
- * problem ends it.
+ * id}, {@code customer}, {@code item} and {@code amountCents} are required. It uses a streaming parser, so that it can report the line and column of the first error.
  */
 final class OrdersFile {
   /** The most orders that one file may hold. */
@@ -46,10 +44,10 @@ final class OrdersFile {
   }
 
   /**
-   * The orders of {@code file}, in its order, at least one.
+   * Returns the orders in file order.
    *
    * @throws OrdersFileException if the file is missing, is not JSON, has no orders, or one of them
-   *     makes no sense
+   *     is invalid
    */
   public static List<Order> read(Path file) throws OrdersFileException {
     if (Files.isDirectory(file)) {
@@ -154,7 +152,7 @@ final class OrdersFile {
     return order;
   }
 
-  /** What was read of one order so far. */
+  /** The fields of the order that is being parsed. */
   private final class Fields {
     private String id = "";
     private String customer = "";

@@ -16,12 +16,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** Shows what happened, and what it is worth. */
+/** Prints the demo's result tables and its verdict. */
 final class Report {
-  /** So many orders are listed unless all are asked for; those with problems come first. */
+  /** The number of orders listed without {@code --all}. Orders with problems come first. */
   static final int MAX_ROWS = 60;
 
-  /** So many problems are spelled out. */
   private static final int MAX_PROBLEMS = 20;
 
   /** Narrower screens get half of each digest. */
@@ -92,7 +91,7 @@ final class Report {
     return cells;
   }
 
-  /** Calls that counted; if more were made, both figures. */
+  /** Formats the number of effective calls, and of executions if that differs. */
   private static String count(Verdict.Calls calls) {
     if (calls.executions() == 0) {
       return "-";
@@ -132,7 +131,7 @@ final class Report {
     screen.line("Repeated calls have the same idempotency key, and take effect once.", Tone.FAINT);
   }
 
-  /** Who did what, before the kill, while the dead node's workflows waited, and after. */
+  /** Prints each node's work before, during and after the failover. */
   private void nodes() {
     ScreenTable table =
         new ScreenTable(
@@ -149,7 +148,7 @@ final class Report {
       List<MemoryLedger.Entry> calls =
           evidence.calls().stream().filter(entry -> entry.call().node().equals(node)).toList();
       boolean killed = node.equals(evidence.killing().node());
-      // Its last calls were under way when it died.
+      // The killed node's in-flight calls may arrive after the kill.
       long end = killed ? tookOver : evidence.killing().nanoTime();
       long before = calls.stream().filter(entry -> entry.nanoTime() - end <= 0).count();
       long after = calls.stream().filter(entry -> entry.nanoTime() - tookOver > 0).count();

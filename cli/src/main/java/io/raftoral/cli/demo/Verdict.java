@@ -17,20 +17,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Judges the evidence.
+ * The result of checking the demo's {@link Evidence} against Raftoral's guarantees.
  *
  * @param rows every order, in the file's order
  * @param lost checkpoints that were committed and are gone, one line each
- * @param stray calls by nodes that did not act for the workflow any more, one line each
- * @param other whatever else is wrong, orders' own problems apart
+ * @param stray calls by a workflow's former owner, one line each
+ * @param other all other problems, except those of individual orders
  */
 record Verdict(List<Row> rows, List<String> lost, List<String> stray, List<String> other) {
   /**
-   * One order.
+   * The result for one order.
    *
-   * @param outcome what became of it, in a word
+   * @param outcome the outcome's label in the table
    * @param calls by the effect's name; an effect that was never called is absent
-   * @param problems what is wrong with it; empty if nothing is
+   * @param problems the deviations from the expectation
    */
   record Row(
       Order order,
@@ -46,8 +46,8 @@ record Verdict(List<Row> rows, List<String> lost, List<String> stray, List<Strin
   /**
    * How often an effect was called.
    *
-   * @param effective how many calls counted: different idempotency keys
-   * @param executions how many were made
+   * @param effective the number of distinct idempotency keys
+   * @param executions the number of calls, including duplicates
    */
   record Calls(int effective, int executions) {
     static final Calls NONE = new Calls(0, 0);
@@ -57,12 +57,12 @@ record Verdict(List<Row> rows, List<String> lost, List<String> stray, List<Strin
     }
   }
 
-  /** Whether every promise was kept. */
+  /** Returns whether all checks passed. */
   boolean ok() {
     return problems().isEmpty() && rows.stream().allMatch(row -> row.problems().isEmpty());
   }
 
-  /** What is wrong, one line each, orders' own problems apart; empty if nothing is. */
+  /** Returns one message per problem, except those of individual orders. */
   List<String> problems() {
     return Stream.of(lost, stray, other).flatMap(List::stream).toList();
   }
@@ -72,7 +72,7 @@ record Verdict(List<Row> rows, List<String> lost, List<String> stray, List<Strin
     return rows.stream().map(row -> row.calls(effect)).reduce(Calls.NONE, Calls::plus);
   }
 
-  /** Compares what was promised with what {@code evidence} says. */
+  /** Runs all checks on {@code evidence}. */
   static Verdict of(Evidence evidence) {
     Map<String, Map<String, Calls>> calls = new HashMap<>();
     for (MemoryLedger.Entry entry : evidence.calls()) {
@@ -140,9 +140,7 @@ record Verdict(List<Row> rows, List<String> lost, List<String> stray, List<Strin
   }
 
   /**
-   * Calls by a node that did not act for the workflow any more: another one had called on its
-   * behalf, with the same fencing token or a greater one. A service that is called could see that
-   * too.
+   * Finds calls by a workflow's former owner: those that follow another node's call with the same or a higher fencing token.
    */
   private static List<String> strayCalls(Evidence evidence) {
     List<String> stray = new ArrayList<>();

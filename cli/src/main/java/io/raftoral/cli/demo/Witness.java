@@ -12,9 +12,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Listens to all nodes and remembers what they say: who was active when, and which checkpoints were
- * committed in which term. Safe for use by several threads; its methods are quick, as a listener's
- * have to be.
+ * Records the nodes' leadership changes, checkpoints and problems, and detects when to kill the leader and when the failover is complete. Thread-safe.
  */
 final class Witness {
   private final String prefix;
@@ -31,12 +29,12 @@ final class Witness {
   private String failoverOf = "";
 
   /**
-   * The end of a node.
+   * The kill of a node.
    *
-   * @param token workflows that others have taken over from it have a greater epoch
+   * @param token the highest fencing token at the kill; every takeover has a higher one
    * @param nanoTime when, by {@link System#nanoTime}
    * @param afterCheckpoints how many checkpoints were committed before
-   * @param acknowledged which ones: by run and position, with the term that they were computed in
+   * @param acknowledged the terms of those checkpoints, by workflow ID and position
    */
   record Killing(
       String node,
@@ -46,36 +44,35 @@ final class Witness {
       Map<String, NavigableMap<Long, Long>> acknowledged) {}
 
   /**
-   * A witness.
+   * Creates an observer.
    *
-   * @param prefix of the ids of the runs that count; older ones may be in the data directories
-   * @param announce told of changes of leadership, in a few words
+   * @param prefix the prefix of the orders' workflow IDs; the data directories may also contain older runs
+   * @param announce receives a message for each leadership change and problem
    */
   Witness(String prefix, Consumer<String> announce) {
     this.prefix = prefix;
     this.announce = announce;
   }
 
-  /** {@link #killMoment} has come when so many checkpoints were committed. */
+  /** Sets the number of checkpoints that releases {@link #killMoment}. */
   synchronized void killAfter(long checkpointCount) {
     killAfter = checkpointCount;
   }
 
   /**
-   * A listener for one life of a node. A node that was killed cannot testify any more: see {@link
-   * Seat#leave}.
+   * Creates a listener for a node. A restarted node needs a new one.
    */
   Seat seat() {
     return new Seat();
   }
 
-  /** What one life of a node reports to. */
+  /** Receives the events of one node until it is killed or stopped. */
   final class Seat implements NodeListener {
     private boolean left;
 
     private Seat() {}
 
-    /** From now on whatever this life of the node reports is ignored. */
+    /** Ignores all further events. */
     void leave() {
       synchronized (Witness.this) {
         left = true;
@@ -191,7 +188,7 @@ final class Witness {
     return failover;
   }
 
-  /** Which workflow {@link #failover} was seen at; empty if there was none yet. */
+  /** Returns the ID of the workflow that released {@link #failover}; empty if there was none yet. */
   synchronized String failoverOf() {
     return failoverOf;
   }
@@ -203,7 +200,7 @@ final class Witness {
         : Optional.of(failoverAt - killing.nanoTime());
   }
 
-  /** The node that is active now, as far as is known. */
+  /** Returns the last known leader. */
   synchronized Optional<String> active() {
     ActivePeriod newest = null;
     for (ActivePeriod period : periods) {

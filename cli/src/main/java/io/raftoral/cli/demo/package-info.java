@@ -1,6 +1,6 @@
 /**
- * The demo: three nodes in one process, a file of orders, and a leader that is killed in the middle. {@code Demo} is the
- * plot, {@code Witness} writes down what the nodes report, {@code Verdict} judges it, and {@code Report} shows it.
+ * The demo, which processes orders on three nodes and kills the leader midway. {@code Demo} runs the
+ * scenario, {@code Witness} records node events, {@code Verdict} checks the guarantees, and {@code Report} prints the result.
  */
 @NullMarked
 package io.raftoral.cli.demo;
