@@ -24,11 +24,11 @@ import java.util.function.BooleanSupplier;
  * have finished and all nodes have the same state. {@link Verdict} checks the resulting {@link Evidence}.
  */
 final class Demo {
-  private static final Duration LEADER_PATIENCE = Duration.ofSeconds(30);
-  private static final Duration FAILOVER_PATIENCE = Duration.ofSeconds(30);
-  private static final Duration AGREEMENT_PATIENCE = Duration.ofSeconds(30);
-  private static final Duration BASE_PATIENCE = Duration.ofMinutes(2);
-  private static final Duration PATIENCE_PER_ORDER = Duration.ofMillis(20);
+  private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration FAILOVER_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration CONVERGENCE_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration BASE_TIMEOUT = Duration.ofMinutes(2);
+  private static final Duration TIMEOUT_PER_ORDER = Duration.ofMillis(20);
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
   private static final long POLL_MS = 50;
 
@@ -40,9 +40,9 @@ final class Demo {
   private final long expectedCheckpoints;
   private final EventLog timeline;
   private final String prefix;
-  private final Duration patience;
+  private final Duration timeout;
   private final MemoryLedger ledger = new MemoryLedger();
-  private final Witness witness;
+  private final DemoObserver observer;
   private final DemoCluster cluster;
 
   /**
@@ -61,17 +61,17 @@ final class Demo {
     // run.
     this.prefix = "demo-" + Long.toString(System.currentTimeMillis(), Character.MAX_RADIX) + "/";
     long longestWaitMs = orders.stream().mapToLong(Order::waitMs).max().orElse(0);
-    this.patience =
-        BASE_PATIENCE
-            .plus(PATIENCE_PER_ORDER.multipliedBy(orders.size()))
+    this.timeout =
+        BASE_TIMEOUT
+            .plus(TIMEOUT_PER_ORDER.multipliedBy(orders.size()))
             .plusMillis(longestWaitMs);
-    this.witness = new Witness(prefix, timeline::event);
-    this.cluster = new DemoCluster(directory, basePort, ledger, witness);
+    this.observer = new DemoObserver(prefix, timeline::event);
+    this.cluster = new DemoCluster(directory, basePort, ledger, observer);
   }
 
   /** Uses the cluster after the scenario, before the nodes stop. */
   @FunctionalInterface
-  interface Ending {
+  interface Epilogue {
     void accept(Evidence evidence, RaftoralClient client) throws InterruptedException;
   }
 
@@ -87,47 +87,43 @@ final class Demo {
    *     be used
    * @throws DemoFailedException if a phase of the scenario times out
    */
-  Evidence run(Ending ending) throws InterruptedException, DemoFailedException {
+  Evidence run(Epilogue epilogue) throws InterruptedException, DemoFailedException {
     long startedAt = System.nanoTime();
     try (cluster) {
       for (String name : DemoCluster.NAMES) {
         cluster.start(name);
         timeline.event(name + " listens on " + cluster.address(name));
       }
-      await("no node became the leader", LEADER_PATIENCE, () -> witness.active().isPresent());
+      await("no node became the leader", LEADER_TIMEOUT, () -> observer.leader().isPresent());
       await(
           "the workflows were not distributed across the nodes",
-          LEADER_PATIENCE,
-          cluster::isShared);
+          LEADER_TIMEOUT,
+          cluster::isBalanced);
       timeline.event("each node owns a third of the workflows");
-      witness.killAfter(killAfter);
+      observer.killAfter(killAfter);
       try (RaftoralClient client = RaftoralClient.connect(cluster.addresses(), REQUEST_TIMEOUT);
-          OrderDesk desk = new OrderDesk(client, prefix, patience)) {
-        Evidence evidence = run(client, desk, startedAt);
-        ending.accept(evidence, client);
+          OrderSubmitter submitter = new OrderSubmitter(client, prefix, timeout)) {
+        Evidence evidence = run(client, submitter, startedAt);
+        epilogue.accept(evidence, client);
         return evidence;
       }
     }
   }
 
-  private Evidence run(RaftoralClient client, OrderDesk desk, long startedAt)
+  private Evidence run(RaftoralClient client, OrderSubmitter submitter, long startedAt)
       throws InterruptedException, DemoFailedException {
     timeline.event("submitting " + Counted.of(orders.size(), "order"));
-    desk.handIn(orders);
-    awaitKillMoment(desk);
-    Witness.Killing killing =
+    submitter.submit(orders);
+    awaitKillMoment(submitter);
+    DemoObserver.Kill kill =
         cluster.kill(
-            witness.active().orElseThrow(),
+            observer.leader().orElseThrow(),
             newestToken(),
-            kill ->
-                timeline.event(
-                    kill.node()
-                        + " is killed after "
-                        + Counted.of(kill.afterCheckpoints(), "checkpoint"),
+            imminent -> timeline.event(imminent.node() + " is killed after " + Counted.of(imminent.afterCheckpoints(), "checkpoint"),
                     Tone.BAD));
 
     awaitFailover(client);
-    witness
+    observer
         .failoverNanos()
         .ifPresent(
             nanos ->
@@ -137,32 +133,32 @@ final class Demo {
                         + " ms after the kill"));
 
     long enough =
-        killing.afterCheckpoints() + (expectedCheckpoints - killing.afterCheckpoints()) / 3;
-    await("the orders have stalled", patience, () -> reached(desk, enough));
-    Optional<Evidence.Restart> restart = restart(killing.node());
+        kill.afterCheckpoints() + (expectedCheckpoints - kill.afterCheckpoints()) / 3;
+    await("the orders have stalled", timeout, () -> reached(submitter, enough));
+    Optional<Evidence.Restart> restart = restart(kill.node());
 
-    await("some orders have not finished", patience, () -> desk.ended() == orders.size());
+    await("some orders have not finished", timeout, () -> submitter.ended() == orders.size());
     timeline.done();
     timeline.event("all orders have finished");
-    List<NodeStatus> statuses = awaitAgreement(client);
-    List<String> lost = new LostCheckpoints(client, patience).missing(killing.acknowledged());
+    List<NodeStatus> statuses = awaitConvergence(client);
+    List<String> lost = new LostCheckpoints(client, timeout).missing(kill.acknowledged());
     timeline.done();
     return new Evidence(
         orders,
         prefix,
-        desk.ends(),
+        submitter.ends(),
         ledger.entries().stream()
             .filter(entry -> entry.call().workflow().startsWith(prefix))
             .toList(),
-        witness.periods(),
-        killing,
-        witness.failoverNanos(),
-        witness.failoverOf().startsWith(prefix + PROBE),
+        observer.periods(),
+        kill,
+        observer.failoverNanos(),
+        observer.failoverOf().startsWith(prefix + PROBE),
         restart,
-        witness.count(),
+        observer.count(),
         lost,
         statuses,
-        witness.problems(),
+        observer.problems(),
         startedAt,
         System.nanoTime());
   }
@@ -175,31 +171,31 @@ final class Demo {
   /**
    * Waits on a latch, because the orders could finish between two polls.
    */
-  private void awaitKillMoment(OrderDesk desk) throws InterruptedException, DemoFailedException {
-    long end = System.nanoTime() + patience.toNanos();
-    while (!witness.killMoment().await(POLL_MS, TimeUnit.MILLISECONDS)) {
-      if (reached(desk, killAfter)) {
+  private void awaitKillMoment(OrderSubmitter submitter) throws InterruptedException, DemoFailedException {
+    long end = System.nanoTime() + timeout.toNanos();
+    while (!observer.killMoment().await(POLL_MS, TimeUnit.MILLISECONDS)) {
+      if (reached(submitter, killAfter)) {
         break;
       }
       if (System.nanoTime() - end > 0) {
-        throw new DemoFailedException("the orders have stalled", witness.problems());
+        throw new DemoFailedException("the orders have stalled", observer.problems());
       }
     }
-    await("the cluster has no leader", LEADER_PATIENCE, () -> witness.active().isPresent());
+    await("the cluster has no leader", LEADER_TIMEOUT, () -> observer.leader().isPresent());
   }
 
-  private boolean reached(OrderDesk desk, long checkpoints) {
-    timeline.progress(() -> progress(desk));
-    return witness.count() >= checkpoints || desk.ended() == orders.size();
+  private boolean reached(OrderSubmitter submitter, long checkpoints) {
+    timeline.progress(() -> progress(submitter));
+    return observer.count() >= checkpoints || submitter.ended() == orders.size();
   }
 
-  private String progress(OrderDesk desk) {
+  private String progress(OrderSubmitter submitter) {
     return "%d of %s finished, %s, %s"
         .formatted(
-            desk.ended(),
+            submitter.ended(),
             Counted.of(orders.size(), "order"),
-            Counted.of(witness.count(), "checkpoint"),
-            witness.active().map(name -> name + " is leader").orElse("no leader"));
+            Counted.of(observer.count(), "checkpoint"),
+            observer.leader().map(name -> name + " is leader").orElse("no leader"));
   }
 
   /**
@@ -208,12 +204,12 @@ final class Demo {
    * would have been its own.
    */
   private void awaitFailover(RaftoralClient client) throws InterruptedException {
-    long end = System.nanoTime() + FAILOVER_PATIENCE.toNanos();
-    for (int i = 1; !witness.failover().await(0, TimeUnit.MILLISECONDS); i++) {
+    long end = System.nanoTime() + FAILOVER_TIMEOUT.toNanos();
+    for (int i = 1; !observer.failover().await(0, TimeUnit.MILLISECONDS); i++) {
       if (System.nanoTime() - end > 0) {
         // The verdict reports the missing failover.
         timeline.event(
-            "none of its workflows resumed within " + FAILOVER_PATIENCE.toSeconds() + " s",
+            "none of its workflows resumed within " + FAILOVER_TIMEOUT.toSeconds() + " s",
             Tone.BAD);
         return;
       }
@@ -231,7 +227,7 @@ final class Demo {
     long goal = cluster.anyRunning().status().appliedIndex();
     cluster.start(name);
     timeline.event(name + " is restarted, with its log up to index " + found.log().lastIndex());
-    long end = restartedAt + AGREEMENT_PATIENCE.toNanos();
+    long end = restartedAt + CONVERGENCE_TIMEOUT.toNanos();
     while (System.nanoTime() - end < 0) {
       long applied = cluster.running(name).status().appliedIndex();
       if (applied >= goal) {
@@ -246,8 +242,8 @@ final class Demo {
   }
 
   /** Waits until all nodes have the same state or the timeout expires, and returns their statuses. */
-  private List<NodeStatus> awaitAgreement(RaftoralClient client) throws InterruptedException {
-    long end = System.nanoTime() + AGREEMENT_PATIENCE.toNanos();
+  private List<NodeStatus> awaitConvergence(RaftoralClient client) throws InterruptedException {
+    long end = System.nanoTime() + CONVERGENCE_TIMEOUT.toNanos();
     while (true) {
       List<NodeStatus> statuses = client.clusterStatus().nodes();
       if (Verdict.converged(statuses) || System.nanoTime() - end > 0) {
@@ -258,14 +254,14 @@ final class Demo {
     }
   }
 
-  private void await(String complaint, Duration atMost, BooleanSupplier condition)
+  private void await(String message, Duration atMost, BooleanSupplier condition)
       throws InterruptedException, DemoFailedException {
     long end = System.nanoTime() + atMost.toNanos();
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() - end > 0) {
         timeline.done();
         throw new DemoFailedException(
-            complaint + " after " + atMost.toSeconds() + " s", witness.problems());
+            message + " after " + atMost.toSeconds() + " s", observer.problems());
       }
       Thread.sleep(POLL_MS);
     }

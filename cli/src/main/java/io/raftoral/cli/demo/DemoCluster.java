@@ -27,26 +27,26 @@ final class DemoCluster implements AutoCloseable {
   private static final String LOOPBACK = "127.0.0.1";
 
   /** Each node should own a third of the workflows, but the split is not exact. */
-  private static final double LEAST_SHARE = 0.25;
+  private static final double MIN_SHARE = 0.25;
 
   private static final Duration SERVICE_LATENCY = Duration.ofMillis(3);
 
   private final Path directory;
   private final Ledger ledger;
-  private final Witness witness;
+  private final DemoObserver observer;
   private final Map<String, String> addresses;
   private final Map<String, RaftoralNode> nodes = new TreeMap<>();
-  private final Map<String, Witness.Seat> seats = new TreeMap<>();
+  private final Map<String, DemoObserver.Listener> listeners = new TreeMap<>();
 
   /**
    * Creates the cluster without starting its nodes.
    *
    * @param basePort the port of the first node, the others follow; 0 for any free ones
    */
-  DemoCluster(Path directory, int basePort, Ledger ledger, Witness witness) {
+  DemoCluster(Path directory, int basePort, Ledger ledger, DemoObserver observer) {
     this.directory = directory;
     this.ledger = ledger;
-    this.witness = witness;
+    this.observer = observer;
     this.addresses =
         addresses(
             basePort == 0
@@ -61,7 +61,7 @@ final class DemoCluster implements AutoCloseable {
    *     another cluster
    */
   RaftoralNode start(String name) {
-    Witness.Seat seat = witness.seat();
+    DemoObserver.Listener listener = observer.listener();
     NodeBuilder builder =
         Raftoral.node(name)
             .bootstrapWait(Duration.ZERO)
@@ -70,11 +70,11 @@ final class DemoCluster implements AutoCloseable {
             .peers(addresses)
             .dataDir(directory.resolve(name))
             .owners(Owners.EVERY_NODE)
-            .listener(seat);
+            .listener(listener);
     SampleWorkflows.all(ledger, SERVICE_LATENCY).forEach(builder::register);
     RaftoralNode node = builder.start();
     nodes.put(name, node);
-    seats.put(name, seat);
+    listeners.put(name, listener);
     return node;
   }
 
@@ -84,14 +84,14 @@ final class DemoCluster implements AutoCloseable {
    * @param token the greatest fencing token that was seen
    * @param announce called just before the kill, so that it is reported before the election that follows
    */
-  Witness.Killing kill(String name, long token, Consumer<Witness.Killing> announce) {
+  DemoObserver.Kill kill(String name, long token, Consumer<DemoObserver.Kill> announce) {
     RaftoralNode node = running(name);
-    Witness.Killing killing = witness.killed(name, token);
-    announce.accept(killing);
+    DemoObserver.Kill kill = observer.killed(name, token);
+    announce.accept(kill);
     node.kill();
-    seat(name).leave();
+    listener(name).detach();
     nodes.remove(name);
-    return killing;
+    return kill;
   }
 
   /** Reads the data directory of a stopped node. */
@@ -110,9 +110,9 @@ final class DemoCluster implements AutoCloseable {
   }
 
   /** Returns whether each node owns its share of the workflows. */
-  boolean isShared() {
+  boolean isBalanced() {
     return nodes.size() == NAMES.size()
-        && nodes.values().stream().allMatch(node -> node.status().share() > LEAST_SHARE);
+        && nodes.values().stream().allMatch(node -> node.status().share() > MIN_SHARE);
   }
 
   /** Returns the first running node, by name. */
@@ -135,17 +135,17 @@ final class DemoCluster implements AutoCloseable {
   /** Stops the nodes, and ignores the events that their shutdown causes. */
   @Override
   public void close() {
-    seats.values().forEach(Witness.Seat::leave);
+    listeners.values().forEach(DemoObserver.Listener::detach);
     nodes.values().forEach(RaftoralNode::close);
     nodes.clear();
   }
 
-  private Witness.Seat seat(String name) {
-    Witness.Seat seat = seats.get(name);
-    if (seat == null) {
+  private DemoObserver.Listener listener(String name) {
+    DemoObserver.Listener listener = listeners.get(name);
+    if (listener == null) {
       throw new IllegalStateException(name + " was never started");
     }
-    return seat;
+    return listener;
   }
 
   private static Map<String, String> addresses(List<Integer> ports) {

@@ -26,10 +26,10 @@ import java.util.Optional;
 record Evidence(
     List<Order> orders,
     String prefix,
-    Map<String, OrderEnd> ends,
+    Map<String, OrderOutcome> ends,
     List<MemoryLedger.Entry> calls,
-    List<ActivePeriod> periods,
-    Witness.Killing killing,
+    List<LeaderPeriod> periods,
+    DemoObserver.Kill kill,
     Optional<Long> failoverNanos,
     boolean probed,
     Optional<Restart> restart,

@@ -23,18 +23,18 @@ final class LostCheckpoints {
   private static final int READERS = 32;
 
   private final RaftoralClient client;
-  private final Duration patience;
+  private final Duration timeout;
 
-  LostCheckpoints(RaftoralClient client, Duration patience) {
+  LostCheckpoints(RaftoralClient client, Duration timeout) {
     this.client = client;
-    this.patience = patience;
+    this.timeout = timeout;
   }
 
   /** Returns one message per missing checkpoint, given the expected terms by workflow ID and position. */
   List<String> missing(Map<String, NavigableMap<Long, Long>> checkpoints) throws InterruptedException {
     List<Future<List<String>>> answers = new ArrayList<>();
     List<String> missing = new ArrayList<>();
-    long deadline = System.nanoTime() + patience.toNanos();
+    long deadline = System.nanoTime() + timeout.toNanos();
     ExecutorService readers = Executors.newFixedThreadPool(READERS, Thread.ofVirtual().factory());
     try {
       checkpoints.forEach((id, positions) -> answers.add(readers.submit(() -> missing(id, positions))));

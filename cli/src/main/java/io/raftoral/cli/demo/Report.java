@@ -143,19 +143,19 @@ final class Report {
                 Column.number("before"),
                 Column.number("failover"),
                 Column.number("after")));
-    long tookOver = evidence.killing().nanoTime() + evidence.failoverNanos().orElse(0L);
+    long tookOver = evidence.kill().nanoTime() + evidence.failoverNanos().orElse(0L);
     for (String node : DemoCluster.NAMES) {
       List<MemoryLedger.Entry> calls =
           evidence.calls().stream().filter(entry -> entry.call().node().equals(node)).toList();
-      boolean killed = node.equals(evidence.killing().node());
+      boolean killed = node.equals(evidence.kill().node());
       // The killed node's in-flight calls may arrive after the kill.
-      long end = killed ? tookOver : evidence.killing().nanoTime();
+      long end = killed ? tookOver : evidence.kill().nanoTime();
       long before = calls.stream().filter(entry -> entry.nanoTime() - end <= 0).count();
       long after = calls.stream().filter(entry -> entry.nanoTime() - tookOver > 0).count();
       table.row(
           List.of(
               killed ? new Cell(node + ", killed", Tone.BAD) : Cell.of(node),
-              Cell.of(reigns(node)),
+              Cell.of(leaderPeriods(node)),
               Cell.of(calls.stream().map(entry -> entry.call().workflow()).distinct().count()),
               Cell.of(calls.size()),
               Cell.of(before),
@@ -166,8 +166,8 @@ final class Report {
     screen.line("The last three columns count side effects by phase of the failover.", Tone.FAINT);
   }
 
-  private String reigns(String node) {
-    String reigns =
+  private String leaderPeriods(String node) {
+    String leaderPeriods =
         evidence.periods().stream()
             .filter(period -> period.node().equals(node))
             .map(
@@ -178,7 +178,7 @@ final class Report {
                             ? "the end"
                             : seconds(period.until() - evidence.startedAt())))
             .collect(Collectors.joining(", "));
-    return reigns.isEmpty() ? "-" : reigns;
+    return leaderPeriods.isEmpty() ? "-" : leaderPeriods;
   }
 
   private void facts() {
@@ -186,7 +186,7 @@ final class Report {
         "failover",
         evidence.failoverNanos().map(nanos -> nanos / 1_000_000 + " ms").orElse("none")
             + " from the kill of "
-            + evidence.killing().node()
+            + evidence.kill().node()
             + " to the next checkpoint of its orders"
             + (evidence.probed()
                 ? " (measured with an extra run, because its orders had finished)"
@@ -200,7 +200,7 @@ final class Report {
                   "restart",
                   "%s recovered its log up to index %d and its state up to %d"
                       .formatted(
-                          evidence.killing().node(), restart.logIndex(), restart.stateIndex()),
+                          evidence.kill().node(), restart.logIndex(), restart.stateIndex()),
                   true);
               fact(
                   "",
@@ -213,7 +213,7 @@ final class Report {
         "%d committed; %d of them before the kill, %s"
             .formatted(
                 evidence.checkpoints(),
-                evidence.killing().afterCheckpoints(),
+                evidence.kill().afterCheckpoints(),
                 verdict.lost().isEmpty() ? "none lost" : verdict.lost().size() + " lost"),
         verdict.lost().isEmpty());
     fact(

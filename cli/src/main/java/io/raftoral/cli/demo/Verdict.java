@@ -88,17 +88,17 @@ record Verdict(List<Row> rows, List<String> lost, List<String> stray, List<Strin
     List<String> problems = new ArrayList<>(evidence.problems());
     if (evidence.failoverNanos().isEmpty()) {
       problems.add(
-          "none of " + evidence.killing().node() + "'s workflows resumed after it was killed");
+          "none of " + evidence.kill().node() + "'s workflows resumed after it was killed");
     }
     if (evidence.restart().isEmpty()) {
-      problems.add(evidence.killing().node() + " did not catch up after its restart");
+      problems.add(evidence.kill().node() + " did not catch up after its restart");
     }
     digestProblem(evidence.statuses()).ifPresent(problems::add);
     return new Verdict(
         List.copyOf(rows), evidence.lost(), strayCalls(evidence), List.copyOf(problems));
   }
 
-  private static Row row(Order order, @Nullable OrderEnd end, Map<String, Calls> calls) {
+  private static Row row(Order order, @Nullable OrderOutcome end, Map<String, Calls> calls) {
     Expectation expectation = Expectation.of(order);
     List<String> problems = new ArrayList<>();
     String outcome =
@@ -107,11 +107,11 @@ record Verdict(List<Row> rows, List<String> lost, List<String> stray, List<Strin
             problems.add("no outcome was recorded");
             yield "unknown";
           }
-          case OrderEnd.Trouble trouble -> {
-            problems.add(trouble.what());
+          case OrderOutcome.Problem problem -> {
+            problems.add(problem.what());
             yield "trouble";
           }
-          case OrderEnd.Receipt(var receipt) -> {
+          case OrderOutcome.Receipt(var receipt) -> {
             if (receipt.status() != expectation.status()) {
               problems.add(
                   "ended as "
@@ -166,10 +166,10 @@ record Verdict(List<Row> rows, List<String> lost, List<String> stray, List<Strin
   }
 
   private static Optional<String> digestProblem(List<NodeStatus> statuses) {
-    List<String> silent =
+    List<String> unreachable =
         statuses.stream().filter(status -> !status.reachable()).map(NodeStatus::node).toList();
-    if (!silent.isEmpty()) {
-      return Optional.of("at the end, " + String.join(" and ", silent) + " did not respond");
+    if (!unreachable.isEmpty()) {
+      return Optional.of("at the end, " + String.join(" and ", unreachable) + " did not respond");
     }
     if (converged(statuses)) {
       return Optional.empty();

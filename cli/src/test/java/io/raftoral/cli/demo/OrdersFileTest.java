@@ -95,14 +95,14 @@ class OrdersFileTest {
           an end too early          | [{"id": "A",                        | not valid JSON
           a string without end      | [{"id": "A                          | not valid JSON
           """)
-  void anErrorIsReportedInOneLineWithItsPosition(String name, String template, String complaint)
+  void anErrorIsReportedInOneLineWithItsPosition(String name, String template, String message)
       throws IOException {
     Path file = file(template.isEmpty() ? "" : expand(template));
 
     assertThatThrownBy(() -> OrdersFile.read(file))
         .isInstanceOf(OrdersFileException.class)
         .hasMessageStartingWith(file.toString())
-        .hasMessageContaining(complaint)
+        .hasMessageContaining(message)
         .satisfies(e -> assertThat(e.getMessage()).doesNotContain("\n").doesNotContain("[Source"));
   }
 

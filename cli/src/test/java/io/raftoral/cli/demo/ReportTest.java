@@ -12,7 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ReportTest {
-  private final Story story = new Story();
+  private final EvidenceFixture fixture = new EvidenceFixture();
 
   @Test
   void aGoodRunEndsWithOk() {
@@ -36,8 +36,8 @@ class ReportTest {
 
   @Test
   void aBadRunSaysWhatWentWrong() {
-    story.ends.put("B", new OrderEnd.Trouble("no end in time"));
-    story.statuses.set(2, Story.status("n3", 10, "ffff"));
+    fixture.ends.put("B", new OrderOutcome.Problem("no end in time"));
+    fixture.statuses.set(2, EvidenceFixture.status("n3", 10, "ffff"));
 
     List<String> lines = report(100, false);
 
@@ -52,7 +52,7 @@ class ReportTest {
 
   @Test
   void aLongListOfOrdersIsTruncated() {
-    thousand();
+    addThousandOrders();
 
     assertThat(report(100, false))
         .contains("… and 942 more orders, all as expected (--all lists them)")
@@ -62,8 +62,8 @@ class ReportTest {
 
   @Test
   void aLongListOfProblemsIsTruncated() {
-    thousand();
-    story.ends.clear();
+    addThousandOrders();
+    fixture.ends.clear();
 
     assertThat(report(100, false)).contains("  … and 982 more").hasSizeLessThan(130);
   }
@@ -77,22 +77,22 @@ class ReportTest {
     }
   }
 
-  private void thousand() {
+  private void addThousandOrders() {
     for (int i = 0; i < 1000; i++) {
       String id = "C" + i;
-      story.orders.add(new Order(id, "C", "Pen", 1, 1, 0, false, 0, null));
-      story.ends.put(
-          id, new OrderEnd.Receipt(new OrderReceipt(id, OrderStatus.SHIPPED, "P", "T", "")));
-      story.call(id, "reserve-stock", id + "/1", "n2", 3, 700);
-      story.call(id, "charge-payment", id + "/2", "n2", 3, 700);
-      story.call(id, "ship-parcel", id + "/3", "n2", 3, 700);
+      fixture.orders.add(new Order(id, "C", "Pen", 1, 1, 0, false, 0, null));
+      fixture.ends.put(
+          id, new OrderOutcome.Receipt(new OrderReceipt(id, OrderStatus.SHIPPED, "P", "T", "")));
+      fixture.call(id, "reserve-stock", id + "/1", "n2", 3, 700);
+      fixture.call(id, "charge-payment", id + "/2", "n2", 3, 700);
+      fixture.call(id, "ship-parcel", id + "/3", "n2", 3, 700);
     }
   }
 
   private List<String> report(int width, boolean all) {
     StringWriter out = new StringWriter();
     PrintWriter writer = new PrintWriter(out);
-    Evidence evidence = story.evidence();
+    Evidence evidence = fixture.evidence();
     new Report(new Screen(writer, writer, false, false, width), evidence, Verdict.of(evidence))
         .print(all);
     return out.toString().lines().toList();

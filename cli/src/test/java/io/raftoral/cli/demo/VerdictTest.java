@@ -8,11 +8,11 @@ import io.raftoral.examples.orders.OrderStatus;
 import org.junit.jupiter.api.Test;
 
 class VerdictTest {
-  private final Story story = new Story();
+  private final EvidenceFixture fixture = new EvidenceFixture();
 
   @Test
   void aGoodRunIsOk() {
-    Verdict verdict = Verdict.of(story.evidence());
+    Verdict verdict = Verdict.of(fixture.evidence());
 
     assertThat(verdict.problems()).isEmpty();
     assertThat(verdict.ok()).isTrue();
@@ -21,102 +21,102 @@ class VerdictTest {
 
   @Test
   void aWrongOutcomeIsDetected() {
-    story.ends.put(
-        "A", new OrderEnd.Receipt(new OrderReceipt("A", OrderStatus.CANCELLED, null, null, "")));
+    fixture.ends.put(
+        "A", new OrderOutcome.Receipt(new OrderReceipt("A", OrderStatus.CANCELLED, null, null, "")));
 
     assertThat(problemsOfFirstOrder()).isEqualTo("ended as cancelled, not as shipped");
   }
 
   @Test
   void anUnknownOrderIsDetected() {
-    story.ends.remove("A");
+    fixture.ends.remove("A");
 
     assertThat(problemsOfFirstOrder()).isEqualTo("no outcome was recorded");
   }
 
   @Test
   void anOrderWithAProblemIsDetected() {
-    story.ends.put("A", new OrderEnd.Trouble("no end in time"));
+    fixture.ends.put("A", new OrderOutcome.Problem("no end in time"));
 
     assertThat(problemsOfFirstOrder()).isEqualTo("no end in time");
   }
 
   @Test
   void anEffectThatCountedTwiceIsDetected() {
-    story.call("A", "ship-parcel", "another key", "n2", 3, 650);
+    fixture.call("A", "ship-parcel", "another key", "n2", 3, 650);
 
     assertThat(problemsOfFirstOrder()).isEqualTo("ship-parcel took effect twice instead of once");
   }
 
   @Test
   void anEffectThatIsMissingIsDetected() {
-    story.calls.removeIf(entry -> entry.call().step().equals("ship-parcel"));
+    fixture.calls.removeIf(entry -> entry.call().step().equals("ship-parcel"));
 
     assertThat(problemsOfFirstOrder()).isEqualTo("ship-parcel took effect never instead of once");
   }
 
   @Test
   void aCallByAFormerOwnerIsDetected() {
-    story.call("A", "ship-parcel", "A/5", "n1", 2, 630);
+    fixture.call("A", "ship-parcel", "A/5", "n1", 2, 630);
 
-    assertThat(Verdict.of(story.evidence()).stray())
+    assertThat(Verdict.of(fixture.evidence()).stray())
         .containsExactly(
             "ship-parcel of demo/A ran on n1 with token 2, when n2 had taken over with token 3");
   }
 
   @Test
   void twoOwnersWithOneTokenAreDetected() {
-    story.call("A", "ship-parcel", "A/5", "n3", 3, 640);
+    fixture.call("A", "ship-parcel", "A/5", "n3", 3, 640);
 
-    assertThat(Verdict.of(story.evidence()).stray())
+    assertThat(Verdict.of(fixture.evidence()).stray())
         .containsExactly(
             "ship-parcel of demo/A ran on n3 with token 3, when n2 had taken over with token 3");
   }
 
   @Test
   void anOrderMayGoBackToItsFirstOwner() {
-    story.call("A", "ship-parcel", "A/5", "n1", 4, 640);
+    fixture.call("A", "ship-parcel", "A/5", "n1", 4, 640);
 
-    assertThat(Verdict.of(story.evidence()).stray()).isEmpty();
+    assertThat(Verdict.of(fixture.evidence()).stray()).isEmpty();
   }
 
   @Test
   void lostCheckpointsAreDetected() {
-    story.lost.add("checkpoint 3 of demo/A was committed in term 2 and is lost");
+    fixture.lost.add("checkpoint 3 of demo/A was committed in term 2 and is lost");
 
-    assertThat(Verdict.of(story.evidence()).ok()).isFalse();
+    assertThat(Verdict.of(fixture.evidence()).ok()).isFalse();
   }
 
   @Test
   void differingStatesAreDetected() {
-    story.statuses.set(2, Story.status("n3", 10, "ffff"));
+    fixture.statuses.set(2, EvidenceFixture.status("n3", 10, "ffff"));
 
-    assertThat(Verdict.of(story.evidence()).problems())
+    assertThat(Verdict.of(fixture.evidence()).problems())
         .containsExactly(
             "the replicated states differ: n1 has abcd at index 10, n2 has abcd at index 10, n3 has ffff at index 10");
   }
 
   @Test
   void equalDigestsAtDifferentIndexesDoNotPass() {
-    story.statuses.set(2, Story.status("n3", 9, "abcd"));
+    fixture.statuses.set(2, EvidenceFixture.status("n3", 9, "abcd"));
 
-    assertThat(Verdict.of(story.evidence()).ok()).isFalse();
+    assertThat(Verdict.of(fixture.evidence()).ok()).isFalse();
   }
 
   @Test
   void anUnresponsiveNodeIsDetected() {
-    story.statuses.set(0, Story.unreachable("n1"));
+    fixture.statuses.set(0, EvidenceFixture.unreachable("n1"));
 
-    assertThat(Verdict.of(story.evidence()).problems())
+    assertThat(Verdict.of(fixture.evidence()).problems())
         .containsExactly("at the end, n1 did not respond");
   }
 
   @Test
   void aMissingFailoverAndRestartAreDetected() {
-    story.failoverMs = -1;
-    story.restarted = false;
+    fixture.failoverMs = -1;
+    fixture.restarted = false;
 
-    assertThat(Verdict.of(story.evidence()).problems())
+    assertThat(Verdict.of(fixture.evidence()).problems())
         .containsExactly(
             "none of n1's workflows resumed after it was killed",
             "n1 did not catch up after its restart");
@@ -124,13 +124,13 @@ class VerdictTest {
 
   @Test
   void aProblemReportedByANodeFailsTheVerdict() {
-    story.problems.add("demo/B is blocked on n3: diverged");
+    fixture.problems.add("demo/B is blocked on n3: diverged");
 
-    assertThat(Verdict.of(story.evidence()).ok()).isFalse();
+    assertThat(Verdict.of(fixture.evidence()).ok()).isFalse();
   }
 
   private String problemsOfFirstOrder() {
-    Verdict verdict = Verdict.of(story.evidence());
+    Verdict verdict = Verdict.of(fixture.evidence());
     assertThat(verdict.ok()).isFalse();
     assertThat(verdict.problems()).isEmpty();
     assertThat(verdict.rows().getFirst().order()).extracting(Order::id).isEqualTo("A");

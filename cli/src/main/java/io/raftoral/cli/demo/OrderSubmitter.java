@@ -21,11 +21,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 /**
  * Starts one workflow per order and collects the outcomes. It retries requests that are rejected temporarily or time out, which is safe because starts are idempotent.
  */
-final class OrderDesk implements AutoCloseable {
+final class OrderSubmitter implements AutoCloseable {
   /** Limits the requests in flight, but not the number of running workflows. */
   private static final int MAX_REQUESTS = 128;
 
-  private static final Duration BETWEEN_TRIES = Duration.ofMillis(20);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(20);
 
   private final RaftoralClient client;
   private final String prefix;
@@ -33,21 +33,21 @@ final class OrderDesk implements AutoCloseable {
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
   private final Semaphore requests = new Semaphore(MAX_REQUESTS);
   private final AtomicInteger started = new AtomicInteger();
-  private final Map<String, OrderEnd> ends = new ConcurrentHashMap<>();
+  private final Map<String, OrderOutcome> ends = new ConcurrentHashMap<>();
 
   /**
    * Creates a submitter.
    *
-   * @param patience how long all orders together may take
+   * @param timeout how long all orders together may take
    */
-  OrderDesk(RaftoralClient client, String prefix, Duration patience) {
+  OrderSubmitter(RaftoralClient client, String prefix, Duration timeout) {
     this.client = client;
     this.prefix = prefix;
-    this.deadline = System.nanoTime() + patience.toNanos();
+    this.deadline = System.nanoTime() + timeout.toNanos();
   }
 
   /** Submits the orders in the background. */
-  List<Future<?>> handIn(List<Order> orders) {
+  List<Future<?>> submit(List<Order> orders) {
     List<Future<?>> tasks = new ArrayList<>();
     List<Future<?>> starts = new ArrayList<>();
     for (Order order : orders) {
@@ -68,7 +68,7 @@ final class OrderDesk implements AutoCloseable {
   }
 
   /** Returns the outcomes of the finished orders, by order ID. */
-  Map<String, OrderEnd> ends() {
+  Map<String, OrderOutcome> ends() {
     return Map.copyOf(ends);
   }
 
@@ -78,11 +78,11 @@ final class OrderDesk implements AutoCloseable {
 
   private void start(Order order) {
     String refusal =
-        patiently(() -> client.start(OrderFulfilment::run, prefix + order.id(), order));
+        withRetries(() -> client.start(OrderFulfilment::run, prefix + order.id(), order));
     if (refusal.isEmpty()) {
       started.incrementAndGet();
     } else {
-      ends.put(order.id(), new OrderEnd.Trouble("could not be started: " + refusal));
+      ends.put(order.id(), new OrderOutcome.Problem("could not be started: " + refusal));
     }
   }
 
@@ -91,19 +91,19 @@ final class OrderDesk implements AutoCloseable {
       return;
     }
     String refusal =
-        patiently(
+        withRetries(
             () -> {
               OrderReceipt receipt =
                   client.handle(prefix + order.id(), OrderReceipt.class).result();
-              ends.put(order.id(), new OrderEnd.Receipt(receipt));
+              ends.put(order.id(), new OrderOutcome.Receipt(receipt));
             });
     if (!refusal.isEmpty()) {
-      ends.put(order.id(), new OrderEnd.Trouble(refusal));
+      ends.put(order.id(), new OrderOutcome.Problem(refusal));
     }
   }
 
   /** Retries {@code request}, and returns its final error, or an empty string on success. */
-  private String patiently(Runnable request) {
+  private String withRetries(Runnable request) {
     String refusal = "";
     while (System.nanoTime() - deadline < 0) {
       try {
@@ -128,7 +128,7 @@ final class OrderDesk implements AutoCloseable {
         return "interrupted";
       }
       try {
-        Thread.sleep(BETWEEN_TRIES);
+        Thread.sleep(RETRY_DELAY);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         return "interrupted";

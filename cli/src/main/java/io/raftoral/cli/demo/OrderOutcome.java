@@ -3,10 +3,10 @@ package io.raftoral.cli.demo;
 import io.raftoral.examples.orders.OrderReceipt;
 
 /** The outcome of an order's workflow. */
-sealed interface OrderEnd {
+sealed interface OrderOutcome {
   /** The order was shipped or cancelled. */
-  record Receipt(OrderReceipt receipt) implements OrderEnd {}
+  record Receipt(OrderReceipt receipt) implements OrderOutcome {}
 
   /** The workflow failed unexpectedly, did not finish in time, or could not be started. */
-  record Trouble(String what) implements OrderEnd {}
+  record Problem(String what) implements OrderOutcome {}
 }

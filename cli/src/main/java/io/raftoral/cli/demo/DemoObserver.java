@@ -14,17 +14,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * Records the nodes' leadership changes, checkpoints and problems, and detects when to kill the leader and when the failover is complete. Thread-safe.
  */
-final class Witness {
+final class DemoObserver {
   private final String prefix;
   private final Consumer<String> announce;
-  private final List<ActivePeriod> periods = new ArrayList<>();
+  private final List<LeaderPeriod> periods = new ArrayList<>();
   private final List<String> problems = new ArrayList<>();
   private final Map<String, NavigableMap<Long, Long>> checkpoints = new TreeMap<>();
   private final CountDownLatch killMoment = new CountDownLatch(1);
   private final CountDownLatch failover = new CountDownLatch(1);
   private long killAfter;
   private long count;
-  private @Nullable Killing killing;
+  private @Nullable Kill kill;
   private long failoverAt;
   private String failoverOf = "";
 
@@ -36,7 +36,7 @@ final class Witness {
    * @param afterCheckpoints how many checkpoints were committed before
    * @param acknowledged the terms of those checkpoints, by workflow ID and position
    */
-  record Killing(
+  record Kill(
       String node,
       long token,
       long nanoTime,
@@ -49,7 +49,7 @@ final class Witness {
    * @param prefix the prefix of the orders' workflow IDs; the data directories may also contain older runs
    * @param announce receives a message for each leadership change and problem
    */
-  Witness(String prefix, Consumer<String> announce) {
+  DemoObserver(String prefix, Consumer<String> announce) {
     this.prefix = prefix;
     this.announce = announce;
   }
@@ -62,38 +62,38 @@ final class Witness {
   /**
    * Creates a listener for a node. A restarted node needs a new one.
    */
-  Seat seat() {
-    return new Seat();
+  Listener listener() {
+    return new Listener();
   }
 
   /** Receives the events of one node until it is killed or stopped. */
-  final class Seat implements NodeListener {
-    private boolean left;
+  final class Listener implements NodeListener {
+    private boolean detached;
 
-    private Seat() {}
+    private Listener() {}
 
     /** Ignores all further events. */
-    void leave() {
-      synchronized (Witness.this) {
-        left = true;
+    void detach() {
+      synchronized (DemoObserver.this) {
+        detached = true;
       }
     }
 
     @Override
     public void activated(String node, long term) {
-      synchronized (Witness.this) {
-        if (left) {
+      synchronized (DemoObserver.this) {
+        if (detached) {
           return;
         }
-        periods.add(new ActivePeriod(node, term, System.nanoTime(), ActivePeriod.OPEN, false));
+        periods.add(new LeaderPeriod(node, term, System.nanoTime(), LeaderPeriod.OPEN, false));
       }
       announce.accept(node + " is leader in term " + term);
     }
 
     @Override
     public void deactivated(String node, long term) {
-      synchronized (Witness.this) {
-        if (left) {
+      synchronized (DemoObserver.this) {
+        if (detached) {
           return;
         }
         end(node, term, false);
@@ -103,8 +103,8 @@ final class Witness {
 
     @Override
     public void checkpointApplied(String node, String workflowId, long position, long term) {
-      synchronized (Witness.this) {
-        if (!left && workflowId.startsWith(prefix)) {
+      synchronized (DemoObserver.this) {
+        if (!detached && workflowId.startsWith(prefix)) {
           checkpoint(node, workflowId, position, term);
         }
       }
@@ -121,8 +121,8 @@ final class Witness {
     }
 
     private void problem(String text) {
-      synchronized (Witness.this) {
-        if (left) {
+      synchronized (DemoObserver.this) {
+        if (detached) {
           return;
         }
         problems.add(text);
@@ -146,7 +146,7 @@ final class Witness {
     if (count == killAfter) {
       killMoment.countDown();
     }
-    if (killing != null && term > killing.token() && failoverAt == 0) {
+    if (kill != null && term > kill.token() && failoverAt == 0) {
       failoverAt = System.nanoTime();
       failoverOf = workflowId;
       failover.countDown();
@@ -158,15 +158,15 @@ final class Witness {
    *
    * @param token the greatest fencing token that was seen
    */
-  synchronized Killing killed(String node, long token) {
+  synchronized Kill killed(String node, long token) {
     long term = 0;
-    for (ActivePeriod period : periods) {
+    for (LeaderPeriod period : periods) {
       term = Math.max(term, period.term());
     }
     Map<String, NavigableMap<Long, Long>> acknowledged = checkpoints();
-    Killing now = new Killing(node, Math.max(term, token), System.nanoTime(), count, acknowledged);
+    Kill now = new Kill(node, Math.max(term, token), System.nanoTime(), count, acknowledged);
     end(node, term, true);
-    killing = now;
+    kill = now;
     return now;
   }
 
@@ -195,20 +195,20 @@ final class Witness {
 
   /** Nanoseconds from the kill to that checkpoint; empty if there was none yet. */
   synchronized Optional<Long> failoverNanos() {
-    return killing == null || failoverAt == 0
+    return kill == null || failoverAt == 0
         ? Optional.empty()
-        : Optional.of(failoverAt - killing.nanoTime());
+        : Optional.of(failoverAt - kill.nanoTime());
   }
 
   /** Returns the last known leader. */
-  synchronized Optional<String> active() {
-    ActivePeriod newest = null;
-    for (ActivePeriod period : periods) {
+  synchronized Optional<String> leader() {
+    LeaderPeriod newest = null;
+    for (LeaderPeriod period : periods) {
       if (period.open() && (newest == null || period.term() > newest.term())) {
         newest = period;
       }
     }
-    return Optional.ofNullable(newest).map(ActivePeriod::node);
+    return Optional.ofNullable(newest).map(LeaderPeriod::node);
   }
 
   /** How many different checkpoints were committed. */
@@ -216,7 +216,7 @@ final class Witness {
     return count;
   }
 
-  synchronized List<ActivePeriod> periods() {
+  synchronized List<LeaderPeriod> periods() {
     return List.copyOf(periods);
   }
 

@@ -7,11 +7,11 @@ package io.raftoral.cli.demo;
  * @param until the end, by {@link System#nanoTime}; {@link #OPEN} if the node is still the leader
  * @param killed whether it ended because the node was killed
  */
-record ActivePeriod(String node, long term, long from, long until, boolean killed) {
+record LeaderPeriod(String node, long term, long from, long until, boolean killed) {
   static final long OPEN = Long.MAX_VALUE;
 
-  ActivePeriod endedAt(long nanoTime, boolean byKill) {
-    return new ActivePeriod(node, term, from, nanoTime, byKill);
+  LeaderPeriod endedAt(long nanoTime, boolean byKill) {
+    return new LeaderPeriod(node, term, from, nanoTime, byKill);
   }
 
   boolean open() {

@@ -17,28 +17,28 @@ import java.util.TreeMap;
  * killed at 500 ms, and n2 leads in term 3 from 600 ms. Order A is shipped, with its charge
  * repeated after the kill. Order B is refused.
  */
-final class Story {
+final class EvidenceFixture {
   private static final String PREFIX = "demo/";
 
   final List<Order> orders = new ArrayList<>();
-  final Map<String, OrderEnd> ends = new TreeMap<>();
+  final Map<String, OrderOutcome> ends = new TreeMap<>();
   final List<MemoryLedger.Entry> calls = new ArrayList<>();
-  final List<ActivePeriod> periods = new ArrayList<>();
+  final List<LeaderPeriod> periods = new ArrayList<>();
   final List<String> lost = new ArrayList<>();
   final List<String> problems = new ArrayList<>();
   final List<NodeStatus> statuses = new ArrayList<>();
   long failoverMs = 120;
   boolean restarted = true;
 
-  Story() {
+  EvidenceFixture() {
     orders.add(new Order("A", "Žofie Nováková", "Teapot", 1, 1, 0, false, 0, null));
     orders.add(new Order("B", "山田 太郎", "Pen", 1, 1, 0, true, 0, null));
-    ends.put("A", new OrderEnd.Receipt(new OrderReceipt("A", OrderStatus.SHIPPED, "P", "T", "")));
+    ends.put("A", new OrderOutcome.Receipt(new OrderReceipt("A", OrderStatus.SHIPPED, "P", "T", "")));
     ends.put(
         "B",
-        new OrderEnd.Receipt(new OrderReceipt("B", OrderStatus.CANCELLED, null, null, "refused")));
-    periods.add(new ActivePeriod("n1", 2, nanos(100), nanos(500), true));
-    periods.add(new ActivePeriod("n2", 3, nanos(600), ActivePeriod.OPEN, false));
+        new OrderOutcome.Receipt(new OrderReceipt("B", OrderStatus.CANCELLED, null, null, "refused")));
+    periods.add(new LeaderPeriod("n1", 2, nanos(100), nanos(500), true));
+    periods.add(new LeaderPeriod("n2", 3, nanos(600), LeaderPeriod.OPEN, false));
     call("A", "reserve-stock", "A/1", "n1", 2, 200);
     call("A", "charge-payment", "A/3", "n1", 2, 490);
     call("A", "charge-payment", "A/3", "n2", 3, 610);
@@ -60,14 +60,14 @@ final class Story {
   }
 
   Evidence evidence() {
-    Witness.Killing killing = new Witness.Killing("n1", 2, nanos(500), 7, Map.of());
+    DemoObserver.Kill kill = new DemoObserver.Kill("n1", 2, nanos(500), 7, Map.of());
     return new Evidence(
         orders,
         PREFIX,
         ends,
         calls,
         periods,
-        killing,
+        kill,
         failoverMs < 0 ? Optional.empty() : Optional.of(nanos(failoverMs)),
         false,
         restarted ? Optional.of(new Evidence.Restart(7, 4, 9, nanos(50))) : Optional.empty(),
