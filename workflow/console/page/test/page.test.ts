@@ -457,6 +457,36 @@ task('The run list shows a blocked run as Blocked, with the node', async page =>
   await page.unrouteAll({ behavior: 'wait' });
 });
 
+task('The run list shows a queued run as Queued, and a UUID on one line', async page => {
+  const workflow = 'order-3f2b8c1e-7a4d-4e9b-b6c0-5d1f8a2e9c47';
+  await page.route(/\/runs\?/, async route => {
+    const listed = (await (await route.fetch()).json()) as { runs: object[] };
+    const activity = { branch: '', kind: 'queue', name: 'payments' };
+    await route.fulfill({ json: { ...listed, runs: listed.runs.map((run, i) => (i === 0 ? { ...run, workflow, activity } : run)) } });
+  });
+  await page.goto(double.url + '#/runs?status=RUNNING');
+  const row = page.getByRole('region', { name: 'Runs', exact: true }).getByRole('row').filter({ hasText: workflow });
+  assert.equal(await row.locator('.status').innerText(), 'Queued');
+  const lines = await row.locator('.id bdi').evaluate(id => {
+    const range = document.createRange();
+    range.selectNodeContents(id);
+    return range.getClientRects().length;
+  });
+  assert.equal(lines, 1);
+  await page.unrouteAll({ behavior: 'wait' });
+});
+
+task('The timeline marks where a new owner resumed the run', async page => {
+  await page.route(/\/timeline/, async route => {
+    const timeline = (await (await route.fetch()).json()) as { from: string };
+    await route.fulfill({ json: { ...timeline, ownerChanges: [new Date(Date.parse(timeline.from) + 250).toISOString()] } });
+  });
+  await page.goto(double.url + '#/run/order-42');
+  await sees(page, 'Resumed by a new owner at 250 ms');
+  await page.locator('.owner-change').waitFor();
+  await page.unrouteAll({ behavior: 'wait' });
+});
+
 task(
   'A run whose shadow is blocked is still running',
   async page => {

@@ -42,7 +42,28 @@ export function StatusBadge({ status }: { status: Status }): JSX.Element {
 
 /** The status of a run in a list. It names a blocked node, because that may be a shadow whose owner still makes progress. */
 export function ListedStatus({ run }: { run: { status: Status; activity?: Doing | null | undefined } }): JSX.Element {
-  return run.activity?.kind === 'blocked' ? <BlockedBadge node={run.activity.node ?? ''} /> : <StatusBadge status={run.status} />;
+  if (run.activity?.kind === 'blocked') {
+    return <BlockedBadge node={run.activity.node ?? ''} />;
+  }
+  return isQueued(run.activity) ? <QueuedBadge /> : <StatusBadge status={run.status} />;
+}
+
+/** Returns whether this activity is the main branch waiting for a queue's permit. */
+export function isQueued(doing: Doing | null | undefined): boolean {
+  return doing?.kind === 'queue' && doing.branch === '';
+}
+
+/** Replaces "Running" for a run that waits in a queue. The API still reports the status RUNNING. */
+export function QueuedBadge(): JSX.Element {
+  return (
+    <span class="status queued">
+      <svg viewBox="0 0 12 12" width="14" height="14" aria-hidden="true">
+        <circle cx="6" cy="6" r="6" />
+        <path d="M3.5 4.5h5m-5 3h5" />
+      </svg>
+      Queued
+    </span>
+  );
 }
 
 /** Replaces "Running" for a run that cannot continue. The API still reports the status RUNNING. */

@@ -12,7 +12,7 @@ import { address, type Route } from '../router';
 import { useMayAct } from '../session';
 import { Copy } from '../ui/copy';
 import { Loading, ProblemNotice } from '../ui/notice';
-import { BlockedBadge, StatusBadge } from '../ui/status';
+import { BlockedBadge, isQueued, QueuedBadge, StatusBadge } from '../ui/status';
 import { Text } from '../ui/text';
 import { Time, Took } from '../ui/time';
 import { Value } from '../ui/value';
@@ -290,7 +290,7 @@ function Head(props: { run: RunDetail; newest: boolean; blocked: boolean; onOpen
         {!newest && deleteButton && <div class="actions">{deleteButton}</div>}
       </div>
       <p class="facts">
-        {blocked ? <BlockedBadge /> : <StatusBadge status={run.status} />}
+        {blocked ? <BlockedBadge /> : run.doing.some(isQueued) ? <QueuedBadge /> : <StatusBadge status={run.status} />}
         <span>
           <a href={address(['runs'], { type: run.type })}>
             <Text value={run.type} max={80} />

@@ -19,13 +19,15 @@ interface Props {
   axis: Axis;
   /** When the run began: the axis counts from there. */
   origin: number;
+  /** When new owners resumed the run. */
+  ownerChanges: number[];
   chosen: string | null;
   onChoose: (key: string) => void;
   onZoomBy: (factor: number, around?: number) => void;
 }
 
 /** Bars over time, each in a row with its name. Of thousands only those in view are drawn. */
-export function Lines({ rows, axis, origin, chosen, onChoose, onZoomBy }: Props): JSX.Element {
+export function Lines({ rows, axis, origin, ownerChanges, chosen, onChoose, onZoomBy }: Props): JSX.Element {
   const scroller = useRef<HTMLDivElement>(null);
   const [view, setView] = useState({ top: 0, height: 600, width: 600 });
   const row = ROW * rem();
@@ -103,6 +105,11 @@ export function Lines({ rows, axis, origin, chosen, onChoose, onZoomBy }: Props)
               onChoose={onChoose}
             />
           ))}
+          {ownerChanges
+            .filter(time => time >= axis.from && time <= axis.to)
+            .map(time => (
+              <span key={time} class="owner-change" style={placed(axis, time, time)} />
+            ))}
         </div>
       </div>
     </div>

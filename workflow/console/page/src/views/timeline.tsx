@@ -52,6 +52,7 @@ export function TimelineView({
       (zoom === null || (row.to >= zoom.from && row.from <= zoom.to)) && (wanted === '' || labelOf(row).toLowerCase().includes(wanted)),
   );
   const selected = rows.find(row => row.key === chosen) ?? null;
+  const ownerChanges = (timeline.ownerChanges ?? []).map(at => Date.parse(at));
 
   const zoomBy = (factor: number, around = 0.5): void => {
     const width = Math.min(1, (whole.x(axis.to) - whole.x(axis.from)) * factor);
@@ -117,10 +118,15 @@ export function TimelineView({
           {timeline.total > timeline.bars.length && ', the most important of ' + count(timeline.total)}
           {' in ' + duration(to - from)}
         </span>
+        {ownerChanges.length > 0 && (
+          <span class="owner-legend" title="The first checkpoint after a failover, a node restart or rebalancing">
+            Resumed by a new owner at {ownerChanges.map(at => duration(at - from)).join(', ')}
+          </span>
+        )}
       </div>
       <Strip rows={rows} axis={whole} zoom={zoom} onZoom={setZoom} />
       <div class="panes">
-        <Lines rows={shown} axis={axis} origin={from} chosen={chosen} onChoose={setChosen} onZoomBy={zoomBy} />
+        <Lines rows={shown} axis={axis} origin={from} ownerChanges={ownerChanges} chosen={chosen} onChoose={setChosen} onZoomBy={zoomBy} />
         <Worst rows={shown} chosen={chosen} onChoose={setChosen} />
       </div>
       {selected !== null && <BarDetail row={selected} run={run} onRestart={onRestart} onClose={() => setChosen(null)} />}

@@ -11,8 +11,10 @@ import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.node.DataInspection;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -32,13 +34,11 @@ final class Demo {
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
   private static final long POLL_MS = 50;
 
-  /** How ids of runs begin that are no orders. */
-  private static final String PROBE = "probe-";
-
   private final List<Order> orders;
   private final long killAfter;
   private final long expectedCheckpoints;
   private final EventLog timeline;
+  private final String tag;
   private final String prefix;
   private final Duration timeout;
   private final MemoryLedger ledger = new MemoryLedger();
@@ -57,9 +57,10 @@ final class Demo {
     this.killAfter = killAfter;
     this.expectedCheckpoints = checkpoints(orders);
     this.timeline = timeline;
-    // The directories may hold the runs of an earlier demo, and the same id would mean the same
-    // run.
-    this.prefix = "demo-" + Long.toString(System.currentTimeMillis(), Character.MAX_RADIX) + "/";
+    // A reused directory contains the runs of an earlier demo, whose IDs must not be repeated.
+    boolean reused = DemoCluster.NAMES.stream().map(directory::resolve).anyMatch(Files::exists);
+    this.tag = reused ? Long.toString(System.currentTimeMillis(), Character.MAX_RADIX) + "-" : "";
+    this.prefix = "order-" + tag;
     long longestWaitMs = orders.stream().mapToLong(Order::waitMs).max().orElse(0);
     this.timeout =
         BASE_TIMEOUT
@@ -72,7 +73,7 @@ final class Demo {
   /** Uses the cluster after the scenario, before the nodes stop. */
   @FunctionalInterface
   interface Epilogue {
-    void accept(Evidence evidence, RaftoralClient client) throws InterruptedException;
+    void accept(Evidence evidence, LiveDemo live) throws InterruptedException;
   }
 
   /** Returns the number of checkpoints that {@code orders} are expected to commit. */
@@ -104,7 +105,7 @@ final class Demo {
       try (RaftoralClient client = RaftoralClient.connect(cluster.addresses(), REQUEST_TIMEOUT);
           OrderSubmitter submitter = new OrderSubmitter(client, prefix, timeout)) {
         Evidence evidence = run(client, submitter, startedAt);
-        epilogue.accept(evidence, client);
+        epilogue.accept(evidence, new LiveDemo(cluster, client, new LiveWorkload(client, orders, tag), timeline));
         return evidence;
       }
     }
@@ -122,7 +123,7 @@ final class Demo {
             imminent -> timeline.event(imminent.node() + " is killed after " + Counted.of(imminent.afterCheckpoints(), "checkpoint"),
                     Tone.BAD));
 
-    awaitFailover(client);
+    List<String> probes = awaitFailover(client);
     observer
         .failoverNanos()
         .ifPresent(
@@ -135,11 +136,13 @@ final class Demo {
     long enough =
         kill.afterCheckpoints() + (expectedCheckpoints - kill.afterCheckpoints()) / 3;
     await("the orders have stalled", timeout, () -> reached(submitter, enough));
+    observer.restarting();
     Optional<Evidence.Restart> restart = restart(kill.node());
 
     await("some orders have not finished", timeout, () -> submitter.ended() == orders.size());
     timeline.done();
     timeline.event("all orders have finished");
+    deleteProbes(client, probes);
     List<NodeStatus> statuses = awaitConvergence(client);
     List<String> lost = new LostCheckpoints(client, timeout).missing(kill.acknowledged());
     timeline.done();
@@ -153,7 +156,8 @@ final class Demo {
         observer.periods(),
         kill,
         observer.failoverNanos(),
-        observer.failoverOf().startsWith(prefix + PROBE),
+        probes.contains(observer.failoverOf()),
+ observer.takenOver(),
         restart,
         observer.count(),
         lost,
@@ -199,11 +203,12 @@ final class Demo {
   }
 
   /**
-   * Waits for the first checkpoint of a workflow that another node has taken over from the dead
-   * one. All of its orders may have ended before, so runs are started for the purpose: one in three
-   * would have been its own.
+   * Waits for the first checkpoint by a new owner. The killed node's orders may all have finished, so this also starts probe runs, of which about a third belong to that node.
+   *
+   * @return the IDs of the probe runs
    */
-  private void awaitFailover(RaftoralClient client) throws InterruptedException {
+  private List<String> awaitFailover(RaftoralClient client) throws InterruptedException {
+    List<String> probes = new ArrayList<>();
     long end = System.nanoTime() + FAILOVER_TIMEOUT.toNanos();
     for (int i = 1; !observer.failover().await(0, TimeUnit.MILLISECONDS); i++) {
       if (System.nanoTime() - end > 0) {
@@ -211,12 +216,25 @@ final class Demo {
         timeline.event(
             "none of its workflows resumed within " + FAILOVER_TIMEOUT.toSeconds() + " s",
             Tone.BAD);
-        return;
-      }
-      try {
-        client.start(Sleeper.type(), prefix + PROBE + i, new Sleeper.Request(1)).result();
+ break;
+ }
+ probes.add(observer.probePrefix() + i);
+ try {
+        client.start(Sleeper.type(), probes.getLast(), new Sleeper.Request(1)).result();
       } catch (RaftoralException e) {
         timeline.event("a run started after the kill did not finish: " + e.getMessage(), Tone.BAD);
+      }
+    }
+  return probes;
+  }
+
+  /** Removes the probe runs, so that the console lists only orders. */
+  private void deleteProbes(RaftoralClient client, List<String> probes) {
+    for (String probe : probes) {
+      try {
+        client.delete(probe);
+      } catch (RaftoralException e) {
+        timeline.event(probe + " could not be deleted: " + e.getMessage());
       }
     }
   }

@@ -1,6 +1,7 @@
 package io.raftoral.cli.demo;
 
 import io.raftoral.benchmarks.load.FreePorts;
+import io.raftoral.examples.orders.Shop;
 import io.raftoral.examples.samples.SampleWorkflows;
 import io.raftoral.examples.service.Ledger;
 import io.raftoral.workflow.ConfigurationException;
@@ -8,11 +9,13 @@ import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.node.DataInspection;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -72,6 +75,7 @@ final class DemoCluster implements AutoCloseable {
             .owners(Owners.EVERY_NODE)
             .listener(listener);
     SampleWorkflows.all(ledger, SERVICE_LATENCY).forEach(builder::register);
+    builder.register(WorkflowType.of(DemoOrder.class, new Shop(ledger, SERVICE_LATENCY)));
     RaftoralNode node = builder.start();
     nodes.put(name, node);
     listeners.put(name, listener);
@@ -113,6 +117,11 @@ final class DemoCluster implements AutoCloseable {
   boolean isBalanced() {
     return nodes.size() == NAMES.size()
         && nodes.values().stream().allMatch(node -> node.status().share() > MIN_SHARE);
+  }
+
+  /** Returns the leader's name; empty during an election. */
+  Optional<String> leader() {
+    return observer.leader();
   }
 
   /** Returns the first running node, by name. */

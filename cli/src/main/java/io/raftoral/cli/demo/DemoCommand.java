@@ -7,17 +7,12 @@ import io.raftoral.cli.process.Workspace;
 import io.raftoral.cli.text.EventLog;
 import io.raftoral.cli.text.Screen;
 import io.raftoral.cli.text.Tone;
-import io.raftoral.console.ConsoleStarter;
 import io.raftoral.examples.orders.Order;
-import io.raftoral.workflow.ConsoleOptions;
-import io.raftoral.workflow.ConsoleProvider;
-import io.raftoral.workflow.RaftoralClient;
 import java.io.IOException;
-import java.io.UncheckedIOException;
+import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -35,6 +30,7 @@ public final class DemoCommand implements Callable<Integer> {
   private static final int DEFAULT_KILL_PERCENT = 40;
 
   private final Screen screen;
+  private final InputStream input;
 
   @Option(
       names = "--orders",
@@ -70,8 +66,8 @@ public final class DemoCommand implements Callable<Integer> {
       arity = "0..1",
       fallbackValue = "127.0.0.1:7180",
       description =
-          "Keep the nodes running afterwards, and serve the web console on this address (default address:"
-              + " ${FALLBACK-VALUE}).")
+          "Afterwards, serve the web console on this address, with new orders and another failover"
+ + " (default address: ${FALLBACK-VALUE}).")
   private @Nullable String console;
 
   @Option(names = "--all", description = "List all orders instead of truncating the table.")
@@ -79,7 +75,12 @@ public final class DemoCommand implements Callable<Integer> {
 
   /** Creates the command, which writes to {@code screen}. */
   public DemoCommand(Screen screen) {
+    this(screen, System.in);
+  }
+
+  DemoCommand(Screen screen, InputStream input) {
     this.screen = screen;
+    this.input = input;
   }
 
   @Override
@@ -108,7 +109,7 @@ public final class DemoCommand implements Callable<Integer> {
     Demo demo = new Demo(orders, workspace.directory(), basePort, moment, timeline);
     Evidence evidence;
     try {
-      evidence = demo.run(this::show);
+      evidence = demo.run(this::serveConsole);
     } catch (DemoFailedException e) {
       screen.line("");
       screen.line("What went wrong:", Tone.BAD);
@@ -138,26 +139,10 @@ public final class DemoCommand implements Callable<Integer> {
     new Report(screen, evidence, verdict).print(all);
   }
 
-  /** Lets people look at what has happened, as long as they like. */
-  private void show(Evidence evidence, RaftoralClient client) throws InterruptedException {
-    if (console == null) {
-      return;
-    }
-    report(evidence, Verdict.of(evidence));
-    try (ConsoleProvider.Console open =
-        new ConsoleStarter()
-            .open(
-                ConsoleOptions.on(console),
-                client,
-                new ConsoleProvider.Home(DemoCluster.CLUSTER, null))) {
-      screen.line("");
-      screen.line("The orders are at " + open.url() + " - press Enter to end");
-      if (System.in.read() < 0) {
-        // There is no terminal: until the process is told to end.
-        new CountDownLatch(1).await();
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot read standard input", e);
+  private void serveConsole(Evidence evidence, LiveDemo live) throws InterruptedException {
+    if (console != null) {
+      report(evidence, Verdict.of(evidence));
+      live.run(console, evidence, screen, input);
     }
   }
 

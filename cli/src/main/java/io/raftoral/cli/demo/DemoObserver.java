@@ -6,7 +6,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +24,8 @@ final class DemoObserver {
   private final Map<String, NavigableMap<Long, Long>> checkpoints = new TreeMap<>();
   private final CountDownLatch killMoment = new CountDownLatch(1);
   private final CountDownLatch failover = new CountDownLatch(1);
+  private final Set<String> takenOver = new TreeSet<>();
+  private boolean restarted;
   private long killAfter;
   private long count;
   private @Nullable Kill kill;
@@ -104,7 +108,7 @@ final class DemoObserver {
     @Override
     public void checkpointApplied(String node, String workflowId, long position, long term) {
       synchronized (DemoObserver.this) {
-        if (!detached && workflowId.startsWith(prefix)) {
+        if (!detached && (workflowId.startsWith(prefix) || workflowId.startsWith(probePrefix()))) {
           checkpoint(node, workflowId, position, term);
         }
       }
@@ -132,8 +136,8 @@ final class DemoObserver {
   }
 
   private void checkpoint(String node, String workflowId, long position, long term) {
-    Long before =
-        checkpoints.computeIfAbsent(workflowId, id -> new TreeMap<>()).putIfAbsent(position, term);
+    NavigableMap<Long, Long> terms = checkpoints.computeIfAbsent(workflowId, id -> new TreeMap<>());
+    Long before = terms.putIfAbsent(position, term);
     if (before != null) {
       if (before != term) {
         problems.add(
@@ -142,15 +146,39 @@ final class DemoObserver {
       }
       return;
     }
-    count++;
-    if (count == killAfter) {
-      killMoment.countDown();
-    }
-    if (kill != null && term > kill.token() && failoverAt == 0) {
+    boolean byNewOwner = kill != null && term > kill.token();
+    if (byNewOwner && failoverAt == 0) {
       failoverAt = System.nanoTime();
       failoverOf = workflowId;
       failover.countDown();
     }
+    if (workflowId.startsWith(probePrefix())) {
+      return;
+    }
+    count++;
+    if (count == killAfter) {
+      killMoment.countDown();
+    }
+    // Position 0 is the start, which the leader records instead of the owner.
+    Map.Entry<Long, Long> previous = terms.lowerEntry(position);
+    if (byNewOwner && !restarted && previous != null && previous.getKey() > 0 && previous.getValue() < term) {
+      takenOver.add(workflowId);
+    }
+  }
+
+  /** Returns the ID prefix of runs that only measure the failover time. */
+  String probePrefix() {
+    return "probe-" + prefix;
+  }
+
+  /** Called before the killed node restarts. Later owner changes may be due to rebalancing. */
+  synchronized void restarting() {
+    restarted = true;
+  }
+
+  /** Returns the orders that one owner began and another continued while the killed node was down. */
+  synchronized List<String> takenOver() {
+    return List.copyOf(takenOver);
   }
 
   /**
@@ -211,7 +239,7 @@ final class DemoObserver {
     return Optional.ofNullable(newest).map(LeaderPeriod::node);
   }
 
-  /** How many different checkpoints were committed. */
+  /** Returns the number of distinct checkpoints that the orders have committed. */
   synchronized long count() {
     return count;
   }

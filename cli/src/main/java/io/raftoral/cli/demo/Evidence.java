@@ -15,6 +15,7 @@ import java.util.Optional;
  * @param calls the orders' calls to the fake services
  * @param failoverNanos the time from the kill to the first checkpoint by a new owner; empty if there was none
  * @param probed whether that checkpoint belongs to a probe run instead of an order
+ * @param takenOver the workflow IDs of orders that changed owners while the killed node was down
  * @param restart the killed node's recovery; empty if it did not catch up
  * @param checkpoints the number of committed checkpoints
  * @param lost one message per checkpoint that was committed before the kill and is now missing
@@ -32,6 +33,7 @@ record Evidence(
     DemoObserver.Kill kill,
     Optional<Long> failoverNanos,
     boolean probed,
+    List<String> takenOver,
     Optional<Restart> restart,
     long checkpoints,
     List<String> lost,

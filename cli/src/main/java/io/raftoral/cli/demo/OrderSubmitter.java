@@ -1,12 +1,13 @@
 package io.raftoral.cli.demo;
 
 import io.raftoral.examples.orders.Order;
-import io.raftoral.examples.orders.OrderFulfilment;
 import io.raftoral.examples.orders.OrderReceipt;
+import io.raftoral.examples.orders.OrderStatus;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RequestOutcomeUnknownException;
+import io.raftoral.workflow.WorkflowFailedException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,7 +17,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Starts one workflow per order and collects the outcomes. It retries requests that are rejected temporarily or time out, which is safe because starts are idempotent.
@@ -32,7 +32,6 @@ final class OrderSubmitter implements AutoCloseable {
   private final long deadline;
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
   private final Semaphore requests = new Semaphore(MAX_REQUESTS);
-  private final AtomicInteger started = new AtomicInteger();
   private final Map<String, OrderOutcome> ends = new ConcurrentHashMap<>();
 
   /**
@@ -78,10 +77,8 @@ final class OrderSubmitter implements AutoCloseable {
 
   private void start(Order order) {
     String refusal =
-        withRetries(() -> client.start(OrderFulfilment::run, prefix + order.id(), order));
-    if (refusal.isEmpty()) {
-      started.incrementAndGet();
-    } else {
+        withRetries(() -> client.start(DemoOrder::run, prefix + order.id(), order));
+    if (!refusal.isEmpty()) {
       ends.put(order.id(), new OrderOutcome.Problem("could not be started: " + refusal));
     }
   }
@@ -92,13 +89,20 @@ final class OrderSubmitter implements AutoCloseable {
     }
     String refusal =
         withRetries(
-            () -> {
-              OrderReceipt receipt =
-                  client.handle(prefix + order.id(), OrderReceipt.class).result();
-              ends.put(order.id(), new OrderOutcome.Receipt(receipt));
-            });
+            () -> ends.put(order.id(), new OrderOutcome.Receipt(awaitReceipt(order))));
     if (!refusal.isEmpty()) {
       ends.put(order.id(), new OrderOutcome.Problem(refusal));
+    }
+  }
+
+  private OrderReceipt awaitReceipt(Order order) {
+    try {
+      return client.handle(prefix + order.id(), OrderReceipt.class).result();
+    } catch (WorkflowFailedException e) {
+      if (!e.is(DemoOrder.NotPaidException.class)) {
+        throw e;
+      }
+      return new OrderReceipt(order.id(), OrderStatus.CANCELLED, null, null, e.failureMessage());
     }
   }
 

@@ -189,7 +189,7 @@ final class Report {
             + evidence.kill().node()
             + " to the next checkpoint of its orders"
             + (evidence.probed()
-                ? " (measured with an extra run, because its orders had finished)"
+                ? " (measured with an extra run)"
                 : ""),
         evidence.failoverNanos().isPresent());
     evidence

@@ -2,20 +2,31 @@ package io.raftoral.cli.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.benchmarks.load.FreePorts;
 import io.raftoral.cli.RaftoralCli;
 import io.raftoral.cli.text.Screen;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.URI;
+import java.nio.channels.Channels;
+import java.nio.channels.Pipe;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.FutureTask;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
 
 /** The whole demo, on three real nodes, with few orders. */
 @Timeout(180)
@@ -54,6 +65,41 @@ class DemoCommandTest {
     List<String> lines = out.toString().lines().toList();
     assertThat(lines.getLast()).isEqualTo("demo: failed");
     assertThat(lines).contains("  - order odd: ended as shipped, not as cancelled");
+  }
+
+  @Test
+  void theConsoleShowsRunsInEveryStateAndAKilledLeader() throws Exception {
+    Path orders = orders("{\"id\":\"probe-1\",\"customer\":\"c\",\"item\":\"x\",\"amountCents\":1}");
+    String address = "127.0.0.1:" + FreePorts.next();
+    Pipe keyboard = Pipe.open();
+    Screen screen = Screen.plain(new PrintWriter(out), new PrintWriter(err));
+    CommandLine command = new CommandLine(new DemoCommand(screen, Channels.newInputStream(keyboard.source())));
+    FutureTask<Integer> demo = new FutureTask<>(() -> command.execute("--orders=" + orders, "--data=" + directory.resolve("data"), "--console=" + address));
+    Thread.ofPlatform().daemon().start(demo);
+    try {
+      eventually(() -> assertThat(out.toString()).contains("demo: ok", "press Enter to end"));
+      eventually(() -> assertThat(get(address, "runs?status=FAILED")).contains("\"order-3\"", "payment declined"));
+      eventually(() -> assertThat(get(address, "runs")).contains("\"order-probe-1\"", "COMPLETED", "CANCELLED", "\"queue\"", "\"timer\"").doesNotContain("sleeper"));
+      eventually(() -> assertThat(out.toString().lines()).anyMatch(line -> line.endsWith("is killed")));
+      eventually(() -> assertThat(get(address, "cluster")).containsOnlyOnce("\"reachable\":false"));
+
+      keyboard.sink().write(StandardCharsets.UTF_8.encode("k\n"));
+      eventually(() -> assertThat(get(address, "cluster")).doesNotContain("\"reachable\":false"));
+    } finally {
+      keyboard.sink().write(StandardCharsets.UTF_8.encode("\n"));
+      keyboard.sink().close();
+    }
+    assertThat(demo.get()).isZero();
+  }
+
+  private static void eventually(ThrowingRunnable assertion) {
+    Awaitility.await().atMost(Duration.ofMinutes(2)).dontCatchUncaughtExceptions().ignoreExceptionsInstanceOf(IOException.class).untilAsserted(assertion);
+  }
+
+  private static String get(String address, String path) throws IOException {
+    try (InputStream body = URI.create("http://" + address + "/api/v1/" + path).toURL().openStream()) {
+      return new String(body.readAllBytes(), StandardCharsets.UTF_8);
+    }
   }
 
   @Test

@@ -49,6 +49,28 @@ class DemoObserverTest {
   }
 
   @Test
+  void aProbeMeasuresTheFailoverButDoesNotCountAsAnOrder() {
+    observer.killed("n1", 2);
+    n2.checkpointApplied("n2", observer.probePrefix() + 1, 1, 3);
+
+    assertThat(observer.failoverNanos()).isPresent();
+    assertThat(observer.count()).isZero();
+  }
+
+  @Test
+  void onlyOrdersThatChangeOwnersWhileTheNodeIsDownCountAsTakenOver() {
+    List.of("demo/moved", "demo/stayed", "demo/rebalanced").forEach(id -> n1.checkpointApplied("n1", id, 1, 2));
+    observer.killed("n1", 2);
+    n2.checkpointApplied("n2", "demo/moved", 2, 3);
+    n2.checkpointApplied("n2", "demo/stayed", 2, 2);
+    n2.checkpointApplied("n2", "demo/new", 1, 3);
+    observer.restarting();
+    n2.checkpointApplied("n2", "demo/rebalanced", 2, 4);
+
+    assertThat(observer.takenOver()).containsExactly("demo/moved");
+  }
+
+  @Test
   void eventsFromAKilledNodeAreIgnored() {
     n1.activated("n1", 2);
     observer.killed("n1", 2);

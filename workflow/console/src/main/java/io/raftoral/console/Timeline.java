@@ -13,7 +13,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.PriorityQueue;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 public final class Timeline {
   private static final int DETAIL_CHARS = 200;
   private static final int INPUT_CHARS = 1_000;
+  private static final int MAX_OWNER_CHANGES = 20;
 
   /** The least interesting bar first. */
   private static final Comparator<Bar> INTEREST =
@@ -54,6 +57,9 @@ public final class Timeline {
 
   /** The start entry of each open child. */
   private final Map<String, HistoryEntry> children = new LinkedHashMap<>();
+
+  /** The time of the first entry in each of the latest owner epochs. */
+  private final NavigableMap<Long, Instant> epochStarts = new TreeMap<>();
 
   /** The parsing state of one branch. */
   private static final class BranchState {
@@ -111,6 +117,18 @@ public final class Timeline {
       }
     }
     branch.last = entry.time();
+    recordEpoch(entry);
+  }
+
+  /** Ignores entries that a restart has kept, because their owners belong to the earlier run. */
+  private void recordEpoch(HistoryEntry entry) {
+    if (!entry.time().isBefore(run.startedAt())) {
+      // A journal that is ordered by branch is not in time order.
+      epochStarts.merge(entry.term(), entry.time(), (a, b) -> a.isBefore(b) ? a : b);
+      if (epochStarts.size() > MAX_OWNER_CHANGES + 1) {
+        epochStarts.pollFirstEntry();
+      }
+    }
   }
 
   /**
@@ -342,7 +360,7 @@ public final class Timeline {
                     null)));
     List<Bar> shown = new ArrayList<>(bars);
     shown.sort(Comparator.comparing(Bar::from).thenComparing(Bar::branch));
-    return new TimelineView(begun, to, shown, total);
+    return new TimelineView(begun, to, shown, total, epochStarts.values().stream().skip(1).toList());
   }
 
   private void unended(
@@ -372,8 +390,9 @@ public final class Timeline {
    * A run's timeline.
    *
    * @param total how many bars there are, of which some may have been left out
+   * @param ownerChanges when each new owner recorded its first checkpoint
    */
-  record TimelineView(Instant from, Instant to, List<Bar> bars, int total) {}
+  record TimelineView(Instant from, Instant to, List<Bar> bars, int total, List<Instant> ownerChanges) {}
 
   /** What a bar stands for. */
   enum Kind {

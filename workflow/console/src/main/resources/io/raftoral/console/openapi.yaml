@@ -1671,6 +1671,10 @@ components:
         to: {type: string, format: date-time, description: "The run's end, or now"}
         bars: {type: array, items: {$ref: "#/components/schemas/Bar"}}
         total: {type: integer, description: "The total number of bars; more than `bars` if some were omitted"}
+        ownerChanges:
+          description: When each new owner recorded its first checkpoint, after a failover, a node restart or rebalancing. At most the latest 20, oldest first
+          type: array
+          items: {type: string, format: date-time}
 
     Bar:
       type: object

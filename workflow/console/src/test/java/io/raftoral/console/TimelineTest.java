@@ -9,6 +9,7 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
 import java.time.Instant;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -94,6 +95,27 @@ class TimelineTest {
         .containsExactly(
             "effect reserve -100--95 done", "effect charge -95--90 done", "effect ship 0-4 done");
     assertThat(view.from()).isEqualTo(at(-100));
+  }
+
+  @Test
+  void anOwnerChangeIsTheEarliestEntryOfANewEpochInAnyBranch() {
+    TimelineView view = timeline(null, 100, inEpoch(2, "", 1), inEpoch(5, "", 9), inEpoch(2, "1.0.", 2), inEpoch(5, "1.0.", 7));
+    assertThat(view.ownerChanges()).containsExactly(at(7));
+  }
+
+  @Test
+  void restartingARunIsNotAnOwnerChange() {
+    assertThat(timeline(null, 100, inEpoch(2, "", -5), inEpoch(5, "", 1)).ownerChanges()).isEmpty();
+  }
+
+  @Test
+  void onlyTheLatestOwnerChangesAreKept() {
+    HistoryEntry[] journal = IntStream.rangeClosed(1, 50).mapToObj(i -> inEpoch(i, "", i)).toArray(HistoryEntry[]::new);
+    assertThat(timeline(null, 100, journal).ownerChanges()).hasSize(20).startsWith(at(31)).endsWith(at(50));
+  }
+
+  private static HistoryEntry inEpoch(long epoch, String branch, int second) {
+    return new HistoryEntry(branch, 1, at(second), "assign", "state", "1", epoch);
   }
 
   @Test
