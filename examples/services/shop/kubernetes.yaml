@@ -38,7 +38,7 @@ metadata:
 spec:
   serviceName: shop-nodes
   replicas: 3
-  # One after the other, the second pod would wait for the first to be ready, which needs the second.
+  # A sequential start would deadlock: the first pod is not ready without a quorum.
   podManagementPolicy: Parallel
   selector:
     matchLabels: { app: shop }
@@ -46,7 +46,7 @@ spec:
     metadata:
       labels: { app: shop, serves: shop }
     spec:
-      # A machine that fails takes one node with it, if there are enough machines.
+      # Spread the nodes across machines, so that a machine failure stops only one.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -56,10 +56,10 @@ spec:
       # Longer than preStop, spring.lifecycle.timeout-per-shutdown-phase, raftoral.worker.shutdown-timeout and
       # raftoral.shutdown.drain-timeout together.
       terminationGracePeriodSeconds: 95
-      # Or a Service called raftoral-peers would be a setting.
+      # Spring would read the variables of a Service named raftoral-peers as properties.
       enableServiceLinks: false
-      # Images of buildpacks do not run as root, and the volume belongs to root unless a group is named. The rest is what namespaces
-      # ask for that enforce the restricted Pod Security Standard, here and at the containers.
+      # Buildpack images do not run as root, so fsGroup makes the volume writable. The other settings, here and on the
+      # containers, satisfy the restricted Pod Security Standard.
       securityContext:
         fsGroup: 1000
         fsGroupChangePolicy: OnRootMismatch
@@ -94,7 +94,7 @@ spec:
             - { name: http, containerPort: 8080 }
             - { name: raftoral, containerPort: 7101 }
           lifecycle:
-            # Requests arrive until every proxy has heard that the pod stops. Before Kubernetes 1.30: exec, with a command that sleeps.
+            # Requests arrive until every proxy has removed the pod. Before Kubernetes 1.30: exec, with a command that sleeps.
             preStop: { sleep: { seconds: 10 } }
           # A node opens its store before it answers, and a large one takes longer.
           startupProbe:
@@ -107,7 +107,7 @@ spec:
             httpGet: { path: /actuator/health/readiness, port: http }
             periodSeconds: 2
           resources:
-            # RocksDB takes some 220 MiB beside the heap and the network buffers.
+            # RocksDB uses about 220 MiB in addition to the heap and the network buffers.
             requests: { cpu: "1", memory: 2Gi }
             limits: { memory: 2Gi }
           volumeMounts:
@@ -126,7 +126,7 @@ kind: Deployment
 metadata:
   name: shop-clients
 spec:
-  # No replicas: the autoscaler says how many.
+  # The autoscaler sets the number of replicas.
   selector:
     matchLabels: { app: shop-clients }
   template:

@@ -27,7 +27,7 @@ for (const file of ['index.html', 'icon.svg']) {
   await copyFile(join('src', file), join(folder, file));
 }
 
-// What others wrote of it comes with their licences.
+// Collect the licences of the bundled third-party packages.
 const packages = new Set(Object.keys(metafile.inputs).flatMap((input) => /^node_modules\/(?:@[^/]+\/)?[^/]+/.exec(input) ?? []));
 const notices = await Promise.all(
   [...packages].sort().map(async (home) => {

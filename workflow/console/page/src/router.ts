@@ -23,12 +23,12 @@ function decoded(part: string): string {
   try {
     return decodeURIComponent(part);
   } catch {
-    // Somebody has typed a lone %.
+    // The URL has a malformed escape, such as a lone %.
     return part;
   }
 }
 
-/** The address of a view, to be the target of a link. Conditions without a value are left out. */
+/** Builds the URL fragment of a view, omitting empty query parameters. */
 export function address(path: string[], query: Record<string, string | string[] | undefined> = {}): string {
   const search = new URLSearchParams();
   for (const [name, value] of Object.entries(query)) {

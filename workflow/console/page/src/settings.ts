@@ -39,7 +39,7 @@ function show(): void {
   }
 }
 
-/** Applies what was chosen before. */
+/** Applies the stored settings to the page. */
 export function showSettings(): void {
   show();
 }

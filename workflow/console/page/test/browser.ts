@@ -4,7 +4,7 @@ import { type Browser, chromium, type Page } from 'playwright-core';
 
 const NAMES = ['chromium', 'chromium-browser', 'google-chrome', 'chrome'];
 
-/** The browser's program: $CHROMIUM, or the first one that is installed; null if there is none. */
+/** Returns the browser executable from $CHROMIUM or the PATH; null if there is none. */
 export function findChromium(): string | null {
   const named = process.env['CHROMIUM'];
   const found = (process.env['PATH'] ?? '').split(delimiter).flatMap(folder => NAMES.map(name => join(folder, name)));
@@ -13,7 +13,7 @@ export function findChromium(): string | null {
       accessSync(path, constants.X_OK);
       return path;
     } catch {
-      // Not there.
+      // Try the next candidate.
     }
   }
   return null;
@@ -26,7 +26,7 @@ export const NO_BROWSER: string | false =
 export function launch(): Promise<Browser> {
   return chromium.launch({
     executablePath: findChromium()!,
-    // Without these it asks hosts elsewhere at each start.
+    // Keep Chromium from contacting external hosts at startup.
     args: [
       '--disable-gpu',
       '--disable-quic',
@@ -40,7 +40,7 @@ export function launch(): Promise<Browser> {
 
 export interface Tab {
   page: Page;
-  /** What went wrong in it: errors, and whatever the policy has refused. */
+  /** The tab's script errors and Content Security Policy violations. */
   faults: string[];
 }
 

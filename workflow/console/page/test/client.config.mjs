@@ -1,4 +1,4 @@
-/** A client that is made of the interface's document alone; what it is answered has to be what that says. */
+/** Generates a client from the OpenAPI document. The client validates responses against that document. */
 export default {
   input: '../src/main/resources/io/raftoral/console/openapi.yaml',
   output: 'build/client',

@@ -7,13 +7,13 @@ import type { Problem } from '../build/client/types.gen';
 import { NO_COMMAND, type RealCluster, startCluster } from './cluster';
 
 /**
- * A support tool that knows nothing but `openapi.yaml`: its client is generated from that, and refuses answers that are not as the document
- * says. Three real nodes answer.
+ * Tests three real nodes through a client that is generated from `openapi.yaml`, and that rejects responses which do not match
+ * it.
  */
 
 const skip = NO_COMMAND;
 
-/** Far more than it takes: a machine may have other things to do. */
+/** Generous, so that the tests pass on a busy machine. */
 const PATIENCE_MS = 240_000;
 
 let cluster: RealCluster;
@@ -35,7 +35,7 @@ after(async () => {
 
 type Answer<T> = { data?: T; error?: unknown; response: Response };
 
-/** Repeats a request for as long as its problem says that this may help: there may be no leader yet. */
+/** Repeats a request while its error is retryable, for example before the first election. */
 async function done<T>(call: () => Promise<Answer<T>>): Promise<T> {
   for (;;) {
     const { data, error, response } = await call();
@@ -120,17 +120,17 @@ test('Errors have the documented status and code', { skip, timeout: PATIENCE_MS 
   await refused(raftoral.startRun({ body: { type: 'nothing', id: 'x' } }), 404, 'UNKNOWN_TYPE');
   await refused(raftoral.updateRun({ path: { ...path, name: 'change-amount' }, body: -1 }), 422, 'UPDATE_REFUSED');
 
-  // A key belongs to what was asked with it, and to one run.
+  // An idempotency key is bound to one request and one run.
   const headers = { 'Idempotency-Key': 'k' };
   await done(() => raftoral.updateRun({ path: { ...path, name: 'change-amount' }, body: 5_000, headers }));
   await done(() => raftoral.updateRun({ path: { ...path, name: 'change-amount' }, body: 5_000, headers }));
   await refused(raftoral.updateRun({ path: { ...path, name: 'change-amount' }, body: 6_000, headers }), 409, 'ID_IN_USE');
   await refused(raftoral.terminateRun({ path, headers }), 409, 'ID_IN_USE');
 
-  // Its client hears why, though it sends everything before it listens.
+  // The client gets the error although it sends the whole oversized body before reading.
   await refused(raftoral.signalRun({ path: { ...path, name: 'decision' }, body: 'x'.repeat(6 << 20) }), 413, 'BAD_REQUEST');
 
-  // The class has no such update: nobody waits for an answer that never comes.
+  // An update that the class does not declare is rejected instead of timing out.
   await done(() => raftoral.startRun({ body: { type: 'approval', id: 'a', input: { what: 'a bill', approvers: ['mia'], hours: 1 } } }));
   await refused(raftoral.updateRun({ path: { id: 'a', name: 'decide-now' }, body: 1 }), 400, 'BAD_REQUEST');
 

@@ -7,11 +7,11 @@ import { launch, NO_BROWSER, openTab, type Tab } from './browser';
 import { NO_COMMAND, type RealCluster, startCluster } from './cluster';
 import { HOSTILE } from './double/hostile';
 
-/** The page with three real nodes behind it. */
+/** Tests the page against three real nodes. */
 
 const skip = NO_BROWSER === false ? NO_COMMAND : NO_BROWSER;
 
-/** Far more than it takes: a machine may have other things to do. */
+/** Generous, so that the tests pass on a busy machine. */
 const PATIENCE_MS = 240_000;
 
 let browser: Browser;
@@ -30,20 +30,20 @@ after(async () => {
   await cluster?.close();
 });
 
-/** How far the run is that the page shows; called in the page. */
+/** Returns the displayed checkpoint count. Runs in the browser. */
 function checkpoints(): number {
   const facts = document.querySelector('.facts')?.textContent ?? '';
   return Number(/([\d,]+) checkpoints/.exec(facts)?.[1]?.replaceAll(',', ''));
 }
 
-/** With names for characters that cannot be seen. */
+/** Replaces invisible characters with their code points, as the page does. */
 function shownAs(text: string): string {
   return pieces(text)
     .map(piece => piece.text)
     .join('');
 }
 
-/** Asks again while there is no leader, or another one than before. */
+/** Sends a request, and retries it during elections. */
 async function ask<T>(url: string, body?: unknown): Promise<T> {
   for (;;) {
     const response = await fetch(
@@ -59,7 +59,10 @@ async function ask<T>(url: string, body?: unknown): Promise<T> {
   }
 }
 
-/** A founder that is late has no vote at first, and until then the others need each other. */
+/**
+ * Waits until all nodes are voters. An initial member that starts late cannot vote at first, so the cluster tolerates no failure
+ * yet.
+ */
 async function whenAllVote(): Promise<Cluster> {
   for (;;) {
     const now = await ask<Cluster>(cluster.nodes[0]!.url + 'api/v1/cluster');
@@ -112,7 +115,7 @@ test('User input to a workflow is rendered as plain text', { skip, timeout: PATI
   const { page, faults } = tab;
   const console = cluster.nodes[0]!.url;
   for (const id of Object.values(HOSTILE)) {
-    // One of them is nearly as long as a value may be.
+    // One value is close to the size limit.
     const long = id === HOSTILE.script ? 'x'.repeat(1_000_000) : '';
     await ask(console + 'api/v1/runs', { type: 'purchase', id, input: { item: long + id, amountCents: 1, days: 1 } });
     await page.goto(console + '#/run/' + encodeURIComponent(id) + '?tab=values');
@@ -136,7 +139,7 @@ test('The view of a run keeps updating when the leader is killed', { skip, timeo
   const { leader } = await whenAllVote();
   const killed = cluster.nodes.find(node => node.name === leader)!;
   const watched = cluster.nodes.find(node => node.name !== leader)!;
-  // It would go on for hours: however slow this machine is, it does not end before somebody has looked.
+  // The run lasts for hours, so it stays open even on a very slow machine.
   await ask(watched.url + 'api/v1/runs', { type: 'counter', id: 'seen', input: { steps: 10_000, pauseMs: 50 } });
   await page.goto(watched.url + '#/run/seen');
   await page.getByText('step-5', { exact: true }).first().waitFor();

@@ -4,7 +4,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 
-/** Processes of a real cluster, each with a console. */
+/** Starts a cluster of real node processes, each with a console. */
 
 const ROOT = resolve('../../..');
 const COMMAND = process.env['RAFTORAL'] ?? join(ROOT, 'raftoral');
@@ -18,11 +18,11 @@ export const NO_COMMAND: string | false =
 
 export interface RealNode {
   name: string;
-  /** Of its console. */
+  /** The URL of the node's console. */
   url: string;
-  /** kill -9 */
+  /** Kills the process with SIGKILL. */
   kill: () => Promise<void>;
-  /** Starts it again with its data, and waits for its console alone; `url` is the new one's. */
+  /** Restarts the node with its data, waits only until its console listens, and updates `url`. */
   restart: () => Promise<void>;
 }
 
@@ -31,7 +31,9 @@ export interface RealCluster {
   close: () => Promise<void>;
 }
 
-/** Ports below those that the system gives to connections, so that they stay free until the nodes take them; ten for each process. */
+/**
+ * Finds free ports below the ephemeral range, so that no connection takes them before the nodes start. Each test process has ten.
+ */
 async function freePorts(count: number): Promise<number[]> {
   const found: number[] = [];
   for (let port = 20_000 + ((10 * process.pid) % 10_000); found.length < count; port++) {
@@ -63,7 +65,7 @@ async function kill(child: ChildProcess): Promise<void> {
   }
 }
 
-/** The log says where the console is. */
+/** Reads the console's URL from the node's log. */
 function consoleOf(name: string, child: ChildProcess): Promise<string> {
   return new Promise((answer, fail) => {
     let log = '';
@@ -84,9 +86,9 @@ function consoleOf(name: string, child: ChildProcess): Promise<string> {
 }
 
 /**
- * Three nodes. They are ready when they have a leader, which a page waits for too.
+ * Starts three nodes. They serve requests once they have elected a leader.
  *
- * @param tokens of operators, by their names; none if everybody may do everything
+ * @param tokens operator tokens by user name; empty for no authentication
  */
 export async function startCluster(tokens: Record<string, string> = {}): Promise<RealCluster> {
   const data = mkdtempSync(join(tmpdir(), 'raftoral-page-'));

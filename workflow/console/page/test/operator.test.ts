@@ -5,12 +5,11 @@ import type { Batch, RunPage, ScheduleList } from '../src/api/types';
 import { launch, NO_BROWSER, openTab } from './browser';
 
 /**
- * What operators do every day, by mouse and by HTTP, against a cluster in trouble: how many clicks and how much time each takes.
+ * Measures the clicks and time that common operator tasks take, in the browser and over HTTP, on a cluster with failed and stuck
+ * runs. Each task starts at the overview, and ends when the page shows its result.
  *
- *     ./raftoral bench pages --rounds 0 --stay          # says where the console is
- *     CONSOLE=http://127.0.0.1:… node test/run.mjs operator
- *
- * Each task begins at the overview, and is over when the page shows what was wanted.
+ *   ./raftoral bench pages --rounds 0 --stay          # prints the console's URL
+ *   CONSOLE=http://127.0.0.1:… node test/run.mjs operator
  */
 const CONSOLE = process.env['CONSOLE'];
 const skip = NO_BROWSER !== false ? NO_BROWSER : CONSOLE === undefined ? 'Set CONSOLE to a cluster in trouble' : false;
@@ -62,7 +61,7 @@ async function ask<T>(path: string, body?: unknown): Promise<T> {
   return JSON.parse(text) as T;
 }
 
-/** `http` returns how many requests it took. */
+/** Measures one task in the browser and over HTTP. `http` returns its number of requests. */
 function task(name: string, mouse: () => Promise<unknown>, http: () => Promise<number>): void {
   test(name, { skip, timeout: 2 * MINUTE_MS }, async () => {
     await page.goto('about:blank');
@@ -81,7 +80,7 @@ function task(name: string, mouse: () => Promise<unknown>, http: () => Promise<n
   });
 }
 
-/** Milliseconds until the list shows how many runs there are, after something has changed it and its address. */
+/** Returns the milliseconds from a filter change until the list has its new URL and shows the run count. */
 async function listed(change: () => Promise<unknown>, address: string): Promise<number> {
   const begun = performance.now();
   await change();

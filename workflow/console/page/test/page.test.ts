@@ -8,11 +8,11 @@ import { WAITS } from './double/answers';
 import { HOSTILE } from './double/hostile';
 import { type Double, startDouble } from './double/server';
 
-/** What operators do, each once, in a real browser; the console is a double whose data are the same each time. */
+/** Tests the page in a real browser, against a fake console server with fixed data. */
 
 let browser: Browser;
 let double: Double;
-/** All tasks share a tab: to open one takes longer than most of them. */
+/** All tests share a tab, because opening one takes longer than most tests. */
 let tab: Tab;
 
 const SCREEN = { width: 1280, height: 800 };

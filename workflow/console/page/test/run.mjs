@@ -1,5 +1,5 @@
-// Tests of the page: those of its logic, and those in a real browser where there is one. node test/run.mjs [FILE [NAME]], each a part of it.
-// LATE=SEED lets answers of the console's double overtake each other; with SECOND_TRY=1 a file that fails is run once more.
+// Runs the page's unit tests, and its browser tests if Chromium is installed: node test/run.mjs [FILE [NAME]]. Both arguments
+// match substrings. LATE=SEED reorders the fake server's responses, and SECOND_TRY=1 retries a failed file once.
 import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { build } from 'esbuild';

@@ -5,11 +5,11 @@ import type { RunDetail, RunPage } from '../src/api/types';
 import { launch, NO_BROWSER, openTab } from './browser';
 import { NO_COMMAND, type RealCluster, startCluster } from './cluster';
 
-/** Five people with the same run before them, at the consoles of three real nodes, who confirm at the same moment what they have decided. */
+/** Tests five operators who act on the same run concurrently, through the consoles of three real nodes. */
 
 const skip = NO_BROWSER === false ? NO_COMMAND : NO_BROWSER;
 
-/** Far more than it takes: a machine may have other things to do. */
+/** Generous, so that the tests pass on a busy machine. */
 const PATIENCE_MS = 240_000;
 
 const PEOPLE = ['mia', 'jonas', 'li', 'sam', 'eva'];
@@ -42,7 +42,7 @@ after(async () => {
   await cluster?.close();
 });
 
-/** Asks again while there is no leader. */
+/** Sends a request, and retries it while there is no leader. */
 async function ask<T>(path: string, body?: unknown): Promise<T> {
   for (;;) {
     const response = await fetch(cluster.nodes[0]!.url + 'api/v1/' + path, {
@@ -59,9 +59,9 @@ async function ask<T>(path: string, body?: unknown): Promise<T> {
 }
 
 /**
- * All are one click away from what they want, and click at once. Returns who was refused, since somebody was there before.
+ * Makes all operators confirm their actions at once. Returns which of them were rejected because another acted first.
  *
- * @param prepare does all but the last click, and returns where that goes
+ * @param prepare performs all steps except the last click, and returns the button for it
  */
 async function together(id: string, prepare: (page: Page, person: string) => Promise<Locator>): Promise<string[]> {
   const buttons = await Promise.all(
@@ -76,7 +76,7 @@ async function together(id: string, prepare: (page: Page, person: string) => Pro
   return PEOPLE.filter((_, i) => refused[i]);
 }
 
-/** Clicks, and looks at once: an announcement is gone after some seconds, and so are the buttons of a run that has ended. */
+/** Clicks and checks immediately, because notifications and a finished run's buttons disappear. */
 async function isRefused(page: Page, button: Locator): Promise<boolean> {
   const done = page.locator('.announcement.shown');
   await button.click();
@@ -85,7 +85,7 @@ async function isRefused(page: Page, button: Locator): Promise<boolean> {
   return (await leave.evaluateAll(found => found.map(each => (each as HTMLElement).click()).length)) > 0;
 }
 
-/** Opens a dialog and waits until it says what it would do, so that nobody confirms something else than he has read. */
+/** Opens a dialog, waits for its dry run, and returns the confirmation button. */
 async function read(page: Page, button: string, confirm: string | RegExp): Promise<Locator> {
   await page.getByRole('button', { name: button }).click();
   await page.getByRole('dialog').locator('.command').waitFor();

@@ -42,7 +42,7 @@ export function onUnauthenticated(listener: () => void): () => void {
   return () => refusals.delete(listener);
 }
 
-/** The token stays until this tab is closed. */
+/** Stores the access token until this tab is closed. */
 export function setToken(token: string): void {
   sessionStorage.setItem(TOKEN, token);
 }
@@ -52,7 +52,7 @@ export function headers(more: Record<string, string> = {}): Record<string, strin
   return token === null ? more : { ...more, authorization: 'Bearer ' + token };
 }
 
-/** The address of a path; each part is encoded, since ids may hold anything. */
+/** Builds an API URL. Each segment is encoded, because IDs may contain any character. */
 export function urlOf(path: string[], query: Query = {}): URL {
   const url = new URL(path.map(segment).join('/'), BASE);
   for (const [name, value] of Object.entries(query)) {
@@ -134,7 +134,7 @@ export function send<T>(
   });
 }
 
-/** An object of values that are JSON text already; those that are undefined are left out. */
+/** Builds a JSON object from already serialized values, omitting undefined ones. */
 export function jsonObject(fields: Record<string, string | undefined>): string {
   const written = Object.entries(fields).filter(([, json]) => json !== undefined);
   return '{' + written.map(([name, json]) => JSON.stringify(name) + ':' + json).join(',') + '}';
@@ -142,7 +142,7 @@ export function jsonObject(fields: Record<string, string | undefined>): string {
 
 /** Returns a new idempotency key. */
 export function newKey(): string {
-  // randomUUID is missing where a page came without TLS from another machine.
+  // randomUUID is unavailable on pages that are served remotely without TLS.
   const random = crypto.getRandomValues(new Uint8Array(16));
   return 'console-' + Array.from(random, byte => byte.toString(16).padStart(2, '0')).join('');
 }

@@ -1,4 +1,4 @@
-/** Server-sent events from a stream of text. `EventSource` sends no headers, so a page with a token reads them itself. */
+/** Parses server-sent events. `EventSource` cannot be used, because it cannot send the token header. */
 export class EventParser {
   private rest = '';
   private name = '';
@@ -6,7 +6,7 @@ export class EventParser {
 
   constructor(private readonly listener: (name: string, data: string) => void) {}
 
-  /** Takes the next part of the stream, which may end anywhere. */
+  /** Parses the next chunk, which may end in the middle of an event. */
   feed(text: string): void {
     const lines = (this.rest + text).split(/\r\n|\n|\r(?!$)/);
     this.rest = lines.pop() ?? '';

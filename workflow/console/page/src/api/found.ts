@@ -2,7 +2,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { headers, type Problem, problemOf, type Query, refused, urlOf } from './client';
 import type { Run } from './types';
 
-/** Runs that arrive one by one, as the console finds them. */
+/** The results of a streaming search so far. */
 export interface Found {
   runs: Run[];
   busy: boolean;
@@ -38,7 +38,7 @@ export function useFound(key: string | null, parameters: () => Query, page: numb
 
 class Search {
   private readonly abort = new AbortController();
-  /** What has arrived, which may be more than is wanted yet. */
+  /** All received runs, which may be more than are displayed. */
   private readonly runs: Run[] = [];
   private wanted = 0;
   private ended = false;

@@ -19,7 +19,7 @@ interface Topics {
 /** `full` means that the console has reached its limit of event streams. */
 export type Connection = 'connecting' | 'live' | 'lost' | 'full' | 'paused';
 
-/** How long a hidden tab keeps its connection: long enough to look something up elsewhere. */
+/** How long a hidden tab stays connected, so that a brief tab switch needs no reconnect. */
 const HIDDEN_MS = 15_000;
 const FIRST_PAUSE_MS = 500;
 const LONGEST_PAUSE_MS = 5_000;
@@ -28,7 +28,7 @@ const SILENCE_MS = 15_000;
 
 type Listener = (data: never) => void;
 
-/** Listeners by event; those of runs by the run's id too. */
+/** Listeners by event name and, for run events, by workflow ID. */
 const listeners = new Map<string, Set<Listener>>();
 const connectionListeners = new Set<() => void>();
 const latest = new Map<string, unknown>();

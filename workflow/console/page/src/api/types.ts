@@ -39,7 +39,7 @@ export type TypeList = Schemas['TypeList'];
 export type ValueText = Schemas['ValueText'];
 export type WorkflowType = Schemas['WorkflowType'];
 
-/** The page asks for values as text, so that every digit arrives. */
+/** The page requests values as JSON strings, which preserves numeric precision. */
 type WithText<T, Key extends keyof T> = Omit<T, Key> & { [K in Key]: ValueText };
 
 export type RunDetail = Omit<Schemas['RunDetail'], 'input' | 'result' | 'variables'> & {

@@ -25,7 +25,7 @@ export class Axis {
       .filter(gap => gap.from < end && gap.to > from)
       .map(gap => ({ from: Math.max(from, gap.from), to: Math.min(end, gap.to) }));
     const squeezed = this.gaps.reduce((sum, gap) => sum + gap.to - gap.from, 0);
-    // All gaps together take a third at most.
+    // The compressed ranges use at most a third of the width.
     const gapWidth = this.gaps.length === 0 ? 0 : Math.min(0.08, 1 / 3 / this.gaps.length);
     const perMs = (1 - gapWidth * this.gaps.length) / Math.max(1, end - from - squeezed);
     let at = from;
@@ -109,7 +109,7 @@ export function quietTimes(rows: Row[], from: number, to: number): Range[] {
   let end = from;
   const add = (until: number): void => {
     const length = until - end;
-    // A wait of less than a tenth of the whole does no harm.
+    // Waits shorter than a tenth of the timeline are not worth compressing.
     if (length > (to - from) / 10 && length > 1_000) {
       const edge = Math.min(length / 20, 200);
       gaps.push({ from: end + edge, to: until - edge });

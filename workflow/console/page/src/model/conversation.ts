@@ -9,12 +9,12 @@ export function talks(bars: Bar[]): boolean {
   return bars.some(bar => bar.kind === 'effect' && bar.name === MODEL);
 }
 
-/** "1,204 tokens in (900 from the cache), 18 out" */
+/** Formats token usage, such as "1,204 tokens in (900 from the cache), 18 out". */
 export function tokensInWords({ input, output, cacheRead }: Conversation['tokens']): string {
   return count(input) + ' input tokens' + (cacheRead > 0 ? ' (' + count(cacheRead) + ' cached)' : '') + ', ' + count(output) + ' output';
 }
 
-/** Money with the digits that matter: one call may cost a thousandth of a cent. */
+/** Formats a cost by significant digits, because one call may cost a thousandth of a cent. */
 export function money({ amount, currency }: NonNullable<Conversation['cost']>): string {
   const digits = amount >= 1 ? { maximumFractionDigits: 2 } : { maximumSignificantDigits: 2 };
   try {

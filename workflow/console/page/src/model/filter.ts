@@ -30,12 +30,12 @@ export interface Filter {
   unchanged: string;
   /** The application release that ended the run. */
   release: string;
-  /** By what the runs are counted: "release", "version", or a searchable value. */
+  /** The grouping: "release", "version", or the name of a searchable value. */
   groupBy: string;
   sort: string;
 }
 
-/** After how long without progress a run counts as in trouble, as in the cluster's statistics: an effect may well take seconds. */
+/** A run counts as stuck after this many seconds without progress, as in the cluster's statistics. */
 export const TROUBLE_SECONDS = '60';
 
 const TEXTS = [
@@ -73,7 +73,7 @@ export function queryOf(filter: Filter): Record<string, string | string[]> {
 
 const UNITS: Record<string, number> = { m: 60_000, h: 3_600_000, d: 86_400_000 };
 
-/** Milliseconds of "15m", "1h" or "7d"; null if it is none of these. */
+/** Converts a period such as "15m", "1h" or "7d" to milliseconds; null if it is invalid. */
 export function sinceMs(since: string): number | null {
   const parts = /^(\d{1,6})([mhd])$/.exec(since);
   return parts === null ? null : Number(parts[1]) * UNITS[parts[2]!]!;

@@ -1,9 +1,6 @@
-/**
- * JSON as text. Values of workflows are never parsed into JavaScript's numbers to be shown or sent back: 12345678901234567890
- * would come back as something else.
- */
+/** Handles JSON as strings. Parsing workflow values into JavaScript numbers would round numbers such as 12345678901234567890. */
 
-/** Whether a text is JSON. */
+/** Returns whether a string is valid JSON. */
 export function isJson(text: string): boolean {
   try {
     JSON.parse(text);
@@ -13,7 +10,7 @@ export function isJson(text: string): boolean {
   }
 }
 
-/** Why a text is not JSON, in words; null if it is. */
+/** Returns the syntax error of a JSON string, or null if it is valid. */
 export function jsonProblem(text: string): string | null {
   try {
     JSON.parse(text);
@@ -25,7 +22,7 @@ export function jsonProblem(text: string): string | null {
 
 const SPACE = /\s/;
 
-/** JSON with line breaks and indentation; every literal keeps its characters. Text that is not JSON comes back as it is. */
+/** Indents JSON without changing any literal. Invalid JSON is returned unchanged. */
 export function pretty(json: string): string {
   if (!isJson(json)) {
     return json;
@@ -68,7 +65,7 @@ export function pretty(json: string): string {
   return out.join('');
 }
 
-/** Where the string that begins at {@code start} ends. */
+/** Returns the end of the string literal that begins at `start`. */
 function endOfString(json: string, start: number): number {
   let i = start + 1;
   while (json[i] !== '"') {
@@ -85,7 +82,7 @@ function afterSpace(json: string, start: number): number {
   return i;
 }
 
-/** Not in all browsers yet, nor in TypeScript's library. */
+/** The raw JSON API, which some browsers and TypeScript's type library lack. */
 interface ExactJson {
   rawJSON?: (text: string) => unknown;
   parse: (text: string, reviver: (key: string, value: unknown, context?: { source?: string }) => unknown) => unknown;

@@ -18,7 +18,7 @@ const SECOND_MS = 1_000;
 
 export const PERIODS: Record<number, string> = { [SECOND_MS]: 'per second', 60_000: 'per minute', 3_600_000: 'per hour' };
 
-/** What a queue was like at a moment. */
+/** A queue's metrics at one point in time. */
 export type Sample = Pick<Queue, 'waiting' | 'running' | 'begunPerSecond'>;
 
 const MOST_SAMPLES = 180;

@@ -1,18 +1,18 @@
 import type { Bar } from '../api/types';
 
-/** A bar of the time line with its times as numbers, and the attempts that belong to it. */
+/** A timeline row: a bar with numeric times, and its attempts. */
 export interface Row {
   key: string;
   bar: Bar;
   from: number;
   /** The current time, for an open bar. */
   to: number;
-  /** How many forks are above it. */
+  /** The nesting depth of its branch. */
   depth: number;
   attempts: Row[];
 }
 
-/** Branches that forked others: "3.1.4.0." lies in "3.1.", and that in "". */
+/** Returns the parent branch: "3.1." for "3.1.4.0.", and "" for "3.1.". */
 function parentOf(branch: string): string {
   return branch.replace(/\d+\.\d+\.$/, '');
 }
@@ -30,9 +30,9 @@ function rowOf(bar: Bar, index: number, now: number): Row {
 }
 
 /**
- * The bars as rows: those of a branch stay together, below what was there when it was forked.
+ * Converts bars to rows. A branch's rows stay together, below the steps that precede its fork.
  *
- * @param now the end of what is open
+ * @param now the end time of open bars
  */
 export function rowsOf(bars: Bar[], now: number): Row[] {
   const all = bars.map((bar, index) => rowOf(bar, index, now));

@@ -16,7 +16,7 @@ function whole(value: ValueText | undefined): unknown {
   return value === undefined || value.text.length < value.length ? undefined : parseExactly(value.text);
 }
 
-/** What the searchable values of a run are: variables, or else headers, or else fields of the input. */
+/** Returns a run's searchable values. Each is looked up in its variables, then its headers, then its input. */
 export function searchableOf(run: RunDetail, names: string[]): [name: string, value: unknown][] {
   const input = whole(run.input);
   const fields = typeof input === 'object' && input !== null && !Array.isArray(input) ? input : {};

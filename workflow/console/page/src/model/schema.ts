@@ -1,9 +1,6 @@
-/**
- * Forms from JSON Schema. A draft holds what somebody has typed, numbers as text, and becomes JSON text: no value passes through
- * JavaScript's numbers.
- */
+/** Generates forms from JSON Schema. A draft holds the user's input, and keeps numbers as strings to preserve their precision. */
 
-/** The part of JSON Schema that describes parameters; what is not known here becomes a field for JSON. */
+/** The supported subset of JSON Schema. Other schemas get a raw JSON input. */
 export interface Schema {
   type?: string | string[];
   title?: string;
@@ -68,7 +65,7 @@ function resolved(schema: Schema, root: Schema): Schema {
   return found;
 }
 
-/** What kind of control a schema needs. */
+/** Returns the kind of form control for a schema. */
 export function shape(given: Schema, root: Schema): Shape {
   let schema = resolved(given, root);
   let nullable = schema.nullable === true;
@@ -147,7 +144,7 @@ export function emptyDraft(schema: Schema, root: Schema): Draft {
 const INTEGER = /^-?(0|[1-9]\d*)$/;
 const NUMBER = /^-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?$/;
 
-/** JSON of what was typed. Throws a FieldProblem for the first field that is no value of its type. */
+/** Serializes a draft as JSON. Throws a FieldProblem for the first invalid field. */
 export function draftJson(schema: Schema, root: Schema, draft: Draft, path = ''): string {
   const { kind, schema: known, variants } = shape(schema, root);
   if (draft === null) {
@@ -231,7 +228,7 @@ function objectJson(known: Schema, root: Schema, fields: Record<string, Draft>, 
   return '{' + written.join(',') + '}';
 }
 
-/** What a variant is called: its title, or the constant that tells it from the others. */
+/** Returns a variant's label: its title, or its discriminator value. */
 export function variantName(given: Schema, root: Schema, number: number): string {
   const schema = resolved(given, root);
   if (schema.title !== undefined) {
@@ -255,7 +252,7 @@ export interface Answers {
 const MOST_CHOICES = 4;
 const MOST_FIELDS = 2;
 
-/** What a schema lets somebody choose; null if a form is needed for it. */
+/** Returns the one-click responses for a schema; null if it needs a form. */
 export function answersOf(schema: Schema): Answers | null {
   const alone = choicesOf(schema, schema);
   if (alone !== null) {

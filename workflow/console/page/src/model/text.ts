@@ -4,7 +4,7 @@
  */
 const HIDDEN = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u00ad\u061c\u200b\u200e\u200f\u2028-\u202e\u2060-\u206f\ufeff\ufff9-\ufffb]/;
 
-/** A piece of text: as it is, or the name of a character that would not be seen. */
+/** A text fragment: visible text, or the code point of an invisible character. */
 export interface Piece {
   text: string;
   hidden: boolean;
@@ -34,7 +34,7 @@ export function pieces(text: string): Piece[] {
   return found;
 }
 
-/** The beginning of a text, never half of a surrogate pair. */
+/** Truncates a string without splitting a surrogate pair. */
 export function cut(text: string, characters: number): string {
   if (text.length <= characters) {
     return text;
@@ -45,12 +45,12 @@ export function cut(text: string, characters: number): string {
 
 const COUNT = new Intl.NumberFormat('en');
 
-/** A whole number with separators: 12,345. */
+/** Formats an integer with thousands separators: 12,345. */
 export function count(number: number): string {
   return COUNT.format(number);
 }
 
-/** "1 run", "2 runs". */
+/** Formats a count with its noun: "1 run", "2 runs". */
 export function counted(number: number, one: string, many = one + 's'): string {
   return count(number) + ' ' + (number === 1 ? one : many);
 }

@@ -1,4 +1,4 @@
-/** Times and durations as people read them. Instants are milliseconds since 1970. */
+/** Formats times and durations. Instants are epoch milliseconds. */
 
 export type Zone = 'local' | 'utc';
 
@@ -29,7 +29,7 @@ export function clock(at: number, zone: Zone, now = Date.now()): string {
   return format.key.format(at) === format.key.format(now) ? time : format.day.format(at) + ', ' + time;
 }
 
-/** The instant with nothing left out, in UTC. */
+/** Formats an instant in UTC with full precision. */
 export function exact(at: number): string {
   return isInstant(at) ? new Date(at).toISOString() : String(at);
 }
@@ -43,7 +43,7 @@ const MINUTE = 60 * SECOND;
 const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
 
-/** How long something took, with two units at most: 340 ms, 12.3 s, 4 min 20 s, 3 d 4 h. */
+/** Formats a duration with at most two units: 340 ms, 12.3 s, 4 min 20 s, 3 d 4 h. */
 export function duration(ms: number): string {
   if (ms < 0) {
     return '-' + duration(-ms);
@@ -74,7 +74,7 @@ function two(ms: number, large: number, largeName: string, small: number, smallN
   return whole + ' ' + largeName + (rest === 0 ? '' : ' ' + rest + ' ' + smallName);
 }
 
-/** How far a time is from now: "3 min ago", "in 2 h". */
+/** Formats a time relative to now: "3 min ago", "in 2 h". */
 export function distance(at: number, now = Date.now()): string {
   const ms = at - now;
   if (Math.abs(ms) < SECOND) {

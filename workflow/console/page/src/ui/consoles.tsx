@@ -8,7 +8,7 @@ function sameView(node: Node): string | null {
   return /^https?:\/\//.test(console) ? console.replace(/\/$/, '') + '/' + location.hash : null;
 }
 
-/** Links to the consoles of these nodes, at the view that is open here; nothing if there is none. */
+/** Links to the current view on these nodes' consoles. Renders nothing if no node has one. */
 export function Consoles({ nodes, before }: { nodes: Node[]; before: string }): JSX.Element | null {
   const found = nodes.filter(node => sameView(node) !== null);
   if (found.length === 0) {

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 
-/** Puts a text into the clipboard. */
+/** A button that copies a string to the clipboard. */
 export function Copy({ text, label = 'Copy' }: { text: string | (() => Promise<string>); label?: string }): JSX.Element {
   const [said, say] = useState('');
   const copy = async (): Promise<void> => {

@@ -6,12 +6,12 @@ interface Props {
   path: string[];
   query?: Query;
   file: string;
-  /** The media type that is asked for. */
+  /** The media type for the Accept header. */
   accept?: string;
   label?: string;
 }
 
-/** Saves a long list as a file, with one JSON object a line unless something else is wanted. A plain link would send no token. */
+/** A download button, for JSON Lines by default. A plain link would not send the access token. */
 export function Download({ path, query = {}, file, accept = 'application/x-ndjson', label = 'Download' }: Props): JSX.Element {
   const [state, setState] = useState('');
   const save = async (): Promise<void> => {

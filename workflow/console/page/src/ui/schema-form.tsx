@@ -11,10 +11,10 @@ interface Props {
 }
 
 /**
- * Controls for a parameter, as its schema describes it.
+ * Renders the form controls for a schema.
  *
- * @param optional whether it is left out as long as it is empty
- * @param onRemove leaves it out again, if that needs a button
+ * @param optional whether the field is omitted while it is empty
+ * @param onRemove if set, adds a button that removes the field
  */
 export function SchemaField({
   label,

@@ -13,7 +13,7 @@ const NAMES: Record<Status, string> = {
   CONTINUED_AS_NEW: 'Continued',
 };
 
-/** Shapes, so that nobody has to tell colours apart. */
+/** Each status has its own icon, so that it does not depend on colour alone. */
 const SHAPES: Record<Status, string> = {
   RUNNING: 'M4 3l5 3-5 3z',
   COMPLETED: 'M3 6.2l2 2 4-4.2',

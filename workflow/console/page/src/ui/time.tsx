@@ -48,7 +48,7 @@ function Distance({ at }: { at: number }): JSX.Element {
   return <span class="muted"> ({distance(at, useNow())})</span>;
 }
 
-/** How long something has taken, or takes until now. */
+/** Shows a duration, which keeps counting if `to` is null. */
 export function Took({ from, to }: { from: string; to: string | null }): JSX.Element {
   return to === null ? <Since from={from} /> : <span>{duration(Math.max(0, Date.parse(to) - Date.parse(from)))}</span>;
 }

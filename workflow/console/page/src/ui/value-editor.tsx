@@ -40,7 +40,7 @@ export function ValueEditor({
   schema: Schema | null;
   value: Edited;
   optional?: boolean;
-  /** JSON to begin with, in place of an empty form. */
+  /** The initial JSON, instead of an empty form. */
   begin?: string | undefined;
   onChange: (value: Edited) => void;
 }): JSX.Element {

@@ -9,7 +9,7 @@ import { Copy } from './copy';
 /** The number of characters shown until the value is expanded. */
 const SHOWN = 4_000;
 
-/** Text with line breaks is read as such; all else is JSON. */
+/** Formats a multi-line string as plain text, and any other value as indented JSON. */
 function readable(json: string): string {
   if (json.startsWith('"') && json.includes('\\n')) {
     try {
@@ -22,9 +22,9 @@ function readable(json: string): string {
 }
 
 /**
- * A value of a workflow, as text whatever it contains.
+ * Shows a workflow value as plain text.
  *
- * @param whole loads all of it, if the console has sent only its beginning
+ * @param whole loads the full value if it was truncated
  */
 export function Value({ value, whole }: { value: ValueText; whole?: () => Promise<ValueText> }): JSX.Element {
   const [loaded, setLoaded] = useState<ValueText | null>(null);

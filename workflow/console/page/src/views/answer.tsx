@@ -49,7 +49,7 @@ function Choices({
   const [fields, setFields] = useState<Record<string, string>>({});
   const [problem, setProblem] = useState<Problem | null>(null);
   const [busy, setBusy] = useState(false);
-  /** How many were sent. */
+  /** The number of signals sent. */
   const [sent, setSent] = useState(0);
   const [settled, setSettled] = useState(false);
   const key = useRef(newKey());

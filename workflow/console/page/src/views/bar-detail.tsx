@@ -20,7 +20,7 @@ interface Props {
 function before(row: Row): number {
   const positions = [row, ...row.attempts].map(one => one.bar.position ?? Infinity);
   const first = Math.min(...positions);
-  // A timer has two positions: when it was set, and when it was over.
+  // A timer has two journal positions: one when it is set, and one when it fires.
   return Math.max(0, first - (row.bar.kind === 'timer' ? 2 : 1));
 }
 

@@ -10,7 +10,7 @@ import { ActionDialog, type Try } from '../ui/action-dialog';
 import { type Edited, editedBegin, ValueEditor } from '../ui/value-editor';
 import { NameField, onlyName, schemaOf } from './run-actions';
 
-/** Ids with the numbers of their runs, or all runs that match the filter: those that the page does not show too. */
+/** The selection: run numbers by workflow ID, or all runs that match the filter, including those on other pages. */
 export type Chosen = Map<string, number> | 'matching';
 
 type Action = BatchStart['action'];

@@ -19,7 +19,7 @@ const LONG_CHARS = 600;
 
 const ROLES: Record<string, string> = { system: 'System', user: 'User', tool: 'Tool' };
 
-/** What an agent and its models have said to each other. */
+/** Shows an agent's model calls as a conversation. */
 export function ConversationView({ run, version }: { run: RunDetail; version: number }): JSX.Element {
   const ask = (before?: number, signal?: AbortSignal): Promise<Conversation> =>
     get<Conversation>(['runs', run.workflow, 'conversation'], { run: earlierRun(run), limit: PAGE, before }, signal);

@@ -31,7 +31,7 @@ export function inWords(doing: Doing): string {
   return error !== '' ? briefError(error) : 'while ' + (WORDS[doing.kind] ?? doing.kind) + (doing.name === '' ? '' : ' ' + doing.name);
 }
 
-/** What a branch does, on one line. */
+/** Shows a branch's current activity on one line. */
 export function DoingText({ doing }: { doing: Doing }): JSX.Element {
   const attempt = doing.attempt ?? 1;
   return (
@@ -69,7 +69,7 @@ export function DoingBrief({ doing }: { doing: Doing }): JSX.Element {
   );
 }
 
-/** What an open run does now, on each of its branches. */
+/** Lists the current activity of each branch of an open run. */
 export function DoingList({ doing, children }: { doing: Doing[]; children?: ComponentChildren }): JSX.Element | null {
   if (doing.length === 0) {
     return null;

@@ -4,7 +4,7 @@ import { simpleName } from '../model/text';
 import { Copy } from '../ui/copy';
 import { Text } from '../ui/text';
 
-/** The causes of a trace, from the outermost to the root: what people read first. */
+/** Extracts the exception chain from a stack trace, from the outermost exception to the root cause. */
 export function causes(trace: string): string[] {
   return trace
     .split('\n')

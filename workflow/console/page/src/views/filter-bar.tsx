@@ -20,7 +20,7 @@ interface Props {
   onChange: (changed: Partial<Filter>) => void;
 }
 
-/** What narrows the list of runs. */
+/** The filter controls of the run list. */
 export function FilterBar(props: Props): JSX.Element {
   const { filter, onChange } = props;
   const [rarer, setRarer] = useState(isRare(filter));

@@ -9,7 +9,7 @@ import { Text } from '../ui/text';
 
 const SHOWN = 7;
 const TYPING_MS = 150;
-/** One character is in nearly every id. */
+/** The minimum query length. A single character would match nearly every ID. */
 const SHORTEST = 2;
 
 /**

@@ -15,7 +15,7 @@ import { ShortValue, Value } from '../ui/value';
 const PAGE = 100;
 const VALUE_CHARS = 2_000;
 
-/** The journal, page by page: each position with what was recorded there. */
+/** Shows a run's journal entries in pages. */
 export function Journal({
   run,
   version,
@@ -110,7 +110,7 @@ interface RowProps {
 
 function EntryRow({ entry, run, open, onToggle, onRestart }: RowProps): JSX.Element {
   const mayAct = useMayAct();
-  // There is no way to ask for one value alone: the page with this one has it in full.
+  // The API cannot return a single entry, so page through the journal without truncation.
   const whole = async (): Promise<ValueText> => {
     let token: string | null = '';
     while (token !== null) {

@@ -14,7 +14,7 @@ import { type Opened, RowActions, RunDialog } from './run-dialog';
 const SHOWN = 5;
 const SOONEST_MS = 2_000;
 
-/** The list of workflows that have failed since then, the last one first. */
+/** Returns the list filter for workflows that have failed since a time, latest first. */
 export function failedSince(since: string): { status: string[]; endedFrom: string; sort: string } {
   return { status: ['FAILED', 'TIMED_OUT'], endedFrom: since, sort: '-ended' };
 }

@@ -22,7 +22,7 @@ import { DoingBrief } from './doing';
 import { failedSince, Needed } from './needed';
 import { useFollowed } from './queues';
 
-/** Clocks that differ by more make timers late; the nodes warn of much larger differences themselves. */
+/** Clock skew above this is highlighted, because it delays timers. Nodes warn only of much larger skew. */
 const CLOCK_MS = 500;
 const TASKS_INTERVAL_MS = 10_000;
 const LITTLE_DISK = 2 * 1024 ** 3;
@@ -202,12 +202,12 @@ function Away({ node, cluster }: { node: Node; cluster: Cluster }): JSX.Element 
   );
 }
 
-/** To the minute, so that the link stays the same for a while. */
+/** Rounds to the minute, so that links do not change with every render. */
 function anHourAgo(): string {
   return new Date(Math.floor(Date.now() / 60_000 - 60) * 60_000).toISOString();
 }
 
-/** How many steps a chart has. */
+/** The number of data points in a chart. */
 const STEPS = 180;
 
 /** Loads the last hour, or less if the node started more recently. */
@@ -356,7 +356,7 @@ function NodeRow({ node, withLabels }: { node: Node; withLabels: boolean }): JSX
   );
 }
 
-/** Workflows by type and status, as they stand now. Each number leads to the list behind it. */
+/** Counts workflows by type and status. Each count links to the matching runs. */
 function Types({ statistics }: { statistics: Statistics }): JSX.Element {
   const types = new Map<string, Map<Status, number>>();
   const totals = new Map<Status, number>();

@@ -19,7 +19,7 @@ const CHANGES: Record<QueueChange, { title: string; explained: string; done: str
   delete: { title: 'Delete', explained: 'Running entries continue. Later requests for this queue are rejected.', done: 'The queue is deleted' },
 };
 
-/** Changes a queue, unless somebody else has since it was shown. */
+/** Confirms an action on a queue. It is rejected if the queue has changed since it was displayed. */
 export function QueueDialog({ queue, change, onClose }: { queue: Queue; change: QueueChange; onClose: () => void }): JSX.Element {
   const { title, explained, done } = CHANGES[change];
   const hard = change === 'purge' || change === 'delete';
@@ -55,10 +55,10 @@ export function QueueDialog({ queue, change, onClose }: { queue: Queue; change: 
 
 const NUMBER = /^\d{0,9}$/;
 
-/** The revision of a queue that is not there yet. */
+/** The expected revision when a queue is created. */
 const NO_QUEUE = 'none';
 
-/** Gives a queue other limits, or creates one. */
+/** Creates a queue, or edits its limits. */
 export function LimitsDialog({ queue, onClose }: { queue: Queue | null; onClose: () => void }): JSX.Element {
   const limits: Partial<Queue['limits']> = queue?.limits ?? {};
   const shown = (limit: number | undefined): string => (limit === undefined || limit === 0 ? '' : String(limit));
@@ -84,7 +84,7 @@ export function LimitsDialog({ queue, onClose }: { queue: Queue | null; onClose:
   );
   const given = (text: string): string | undefined => (text === '' ? undefined : String(Number(text)));
   const sameRate = fields.rate === shown(limits.rate) && periodMs === (limits.periodMs ?? 1_000);
-  // What the form does not show stays as it is.
+  // Preserve the limits that the form does not show.
   const { burst, ...others } = limits;
   const body = jsonObject({
     ...Object.fromEntries(Object.entries(others).map(([part, limit]) => [part, JSON.stringify(limit)])),
@@ -92,7 +92,7 @@ export function LimitsDialog({ queue, onClose }: { queue: Queue | null; onClose:
     runningPerKey: given(fields.runningPerKey),
     rate: given(fields.rate),
     periodMs: String(periodMs),
-    // Follows the rate, unless somebody has set another one for this rate.
+    // Keep the burst while the rate is unchanged. Otherwise the server derives it from the new rate.
     burst: sameRate && burst !== undefined && fields.rate !== '' ? String(burst) : undefined,
     waiting: given(fields.waiting),
   });

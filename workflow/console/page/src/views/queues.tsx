@@ -201,7 +201,7 @@ const USUAL_PRIORITY = 5;
 
 type Entry = NonNullable<Queue['places']>[number] & { priority?: number };
 
-/** Runs and side effects, each with its key and for how long it is there. */
+/** Lists a queue's runs and side effects, with their keys and ages. */
 function Entries({ entries, total, none }: { entries: Entry[]; total: number; none: string }): JSX.Element {
   if (entries.length === 0) {
     return <p class="muted">{none}</p>;

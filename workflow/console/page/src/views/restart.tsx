@@ -25,7 +25,7 @@ interface Shown {
   failed: boolean;
 }
 
-/** The steps, and the position that is chosen if it lies between them. */
+/** Returns the restart points to display: the steps, and the selected position if it is between steps. */
 function places(steps: Row[], kept: number | null): Shown[] {
   const shown = steps.map(step => ({
     position: step.bar.position!,

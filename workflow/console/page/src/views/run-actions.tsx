@@ -34,7 +34,7 @@ export function schemaOf(handler: Handler | undefined): Schema | null {
   return (handler?.value as Schema | null | undefined) ?? null;
 }
 
-/** Sends a signal, update or query, with a form if the type says what it takes. */
+/** Sends a signal, update or query, with a generated form if the handler's schema is known. */
 export function MessageDialog({ run, message, onClose }: { run: Run; message: Message; onClose: () => void }): JSX.Element {
   const known = handlers(
     useTypes().find(type => type.type === run.type),
@@ -98,7 +98,7 @@ export function onlyName(known: Handler[]): string {
   return known.length === 1 ? known[0]!.name : '';
 }
 
-/** Names that the type knows, and any other: handlers may be added while a run waits. */
+/** Suggests the known handlers, but accepts any name, because a run can register handlers later. */
 export function NameField({
   message,
   known,

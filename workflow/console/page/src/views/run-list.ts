@@ -12,13 +12,13 @@ const PAGE = 100;
 const FOLLOW_MS = 2_000;
 
 export interface RunList {
-  /** Null until something is known. */
+  /** Null until the first response. */
   runs: Run[] | null;
   hasMore: boolean;
-  /** How many match, if it is known. */
+  /** The number of matches; null if unknown. */
   total: number | null;
   command: string | undefined;
-  /** How many of those that match ended with each error. */
+  /** The number of matches per error. */
   failures: { failure: string; runs: number }[];
   /** The counts for the requested grouping. */
   groups: NonNullable<RunPage['groups']>;

@@ -29,7 +29,7 @@ import { type Open, type Opened, RunDialog } from './run-dialog';
 import { TimelineView } from './timeline';
 import { Variables } from './variables';
 
-/** How much of each value comes with the run; the rest when somebody asks for it. */
+/** Values are truncated to this length until the user expands them. */
 const VALUE_CHARS = 20_000;
 
 const TABS = ['timeline', 'conversation', 'variables', 'values', 'replicas', 'journal', 'related'] as const;
@@ -50,7 +50,7 @@ export function RunView({ route }: { route: Route }): JSX.Element {
     signal => get<RunDetail>(['runs', id], { run: number, values: 'text', valueChars: VALUE_CHARS }, signal),
     version,
   );
-  // An earlier run has no replicas any more; the newest one has.
+  // Only a workflow's latest run has replicas.
   const replicas = useLoad('replicas ' + id, signal => get<ReplicaList>(['runs', id, 'replicas'], {}, signal), version);
   const [opened, setOpened] = useState<Opened | null>(null);
   // Once one run has called a model, assume that all runs of its type do.
@@ -354,7 +354,7 @@ function TimelineTab({
   return <TimelineView run={run} timeline={timeline.data} onRestart={onRestart} />;
 }
 
-/** Runs of the same id, and children. */
+/** Lists the runs with the same workflow ID, and the child workflows. */
 function Related({ run }: { run: RunDetail }): JSX.Element {
   const earlier = useLoad('earlier ' + run.workflow, signal => get<RunPage>(['runs', run.workflow, 'earlier'], {}, signal));
   const children = useLoad('children ' + run.workflow, signal =>

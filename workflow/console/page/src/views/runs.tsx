@@ -24,7 +24,7 @@ import { Views } from './saved-views';
 export function Runs({ route }: { route: Route }): JSX.Element {
   const cluster = useTopic('cluster');
   const asked = filterOf(route.query);
-  // Nodes of older releases cannot tell the newest run of an id.
+  // Older releases cannot filter for the latest run of each workflow.
   const older = cluster !== null && cluster.nodes.every(node => (node.format ?? null) === null);
   const filter = older ? { ...asked, earlier: 'true' } : asked;
   const key = JSON.stringify(filter);
@@ -34,7 +34,7 @@ export function Runs({ route }: { route: Route }): JSX.Element {
   const [opened, setOpened] = useState<Opened | null>(null);
   const mayAct = useMayAct();
   useEffect(() => setChosen(new Map()), [key]);
-  // Of two conditions that change at once, the later one must not undo the other.
+  // Read the filter from the current URL, so that two quick changes do not overwrite each other.
   const change = (changed: Partial<Filter>): void => go(address(['runs'], queryOf({ ...filterOf(present().query), ...changed })), true);
   return (
     <main class="runs">
@@ -145,12 +145,12 @@ interface TableProps {
   total: number | null;
   onChoose: (chosen: Chosen) => void;
   onSort: (sort: string) => void;
-  /** Shows only runs that meet one more condition. */
+  /** Adds a condition to the filter. */
   onValue: (condition: string) => void;
   onOpen: (open: Opened) => void;
 }
 
-/** More columns than this make none of them readable. */
+/** The maximum number of columns for searchable values. */
 const MOST_VALUES = 5;
 
 function RunTable({ runs, filter, chosen, total, onChoose, onSort, onValue, onOpen }: TableProps): JSX.Element {
@@ -285,7 +285,7 @@ function ValueCell({ name, value, onValue }: { name: string; value: unknown; onV
   );
 }
 
-/** Only the newest run of an id can be acted on. */
+/** Actions apply only to a workflow's latest run. */
 function isNewest(run: Run): boolean {
   return run.successor === null || run.successor === undefined;
 }
@@ -329,7 +329,7 @@ function useHeld(runs: Run[], key: string): { runs: Run[]; waiting: number; hold
     return { runs, waiting: 0, hold, release: () => undefined, show: () => undefined };
   }
   const known = new Set(order);
-  // More pages below do not move anything.
+  // Rows of further pages can be appended without moving the others.
   const added = runs.slice(runs.findLastIndex(run => known.has(run.run)) + 1);
   const shown = [...order.map(number => last.current.get(number)).filter(run => run !== undefined), ...added];
   const waiting = runs.filter(run => !known.has(run.run)).length - added.length + order.filter(number => !byNumber.has(number)).length;

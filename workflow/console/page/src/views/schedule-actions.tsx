@@ -15,7 +15,7 @@ import { Moment } from './filter-bar';
 
 export type Change = 'pause' | 'resume' | 'trigger' | 'backfill' | 'delete';
 
-/** What happens at a due time if the run before is still open. */
+/** The labels of the overlap policies. */
 export const OVERLAPS: Record<Overlap, string> = {
   SKIP: 'The new run is skipped.',
   ALLOW: 'The new run starts concurrently.',
@@ -43,7 +43,7 @@ const CHANGES: Record<Change, { title: string; explained: string; confirm: strin
   delete: { title: 'Delete', explained: 'Open runs of this schedule continue.', confirm: 'Delete the schedule', done: 'The schedule is deleted' },
 };
 
-/** Changes a schedule, or starts runs by it, unless somebody else has since it was shown. */
+/** Confirms an action on a schedule. It is rejected if the schedule has changed since it was displayed. */
 export function ChangeDialog({ change, schedule, onClose }: { change: Change; schedule: Schedule; onClose: () => void }): JSX.Element {
   const id = schedule.schedule;
   const revision = useSeen()(schedule);
@@ -103,9 +103,9 @@ const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 
 /**
- * Creates a schedule, or changes one.
+ * Creates or edits a schedule.
  *
- * @param schedule the one that is changed, with its input
+ * @param schedule the schedule to edit, including its input
  */
 export function ScheduleDialog({ schedule, onClose }: { schedule?: Schedule & { input?: ValueText }; onClose: () => void }): JSX.Element {
   const types = useTypes();
@@ -118,7 +118,7 @@ export function ScheduleDialog({ schedule, onClose }: { schedule?: Schedule & { 
   const [zone, setZone] = useState(schedule?.zone ?? Intl.DateTimeFormat().resolvedOptions().timeZone);
   const [minutes, setMinutes] = useState(String((schedule?.everyMs ?? HOUR_MS) / MINUTE_MS));
   const [overlap, setOverlap] = useState<Overlap>(schedule?.overlap ?? 'SKIP');
-  /** The input that it has, as long as it starts runs of the same type. */
+  /** Keep the schedule's input unless the workflow type changes. */
   const given = (name: string): string | undefined => (schedule?.type === name ? schedule.input?.text : undefined);
   const begin = (name: string): Edited => {
     const json = given(name);
@@ -130,7 +130,7 @@ export function ScheduleDialog({ schedule, onClose }: { schedule?: Schedule & { 
     type: JSON.stringify(type),
     input: input.json ?? undefined,
     overlap: JSON.stringify(overlap),
-    // What the form does not show stays as it is.
+    // Preserve the options that the form does not show.
     catchUpMs: schedule === undefined ? undefined : String(schedule.catchUpMs),
     headers: schedule?.headers === undefined ? undefined : JSON.stringify(schedule.headers),
     queue: schedule?.queue === undefined ? undefined : JSON.stringify(schedule.queue),

@@ -14,7 +14,7 @@ import { Time } from '../ui/time';
 import { Value } from '../ui/value';
 import { type Change, ChangeDialog, ScheduleDialog, OVERLAPS } from './schedule-actions';
 
-/** When a schedule starts runs, in words where there are short ones. */
+/** Describes a schedule's timing. */
 export function timing(schedule: Schedule): string {
   return schedule.cron !== undefined ? schedule.cron + ' ' + (schedule.zone ?? 'UTC') : 'every ' + duration(schedule.everyMs ?? 0);
 }

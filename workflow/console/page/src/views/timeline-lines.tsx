@@ -6,18 +6,18 @@ import { counted } from '../model/text';
 import { duration } from '../model/time';
 import { Text } from '../ui/text';
 
-/** Height of a row, in pixels at the usual size of text. */
+/** The row height in pixels, at the default font size. */
 const ROW = 28;
-/** Rows that are drawn beyond those that can be seen. */
+/** The number of extra rows rendered on each side of the viewport. */
 const SPARE = 8;
 const TICK_PX = 90;
-/** Further to the right there is no room for a tick's text. */
+/** A tick beyond this fraction of the width has no space for its label. */
 const LAST_TICK = 0.94;
 
 interface Props {
   rows: Row[];
   axis: Axis;
-  /** When the run began: the axis counts from there. */
+  /** The run's start time, which is zero on the axis. */
   origin: number;
   /** When new owners resumed the run. */
   ownerChanges: number[];
@@ -26,7 +26,7 @@ interface Props {
   onZoomBy: (factor: number, around?: number) => void;
 }
 
-/** Bars over time, each in a row with its name. Of thousands only those in view are drawn. */
+/** The timeline's Gantt chart. It renders only the visible rows. */
 export function Lines({ rows, axis, origin, ownerChanges, chosen, onChoose, onZoomBy }: Props): JSX.Element {
   const scroller = useRef<HTMLDivElement>(null);
   const [view, setView] = useState({ top: 0, height: 600, width: 600 });
@@ -69,7 +69,7 @@ export function Lines({ rows, axis, origin, ownerChanges, chosen, onChoose, onZo
     }
   };
   const wheel = (event: WheelEvent): void => {
-    // As in maps: the wheel scrolls, and with Ctrl (or two fingers) it zooms to where the pointer is.
+    // The wheel scrolls. Ctrl+wheel or a pinch zooms around the pointer.
     if (event.ctrlKey || event.metaKey) {
       event.preventDefault();
       const track = (event.currentTarget as HTMLElement).querySelector('.ticks')!.getBoundingClientRect();

@@ -3,7 +3,7 @@ import type { ServerResponse } from 'node:http';
 import * as data from './data';
 import { HOSTILE, MEGABYTE } from './hostile';
 
-/** An answer that is a problem. */
+/** An error response. */
 export class Refusal extends Error {
   constructor(
     readonly status: number,
@@ -19,12 +19,12 @@ function text(json: unknown, chars = Infinity): ValueText {
   return { text: whole.slice(0, chars), length: whole.length };
 }
 
-/** A batch with this reason deals with one run, and goes on when it was stopped and is continued. */
+/** A batch with this reason stalls after one run, until it is stopped and resumed. */
 export const WAITS = 'until somebody stops it';
 
 const ERROR = 'shop.PaymentFailed: payment failed';
 
-/** The state behind the answers. */
+/** The state of the fake cluster. */
 export class Cluster {
   readonly runs = data.runs();
   readonly batches = new Map<string, { batch: Batch; outcomes: Outcome[] }>();
@@ -166,7 +166,7 @@ export class Cluster {
     return batch;
   }
 
-  /** A fifth of its runs every 100 ms, and no more than `most`. */
+  /** Advances a batch by a fifth of its runs every 100 ms, up to `most` runs. */
   goOn(id: string, most = Infinity): void {
     const { batch, outcomes } = this.batches.get(id)!;
     batch.state = 'RUNNING';
@@ -203,7 +203,7 @@ export class Cluster {
 
 type Call = { method: string; path: string[]; query: URLSearchParams; body: string; dryRun: boolean };
 
-/** What the interface answers to a request. */
+/** Returns the API's response to a request. */
 export function answer(cluster: Cluster, call: Call): unknown {
   const { path, query, method, dryRun } = call;
   const [first, id = '', what = '', name = ''] = path;

@@ -1,7 +1,7 @@
 import type { Bar, Cluster, Conversation, Doing, Handler, Queue, Run, Schedule, Status, WorkflowType, TaskList } from '../../src/api/types';
 import { HOSTILE } from './hostile';
 
-/** What the double's cluster has: enough of everything to fill each view, the same each time. */
+/** Fixed test data that fills every view. */
 
 export const BEGIN = Date.now();
 const MINUTE = 60_000;
@@ -170,7 +170,7 @@ function bar(begin: number, given: Given): Bar {
   };
 }
 
-/** An order: quick work, a declined payment that is tried again, a parcel that somebody waits for. */
+/** An order's timeline: short steps, a retried payment, and a wait for the parcel. */
 function order(run: Run, begin: number): Bar[] {
   const failed = run.status === 'FAILED';
   const declined = { kind: 'attempt', name: 'charge', state: 'failed', detail: 'shop.Declined: card ends with 4242' } as const;
@@ -209,7 +209,7 @@ function order(run: Run, begin: number): Bar[] {
   return bars.map(one => bar(begin, one));
 }
 
-/** Hundreds of steps on branches, with a few among them that an operator has to find. */
+/** A timeline with hundreds of steps in branches, including a few that an operator must find. */
 function letters(begin: number): Bar[] {
   const bars: Given[] = [{ kind: 'effect', name: 'subscribers', from: 0, to: 800, position: 1, detail: '480' }];
   for (let branch = 0; branch < 12; branch++) {
@@ -245,7 +245,7 @@ function agent(begin: number): Bar[] {
 
 const SAID = 'Of the order from 12 January 19.99 EUR are paid back, as the parcel never came.\n\nIs there anything else?';
 
-/** So many calls: the first ones look things up, the last one is under way. */
+/** A conversation of `total` model calls. The first ones use tools, and the last is in flight. */
 export function conversation(begin: number, total: number, before = total + 1, limit = 200): Conversation {
   const tokens = { input: 1_210, output: 48, cacheRead: 900, cacheWritten: 0 };
   const nothing = { input: 0, output: 0, cacheRead: 0, cacheWritten: 0 };
@@ -338,7 +338,7 @@ export function queues(): Queue[] {
   ];
 }
 
-/** Those that have a place in a queue, and those that wait for one. */
+/** Returns a queue's permit holders and waiting entries. */
 export function entries({ running, waiting, queue }: Queue): Pick<Queue, 'places' | 'waits'> {
   const entry = (i: number): { workflow: string; run: number; effect: string; key: string; since: string } => ({
     workflow: 'order-' + (3_900 - i),

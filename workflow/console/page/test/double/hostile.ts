@@ -1,4 +1,4 @@
-/** Texts that a page must show as they are: somebody can give each of them to a workflow. */
+/** Untrusted workflow input that the page must render as plain text. */
 export const HOSTILE = {
   script: '<script>document.title = "taken"</script><img src=x onerror="document.title=\'taken\'">',
   quotes: `"'\`{{7*7}}\${7*7}</textarea></style>&amp;&lt;`,

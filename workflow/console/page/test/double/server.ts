@@ -7,24 +7,24 @@ import { answer, Cluster, Refusal } from './answers';
 import * as data from './data';
 
 /**
- * A console without a cluster: the interface of openapi.yaml with data that fill every view, and with what a cluster of a test cannot
- * have, such as hundreds of steps or hostile texts everywhere. Its types come from the same document as the page's.
+ * A fake console server without a cluster. It implements openapi.yaml with data that fills every view, including large timelines
+ * and hostile strings. It shares its generated types with the page.
  */
 export interface Double {
   url: string;
   /** Requests that changed something, as "METHOD /path body". */
   changes: string[];
-  /** What requests have to bring; empty for a console on loopback. */
+  /** The required access token; empty for no authentication. */
   token: string;
-  /** Whether it keeps no more pages up to date. */
+  /** Whether it rejects event streams, as if their limit were reached. */
   full: boolean;
-  /** Answers what was asked, then ends connections and refuses new ones until `restart`, as a node that was killed. */
+  /** Simulates a killed node: finishes pending requests, closes all connections, and refuses new ones until `restart`. */
   kill: () => Promise<void>;
   restart: () => Promise<void>;
   close: () => Promise<void>;
 }
 
-/** As the console sends it. */
+/** The real console's Content Security Policy. */
 export const POLICY =
   "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; font-src 'self'; connect-src 'self'; manifest-src 'self';" +
   " base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'";
@@ -37,8 +37,8 @@ const TYPES: Record<string, string> = {
 };
 
 /**
- * With LATE=SEED every answer waits for a time that the seed draws, so that answers overtake each other as on a busy machine. A test that
- * fails then has looked before the page was ready, or the page has lost what was done meanwhile.
+ * With LATE=SEED, responses get random delays and arrive out of order, as on a busy machine. This exposes races in the tests and
+ * in the page.
  */
 function lateness(seed = Number(process.env['LATE'] ?? 0)): () => Promise<void> {
   let drawn = seed;
@@ -50,7 +50,7 @@ function lateness(seed = Number(process.env['LATE'] ?? 0)): () => Promise<void> 
   };
 }
 
-/** Serves the built page of a folder, and the interface below it. */
+/** Serves the built page from a directory, and the fake API. */
 export async function startDouble(page: string, port = 0): Promise<Double> {
   const cluster = new Cluster();
   const changes: string[] = [];
@@ -95,7 +95,7 @@ export async function startDouble(page: string, port = 0): Promise<Double> {
     }
     const body = await text(request).catch(() => null);
     if (body === null) {
-      // The page has gone on to another view.
+      // The browser has aborted the request.
       return;
     }
     const method = request.method ?? 'GET';
@@ -110,7 +110,7 @@ export async function startDouble(page: string, port = 0): Promise<Double> {
       return;
     }
     try {
-      // Java writes whole fractions with their point.
+      // Write 0.0 and 1.0, as Java does for doubles.
       const found = JSON.stringify(answer(cluster, { method, path, query: url.searchParams, body, dryRun })).replace(
         /"share":([01])\b/g,
         '"share":$1.0',

@@ -1,4 +1,7 @@
-/** Open, since Raftoral weaves the workflow classes in it. The node is found when the program runs. */
+/**
+ * The module is open, so that Raftoral can weave its workflow classes. The engine is loaded at run
+ * time.
+ */
 open module com.example.plain {
   requires io.raftoral.client;
 }

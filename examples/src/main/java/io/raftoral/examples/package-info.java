@@ -1,7 +1,7 @@
 /**
- * Examples to learn from: workflows ({@code samples}, {@code orders}), a service that embeds Raftoral ({@code embed}), the
- * world outside that effects call ({@code service}), and the Raft core alone ({@code rawnode}). They use the public API, as
- * an application does.
+ * Examples that use the public API: workflows ({@code samples}, {@code orders}), a service that
+ * embeds Raftoral ({@code embed}), fake external services ({@code service}), and direct use of the
+ * Raft core ({@code rawnode}).
  */
 @NullMarked
 package io.raftoral.examples;

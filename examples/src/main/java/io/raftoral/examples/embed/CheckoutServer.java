@@ -16,9 +16,9 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
- * {@link CheckoutService} behind HTTP: {@code curl -d 1999 localhost:8080/orders/42} pays 1999
- * cents for order 42, and answers with the receipt. A client that gets no answer, or a 5xx one,
- * asks again: an order is charged once.
+ * An HTTP server for {@link CheckoutService}. {@code curl -d 1999 localhost:8080/orders/42} pays
+ * 1999 cents for order 42 and returns the receipt. Clients can retry after a timeout or a 5xx
+ * response, because each order is charged once.
  */
 public final class CheckoutServer implements AutoCloseable {
   private static final String ORDERS = "/orders/";
@@ -38,10 +38,7 @@ public final class CheckoutServer implements AutoCloseable {
     http.start();
   }
 
-  /**
-   * Runs until SIGTERM. The arguments: this node's name, where it listens, all nodes, its
-   * directory, the HTTP port.
-   */
+  /** Runs until SIGTERM. Arguments: node name, listen address, peers, data directory, HTTP port. */
   public static void main(String[] args) throws IOException {
     CheckoutService service = new CheckoutService(args[0], args[1], args[2], Path.of(args[3]));
     CheckoutServer server = new CheckoutServer(service, Integer.parseInt(args[4]));

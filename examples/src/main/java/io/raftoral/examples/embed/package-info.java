@@ -1,4 +1,4 @@
-/** How a service embeds the library: what the README shows. Depends on the library's public API alone. */
+/** The README's examples of embedding Raftoral in a service. They use only the public API. */
 @NullMarked
 package io.raftoral.examples.embed;
 

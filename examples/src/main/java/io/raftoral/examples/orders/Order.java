@@ -12,16 +12,15 @@ import org.jspecify.annotations.Nullable;
  * What a customer bought, and how the fake payment service will treat it.
  *
  * @param id unique in a file of orders; 1 to {@value #MAX_TEXT_BYTES} bytes of UTF-8
- * @param customer any text, 1 to {@value #MAX_TEXT_BYTES} bytes of UTF-8
- * @param item any text, 1 to {@value #MAX_TEXT_BYTES} bytes of UTF-8
+ * @param customer any string, 1 to {@value #MAX_TEXT_BYTES} bytes of UTF-8
+ * @param item any string, 1 to {@value #MAX_TEXT_BYTES} bytes of UTF-8
  * @param quantity 1 to {@value #MAX_QUANTITY}
- * @param amountCents what is to be charged, 1 to {@value #MAX_AMOUNT_CENTS}
+ * @param amountCents the total price, 1 to {@value #MAX_AMOUNT_CENTS}
  * @param declines how often the payment is declined before it is accepted, 0 to {@value
  *     #MAX_DECLINES}
- * @param refused whether the payment is refused for good in the end
+ * @param refused whether the payment is permanently refused after those declines
  * @param waitMs how long the order waits, durably, before it is charged, 0 to {@value #MAX_WAIT_MS}
- * @param expected the outcome that the file's author expects, null for the one that follows from
- *     the rest
+ * @param expected the expected outcome; null to derive it from the other fields
  */
 public record Order(
     String id,
@@ -83,7 +82,7 @@ public record Order(
     return Duration.ofMillis(waitMs);
   }
 
-  /** The path this order takes, in a word or two. */
+  /** Returns a short description of the order's scenario, such as "waits, refused". */
   public String story() {
     List<String> parts = new ArrayList<>();
     if (waitMs > 0) {
@@ -98,7 +97,7 @@ public record Order(
     return parts.isEmpty() ? "plain" : String.join(", ", parts);
   }
 
-  // A payload read from JSON may hold null where the type says there is none.
+  // Deserialized JSON can contain null for a non-null field.
   @SuppressWarnings("ConstantValue")
   private static void text(String field, @Nullable String value) {
     if (value == null || value.isBlank()) {

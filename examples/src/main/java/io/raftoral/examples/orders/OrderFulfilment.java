@@ -12,9 +12,9 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Fulfils an order: reserves the goods, waits if the order says so, charges the customer, and
- * ships. A declined payment is tried again; if it fails for good, the reservation is released and
- * the order cancelled. If a node fails, another resumes from the last checkpoint.
+ * Fulfils an order: reserves stock, optionally waits, charges the customer, and ships. A declined
+ * payment is retried. If it fails permanently, the stock is released and the order is cancelled. If
+ * a node fails, another resumes from the last checkpoint.
  */
 @DistributedWorkflow(
     name = OrderFulfilment.TYPE,
@@ -23,13 +23,13 @@ public class OrderFulfilment {
   /** The name under which the workflow is registered. */
   public static final String TYPE = "order-fulfilment";
 
-  /** How often a payment is tried. */
+  /** The maximum number of payment attempts. */
   public static final int MAX_CHARGES = 3;
 
-  /** The effect that takes goods from the stock. */
+  /** The side effect that reserves stock. */
   public static final String RESERVE = "reserve-stock";
 
-  /** The effect that takes money. */
+  /** The side effect that charges the customer. */
   public static final String CHARGE = "charge-payment";
 
   /** The effect that undoes {@link #RESERVE}. */
@@ -44,7 +44,7 @@ public class OrderFulfilment {
   private final Shop shop;
   @Replicated private OrderStatus status = OrderStatus.NEW;
 
-  /** A run, with the services that it calls. */
+  /** Creates the workflow object with the services that it calls. */
   public OrderFulfilment(Shop shop) {
     this.shop = shop;
   }

@@ -10,35 +10,35 @@ import java.time.Duration;
 import java.util.Locale;
 
 /**
- * Fake stock, payment and shipping services. Each call is written to the ledger, takes a little time, and is answered by
- * a rule that depends on the request alone: a request that is repeated with the same idempotency key gets the same
- * answer, on whichever node, as it would from a real service that remembers its keys.
+ * Fake stock, payment and shipping services that record each call in a ledger. A response depends
+ * only on its request, so a call with the same idempotency key gets the same response on every
+ * node.
  */
 public final class Shop {
   private final Ledger ledger;
   private final Duration latency;
 
   /**
-   * A shop.
+   * Creates the services.
    *
-   * @param latency how long each call takes
+   * @param latency the duration of each call
    */
   public Shop(Ledger ledger, Duration latency) {
     this.ledger = ledger;
     this.latency = latency;
   }
 
-  /** Takes goods from the stock, and returns the reservation's number. */
+  /** Reserves stock, and returns the reservation's reference. */
   public String reserveStock(EffectContext call, Order order) throws IOException, InterruptedException {
     perform(call);
     return reference("R", call) + " " + order.quantity() + " × " + order.item();
   }
 
   /**
-   * Takes money, and returns the payment's number.
+   * Charges the customer, and returns the payment's reference.
    *
-   * @throws PaymentDeclinedException in as many attempts as the order says
-   * @throws PaymentRefusedException afterwards, if the order says so
+   * @throws PaymentDeclinedException for the first {@link Order#declines} attempts
+   * @throws PaymentRefusedException for later attempts, if {@link Order#refused} is set
    */
   public String chargePayment(EffectContext call, Order order)
       throws IOException, InterruptedException, PaymentDeclinedException, PaymentRefusedException {
@@ -52,7 +52,7 @@ public final class Shop {
     return reference("P", call);
   }
 
-  /** Puts goods back, and returns the number of the release. */
+  /** Releases reserved stock, and returns a reference. */
   public String releaseStock(EffectContext call, Order order) throws IOException, InterruptedException {
     perform(call);
     return reference("B", call) + " " + order.quantity() + " × " + order.item();

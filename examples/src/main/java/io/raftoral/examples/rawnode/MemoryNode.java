@@ -37,19 +37,18 @@ public final class MemoryNode {
   private final Consumer<String> out;
 
   /**
-   * A node with an empty log.
+   * Creates a node with an empty log.
    *
-   * @param voters the ids of all nodes, the same list on each
-   * @param network takes what this node sends; it may lose messages
-   * @param out gets a description of each Ready
+   * @param voters the IDs of all nodes, which must be the same on each node
+   * @param network receives outgoing messages, and may drop them
+   * @param out receives a description of each Ready
    */
   MemoryNode(long id, List<Long> voters, Consumer<Message> network, Consumer<String> out) {
     this.id = id;
     this.log = new MemoryLogStorage(ConfState.ofVoters(voters));
-    // Without forwarding, a follower refuses proposals: nothing would report what became of them.
+    // Followers reject proposals, because they could not report a forwarded one's outcome.
     RaftConfig config = RaftConfig.defaults(id).withForwardProposals(false);
-    // Election timeouts are random. The seed is the id, so that this program does the same each
-    // time.
+    // Seed the random election timeouts with the ID, so that the example is deterministic.
     this.raft = new RawNode(config, log, new Random(id));
     this.network = network;
     this.out = out;
@@ -68,7 +67,7 @@ public final class MemoryNode {
   }
 
   /**
-   * Appends a command to the leader's log. The answer comes when it is applied, and is its index.
+   * Appends a command to the leader's log. The future completes with its index once it is applied.
    */
   CompletableFuture<Long> propose(String command) {
     ProposalResult result = raft.propose(List.of(command.getBytes(UTF_8)));

@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * Three {@link MemoryNode}s on one thread: the network is a queue, and time passes when we say so.
+ * Runs three {@link MemoryNode}s on one thread, with a queue as the network and manual clock ticks.
  */
 public final class ThreeNodes {
   final List<MemoryNode> nodes;
@@ -21,7 +21,7 @@ public final class ThreeNodes {
     nodes = ids.stream().map(id -> new MemoryNode(id, ids, network::add, out)).toList();
   }
 
-  /** The nodes elect a leader, and carry out a command that is proposed there. */
+  /** Elects a leader, and commits a command through it. */
   public static void run(Consumer<String> out) {
     ThreeNodes cluster = new ThreeNodes(out);
     out.accept("tick() on each node until one is leader");
@@ -44,7 +44,7 @@ public final class ThreeNodes {
     return leader.get();
   }
 
-  /** Lets the nodes work, and carries their messages, until no messages are left. */
+  /** Runs the nodes and delivers their messages until none are left. */
   void deliver() {
     nodes.forEach(MemoryNode::work);
     while (!network.isEmpty()) {

@@ -1,6 +1,6 @@
 /**
- * How to drive the Raft core by hand: one node, then three, without disk, network or threads. Start at {@link
- * io.raftoral.examples.rawnode.MemoryNode}. Depends on the module {@code raft} alone, but for the command.
+ * Drives the Raft core directly, with one node and with three, and without disks, sockets or
+ * threads. Start at {@link io.raftoral.examples.rawnode.MemoryNode}.
  */
 @NullMarked
 package io.raftoral.examples.rawnode;

@@ -12,18 +12,21 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Asks one person after the other for a decision, and gives each some hours; if nobody answers, the answer is no. */
+/**
+ * Asks each approver in turn for a decision, with a timeout. The request is rejected if nobody
+ * responds.
+ */
 @DistributedWorkflow(name = "approval")
 public class Approval {
   /**
-   * What is to be decided.
+   * An approval request.
    *
-   * @param approvers who is asked, in this order
-   * @param hours how long each has
+   * @param approvers the approvers, in escalation order
+   * @param hours the timeout per approver
    */
   public record Request(String what, List<String> approvers, int hours) {}
 
-  /** A decision. */
+  /** An approver's decision. */
   public record Decision(String by, boolean approved) {}
 
   private final Outside outside;
@@ -51,7 +54,7 @@ public class Approval {
     outside.ask("mail to " + approver + ": " + what + "?");
   }
 
-  /** Decides; the first decision counts. */
+  /** Records the first decision, and ignores later ones. */
   @Signal
   public void decide(Decision made) {
     if (decision == null) {
@@ -59,7 +62,7 @@ public class Approval {
     }
   }
 
-  /** Whose decision is awaited, empty if none is. */
+  /** Returns the current approver, or an empty string if there is none. */
   @Query
   public String waitsFor() {
     return waitsFor;

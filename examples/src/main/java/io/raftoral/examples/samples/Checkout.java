@@ -11,19 +11,19 @@ import io.raftoral.workflow.annotation.Signal;
 import java.time.Duration;
 
 /**
- * Charges a card, and ships. A declined card is tried again every ten minutes, or as soon as the
- * customer names another.
+ * Charges a card and ships the order. A declined payment is retried every ten minutes, or as soon
+ * as the customer supplies another card.
  */
 @DistributedWorkflow(name = "checkout")
 public class Checkout {
   /**
-   * What is bought.
+   * The workflow's input.
    *
    * @param card declined if it begins with "bad"
    */
   public record Order(String item, int cents, String card) {}
 
-  /** What the customer gets. */
+  /** The workflow's result. */
   public record Receipt(String payment, String parcel, int attempts) {}
 
   private final Outside outside;

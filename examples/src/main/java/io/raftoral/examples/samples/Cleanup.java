@@ -22,10 +22,10 @@ public class Cleanup {
   }
 
   /**
-   * Schedules it for 02:00 every night.
+   * Schedules the cleanup for 02:00 UTC every night.
    *
-   * @param overlap what happens if the last one still runs by then
-   * @param hours how long each takes
+   * @param overlap the policy if the previous run is still open
+   * @param hours the duration of each run
    */
   public static void everyNight(Schedules schedules, OverlapPolicy overlap, int hours) {
     schedules.create(

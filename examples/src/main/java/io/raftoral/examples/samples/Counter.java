@@ -15,10 +15,10 @@ public final class Counter {
   private Counter() {}
 
   /**
-   * How far to count.
+   * The workflow's input.
    *
-   * @param steps the last number
-   * @param pauseMs how long to sleep, durably, after each; 0 for not at all
+   * @param steps the number to count to
+   * @param pauseMs the durable sleep after each step; 0 for none
    */
   public record Request(int steps, long pauseMs) {}
 

@@ -29,23 +29,24 @@ public final class Errand {
   private Errand() {}
 
   /**
-   * How much to do.
+   * The workflow's input.
    *
-   * @param steps effects that may run again, each followed by a checkpoint and a sleep
-   * @param pauseMs how long to sleep
-   * @param signals how many numbers to wait for
+   * @param steps the number of at-least-once side effects, each followed by a checkpoint and a
+   *     sleep
+   * @param pauseMs the duration of each sleep
+   * @param signals the number of signals to wait for
    */
   public record Request(int steps, long pauseMs, int signals) {}
 
   /**
-   * What was done.
+   * The workflow's result.
    *
-   * @param onceKnown whether the effect that runs at most once is known to have run
-   * @param numbers as they were received
+   * @param onceKnown whether the at-most-once side effect is known to have run
+   * @param numbers the signals' values, in arrival order
    */
   public record Answer(int steps, boolean onceKnown, List<Integer> numbers) {}
 
-  /** The name of the effect of a step, from 1. */
+  /** Returns the side effect name for a step. Steps are numbered from 1. */
   public static String step(int number) {
     return "step-" + number;
   }

@@ -14,7 +14,7 @@ public class Letter {
     this.outside = outside;
   }
 
-  /** The workflow; returns whether it arrived. */
+  /** Sends the letter, and returns whether it was delivered. */
   public boolean run(String text) {
     return !send(text).isEmpty();
   }

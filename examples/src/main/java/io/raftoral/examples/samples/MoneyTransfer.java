@@ -10,9 +10,9 @@ import io.raftoral.workflow.annotation.SideEffect;
 @DistributedWorkflow(name = "money-transfer")
 public class MoneyTransfer {
   /**
-   * What is moved.
+   * The workflow's input.
    *
-   * @param to an account that begins with "closed" rejects deposits
+   * @param to the target account, which rejects deposits if it begins with "closed"
    */
   public record Transfer(String from, String to, int cents) {}
 

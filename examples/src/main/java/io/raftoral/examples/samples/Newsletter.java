@@ -6,13 +6,12 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Sends a letter to each of thousands of subscribers, each by a workflow of its own, and counts
- * those that arrived.
- */
+/** Starts one child workflow per subscriber, and counts the delivered letters. */
 @DistributedWorkflow(name = "newsletter")
 public class Newsletter {
-  /** What is sent, to {@code subscriber-0} and so on. */
+  /**
+   * A newsletter issue. Its recipients are {@code subscriber-0}, {@code subscriber-1} and so on.
+   */
   public record Issue(String title, int subscribers) {}
 
   /** The workflow; returns how many letters arrived. */

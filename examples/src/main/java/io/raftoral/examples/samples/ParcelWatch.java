@@ -7,7 +7,7 @@ import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.time.Duration;
 
-/** Asks a carrier every five minutes where a parcel is, until it is delivered. */
+/** Polls a carrier every five minutes until a parcel is delivered. */
 @DistributedWorkflow(name = "parcel-watch")
 public class ParcelWatch {
   /**

@@ -18,7 +18,7 @@ public final class Purchase {
   private Purchase() {}
 
   /**
-   * What is asked for.
+   * A purchase request.
    *
    * @param days how long to wait for a decision
    */
@@ -28,9 +28,9 @@ public final class Purchase {
   public record Decision(boolean approved, String by) {}
 
   /**
-   * How it ended.
+   * The workflow's result.
    *
-   * @param by who decided, null if there was no decision in time
+   * @param by the approver; null after a timeout
    */
   public record Answer(boolean approved, int amountCents, @Nullable String by) {}
 

@@ -10,13 +10,11 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The program that Raftoral was invented for: a loop around a call that may fail, with its counter
- * and its result as replicated variables. It reads like a single-threaded program on one machine.
- * It runs on all machines of the cluster: the leader makes the calls, the others follow it
- * checkpoint by checkpoint, and the next leader resumes in the same iteration, with {@code
- * retry_count} as it was.
+ * A retry loop around an unreliable call, with its counter and result as replicated variables. The
+ * run's owner makes the calls, and the other nodes shadow it. After a failover, the new owner
+ * resumes in the same iteration with the same {@code retry_count}.
  *
- * <p>(A retry policy of the side effect does the same in one line. This is what it does.)
+ * <p>In application code, a side effect's retry policy does the same in one line.
  */
 public final class RetryLoop {
   /** The name under which the workflow is registered. */
@@ -28,9 +26,9 @@ public final class RetryLoop {
   @FunctionalInterface
   public interface Api {
     /**
-     * Calls.
+     * Calls the API, and returns its response.
      *
-     * @throws Exception if the call failed
+     * @throws Exception if the call fails
      */
     String call(EffectContext context, Request request, int retry) throws Exception;
   }
@@ -46,7 +44,7 @@ public final class RetryLoop {
   public record Request(String url, int failures, int maxRetries, long backoffMs) {}
 
   /**
-   * How it ended.
+   * The workflow's result.
    *
    * @param result null if every call failed
    */

@@ -10,16 +10,16 @@ import io.raftoral.workflow.annotation.SideEffect;
 import java.util.Comparator;
 import java.util.List;
 
-/** Asks all regions for their sales at once, and puts the answers together: fan out, fan in. */
+/** Queries the sales of all regions in parallel, and combines the results (fan-out, fan-in). */
 @DistributedWorkflow(name = "sales-report")
 public class SalesReport {
-  /** What a region has sold. */
+  /** The sales of one region. */
   public record Region(String name, int sales) {}
 
   /**
-   * What all have sold.
+   * The sales of all regions.
    *
-   * @param regions the best first
+   * @param regions sorted by sales, highest first
    */
   public record Report(int total, List<Region> regions) {}
 
@@ -31,7 +31,7 @@ public class SalesReport {
   }
 
   public Report run(List<String> regions) {
-    // Each region has a branch of its own: one that has to be asked again does not delay the others.
+    // Each region has its own branch, so its retries do not delay the others.
     List<Region> answers = Workflow.all(regions, this::ask);
     state = "printing";
     Report report =
@@ -54,7 +54,7 @@ public class SalesReport {
     outside.ask("report of " + report.total());
   }
 
-  /** What it does at the moment: asking or printing. */
+  /** Returns the current phase: asking or printing. */
   @Query
   public String state() {
     return state;

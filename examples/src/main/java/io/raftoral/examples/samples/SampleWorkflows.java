@@ -16,9 +16,9 @@ public final class SampleWorkflows {
   private SampleWorkflows() {}
 
   /**
-   * The workflows.
+   * Returns all sample workflow types.
    *
-   * @param latency how long each call of the fake services takes
+   * @param latency the duration of each call to the fake shop
    */
   public static List<WorkflowType<?, ?>> all(Ledger ledger, Duration latency) {
     Outside outside = new Outside(ledger);
@@ -42,7 +42,7 @@ public final class SampleWorkflows {
         Errand.type(ledger));
   }
 
-  /** Fails as often as the request says, then answers. */
+  /** Fails the requested number of times, and then succeeds. */
   private static String unreliableApi(Ledger ledger, EffectContext call, RetryLoop.Request request, int retry)
       throws IOException, InterruptedException {
     ledger.record(ServiceCall.of(call));

@@ -15,7 +15,7 @@ public final class Sleeper {
   /** How long to sleep; a negative time fails the run. */
   public record Request(long millis) {}
 
-  /** How long it slept, by the clocks of the nodes that were active before and after. */
+  /** The measured duration of the sleep. */
   public record Answer(long sleptMillis) {}
 
   /** Returns the workflow type. */

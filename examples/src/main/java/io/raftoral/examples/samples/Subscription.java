@@ -17,9 +17,9 @@ import java.time.Duration;
 @DistributedWorkflow(name = "subscription")
 public class Subscription {
   /**
-   * What is paid for.
+   * The workflow's input.
    *
-   * @param charged how often the customer has paid; 0 for a new one
+   * @param charged the number of charges so far; 0 for a new subscription
    */
   public record Plan(String customer, int cents, int charged) {}
 
@@ -56,7 +56,7 @@ public class Subscription {
     outside.ask(amount + " cents from " + customer);
   }
 
-  /** Ends it after the period that is paid for. */
+  /** Cancels the subscription, so that no further period is charged. */
   @Signal
   public void cancel() {
     cancelled = true;
@@ -91,7 +91,7 @@ public class Subscription {
     }
   }
 
-  /** How often the customer has paid. */
+  /** Returns the number of charges so far. */
   @Query
   public int charged() {
     return charged;

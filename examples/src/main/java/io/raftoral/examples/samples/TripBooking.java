@@ -9,8 +9,8 @@ import io.raftoral.workflow.annotation.SideEffect;
 import java.util.List;
 
 /**
- * Books hotel, flight and car, or none of them: what was booked is cancelled, last first, if one is
- * unavailable.
+ * A saga that books a hotel, a flight and a car. If one is unavailable, it cancels the earlier
+ * bookings in reverse order.
  */
 @DistributedWorkflow(name = "trip-booking")
 public class TripBooking {
@@ -22,10 +22,10 @@ public class TripBooking {
   public record Trip(String city, String soldOut) {}
 
   /**
-   * How it went.
+   * The workflow's result.
    *
-   * @param bookings what is booked in the end
-   * @param problem empty if there was none
+   * @param bookings the final bookings
+   * @param problem the reason for a failure; empty on success
    */
   public record Itinerary(List<String> bookings, String problem) {}
 

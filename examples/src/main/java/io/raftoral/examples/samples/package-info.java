@@ -1,4 +1,4 @@
-/** Small workflows to learn from and to play with; each is a file of its own. */
+/** Small sample workflows, one per file. */
 @NullMarked
 package io.raftoral.examples.samples;
 

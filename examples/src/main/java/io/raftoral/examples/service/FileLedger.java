@@ -24,7 +24,7 @@ public final class FileLedger implements Ledger {
 
   private boolean closed;
 
-  /** A ledger in a file, which may exist. */
+  /** Creates a ledger that appends to {@code path}. */
   public FileLedger(Path path) {
     this.path = path;
   }

@@ -29,7 +29,7 @@ public final class LedgerServer implements AutoCloseable {
     this.server = server;
   }
 
-  /** Starts on any free port of loopback. */
+  /** Starts a server on a free loopback port. */
   public static LedgerServer start() throws IOException {
     HttpServer server =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), BACKLOG);
@@ -50,12 +50,12 @@ public final class LedgerServer implements AutoCloseable {
     exchange.close();
   }
 
-  /** What to give to nodes as {@code --effects-url}. */
+  /** Returns the URL for the nodes' {@code --effects-url} option. */
   public String url() {
     return "http://127.0.0.1:" + server.getAddress().getPort() + "/effects";
   }
 
-  /** All calls so far, in the order in which they came. */
+  /** Returns all calls in arrival order. */
   public List<ServiceCall> calls() {
     return List.copyOf(calls);
   }

@@ -5,7 +5,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Keeps every call in memory, with the time it came and whether its key was new. */
+/** Records calls in memory, with their arrival times, and detects duplicates by idempotency key. */
 public final class MemoryLedger implements Ledger {
   private final List<Entry> entries = new ArrayList<>();
   private final Set<String> keys = new HashSet<>();
@@ -24,13 +24,13 @@ public final class MemoryLedger implements Ledger {
     entries.add(new Entry(call, System.nanoTime(), keys.add(call.idempotencyKey())));
   }
 
-  /** All calls so far, in the order in which they came. */
+  /** Returns all calls in arrival order. */
   public synchronized List<Entry> entries() {
     return List.copyOf(entries);
   }
 
   @Override
   public void close() {
-    // Nothing is held but memory.
+    // There are no resources to release.
   }
 }

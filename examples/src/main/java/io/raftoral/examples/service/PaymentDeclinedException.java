@@ -1,6 +1,6 @@
 package io.raftoral.examples.service;
 
-/** The payment was not accepted this time; another attempt may be. */
+/** A temporary payment failure, which can be retried. */
 public final class PaymentDeclinedException extends Exception {
   private static final long serialVersionUID = 1L;
 

@@ -1,6 +1,6 @@
 package io.raftoral.examples.service;
 
-/** The payment will never be accepted. */
+/** A permanent payment failure. */
 public final class PaymentRefusedException extends Exception {
   private static final long serialVersionUID = 1L;
 

@@ -3,14 +3,14 @@ package io.raftoral.examples.service;
 import io.raftoral.workflow.EffectContext;
 
 /**
- * One execution of a side effect, as the outside world sees it. This is what is written to a ledger, as JSON.
+ * One execution of a side effect, as a ledger records it.
  *
- * @param workflow id of the run
- * @param step the effect's name
- * @param attempt 1 for the first attempt
- * @param idempotencyKey the same whenever this attempt is executed again
- * @param term the fencing token: the term of the activation that executes it
- * @param node the name of the node that executes it
+ * @param workflow the workflow ID
+ * @param step the side effect's name
+ * @param attempt the attempt number, starting at 1
+ * @param idempotencyKey the same for all executions of this attempt
+ * @param term the fencing token of the run's owner
+ * @param node the executing node
  */
 public record ServiceCall(String workflow, String step, int attempt, String idempotencyKey, long term, String node) {
   /** The call that a side effect is about to make. */

@@ -1,6 +1,6 @@
 /**
- * The outside world of the sample workflows: fake services that do nothing but keep a ledger of who called them. A ledger
- * is memory, a file, or an external server.
+ * Fake external services for the sample workflows. They record each call in a ledger: in memory, in
+ * a file or on an HTTP server.
  */
 @NullMarked
 package io.raftoral.examples.service;

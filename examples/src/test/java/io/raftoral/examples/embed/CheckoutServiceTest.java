@@ -74,8 +74,7 @@ class CheckoutServiceTest {
   }
 
   /**
-   * The service keeps its node to itself, and a journal does not say who ran an effect: this
-   * listens where metrics do.
+   * Starts a service with a hook that records where side effects run, because the journal does not.
    */
   private CheckoutService start(String name, String listen, String peers, Path data)
       throws ReflectiveOperationException {
@@ -101,8 +100,7 @@ class CheckoutServiceTest {
   }
 
   /**
-   * Notes the name of its node for each side effect that completes there. The charge is the only
-   * one.
+   * Records the node's name for each completed side effect. The workflow's only one is the charge.
    */
   private record ChargeRecorder(String node, Queue<String> charges) implements LatencyRecorder {
     @Override

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The examples of the README and of the guide are this module's code, and they work. */
+/** Checks that the examples in the README and the guide match this module's code, and runs them. */
 class ReadmeExampleTest {
 
   @ParameterizedTest

@@ -82,7 +82,7 @@ class RawNodeExampleTest {
     assertThat(nodes).allSatisfy(node -> assertThat(node.state).containsExactly("kept"));
   }
 
-  /** Lets these nodes work and talk. What they send to others is lost. */
+  /** Runs these nodes and delivers their messages. Messages to other nodes are dropped. */
   private static void exchange(List<Message> network, List<MemoryNode> nodes) {
     nodes.forEach(MemoryNode::work);
     while (!network.isEmpty()) {

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The annotated samples on a simulated cluster whose leader dies on the way. */
+/** Tests the annotated samples on a simulated cluster with leader failures. */
 @Order(1)
 class AnnotatedSamplesTest {
   /** Names of the side effects that were executed. */

@@ -117,7 +117,7 @@ class MultiRunSamplesTest {
         .isEqualTo(RunStatus.CANCELLED);
   }
 
-  /** On which days of the first five of 2026 a run began. */
+  /** Returns the days on which a run started, among the first five of 2026. */
   private List<String> nights(OverlapPolicy overlap) {
     Cleanup.everyNight(cluster.client().schedules(), overlap, 36);
     cluster.advance(Duration.ofDays(5));

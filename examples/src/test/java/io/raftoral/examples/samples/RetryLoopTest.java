@@ -70,7 +70,7 @@ class RetryLoopTest {
           .isEqualTo(new RetryLoop.Answer("sunny", 3));
     }
 
-    // The call during which the node died may have been made twice; none before it was.
+    // Only the call that was in flight at the crash may be repeated.
     assertThat(retries.stream().filter(retry -> retry == 0)).hasSize(1);
     assertThat(retries).isSorted().endsWith(2, 3);
   }

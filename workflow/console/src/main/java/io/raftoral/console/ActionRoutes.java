@@ -338,7 +338,7 @@ final class ActionRoutes {
       boolean done,
       String command,
       @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Payload answer) {
-    /** An action without an answer. */
+    /** Creates the result of an action that returns no value. */
     DoneView(boolean done, String command) {
       this(done, command, null);
     }

@@ -182,7 +182,7 @@ final class Batch {
     left[place] = leaves;
   }
 
-  /** Takes no further runs. */
+  /** Stops the batch after the actions in flight. */
   synchronized void stop() {
     stopped = true;
   }

@@ -8,12 +8,12 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
 /**
- * What a batch does to each of its runs.
+ * The action that a batch applies to each run.
  *
- * @param reason of {@code CANCEL} and {@code TERMINATE}
+ * @param reason the reason for {@code CANCEL} and {@code TERMINATE}
  * @param position for {@code RESTART}; null to restart each run before its last failure
- * @param signal its name, for {@code SIGNAL}
- * @param value of the signal
+ * @param signal the signal's name, for {@code SIGNAL}
+ * @param value the signal's value
  */
 record BatchTask(
     BatchAction action,

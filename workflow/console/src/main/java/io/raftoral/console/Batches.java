@@ -108,12 +108,12 @@ final class Batches {
                         + " here: each console knows only its own recent batches, so a proxy must always use the same console"));
   }
 
-  /** The newest first. */
+  /** Returns the recent batches, newest first. */
   synchronized List<BatchView> latest() {
     return List.copyOf(kept().values()).reversed().stream().map(Batch::view).toList();
   }
 
-  /** Takes no further runs. */
+  /** Stops all batches after the actions in flight. */
   synchronized void stop() {
     if (kept != null) {
       kept.values().forEach(Batch::stop);

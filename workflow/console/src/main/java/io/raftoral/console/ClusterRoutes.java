@@ -159,7 +159,7 @@ final class ClusterRoutes {
     }
   }
 
-  /** All nodes. */
+  /** The status of the cluster and its nodes. */
   record ClusterView(String cluster, @Nullable String leader, long term, List<Node> nodes) {
 
     private static final Pattern LOOPBACK = Pattern.compile("localhost:|127\\.|\\[::1]");

@@ -47,7 +47,7 @@ final class Conversation {
 
   /** The parsing state of one branch. */
   private static final class Branch {
-    /** When it made its last entry. */
+    /** The time of the branch's last entry. */
     Instant last;
 
     /**
@@ -180,7 +180,7 @@ final class Conversation {
   }
 
   private void called(Branch branch, HistoryEntry entry) {
-    // The first attempt alone has an input.
+    // Only the first attempt records its input.
     Turn turn = branch.turn;
     if (turn == null || turn.state != State.FAILED || !entry.input().isEmpty()) {
       turn = begin(branch, entry.branch(), branch.last, told(branch.turn, entry.input()));
@@ -333,7 +333,7 @@ final class Conversation {
     /** A tool call and its result. */
     record ToolView(String id, String name, String arguments, @Nullable String result) {}
 
-    /** How many tokens calls have taken. */
+    /** The token usage of model calls. */
     record Tokens(long input, long output, long cacheRead, long cacheWritten) {
       static final Tokens NONE = new Tokens(0, 0, 0, 0);
 

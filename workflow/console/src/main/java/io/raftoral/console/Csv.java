@@ -39,7 +39,7 @@ final class Csv {
 
   private final List<String> searchable;
 
-  /** A table with a column for each of these values. */
+  /** Creates a formatter with a column for each searchable value. */
   Csv(List<String> searchable) {
     this.searchable = searchable;
   }
@@ -73,9 +73,9 @@ final class Csv {
   }
 
   /**
-   * A run as a line.
+   * Formats a run as a CSV row.
    *
-   * @param values as JSON by name
+   * @param values its searchable values as JSON, by name
    */
   byte[] of(RunView run, Map<String, String> values) {
     Stream<String> fields =

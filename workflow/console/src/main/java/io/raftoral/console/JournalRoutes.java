@@ -159,7 +159,7 @@ final class JournalRoutes {
     return run == 0 ? "" : run + ".";
   }
 
-  /** The whole journal of the run that a call is about. */
+  /** Returns the full journal of the requested run. */
   private Stream<HistoryEntry> entries(Call call) {
     long run = call.number("run", 1L, Long.MAX_VALUE, 0);
     return run == 0 ? client.history(call.path("id")) : client.history(call.path("id"), run);

@@ -168,7 +168,7 @@ final class RunRoutes {
     return run == 0 ? client.describe(id) : client.describe(id, run);
   }
 
-  /** All runs of an id, the newest first. */
+  /** Returns all runs of a workflow ID, newest first. */
   private RunMatches ofId(String id) {
     RunFilter filter = RunFilter.ALL.withWorkflowId(id).withPageSize(RunFilter.MAX_PAGE_SIZE);
     return client.search(RunSearch.ALL.withFilter(filter).withIdPrefix(id));
@@ -212,7 +212,7 @@ final class RunRoutes {
         ReplicasView.of(client.replicas(id), Shell.command("workflow replicas").about(id)));
   }
 
-  /** A run in brief. */
+  /** A run's summary. */
   record RunView(
       String workflow,
       long run,
@@ -289,7 +289,7 @@ final class RunRoutes {
     /** The statistics of one group of runs. */
     record GroupView(String value, long runs, long open, long failed, @Nullable Long tookMs) {}
 
-    /** The index of runs on the node that has answered. */
+    /** The state of the responding node's search index. */
     record IndexView(boolean ready, long indexed, long omitted, @Nullable Instant completeSince) {
       static IndexView of(RunMatches.IndexState index) {
         return new IndexView(
@@ -331,7 +331,7 @@ final class RunRoutes {
     }
   }
 
-  /** A run in full, without its journal. */
+  /** A run's details, without its journal. */
   record RunDetail(
       @JsonUnwrapped RunView run,
       Payload input,
@@ -382,7 +382,7 @@ final class RunRoutes {
     }
   }
 
-  /** What one branch of a run does, or waits for. */
+  /** The current activity of one branch. */
   record DoingView(
       String branch,
       String kind,

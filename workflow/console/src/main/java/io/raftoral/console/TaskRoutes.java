@@ -184,9 +184,9 @@ final class TaskRoutes {
   }
 
   /**
-   * Runs a take on its own thread. The server interrupts the request's thread when the worker
-   * disconnects. If that aborted a take in flight, its executions would stay leased to nobody and
-   * cost their tasks an attempt.
+   * Polls for tasks on a separate thread, because the server interrupts the request's thread when
+   * the worker disconnects. An aborted poll would leave tasks leased to no worker, and cost each an
+   * attempt.
    */
   private List<Tasks.Execution> whileConnected(
       Function<BooleanSupplier, List<Tasks.Execution>> take) {

@@ -63,7 +63,7 @@ public final class Timeline {
 
   /** The parsing state of one branch. */
   private static final class BranchState {
-    /** When it made its last entry. */
+    /** The time of the branch's last entry. */
     Instant last;
 
     /** The pending timer. */
@@ -97,11 +97,11 @@ public final class Timeline {
     this.find = find.toLowerCase(Locale.ROOT);
     this.limit = limit;
     Instant end = run.endedAt() == null ? now : run.endedAt();
-    // The group's clock may be a little ahead of this one.
+    // Cluster time may be slightly ahead of the local clock.
     to = end.isBefore(run.startedAt()) ? run.startedAt() : end;
   }
 
-  /** Takes the next entry, in the order of the journal. */
+  /** Adds the next entry, in journal order. */
   public void add(HistoryEntry entry) {
     BranchState branch = branches.computeIfAbsent(entry.branch(), this::newBranch);
     switch (entry.kind()) {
@@ -329,7 +329,10 @@ public final class Timeline {
     return bar.to() == null ? Duration.ZERO : Duration.between(bar.from(), bar.to());
   }
 
-  /** The bars, once all entries were added. What has not ended is open, unless the run is over. */
+  /**
+   * Returns the timeline after all entries were added. Unfinished operations are open unless the
+   * run has ended.
+   */
   public TimelineView view() {
     boolean over = run.endedAt() != null;
     branches.forEach(
@@ -394,13 +397,13 @@ public final class Timeline {
    */
   record TimelineView(Instant from, Instant to, List<Bar> bars, int total, List<Instant> ownerChanges) {}
 
-  /** What a bar stands for. */
+  /** The operation that a bar represents. */
   enum Kind {
     /** A side effect with all its attempts. */
     EFFECT,
     /** One of several attempts. */
     ATTEMPT,
-    /** A pause. */
+    /** A sleep. */
     TIMER,
     /** Waiting for a signal, or handling an update. */
     SIGNAL,

@@ -63,10 +63,10 @@ public record Values(boolean asText, int chars) {
   record Payload(@JsonValue Object shown) {
 
     /**
-     * A value as text.
+     * A value whose JSON is sent as a string.
      *
-     * @param text its JSON, or the beginning
-     * @param length of all of it, in characters
+     * @param text the JSON, possibly truncated
+     * @param length the untruncated length in characters
      */
     record ValueText(String text, int length) {}
   }

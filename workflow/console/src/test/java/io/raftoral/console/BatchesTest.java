@@ -38,10 +38,10 @@ class BatchesTest {
 
   @TempDir private Path directory;
 
-  /** Which runs were terminated, and with which key each. */
+  /** The request ID of each termination, by workflow ID. */
   private final Map<String, String> ended = new ConcurrentHashMap<>();
 
-  /** Is told what to terminate, before that counts. */
+  /** Injects a fault before a workflow is terminated. */
   @FunctionalInterface
   private interface Fault {
     void before(String workflow);

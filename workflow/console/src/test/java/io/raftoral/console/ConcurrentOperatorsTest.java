@@ -35,7 +35,7 @@ class ConcurrentOperatorsTest {
   /** How often each order was charged, and shipped. */
   private static final Map<String, Integer> DONE = new ConcurrentHashMap<>();
 
-  /** Orders whose carrier refuses them at present. */
+  /** The orders whose shipping currently fails. */
   private static final Set<String> REFUSED = ConcurrentHashMap.newKeySet();
 
   private static final WorkflowType<String, String> ORDER =
@@ -99,8 +99,8 @@ class ConcurrentOperatorsTest {
   }
 
   /**
-   * Everybody does something at once. Returns who has done it; the others were refused because it
-   * was another run by then.
+   * Runs an action as all operators at once, and returns those who succeeded. The others are
+   * rejected because the run was superseded.
    */
   private static List<String> together(Function<String, TestConsole.Reply> action)
       throws Exception {
@@ -129,7 +129,7 @@ class ConcurrentOperatorsTest {
     return done;
   }
 
-  /** What people have done to a run, as everybody sees it. */
+  /** Returns the operator actions that are recorded for a run. */
   private static List<String> told(JsonNode run) {
     return run.get("actions")
         .valueStream()
@@ -157,7 +157,7 @@ class ConcurrentOperatorsTest {
       await().until(() -> DONE.getOrDefault("ship " + id, 0) == 1);
       assertThat(told(run(id))).containsExactly(restarted.getFirst() + " restart");
 
-      // Pages that still show the run that had failed.
+      // Requests from stale pages still refer to the failed run.
       assertThat(together(person -> console.post(path + "/terminate" + failed, "{}", as(person))))
           .isEmpty();
       assertThat(

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** The journal of an agent, as the module for agents writes it, is shown as a conversation. */
+/** Tests that an agent's journal is presented as a conversation. */
 @Timeout(60)
 class ConversationTest {
   private static final CountDownLatch ANSWER = new CountDownLatch(1);

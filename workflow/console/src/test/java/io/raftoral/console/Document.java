@@ -66,11 +66,11 @@ final class Document {
     return names;
   }
 
-  /** Fails unless an answer is one that the document promises. */
+  /** Asserts that a response matches the OpenAPI document. */
   void check(String method, String path, int status, @Nullable String type, String body) {
     JsonNode operation = operation(method, path);
     if (operation == null) {
-      // Paths that do not exist promise nothing but a problem.
+      // An unknown path must return the standard error response.
       operation = root.at("/paths/~1session/get");
     }
     JsonNode responses = operation.get("responses");
@@ -123,7 +123,7 @@ final class Document {
     return schemas.getSchema(whole);
   }
 
-  /** Where a schema is used, fields that it does not name are forbidden. */
+  /** Makes a schema reject undeclared properties where it is used. */
   private void close(JsonNode schema, boolean defined) {
     schema.path("properties").forEach(each -> close(each, false));
     schema.path("oneOf").forEach(each -> close(each, false));

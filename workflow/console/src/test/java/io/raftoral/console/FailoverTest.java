@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** A console whose cluster loses the node that leads. */
+/** Tests the console during a leader failover. */
 @Timeout(120)
 class FailoverTest {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -104,7 +104,7 @@ class FailoverTest {
     return Objects.requireNonNull(nodes.get(name));
   }
 
-  /** The node that all three follow, once they do. */
+  /** Waits until all three nodes agree on the leader, and returns it. */
   private String leader() {
     return await()
         .atMost(PATIENCE)

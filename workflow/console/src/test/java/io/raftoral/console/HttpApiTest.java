@@ -92,7 +92,7 @@ class HttpApiTest {
               })
           .withQuery("cents", Integer.class, (run, none) -> run.input(Order.class).cents());
 
-  /** Leaves it to a child. */
+  /** Delegates the order to a child workflow. */
   private static final WorkflowType<Order, String> FAMILY =
       WorkflowType.of(
           "family",
@@ -105,7 +105,8 @@ class HttpApiTest {
   private record Ticket(String customer, long cents) {}
 
   /**
-   * Found by what it is about: a field of its input, a variable that begins as one, and a header.
+   * Has three searchable values: an input field, a variable initialized from the input, and a
+   * header.
    */
   private static final WorkflowType<Ticket, String> TICKET =
       WorkflowType.of(
@@ -122,7 +123,7 @@ class HttpApiTest {
 
   private static final AtomicBoolean BY_MAIL = new AtomicBoolean();
 
-  /** Gets new code while it runs. */
+  /** A workflow whose code is patched while runs are open. */
   private static final WorkflowType<String, String> LETTER =
       WorkflowType.of(
           "letter",
@@ -135,7 +136,7 @@ class HttpApiTest {
             return context.receive("answer", String.class);
           });
 
-  /** Sleeps for so many minutes. */
+  /** Sleeps for the given number of minutes. */
   private static final WorkflowType<Integer, String> PAUSE =
       WorkflowType.of(
           "sleep",
@@ -709,7 +710,7 @@ class HttpApiTest {
       }
       console.client().terminate(id, "test");
       while (!lines.next().contains("\"status\":\"TERMINATED\"")) {
-        // Whatever else happens.
+        // Skip unrelated events.
       }
     }
     assertThat(console.get("/events?topic=weather").status()).isEqualTo(400);
@@ -852,11 +853,11 @@ class HttpApiTest {
     assertThat(console.send("DELETE", "/schedules/" + id, null).status()).isEqualTo(200);
   }
 
-  /** Of two who have seen the same queue, the second one changes nothing. */
+  /** Checks that the second of two changes based on the same revision is rejected. */
   private void changesOfOthersStay(String queue) {
     String seen = "?revision=" + console.get(queue).json().get("revision").asString();
     assertThat(console.send("PUT", queue + seen, "{\"running\": 7}").status()).isEqualTo(200);
-    // Sent again, since the answer was lost.
+    // A retry after a lost response.
     assertThat(console.send("PUT", queue + seen, "{\"running\": 7}").status()).isEqualTo(200);
     assertThat(console.send("PUT", queue + seen, "{\"running\": 8}").status()).isEqualTo(409);
     assertThat(console.post(queue + "/pause" + seen, null).status()).isEqualTo(409);
@@ -1040,7 +1041,7 @@ class HttpApiTest {
     assertThat(plan.get("command").asString())
         .startsWith("raftoral workflow list --status=FAILED --id-prefix=fragile --newest ");
 
-    // Somebody has chosen all three before two of them were restarted.
+    // An operator selected all three runs before two of them were restarted.
     String chosen = ids.stream().map(id -> '"' + id + '"').toList() + ", \"runs\": " + seen + "}";
     JsonNode batch = batch(anew + "\"ids\": " + chosen);
     assertThat(List.of(batch.get("done").asInt(), batch.get("refused").asInt()))

@@ -44,7 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
 class PageTest {
   private static final Duration YEAR = Duration.ofDays(365);
 
-  /** Nothing is asked of the cluster here. */
+  /** A stub, because these tests send no requests to the cluster. */
   private static final RaftoralClient NOBODY =
       RaftoralClient.connect(List.of("127.0.0.1:1"), Duration.ofSeconds(1));
 
@@ -187,7 +187,7 @@ class PageTest {
     }
   }
 
-  /** A client that trusts the authority, and shows a certificate if it has one. */
+  /** Creates an HTTP client that trusts the CA, with an optional client certificate. */
   private static HttpClient client(TlsFiles trusted, @Nullable TlsFiles shown) throws Exception {
     KeyStore trust = KeyStore.getInstance("PKCS12");
     trust.load(null, null);

@@ -45,7 +45,7 @@ class QueuedBatchTest {
 
   private static TestConsole console;
 
-  /** Returns, so that its place is free at once. */
+  /** Returns normally when interrupted, so that its permit is released immediately. */
   private static String payUntilInterrupted(EffectContext call) {
     PAYING.add(call.workflowId());
     try {
@@ -73,8 +73,8 @@ class QueuedBatchTest {
     String bank = orders + "-bank";
     client.queues().put(orders, QueueLimits.atMost(3).withRunningPerKey(1));
     client.queues().put(bank, QueueLimits.atMost(1));
-    // Ten orders of one customer after the other, so that some that have begun are younger than
-    // some that wait.
+    // Each customer has ten consecutive orders, so some active runs are newer than some queued
+    // ones.
     List<String> ids = IntStream.range(0, 30).mapToObj(i -> orders + "-" + i).toList();
     for (int i = 0; i < ids.size(); i++) {
       client

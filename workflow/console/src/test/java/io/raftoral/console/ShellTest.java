@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
-/** Commands can be copied into a shell whatever ids and values hold. */
+/** Tests that generated commands are quoted correctly for any ID or value. */
 class ShellTest {
   @Test
   void idsThatLookLikeOptionsFollowADoubleDash() {

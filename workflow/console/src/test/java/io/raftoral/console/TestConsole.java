@@ -58,7 +58,7 @@ final class TestConsole implements AutoCloseable {
     return new TestConsole(node, new ConsoleStarter().open(options, node.client(), home));
   }
 
-  /** A console that asks through {@code client}; the node is closed with it. */
+  /** Opens a console that uses {@code client}. Closing it also closes the node. */
   static TestConsole beside(RaftoralNode node, RaftoralClient client) {
     return new TestConsole(
         node,
@@ -71,7 +71,7 @@ final class TestConsole implements AutoCloseable {
     return node.client();
   }
 
-  /** An answer that was as the document promises. */
+  /** A response that has been validated against the OpenAPI document. */
   record Reply(int status, Map<String, List<String>> headers, String body) {
     JsonNode json() {
       return JsonMapper.shared().readTree(body);
@@ -109,7 +109,7 @@ final class TestConsole implements AutoCloseable {
     }
   }
 
-  /** The lines of a stream without an end. */
+  /** Returns the lines of a streaming response. */
   Stream<String> lines(String path) throws IOException, InterruptedException {
     HttpRequest request =
         HttpRequest.newBuilder(URI.create(console.url() + ConsoleServer.BASE + path)).build();

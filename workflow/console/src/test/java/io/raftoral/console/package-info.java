@@ -1,4 +1,4 @@
-/** The interface on a real node, held against its document. */
+/** Tests of the HTTP API on real nodes, validated against the OpenAPI document. */
 @NullMarked
 package io.raftoral.console;
 

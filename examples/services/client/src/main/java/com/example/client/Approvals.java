@@ -8,7 +8,7 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.context.annotation.Bean;
 
-/** Asks for a chair, and approves it. */
+/** A client-only service that starts a purchase approval and approves it. */
 @SpringBootApplication
 public class Approvals {
   public static void main(String[] args) {

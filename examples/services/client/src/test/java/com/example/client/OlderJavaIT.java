@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The service on a JDK 21, and a node on the newer one that runs this test. Skipped where there is
- * no JDK 21.
+ * Runs the service on JDK 21, against a node on the test's own JDK. Skipped if no JDK 21 is
+ * installed.
  */
 class OlderJavaIT {
   private static final String LAUNCHER =
@@ -146,7 +146,7 @@ class OlderJavaIT {
     assertThat(Path.of("target/compiled/com/example/client/Approval.class")).exists();
   }
 
-  /** What a program has written, and its exit code. */
+  /** A process's exit code and output. */
   private record Run(int code, String text) {}
 
   private static Run run(String... command) throws IOException, InterruptedException {

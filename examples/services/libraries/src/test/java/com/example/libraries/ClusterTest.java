@@ -26,10 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs real nodes with the library versions that a host service supplies. */
 class ClusterTest {
-  /**
-   * What release 0.1.0 left behind: see {@code io.raftoral.compatibility} among the tests of the
-   * command.
-   */
+  /** The fixtures of release 0.1.0; see {@code io.raftoral.compatibility} in the CLI's tests. */
   private static final Path KEPT =
       Path.of(System.getProperty("raftoral.root"), "cli/src/test/resources/compatibility/0.1.0");
 
@@ -108,7 +105,7 @@ class ClusterTest {
     return "n1=%s,n2=%s,n3=%s".formatted(addresses.toArray());
   }
 
-  /** Their replicas compare what today's libraries write with what was written then. */
+  /** Replay compares the current libraries' serialized values with the recorded ones. */
   @Test
   void runsOfTheFirstReleaseFinishWithTheSameResults(@TempDir Path directory) throws Exception {
     try (URLClassLoader program =

@@ -35,7 +35,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
 
-/** Values of every kind that workflows have. */
+/** Sample values of every type that workflows serialize. */
 final class Values {
   private Values() {}
 
@@ -64,7 +64,7 @@ final class Values {
 
   record Point(int y, int x) {}
 
-  /** Names that rules for beans could take for something else. */
+  /** Property names that JavaBeans naming conventions could change. */
   record Names(String zebra, String aURL, String URLOf, boolean isOpen, String getName, int xIndex, String _private, String ähre) {}
 
   record Renamed(@JsonProperty("order-id") String id, @JsonProperty(index = 0) int first) {}

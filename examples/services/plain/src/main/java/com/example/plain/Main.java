@@ -5,7 +5,7 @@ import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import java.nio.file.Path;
 
-/** Greets whoever is named: {@code Main DIRECTORY WHOM}. */
+/** Runs a greeting workflow on a single node: {@code Main DIRECTORY WHOM}. */
 public final class Main {
   private Main() {}
 

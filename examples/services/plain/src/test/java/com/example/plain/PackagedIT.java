@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The program as it is shipped: in one jar with all that it needs, and on the module path. */
+/** Runs the packaged program, as a shaded jar and on the module path. */
 class PackagedIT {
   @TempDir private Path directory;
 

@@ -37,7 +37,7 @@ public class Checkout {
     }
   }
 
-  /** May run again after a failure; the bank knows by the key that it has charged already. */
+  /** May be repeated after a failure. The bank deduplicates charges by their key. */
   @SideEffect(retry = @Retry(attempts = 3, backoff = "1s"))
   private String charge(String order, int cents) throws InterruptedException {
     return bank.charge(order, cents, Workflow.operationKey());

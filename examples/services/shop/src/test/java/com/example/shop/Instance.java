@@ -20,12 +20,12 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.awaitility.core.ConditionTimeoutException;
 import org.awaitility.core.TerminalFailureException;
 
-/** An instance of the service as a process of its own. */
+/** A service instance in its own process. */
 record Instance(int port, Process process, Path log) {
   private static final String JAVA = Path.of(System.getProperty("java.home"), "bin", "java").toString();
   static final Duration PATIENCE = Duration.ofMinutes(2);
 
-  /** Runs Java in a directory, and writes down what it says. */
+  /** Starts a JVM in {@code directory}, with its output redirected to {@code log}. */
   static Process java(Path directory, Path log, List<String> arguments) throws IOException {
     return java(directory, log, arguments, Map.of());
   }
@@ -44,8 +44,8 @@ record Instance(int port, Process process, Path log) {
   }
 
   /**
-   * Ports that nobody listens on. It takes seconds until the service does, so they are not of those that systems give to
-   * connections.
+   * Finds free ports outside the ephemeral range, so that no connection takes them while the
+   * service starts.
    */
   static List<Integer> freePorts(int count) throws IOException {
     List<Integer> ports = new ArrayList<>();
@@ -59,7 +59,7 @@ record Instance(int port, Process process, Path log) {
     return ports;
   }
 
-  /** Starts the service; {@link #awaitReady} follows. */
+  /** Starts the service. Call {@link #awaitReady} before using it. */
   static Instance start(Path jar, Path directory, int port, String... properties) throws IOException {
     return start(jar, directory, port, Map.of(), properties);
   }
@@ -93,7 +93,7 @@ record Instance(int port, Process process, Path log) {
     return http.send(request, HttpResponse.BodyHandlers.ofString());
   }
 
-  /** Ends it as Kubernetes does. */
+  /** Stops the process with SIGTERM, as Kubernetes does. */
   void stop() throws InterruptedException {
     process.destroy();
     process.waitFor();

@@ -119,8 +119,8 @@ class KubernetesIT {
   }
 
   /**
-   * What Kubernetes would set, with addresses and a volume of this machine in place of those of a
-   * pod.
+   * Returns the variables that Kubernetes would set, with local addresses and a local data
+   * directory.
    */
   private Map<String, String> environment(JsonNode declared, String pod, List<Integer> ports) {
     Map<String, String> environment = new LinkedHashMap<>();

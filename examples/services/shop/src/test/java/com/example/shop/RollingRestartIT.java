@@ -37,10 +37,7 @@ class RollingRestartIT {
   private final AtomicBoolean over = new AtomicBoolean();
   private final Queue<Long> millis = new ConcurrentLinkedQueue<>();
 
-  /**
-   * A label that is missing would be an effect that was interrupted, and whose outcome nobody
-   * knows.
-   */
+  /** A missing label would mean that a restart interrupted an at-most-once side effect. */
   @Test
   void everyOrderOfARollingRestartIsPaidAndShipped() throws Exception {
     List<Integer> ports = Instance.freePorts(2 * INSTANCES);
@@ -90,10 +87,7 @@ class RollingRestartIT {
         PackagedIT.JAR, directory, ports.get(number), properties.toArray(String[]::new));
   }
 
-  /**
-   * One order after the other; a customer that an instance does not serve asks the next one, for
-   * the same order.
-   */
+  /** Submits orders sequentially, and retries a failed request on the next instance. */
   private int order(HttpClient http, int customer) {
     AtomicInteger instance = new AtomicInteger(customer);
     int orders = 0;

@@ -52,7 +52,7 @@ public final class Call {
     return value;
   }
 
-  /** A parameter, null if it was left out or is empty. */
+  /** Returns a query parameter, or null if it is absent or empty. */
   public @Nullable String text(String name) {
     List<String> values = query.get(name);
     if (values == null) {
@@ -75,12 +75,14 @@ public final class Call {
     return values;
   }
 
-  /** A whole number within a range. */
+  /**
+   * Returns an integer parameter after checking its range, or {@code otherwise} if it is absent.
+   */
   public int number(String name, int least, int most, int otherwise) {
     return Math.toIntExact(number(name, (long) least, most, otherwise));
   }
 
-  /** A whole number within a range. */
+  /** Returns a long parameter after checking its range, or {@code otherwise} if it is absent. */
   public long number(String name, long least, long most, long otherwise) {
     String text = text(name);
     if (text == null) {
@@ -175,7 +177,7 @@ public final class Call {
     return key;
   }
 
-  /** The key that was used so far, null if none was. */
+  /** Returns the idempotency key if the route has used one, or null. */
   @Nullable String usedKey() {
     return key;
   }
@@ -185,7 +187,7 @@ public final class Call {
     return accepts("application/x-ndjson");
   }
 
-  /** Whether the client asks for a media type by its name. */
+  /** Returns whether the Accept header names this media type explicitly. */
   public boolean accepts(String type) {
     String accept = request.header("Accept");
     return accept != null && accept.toLowerCase(Locale.ROOT).contains(type);
@@ -201,7 +203,7 @@ public final class Call {
     return text;
   }
 
-  /** The body as a record; an empty one has no fields. */
+  /** Parses the body into a record. An empty body counts as an empty object. */
   public <T> T body(Class<T> type) {
     String text = bodyText();
     return Json.record(text.isBlank() ? "{}" : text, type);

@@ -48,12 +48,12 @@ public final class Json {
 
   private Json() {}
 
-  /** An answer with status 200. */
+  /** Returns a JSON response with status 200. */
   public static HttpAnswer ok(Object view) {
     return answer(200, TYPE, view);
   }
 
-  /** An answer with another status. */
+  /** Returns a JSON response with the given status. */
   public static HttpAnswer answer(int status, Object view) {
     return answer(status, TYPE, view);
   }
@@ -68,12 +68,12 @@ public final class Json {
     return MAPPER.writeValueAsBytes(view);
   }
 
-  /** One line of a stream. */
+  /** Serializes a view as one line of newline-delimited JSON. */
   public static byte[] line(Object view) {
     return (MAPPER.writeValueAsString(view) + "\n").getBytes(StandardCharsets.UTF_8);
   }
 
-  /** Whether a text is one JSON value. */
+  /** Returns whether a string is exactly one JSON value. */
   public static boolean isJson(String text) {
     try (JsonParser parser = MAPPER.createParser(text)) {
       if (parser.nextToken() == null) {

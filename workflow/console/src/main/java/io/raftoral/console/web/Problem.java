@@ -106,11 +106,11 @@ public record Problem(
     private final String code;
 
     /**
-     * A refusal.
+     * Creates a rejection.
      *
-     * @param status of the answer
-     * @param code for programs, as {@code openapi.yaml} lists them
-     * @param detail for people: what is wrong, and what to do
+     * @param status the HTTP status
+     * @param code a machine-readable code from {@code openapi.yaml}
+     * @param detail a message that explains the error and its remedy
      */
     public ProblemException(int status, String code, String detail) {
       super(detail, null, false, false);
@@ -118,7 +118,7 @@ public record Problem(
       this.code = code;
     }
 
-    /** Malformed input. */
+    /** Returns a "bad request" error. */
     public static ProblemException badRequest(String detail) {
       return new ProblemException(400, "BAD_REQUEST", detail);
     }

@@ -53,10 +53,10 @@ public record Route(
     this(method, template, permission, action, parameters, Traffic.AUDITED);
   }
 
-  /** Answers calls. */
+  /** A route's request handler. */
   @FunctionalInterface
   public interface Action {
-    /** Answers a call. */
+    /** Returns the response to a request. */
     HttpAnswer answer(Call call);
   }
 

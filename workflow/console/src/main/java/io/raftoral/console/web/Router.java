@@ -54,10 +54,10 @@ public final class Router implements HttpServer.Handler {
   private final HttpServer.Handler page;
 
   /**
-   * Serves routes.
+   * Creates a router.
    *
-   * @param base before the path of each route
-   * @param page answers everything else; it needs no token or certificate
+   * @param base the path prefix of all routes
+   * @param page handles all other paths, without authentication
    */
   public Router(
       String base, List<Route> routes, Guard guard, ConsoleAccess access, HttpServer.Handler page) {

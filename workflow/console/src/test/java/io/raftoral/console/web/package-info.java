@@ -1,4 +1,4 @@
-/** Who may ask what, and how requests are read. */
+/** Tests of authorization, routing and request parsing. */
 @NullMarked
 package io.raftoral.console.web;
 
