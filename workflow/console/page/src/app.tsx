@@ -127,8 +127,8 @@ function Shell({ session }: { session: Session }): JSX.Element {
         <ThemeSwitch />
         <Liveness />
       </header>
-      <Lost session={session} />
-      <Full />
+      <DisconnectedNotice session={session} />
+      <StreamLimitNotice />
       <div id="content" tabIndex={-1}>
         {View === undefined ? (
           <main>
@@ -137,9 +137,9 @@ function Shell({ session }: { session: Session }): JSX.Element {
             </p>
           </main>
         ) : (
-          <Guarded key={name + '/' + (route.path[1] ?? '')}>
+          <ErrorBoundary key={name + '/' + (route.path[1] ?? '')}>
             <View route={route} />
-          </Guarded>
+          </ErrorBoundary>
         )}
       </div>
       <Announcements />
@@ -148,7 +148,7 @@ function Shell({ session }: { session: Session }): JSX.Element {
 }
 
 /** An error boundary, so that a partly rendered view does not look complete. */
-function Guarded({ children }: { children: ComponentChildren }): JSX.Element {
+function ErrorBoundary({ children }: { children: ComponentChildren }): JSX.Element {
   const [error, retry] = useErrorBoundary(thrown => console.error(thrown));
   return error === undefined ? (
     <>{children}</>
@@ -258,10 +258,10 @@ function Liveness(): JSX.Element {
 }
 
 /** Shorter disconnections are not shown. */
-const NEWS_MS = 1_500;
+const OUTAGE_NOTICE_DELAY_MS = 1_500;
 
 /** The notice for a console that has no capacity for another event stream. */
-function Full(): JSX.Element | null {
+function StreamLimitNotice(): JSX.Element | null {
   return useConnection() !== 'full' ? null : (
     <p class="notice lost" role="status">
       This console has reached its limit of pages with live updates. This page still works, but does not refresh itself. Close other pages,
@@ -271,14 +271,14 @@ function Full(): JSX.Element | null {
 }
 
 /** Warns that the page is stale, and links to the other nodes' consoles. */
-function Lost({ session }: { session: Session }): JSX.Element | null {
+function DisconnectedNotice({ session }: { session: Session }): JSX.Element | null {
   const lost = useConnection() === 'lost';
   // Loaded in advance, while the console is still reachable.
   const cluster = useLoad('consoles', signal => get<Cluster>(['cluster'], {}, signal));
   const [since, setSince] = useState<number | null>(null);
   useEffect(() => {
     const begun = Date.now();
-    const timer = setTimeout(() => setSince(lost ? begun : null), lost ? NEWS_MS : 0);
+    const timer = setTimeout(() => setSince(lost ? begun : null), lost ? OUTAGE_NOTICE_DELAY_MS : 0);
     return () => clearTimeout(timer);
   }, [lost]);
   if (since === null) {

@@ -1,7 +1,7 @@
 import { render } from 'preact';
 import { App } from './app';
-import { showSettings } from './settings';
+import { applySettings } from './settings';
 import './style/page.css';
 
-showSettings();
+applySettings();
 render(<App />, document.getElementById('app')!);

@@ -34,29 +34,29 @@ export function usePeers(): string | undefined {
 }
 
 /** The first format in which a request can specify a run number or revision. */
-const NAMES_WHAT_IS_MEANT = 3;
+const FIRST_CONDITIONAL_FORMAT = 3;
 
 /** Provides a schedule's expected revision, so that a change cannot overwrite a concurrent one. */
-export function useSeen(): (schedule: Schedule) => string | undefined {
-  const named = useNamed();
+export function useExpectedRevision(): (schedule: Schedule) => string | undefined {
+  const named = useSupportsConditions();
   return schedule => (named ? schedule.revision : undefined);
 }
 
 /**
  * Provides the run number for an action, so that it cannot affect a later run with the same ID.
  */
-export function useMeant(): (run: Run) => number | undefined {
-  const named = useNamed();
+export function useExpectedRun(): (run: Run) => number | undefined {
+  const named = useSupportsConditions();
   return run => (named ? run.run : undefined);
 }
 
 /** Whether actions may specify a run number or revision, which older members reject. */
-function useNamed(): boolean {
+function useSupportsConditions(): boolean {
   const followed = useTopic('cluster');
   // The shared status may predate the format upgrade, which would leave concurrent actions
   // unguarded.
   const asked = useLoad('format', signal => get<Cluster>(['cluster'], {}, signal)).data;
-  return asked === null || [asked, followed].some(cluster => cluster?.nodes.some(node => (node.format ?? 0) >= NAMES_WHAT_IS_MEANT));
+  return asked === null || [asked, followed].some(cluster => cluster?.nodes.some(node => (node.format ?? 0) >= FIRST_CONDITIONAL_FORMAT));
 }
 
 export function useTypes(): WorkflowType[] {
@@ -69,20 +69,20 @@ export function AfterTypes({ children }: { children: JSX.Element }): JSX.Element
   return data === null && problem === null ? null : children;
 }
 
-const TYPES_AGAIN_MS = 5_000;
+const TYPES_REFRESH_MS = 5_000;
 
 /**
  * Reloads the types while an awaited handler is missing, because some handlers are registered only
  * at run time.
  */
-export function useMoreOfTypes(lacks: boolean): void {
+export function useTypeRefresh(lacks: boolean): void {
   const { reload } = useContext(Types);
   useEffect(() => {
     if (!lacks) {
       return undefined;
     }
     reload();
-    const timer = setInterval(reload, TYPES_AGAIN_MS);
+    const timer = setInterval(reload, TYPES_REFRESH_MS);
     return () => clearInterval(timer);
   }, [lacks]);
 }

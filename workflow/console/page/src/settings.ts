@@ -40,7 +40,7 @@ function show(): void {
 }
 
 /** Applies the stored settings to the page. */
-export function showSettings(): void {
+export function applySettings(): void {
   show();
 }
 

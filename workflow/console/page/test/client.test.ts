@@ -14,7 +14,7 @@ import { NO_COMMAND, type RealCluster, startCluster } from './cluster';
 const skip = NO_COMMAND;
 
 /** Generous, so that the tests pass on a busy machine. */
-const PATIENCE_MS = 240_000;
+const TIMEOUT_MS = 240_000;
 
 let cluster: RealCluster;
 
@@ -59,7 +59,7 @@ async function refused(call: Promise<Answer<unknown>>, status: number, code: str
 const purchase = (id: string): Promise<unknown> =>
   done(() => raftoral.startRun({ body: { type: 'purchase', id, input: { item: 'laptop', amountCents: 129_900, days: 3 } } }));
 
-test('A support tool finds a run, sends it messages, reads it and repairs it', { skip, timeout: PATIENCE_MS }, async () => {
+test('A support tool finds a run, sends it messages, reads it and repairs it', { skip, timeout: TIMEOUT_MS }, async () => {
   const path = { id: 'order/4711 ü' };
   await purchase(path.id);
   assert.equal((await done(() => raftoral.getSession())).role, 'operator');
@@ -89,7 +89,7 @@ test('A support tool finds a run, sends it messages, reads it and repairs it', {
   await refused(raftoral.deleteRun({ path }), 404, 'UNKNOWN_WORKFLOW');
 });
 
-test('Batch, schedule and cluster responses match the OpenAPI document', { skip, timeout: PATIENCE_MS }, async () => {
+test('Batch, schedule and cluster responses match the OpenAPI document', { skip, timeout: TIMEOUT_MS }, async () => {
   await Promise.all([purchase('many-1'), purchase('many-2')]);
   const body = { action: 'TERMINATE' as const, filter: { idPrefix: 'many-' } };
   assert.equal((await done(() => raftoral.startBatch({ body, query: { dryRun: true } }))).total, 2);
@@ -113,7 +113,7 @@ test('Batch, schedule and cluster responses match the OpenAPI document', { skip,
   await done(() => raftoral.getActivity({ query: { seconds: 60 } }));
 });
 
-test('Errors have the documented status and code', { skip, timeout: PATIENCE_MS }, async () => {
+test('Errors have the documented status and code', { skip, timeout: TIMEOUT_MS }, async () => {
   const path = { id: 'wrong' };
   await purchase(path.id);
   await refused(raftoral.getRun({ path: { id: 'nobody' } }), 404, 'UNKNOWN_WORKFLOW');
@@ -146,7 +146,7 @@ test('Errors have the documented status and code', { skip, timeout: PATIENCE_MS 
   assert.deepEqual([misdirected.status, (JSON.parse(misdirected.body) as Problem).code], [421, 'FORBIDDEN']);
 });
 
-test('An event stream beyond the limit is told to retry later', { skip, timeout: PATIENCE_MS }, async () => {
+test('An event stream beyond the limit is told to retry later', { skip, timeout: TIMEOUT_MS }, async () => {
   const stop = new AbortController();
   const url = cluster.nodes[1]!.url + 'api/v1/events?topic=cluster';
   const open = await Promise.all(Array.from({ length: 64 }, () => fetch(url, { signal: stop.signal })));
@@ -157,7 +157,7 @@ test('An event stream beyond the limit is told to retry later', { skip, timeout:
   stop.abort();
 });
 
-test('A starting node reports that it is starting instead of showing no data', { skip, timeout: PATIENCE_MS }, async () => {
+test('A starting node reports that it is starting instead of showing no data', { skip, timeout: TIMEOUT_MS }, async () => {
   await purchase('kept');
   const node = cluster.nodes[2]!;
   await node.kill();

@@ -12,7 +12,7 @@ import { HOSTILE } from './double/hostile';
 const skip = NO_BROWSER === false ? NO_COMMAND : NO_BROWSER;
 
 /** Generous, so that the tests pass on a busy machine. */
-const PATIENCE_MS = 240_000;
+const TIMEOUT_MS = 240_000;
 
 let browser: Browser;
 let cluster: RealCluster;
@@ -73,7 +73,7 @@ async function whenAllVote(): Promise<Cluster> {
   }
 }
 
-test('A finished run is deleted after a confirmation, and a refusal says why', { skip, timeout: PATIENCE_MS }, async () => {
+test('A finished run is deleted after a confirmation, and a refusal says why', { skip, timeout: TIMEOUT_MS }, async () => {
   const { page, faults } = tab;
   const url = cluster.nodes[0]!.url;
   const api = url + 'api/v1/runs/deleted';
@@ -111,7 +111,7 @@ test('A finished run is deleted after a confirmation, and a refusal says why', {
   assert.deepEqual(faults, []);
 });
 
-test('User input to a workflow is rendered as plain text', { skip, timeout: PATIENCE_MS }, async () => {
+test('User input to a workflow is rendered as plain text', { skip, timeout: TIMEOUT_MS }, async () => {
   const { page, faults } = tab;
   const console = cluster.nodes[0]!.url;
   for (const id of Object.values(HOSTILE)) {
@@ -134,7 +134,7 @@ test('User input to a workflow is rendered as plain text', { skip, timeout: PATI
   assert.deepEqual(faults, []);
 });
 
-test('The view of a run keeps updating when the leader is killed', { skip, timeout: PATIENCE_MS }, async () => {
+test('The view of a run keeps updating when the leader is killed', { skip, timeout: TIMEOUT_MS }, async () => {
   const { page, faults } = tab;
   const { leader } = await whenAllVote();
   const killed = cluster.nodes.find(node => node.name === leader)!;

@@ -3,14 +3,14 @@ import { describe, test } from 'node:test';
 import { EventParser } from '../src/api/events';
 import type { Activity, Bar, RunDetail, RunPage, Statistics } from '../src/api/types';
 import { withSecond } from '../src/model/activity';
-import { Axis, quietTimes } from '../src/model/axis';
+import { Axis, idleRanges } from '../src/model/axis';
 import { filterOf, toBatchFilter } from '../src/model/filter';
 import { healthOf } from '../src/model/health';
 import { parseExactly, pretty } from '../src/model/json';
 import { labelOf, rowsOf, worstFirst } from '../src/model/rows';
 import { answersOf, type Draft, draftJson, emptyDraft, type Schema } from '../src/model/schema';
-import { withPresent } from '../src/model/present';
-import { runMeant, searchableOf } from '../src/model/runs';
+import { withCurrentActivities } from '../src/model/present';
+import { uniqueIdMatch, searchableOf } from '../src/model/runs';
 import { briefError, cut, pieces } from '../src/model/text';
 import { clock, duration } from '../src/model/time';
 import { cluster } from './double/data';
@@ -66,12 +66,12 @@ describe('Summaries', () => {
   test('rank a match in the ID above a match in a value', () => {
     const page = (ids: string[], nextPageToken: string | null = null): RunPage =>
       ({ runs: ids.map(workflow => ({ workflow })), nextPageToken }) as unknown as RunPage;
-    assert.equal(runMeant(page(['order-17', 'Order-4711', 'order-18']), 'order-4711')?.workflow, 'Order-4711');
-    assert.equal(runMeant(page(['order-17']), 'mia')?.workflow, 'order-17');
-    assert.equal(runMeant(page(['order-4711', 'refund-4711']), '4711'), undefined);
-    assert.equal(runMeant(page(['order-17', 'order-18']), 'mia'), undefined);
-    assert.equal(runMeant(page(['order-4711'], 'more'), '4711'), undefined);
-    assert.equal(runMeant(page([]), '4711'), undefined);
+    assert.equal(uniqueIdMatch(page(['order-17', 'Order-4711', 'order-18']), 'order-4711')?.workflow, 'Order-4711');
+    assert.equal(uniqueIdMatch(page(['order-17']), 'mia')?.workflow, 'order-17');
+    assert.equal(uniqueIdMatch(page(['order-4711', 'refund-4711']), '4711'), undefined);
+    assert.equal(uniqueIdMatch(page(['order-17', 'order-18']), 'mia'), undefined);
+    assert.equal(uniqueIdMatch(page(['order-4711'], 'more'), '4711'), undefined);
+    assert.equal(uniqueIdMatch(page([]), '4711'), undefined);
   });
 
   test('show the message of an error without its package', () => {
@@ -85,7 +85,7 @@ describe('Summaries', () => {
   });
 });
 
-describe('Texts', () => {
+describe('Displayed strings', () => {
   test('reveal invisible and misleading characters', () => {
     assert.deepEqual(pieces('in\u202Efdp'), [
       { text: 'in', hidden: false },
@@ -98,7 +98,7 @@ describe('Texts', () => {
     assert.equal(cut('ab👩', 3), 'ab');
   });
 
-  test('of durations have two units at most', () => {
+  test('for durations have at most two units', () => {
     assert.deepEqual([340, 1_500, 260_000, 273_600_000].map(duration), ['340 ms', '1.5 s', '4 min 20 s', '3 d 4 h']);
   });
 });
@@ -117,7 +117,7 @@ describe('Forms', () => {
     assert.deepEqual(emptyDraft(order, order), { cents: '', to: { street: '', next: null }, note: '' });
   });
 
-  test('give numbers as they were typed', () => {
+  test('preserve numbers exactly as they were typed', () => {
     const draft = { cents: '12345678901234567890', to: { street: 'A"1', next: null }, note: '' };
     assert.equal(draftJson(order, order, draft), '{"cents":12345678901234567890,"to":{"street":"A\\"1"}}');
   });
@@ -135,7 +135,7 @@ describe('Forms', () => {
     assert.throws(() => draftJson(flags, flags, [emptyDraft(flags.items!, flags)]), /^Error: 1: choose yes or no$/);
   });
 
-  test('say which field has no value', () => {
+  test('name the field whose input is invalid', () => {
     assert.throws(() => draftJson(order, order, emptyDraft(order, order)), /^Error: cents: enter a number$/);
   });
 });
@@ -226,7 +226,7 @@ describe('The timeline', () => {
     const declined = bar('effect', 'charge', 0, 100, { state: 'failed' });
     const waiting = bar('timer', '', 100, 100, { to: null, state: 'open' });
     const rows = rowsOf(
-      withPresent([declined, waiting], [{ branch: '', kind: 'effect', name: 'charge', since: new Date(150).toISOString(), attempt: 2 }]),
+      withCurrentActivities([declined, waiting], [{ branch: '', kind: 'effect', name: 'charge', since: new Date(150).toISOString(), attempt: 2 }]),
       400,
     );
     assert.deepEqual(
@@ -238,7 +238,7 @@ describe('The timeline', () => {
   test('compresses long waits so that work stays visible', () => {
     const day = 86_400_000;
     const rows = rowsOf([bar('effect', 'a', 0, 1_000), bar('timer', '', 1_000, day), bar('effect', 'b', day, day + 1_000)], day * 2);
-    const axis = new Axis(0, day + 1_000, quietTimes(rows, 0, day + 1_000));
+    const axis = new Axis(0, day + 1_000, idleRanges(rows, 0, day + 1_000));
     assert.ok(axis.x(1_000) > 0.3, 'the first effect takes ' + axis.x(1_000));
     assert.ok(Math.abs(axis.at(axis.x(500)) - 500) < 1);
     assert.equal(axis.x(day + 1_000), 1);

@@ -121,7 +121,7 @@ async function finished(batch: string): Promise<number> {
 }
 
 task(
-  'see whether all is well',
+  'check the health of the cluster',
   () => page.getByRole('region', { name: 'Health' }).getByText('stuck, oldest').waitFor(),
   async () => {
     await ask('cluster');
@@ -156,7 +156,7 @@ task(
 );
 
 task(
-  'find a run by its id, and what it waits for',
+  'find a run by ID and see what it waits for',
   async () => {
     await fill(page.getByLabel(/^Go to the run/), 'trouble-7');
     await page.keyboard.press('Enter');
@@ -169,7 +169,7 @@ task(
 );
 
 task(
-  'approve it, with a signal',
+  'approve a run with a signal',
   async () => {
     await fill(page.getByLabel(/^Go to the run/), 'trouble-7');
     await page.keyboard.press('Enter');
@@ -184,7 +184,7 @@ task(
 );
 
 task(
-  'restart a failed run from before what failed',
+  'restart a run before its failed step',
   async () => {
     await click(page.getByRole('button', { name: /^Restart trouble-/ }).first());
     await click(dialog().getByRole('button', { name: /^Restart after position \d+/ }));
@@ -197,7 +197,7 @@ task(
 );
 
 task(
-  'restart all that failed likewise',
+  'restart all runs with the same error',
   async () => {
     await click(page.getByRole('region', { name: 'Workflows by type and status' }).locator('a[href*="status=FAILED"]').first());
     await click(page.getByLabel('Select all on this page'));
@@ -212,7 +212,7 @@ task(
 );
 
 task(
-  'help a blocked replica',
+  'unblock a replica',
   async () => {
     await click(page.locator('.health a[href*="diverged"]').first());
     await click(page.locator('td.id a').first());
@@ -228,7 +228,7 @@ task(
 );
 
 task(
-  'terminate all that match',
+  'terminate all runs that match a filter',
   async () => {
     await click(trouble().last());
     await click(page.getByLabel('Select all on this page'));

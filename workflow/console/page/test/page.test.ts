@@ -317,7 +317,7 @@ task(
 );
 
 task(
-  'An update that the workflow refuses says why before it is sent',
+  'An invalid update shows the validation error before it is sent',
   async page => {
     await page.getByRole('button', { name: 'Update…' }).click();
     await page.getByLabel('Value', { exact: true }).fill('-5');
@@ -374,7 +374,7 @@ task(
 );
 
 task(
-  'A restart says what stays and what may run again',
+  'The restart dialog shows which steps are kept and which may be repeated',
   async page => {
     await page.getByRole('button', { name: 'Restart…' }).click();
     const dialog = page.getByRole('dialog');
@@ -390,7 +390,7 @@ task(
 );
 
 task(
-  'Replicas stand side by side, and a blocked one is retried',
+  'Replicas are shown side by side, and a blocked one can be retried',
   async page => {
     await sees(page, 'The code asked for another operation');
     await page.locator('.replicas article').nth(2).waitFor();

@@ -10,7 +10,7 @@ import { NO_COMMAND, type RealCluster, startCluster } from './cluster';
 const skip = NO_BROWSER === false ? NO_COMMAND : NO_BROWSER;
 
 /** Generous, so that the tests pass on a busy machine. */
-const PATIENCE_MS = 240_000;
+const TIMEOUT_MS = 240_000;
 
 const PEOPLE = ['mia', 'jonas', 'li', 'sam', 'eva'];
 const tokenOf = (name: string): string => name + '-has-a-token-that-is-long-enough';
@@ -26,7 +26,7 @@ before(async () => {
     pages = await Promise.all(
       PEOPLE.map(async (name, i) => {
         const { page } = await openTab(browser);
-        page.setDefaultTimeout(PATIENCE_MS / 2);
+        page.setDefaultTimeout(TIMEOUT_MS / 2);
         await page.goto(cluster.nodes[i % cluster.nodes.length]!.url);
         await page.getByLabel('Access token').fill(tokenOf(name));
         await page.keyboard.press('Enter');
@@ -92,7 +92,7 @@ async function read(page: Page, button: string, confirm: string | RegExp): Promi
   return page.getByRole('dialog').getByRole('button', { name: confirm });
 }
 
-test('One of five concurrent restarts succeeds, and the other operators see whose', { skip, timeout: PATIENCE_MS }, async () => {
+test('One of five concurrent restarts succeeds, and the other operators see who restarted the run', { skip, timeout: TIMEOUT_MS }, async () => {
   await ask('runs', { type: 'sleeper', id: 'broken', input: { millis: -1 } });
   await ask('runs/broken/result');
   const late = await together('broken', page => read(page, 'Restart…', /^Restart (from the beginning|after position)/));
@@ -104,7 +104,7 @@ test('One of five concurrent restarts succeeds, and the other operators see whos
   }
 });
 
-test('Concurrent approvals and terminations give one outcome, and everyone sees its author', { skip, timeout: PATIENCE_MS }, async () => {
+test('Concurrent approvals and terminations give one outcome, and everyone sees its author', { skip, timeout: TIMEOUT_MS }, async () => {
   await ask('runs', { type: 'purchase', id: 'desk', input: { item: 'desk', amountCents: 9_900, days: 1 } });
   await together('desk', async (page, person) => {
     if (PEOPLE.indexOf(person) > 1) {

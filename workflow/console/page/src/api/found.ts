@@ -20,7 +20,7 @@ const SHOW_EVERY_MS = 100;
  * the user has requested, which applies backpressure.
  * @param key identifies the search; null for none
  */
-export function useFound(key: string | null, parameters: () => Query, page: number): Found {
+export function useStreamingSearch(key: string | null, parameters: () => Query, page: number): Found {
   const [state, set] = useState(NOTHING);
   const search = useRef<Search | null>(null);
   useEffect(() => {

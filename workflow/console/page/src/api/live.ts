@@ -185,7 +185,7 @@ export function useConnection(): Connection {
 }
 
 /** Returns a counter that changes after each reconnect, when all data must be reloaded. */
-export function useReturns(): number {
+export function useReconnectCount(): number {
   return useShown(() => returns);
 }
 

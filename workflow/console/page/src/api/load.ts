@@ -1,6 +1,6 @@
 import { useCallback, useEffect, useRef, useState } from 'preact/hooks';
 import { type Problem, problemOf } from './client';
-import { useReturns } from './live';
+import { useReconnectCount } from './live';
 
 export interface Loaded<T> {
   /** The previous data is kept during a reload. */
@@ -9,31 +9,31 @@ export interface Loaded<T> {
   reload: () => void;
 }
 
-const SOONEST_MS = 500;
+const MIN_REFRESH_MS = 500;
 const RETRY_MS = 2_000;
 /** The pause between loads, as a multiple of a load's duration. */
-const SHARE = 10;
+const PAUSE_FACTOR = 10;
 
 /**
  * Loads a view's data, and reloads it when `version` changes or after a reconnect. Loads never
  * overlap, and slow ones are repeated less often to limit the load on the node.
  * @param key identifies the data; changing it clears the state
- * @param soonestMs the minimum interval between loads
+ * @param minIntervalMs the minimum interval between loads
  */
 export function useLoad<T>(
   key: string,
   load: (signal: AbortSignal) => Promise<T>,
   version: unknown = 0,
-  soonestMs = SOONEST_MS,
+  minIntervalMs = MIN_REFRESH_MS,
 ): Loaded<T> {
   const [state, set] = useState<{ key: string; data: T | null; problem: Problem | null }>({ key, data: null, problem: null });
-  const returns = useReturns();
+  const returns = useReconnectCount();
   const newest = useRef(load);
   newest.current = load;
-  const turn = useRef<Turn | null>(null);
+  const throttle = useRef<LoadThrottle | null>(null);
 
   useEffect(() => {
-    const mine = new Turn(async signal => {
+    const mine = new LoadThrottle(async signal => {
       try {
         const data = await newest.current(signal);
         if (!signal.aborted) {
@@ -48,8 +48,8 @@ export function useLoad<T>(
         }
         return true;
       }
-    }, soonestMs);
-    turn.current = mine;
+    }, minIntervalMs);
+    throttle.current = mine;
     mine.ask();
     return () => mine.stop();
   }, [key]);
@@ -57,18 +57,18 @@ export function useLoad<T>(
   const first = useRef(true);
   useEffect(() => {
     if (!first.current) {
-      turn.current?.ask();
+      throttle.current?.ask();
     }
     first.current = false;
   }, [version, returns]);
 
-  const reload = useCallback(() => turn.current?.ask(true), []);
+  const reload = useCallback(() => throttle.current?.ask(true), []);
   // Never return the previous key's data, even for one render.
   return state.key === key ? { data: state.data, problem: state.problem, reload } : { data: null, problem: null, reload };
 }
 
 /** Serializes and throttles loads. */
-class Turn {
+class LoadThrottle {
   private readonly abort = new AbortController();
   private busy = false;
   private again = false;
@@ -78,7 +78,7 @@ class Turn {
 
   constructor(
     private readonly load: (signal: AbortSignal) => Promise<boolean>,
-    private readonly soonestMs: number,
+    private readonly minIntervalMs: number,
   ) {}
 
   /** Requests a load. `atOnce` skips the throttle, for use after a user's action. */
@@ -106,7 +106,7 @@ class Turn {
     if (this.abort.signal.aborted) {
       return;
     }
-    this.notBefore = performance.now() + (settled ? Math.max(this.soonestMs, SHARE * took) : RETRY_MS);
+    this.notBefore = performance.now() + (settled ? Math.max(this.minIntervalMs, PAUSE_FACTOR * took) : RETRY_MS);
     if (this.again || !settled) {
       this.ask(this.atOnce);
     }

@@ -100,7 +100,7 @@ function roundStep(ms: number): number {
 }
 
 /** Returns the long idle ranges to compress. */
-export function quietTimes(rows: Row[], from: number, to: number): Range[] {
+export function idleRanges(rows: Row[], from: number, to: number): Range[] {
   const busy = rows
     .filter(row => !waits(row) && row.bar.kind !== 'branch' && row.bar.kind !== 'child')
     .flatMap(row => (row.attempts.length > 0 ? row.attempts : [row]))

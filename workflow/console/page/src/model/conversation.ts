@@ -5,7 +5,7 @@ import { count } from './text';
 const MODEL = 'model';
 
 /** Whether a timeline contains model calls. */
-export function talks(bars: Bar[]): boolean {
+export function hasModelCalls(bars: Bar[]): boolean {
   return bars.some(bar => bar.kind === 'effect' && bar.name === MODEL);
 }
 

@@ -36,7 +36,7 @@ export interface Filter {
 }
 
 /** A run counts as stuck after this many seconds without progress, as in the cluster's statistics. */
-export const TROUBLE_SECONDS = '60';
+export const STUCK_SECONDS = '60';
 
 const TEXTS = [
   'type',

@@ -21,7 +21,7 @@ function opened(doing: Doing, kind: Bar['kind']): Bar {
  * Adds the run's current activities. The journal has no entry for a running side effect, and only
  * the timer of an awaited signal.
  */
-export function withPresent(bars: Bar[], doing: Doing[]): Bar[] {
+export function withCurrentActivities(bars: Bar[], doing: Doing[]): Bar[] {
   let all = bars;
   for (const one of doing) {
     const kind = KINDS[one.kind];

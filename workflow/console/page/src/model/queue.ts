@@ -21,9 +21,9 @@ export const PERIODS: Record<number, string> = { [SECOND_MS]: 'per second', 60_0
 /** A queue's metrics at one point in time. */
 export type Sample = Pick<Queue, 'waiting' | 'running' | 'begunPerSecond'>;
 
-const MOST_SAMPLES = 180;
+const MAX_SAMPLES = 180;
 
 /** Appends a sample to the history that is kept while a queue is displayed. */
-export function remembered(samples: Sample[], { waiting, running, begunPerSecond }: Queue): Sample[] {
-  return [...samples.slice(1 - MOST_SAMPLES), { waiting, running, begunPerSecond }];
+export function withSample(samples: Sample[], { waiting, running, begunPerSecond }: Queue): Sample[] {
+  return [...samples.slice(1 - MAX_SAMPLES), { waiting, running, begunPerSecond }];
 }

@@ -32,7 +32,7 @@ export function searchableOf(run: RunDetail, names: string[]): [name: string, va
 /**
  * Returns the one run whose ID matches. The search may also have matched the values of other runs.
  */
-export function runMeant(found: RunPage, part: string): Run | undefined {
+export function uniqueIdMatch(found: RunPage, part: string): Run | undefined {
   const named = found.runs.filter(run => run.workflow.toLowerCase().includes(part.toLowerCase()));
   const all = named.length > 0 ? named : found.runs;
   return found.nextPageToken === null && all.length === 1 ? all[0] : undefined;

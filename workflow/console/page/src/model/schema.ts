@@ -249,8 +249,8 @@ export interface Answers {
   fields: { name: string; required: boolean }[];
 }
 
-const MOST_CHOICES = 4;
-const MOST_FIELDS = 2;
+const MAX_CHOICES = 4;
+const MAX_FIELDS = 2;
 
 /** Returns the one-click responses for a schema; null if it needs a form. */
 export function answersOf(schema: Schema): Answers | null {
@@ -272,7 +272,7 @@ export function answersOf(schema: Schema): Answers | null {
   const fields = all
     .filter(field => field.kind === 'text' || (field.required && (field.kind === 'number' || field.kind === 'integer')))
     .sort((a, b) => Number(b.required) - Number(a.required))
-    .slice(0, MOST_FIELDS);
+    .slice(0, MAX_FIELDS);
   if (chosen.length !== 1 || all.some(field => field.required && field !== chosen[0] && !fields.includes(field))) {
     return null;
   }
@@ -286,7 +286,7 @@ export function answersOf(schema: Schema): Answers | null {
 
 function choicesOf(given: Schema, root: Schema): { label: string; draft: Draft }[] | null {
   const { kind, schema, nullable } = shape(given, root);
-  if (nullable || (kind !== 'flag' && kind !== 'choice') || (schema.enum?.length ?? 0) > MOST_CHOICES) {
+  if (nullable || (kind !== 'flag' && kind !== 'choice') || (schema.enum?.length ?? 0) > MAX_CHOICES) {
     return null;
   }
   return kind === 'flag'

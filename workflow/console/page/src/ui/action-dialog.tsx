@@ -7,7 +7,7 @@ import { Dialog } from './dialog';
 import { ProblemNotice } from './notice';
 
 /** The debounce delay before a dry run. */
-const REST_MS = 250;
+const DEBOUNCE_MS = 250;
 
 /** One attempt of an action. All attempts of a dialog share an idempotency key. */
 export interface Try {
@@ -70,7 +70,7 @@ export function ActionDialog<T extends { command: string }>(props: Props<T>): JS
           setProblem(problemOf(thrown));
         }
       }
-    }, asked.current ? REST_MS : 0);
+    }, asked.current ? DEBOUNCE_MS : 0);
     asked.current = true;
     return () => {
       over = true;

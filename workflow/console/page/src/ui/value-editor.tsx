@@ -17,7 +17,7 @@ const NOTHING: Edited = { json: null, problem: 'Enter a JSON value, or null for 
  * Returns an editor's initial state.
  * @param optional whether the value may be empty if there is no schema
  */
-export function editedBegin(schema: Schema | null, optional = false): Edited {
+export function initialEdit(schema: Schema | null, optional = false): Edited {
   return schema !== null ? edited(schema, emptyDraft(schema, schema)) : optional ? { json: 'null', problem: '' } : NOTHING;
 }
 
@@ -78,7 +78,7 @@ export function ValueEditor({
             const typed = event.currentTarget.value;
             setText(typed);
             if (typed.trim() === '') {
-              onChange(editedBegin(null, optional));
+              onChange(initialEdit(null, optional));
               return;
             }
             const problem = jsonProblem(typed);

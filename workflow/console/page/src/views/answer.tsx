@@ -3,15 +3,15 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { newKey, type Problem, problemOf, send } from '../api/client';
 import type { RunDetail } from '../api/types';
 import { answersOf, type Draft, draftJson } from '../model/schema';
-import { useMayAct, useMeant, useMoreOfTypes, useTypes } from '../session';
+import { useMayAct, useExpectedRun, useTypeRefresh, useTypes } from '../session';
 import { announce } from '../ui/announce';
 import { ProblemNotice } from '../ui/notice';
 import { Text } from '../ui/text';
-import { Meanwhile } from './meanwhile';
+import { ConflictNotice } from './conflict';
 import { schemaOf } from './run-actions';
 
 /** New buttons ignore clicks for this long, to prevent accidental and double clicks. */
-const SETTLES_MS = 300;
+const CLICK_GUARD_MS = 300;
 
 /**
  * Shows a button for each possible value of the awaited signal. There is no confirmation, so each
@@ -25,7 +25,7 @@ export function Answer({ run, onOther, onDone }: { run: RunDetail; onOther: () =
   const name = doing?.kind === 'signal' ? doing.name : doing !== undefined && signals.length === 1 ? signals[0]!.name : undefined;
   const signal = signals.find(one => one.name === name);
   const schema = schemaOf(signal);
-  useMoreOfTypes(name !== undefined && signal === undefined);
+  useTypeRefresh(name !== undefined && signal === undefined);
   const mayAct = useMayAct();
   return name === undefined || schema === null || !mayAct ? null : (
     <Choices key={run.run + ' ' + name + ' ' + (doing?.since ?? '')} run={run} name={name} schema={schema} onOther={onOther} onDone={onDone} />
@@ -53,10 +53,10 @@ function Choices({
   const [sent, setSent] = useState(0);
   const [settled, setSettled] = useState(false);
   const key = useRef(newKey());
-  const meant = useMeant();
+  const meant = useExpectedRun();
   useEffect(() => {
     setSettled(false);
-    const timer = setTimeout(() => setSettled(true), SETTLES_MS);
+    const timer = setTimeout(() => setSettled(true), CLICK_GUARD_MS);
     return () => clearTimeout(timer);
   }, [sent]);
   if (answers === null) {
@@ -116,7 +116,7 @@ function Choices({
         Other value…
       </button>
       <ProblemNotice problem={problem} />
-      {problem?.code === 'RUN_ENDED' && <Meanwhile run={run} onClose={onDone} />}
+      {problem?.code === 'RUN_ENDED' && <ConflictNotice run={run} onClose={onDone} />}
     </div>
   );
 }

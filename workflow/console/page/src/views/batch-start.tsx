@@ -7,7 +7,7 @@ import { count, counted } from '../model/text';
 import { address, go } from '../router';
 import { AfterTypes, useTypes } from '../session';
 import { ActionDialog, type Try } from '../ui/action-dialog';
-import { type Edited, editedBegin, ValueEditor } from '../ui/value-editor';
+import { type Edited, initialEdit, ValueEditor } from '../ui/value-editor';
 import { NameField, onlyName, schemaOf } from './run-actions';
 
 /** The selection: run numbers by workflow ID, or all runs that match the filter, including those on other pages. */
@@ -75,7 +75,7 @@ function BatchDialog({
   const [reason, setReason] = useState('');
   const [anew, setAnew] = useState(false);
   const [signal, setSignal] = useState(onlyName(handlers));
-  const [value, setValue] = useState<Edited>(editedBegin(schemaOf(handlers.find(one => one.name === signal))));
+  const [value, setValue] = useState<Edited>(initialEdit(schemaOf(handlers.find(one => one.name === signal))));
   const [plan, setPlan] = useState<Batch | null>(null);
   const asOf = useRef<string | undefined>(undefined);
   const schema = schemaOf(handlers.find(one => one.name === signal));
@@ -149,7 +149,7 @@ function BatchDialog({
             name={signal}
             onChange={name => {
               setSignal(name);
-              setValue(editedBegin(schemaOf(handlers.find(one => one.name === name))));
+              setValue(initialEdit(schemaOf(handlers.find(one => one.name === name))));
             }}
           />
           {signal !== '' && <ValueEditor key={signal} schema={schema} value={value} onChange={setValue} />}

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { Status } from '../api/types';
-import { type Filter, sinceMs, TROUBLE_SECONDS } from '../model/filter';
+import { type Filter, sinceMs, STUCK_SECONDS } from '../model/filter';
 import { useTypes } from '../session';
 import { STATUSES, statusName } from '../ui/status';
 import { Text } from '../ui/text';
@@ -23,7 +23,7 @@ interface Props {
 /** The filter controls of the run list. */
 export function FilterBar(props: Props): JSX.Element {
   const { filter, onChange } = props;
-  const [rarer, setRarer] = useState(isRare(filter));
+  const [rarer, setRarer] = useState(hasAdvancedCondition(filter));
   // On narrow screens, most conditions are collapsed.
   const [shown, setShown] = useState(false);
   return (
@@ -37,8 +37,8 @@ export function FilterBar(props: Props): JSX.Element {
         Search and filter
       </button>
       <div class={shown ? 'line' : 'line wide-only'}>
-        <Typed label="ID or value contains" name="text" {...props} />
-        <Typed label="Error contains" name="failure" {...props} />
+        <DebouncedInput label="ID or value contains" name="text" {...props} />
+        <DebouncedInput label="Error contains" name="failure" {...props} />
         <TypeChoice {...props} />
         <Range label="Started" from="startedFrom" before="startedBefore" {...props} />
         <Range label="Ended" from="endedFrom" before="endedBefore" {...props} />
@@ -50,7 +50,7 @@ export function FilterBar(props: Props): JSX.Element {
               <input
                 type="checkbox"
                 checked={filter.stuckSeconds !== ''}
-                onChange={event => onChange({ stuckSeconds: event.currentTarget.checked ? TROUBLE_SECONDS : '' })}
+                onChange={event => onChange({ stuckSeconds: event.currentTarget.checked ? STUCK_SECONDS : '' })}
               />
               No progress for a minute
             </label>
@@ -115,7 +115,7 @@ export function FilterBar(props: Props): JSX.Element {
 }
 
 /** Whether the filter uses an advanced condition. */
-function isRare(filter: Filter): boolean {
+function hasAdvancedCondition(filter: Filter): boolean {
   return filter.stuckSeconds + filter.diverged + filter.earlier + filter.changed + filter.unchanged !== '';
 }
 
@@ -145,7 +145,7 @@ function Removable({ onRemove, children }: { onRemove: () => void; children: pre
 }
 
 /** An input that searches when the user pauses typing. */
-function Typed({ filter, onChange, name, label }: Props & { name: 'text' | 'failure'; label: string }): JSX.Element {
+function DebouncedInput({ filter, onChange, name, label }: Props & { name: 'text' | 'failure'; label: string }): JSX.Element {
   const present = filter[name];
   const [text, setText] = useState(present);
   useEffect(() => setText(present), [present]);
@@ -254,8 +254,8 @@ function Range({
       </select>
       {(own || ranged) && (
         <>
-          <Moment label={label + ' from'} at={begin} onChange={at => change({ [from]: at })} />
-          <Moment label={label + ' before'} at={filter[before]} onChange={at => change({ [before]: at })} />
+          <TimeInput label={label + ' from'} at={begin} onChange={at => change({ [from]: at })} />
+          <TimeInput label={label + ' before'} at={filter[before]} onChange={at => change({ [before]: at })} />
         </>
       )}
     </>
@@ -263,7 +263,7 @@ function Range({
 }
 
 /** A time input in the user's zone. The URL stores the instant. */
-export function Moment({ label, at, onChange }: { label: string; at: string; onChange: (at: string) => void }): JSX.Element {
+export function TimeInput({ label, at, onChange }: { label: string; at: string; onChange: (at: string) => void }): JSX.Element {
   const time = Date.parse(at);
   const local = Number.isNaN(time) ? '' : new Date(time - new Date(time).getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
   return (

@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import { useEffect, useId, useState } from 'preact/hooks';
 import { get } from '../api/client';
 import type { Run, RunPage } from '../api/types';
-import { runMeant } from '../model/runs';
+import { uniqueIdMatch } from '../model/runs';
 import { address, go } from '../router';
 import { ListedStatus } from '../ui/status';
 import { Text } from '../ui/text';
@@ -61,7 +61,7 @@ export function FindRun({ input }: { input: { current: HTMLInputElement | null }
       leave(address(['run', part]));
     } catch {
       const found = await get<RunPage>(['runs'], { text: part, newest: true, limit: 50 }).catch(() => null);
-      const only = found === null ? undefined : runMeant(found, part);
+      const only = found === null ? undefined : uniqueIdMatch(found, part);
       leave(only === undefined ? address(['runs'], { text: part }) : address(['run', only.workflow]));
     }
   };

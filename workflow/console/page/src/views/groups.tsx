@@ -12,7 +12,7 @@ interface Props {
   onChange: (changed: Partial<Filter>) => void;
 }
 
-const SHARE = new Intl.NumberFormat('en', { style: 'percent', maximumFractionDigits: 1 });
+const PAUSE_FACTOR = new Intl.NumberFormat('en', { style: 'percent', maximumFractionDigits: 1 });
 
 /** Groups the listed runs, for example by customer or version. */
 export function Groups({ groups, filter, onChange }: Props): JSX.Element | null {
@@ -61,7 +61,7 @@ export function Groups({ groups, filter, onChange }: Props): JSX.Element | null 
               <td class="right open">{count(group.open)}</td>
               <td class={'right' + (group.failed > 0 ? ' bad-text' : '')}>
                 {count(group.failed)}
-                {group.failed > 0 && ' (' + SHARE.format(group.failed / group.runs) + ')'}
+                {group.failed > 0 && ' (' + PAUSE_FACTOR.format(group.failed / group.runs) + ')'}
               </td>
               <td class="right">{group.tookMs === null || group.tookMs === undefined ? '–' : duration(group.tookMs)}</td>
             </tr>

@@ -5,7 +5,7 @@ import { useEvent, useTopic } from '../api/live';
 import { useLoad } from '../api/load';
 import type { Activity, Cluster, Node, QueueList, Statistics, Status, TaskList } from '../api/types';
 import { withSecond } from '../model/activity';
-import { TROUBLE_SECONDS } from '../model/filter';
+import { STUCK_SECONDS } from '../model/filter';
 import { healthOf, unservedTasks } from '../model/health';
 import { briefError, bytes, count, counted } from '../model/text';
 import { duration } from '../model/time';
@@ -19,13 +19,13 @@ import { StatusBadge, STATUSES } from '../ui/status';
 import { Text } from '../ui/text';
 import { Time } from '../ui/time';
 import { DoingBrief } from './doing';
-import { failedSince, Needed } from './needed';
-import { useFollowed } from './queues';
+import { failedSince, RunsNeedingAttention } from './attention';
+import { usePolling } from './queues';
 
 /** Clock skew above this is highlighted, because it delays timers. Nodes warn only of much larger skew. */
-const CLOCK_MS = 500;
+const MAX_CLOCK_SKEW_MS = 500;
 const TASKS_INTERVAL_MS = 10_000;
-const LITTLE_DISK = 2 * 1024 ** 3;
+const LOW_DISK_BYTES = 2 * 1024 ** 3;
 
 export function Overview(): JSX.Element {
   const cluster = useTopic('cluster');
@@ -68,7 +68,7 @@ function Health({ cluster, statistics }: { cluster: Cluster; statistics: Statist
   const blocked = cluster.nodes.filter(node => node.blockedRuns > 0);
   const stuck = statistics?.oldestStuck ?? null;
   const failed = statistics?.failedLately ?? 0;
-  const tasks = useFollowed('tasks', signal => get<TaskList>(['tasks'], {}, signal), TASKS_INTERVAL_MS).data;
+  const tasks = usePolling('tasks', signal => get<TaskList>(['tasks'], {}, signal), TASKS_INTERVAL_MS).data;
   const health = healthOf(cluster, statistics, tasks);
   return (
     <section class={'health ' + health} aria-label="Health">
@@ -96,7 +96,7 @@ function Health({ cluster, statistics }: { cluster: Cluster; statistics: Statist
         <ul class="plain">
           {away.map(node => (
             <li key={'away ' + node.node}>
-              <Away node={node} cluster={cluster} />
+              <UnreachableNode node={node} cluster={cluster} />
             </li>
           ))}
           {warnings.map(({ node, text }) => (
@@ -136,7 +136,7 @@ function Health({ cluster, statistics }: { cluster: Cluster; statistics: Statist
           )}
           {stuck !== null && statistics !== null && (
             <li>
-              <a href={address(['runs'], { status: 'RUNNING', stuckSeconds: TROUBLE_SECONDS })}>{counted(statistics.troubled, 'run')}</a> stuck,
+              <a href={address(['runs'], { status: 'RUNNING', stuckSeconds: STUCK_SECONDS })}>{counted(statistics.troubled, 'run')}</a> stuck,
               oldest{' '}
               <a href={address(['run', stuck.workflow])}>
                 <Text value={stuck.workflow} max={80} />
@@ -147,18 +147,18 @@ function Health({ cluster, statistics }: { cluster: Cluster; statistics: Statist
           )}
         </ul>
       )}
-      <HeldQueues started={statistics?.total ?? 0} />
-      {statistics !== null && (failed > 0 || stuck !== null) && <Needed statistics={statistics} since={anHourAgo()} />}
+      <PausedQueues started={statistics?.total ?? 0} />
+      {statistics !== null && (failed > 0 || stuck !== null) && <RunsNeedingAttention statistics={statistics} since={anHourAgo()} />}
     </section>
   );
 }
 
-const QUEUES_SOONEST_MS = 5_000;
+const QUEUES_REFRESH_MS = 5_000;
 
 /** Points out queues that an operator may have paused and forgotten. */
-function HeldQueues({ started }: { started: number }): JSX.Element | null {
+function PausedQueues({ started }: { started: number }): JSX.Element | null {
   // Older clusters have no queues, and reject this request.
-  const loaded = useLoad('held queues', signal => get<QueueList>(['queues'], {}, signal), started, QUEUES_SOONEST_MS);
+  const loaded = useLoad('held queues', signal => get<QueueList>(['queues'], {}, signal), started, QUEUES_REFRESH_MS);
   const held = (loaded.data?.queues ?? []).filter(queue => queue.paused && queue.waiting > 0);
   return held.length === 0 ? null : (
     <ul class="plain">
@@ -183,7 +183,7 @@ function HeldQueues({ started }: { started: number }): JSX.Element | null {
 const SHOWN_ERRORS = 3;
 
 /** Explains the impact of an unreachable node, and the remedy. */
-function Away({ node, cluster }: { node: Node; cluster: Cluster }): JSX.Element {
+function UnreachableNode({ node, cluster }: { node: Node; cluster: Cluster }): JSX.Element {
   const present = cluster.nodes.filter(one => one.reachable);
   return (
     <>
@@ -327,14 +327,14 @@ function NodeRow({ node, withLabels }: { node: Node; withLabels: boolean }): JSX
         <>
           <td class="right">{node.share === undefined ? '–' : Math.round(100 * node.share) + ' %'}</td>
           <td class="right">{node.lag === 0 ? '–' : counted(node.lag, 'entry', 'entries')}</td>
-          <td class={'right' + (Math.abs(clock ?? 0) > CLOCK_MS ? ' bad-text' : '')}>
+          <td class={'right' + (Math.abs(clock ?? 0) > MAX_CLOCK_SKEW_MS ? ' bad-text' : '')}>
             {clock === null || clock === undefined
               ? '–'
               : Math.abs(clock) < 20
                 ? 'none'
                 : duration(Math.abs(clock)) + (clock > 0 ? ' ahead' : ' behind')}
           </td>
-          <td class={'right' + (disk !== null && disk !== undefined && disk < LITTLE_DISK ? ' bad-text' : '')}>
+          <td class={'right' + (disk !== null && disk !== undefined && disk < LOW_DISK_BYTES ? ' bad-text' : '')}>
             {disk === null || disk === undefined ? '–' : bytes(disk)}
           </td>
           <td class="right">{count(node.openRuns)}</td>

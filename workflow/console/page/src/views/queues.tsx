@@ -4,7 +4,7 @@ import { get } from '../api/client';
 import { useConnection } from '../api/live';
 import { type Loaded, useLoad } from '../api/load';
 import type { Queue, QueueList } from '../api/types';
-import { limitsInWords, remembered, type Sample } from '../model/queue';
+import { limitsInWords, withSample, type Sample } from '../model/queue';
 import { count, counted, rate } from '../model/text';
 import { address, type Route } from '../router';
 import { useMayAct } from '../session';
@@ -14,10 +14,10 @@ import { Text } from '../ui/text';
 import { Time, Took, useNow } from '../ui/time';
 import { type QueueChange, QueueDialog, LimitsDialog } from './queue-actions';
 
-const FOLLOW_MS = 2_000;
+const REFRESH_MS = 2_000;
 
 /** Polls data that changes constantly, while it is displayed. */
-export function useFollowed<T>(key: string, load: (signal: AbortSignal) => Promise<T>, intervalMs = FOLLOW_MS): Loaded<T> {
+export function usePolling<T>(key: string, load: (signal: AbortSignal) => Promise<T>, intervalMs = REFRESH_MS): Loaded<T> {
   const now = useNow(useConnection() !== 'live');
   return useLoad(key, load, now, intervalMs);
 }
@@ -27,13 +27,13 @@ function useSamples(queue: Queue | null): Sample[] {
   const seen = useRef<{ last: Queue | null; samples: Sample[] }>({ last: null, samples: [] });
   const { last, samples } = seen.current;
   if (queue !== null && queue !== last) {
-    seen.current = { last: queue, samples: remembered(queue.queue === last?.queue ? samples : [], queue) };
+    seen.current = { last: queue, samples: withSample(queue.queue === last?.queue ? samples : [], queue) };
   }
   return seen.current.samples;
 }
 
 export function Queues(): JSX.Element {
-  const list = useFollowed('queues', signal => get<QueueList>(['queues'], {}, signal));
+  const list = usePolling('queues', signal => get<QueueList>(['queues'], {}, signal));
   const mayAct = useMayAct();
   const [creating, setCreating] = useState(false);
   return (
@@ -85,7 +85,7 @@ export function Queues(): JSX.Element {
                   <td class="right">{queue.waiting === 0 ? <span class="none">–</span> : count(queue.waiting)}</td>
                   <td>{queue.oldestAt === null ? <span class="none">–</span> : <Took from={queue.oldestAt} to={null} />}</td>
                   <td>
-                    <Places queue={queue} />
+                    <Permits queue={queue} />
                   </td>
                   <td class="right">{rate(queue.begunPerSecond)}</td>
                   <td class="wide muted">{limitsInWords(queue.limits)}</td>
@@ -108,7 +108,7 @@ function State({ queue }: { queue: Queue }): JSX.Element | null {
 }
 
 /** Shows the permits in use, and the limit. */
-function Places({ queue }: { queue: Queue }): JSX.Element {
+function Permits({ queue }: { queue: Queue }): JSX.Element {
   const most = queue.limits.running ?? 0;
   return (
     <span class="places-taken">
@@ -125,7 +125,7 @@ function Places({ queue }: { queue: Queue }): JSX.Element {
 
 export function QueueView({ route }: { route: Route }): JSX.Element {
   const name = route.path[1] ?? '';
-  const loaded = useFollowed('queue ' + name, signal => get<Queue>(['queues', name], {}, signal));
+  const loaded = usePolling('queue ' + name, signal => get<Queue>(['queues', name], {}, signal));
   const mayAct = useMayAct();
   const [open, setOpen] = useState<{ change: QueueChange | 'limits'; queue: Queue } | null>(null);
   const [at, setAt] = useState<number | null>(null);
@@ -144,7 +144,7 @@ export function QueueView({ route }: { route: Route }): JSX.Element {
     loaded.reload();
   };
   const chart = (label: string, tone: string, unit: string, points: number[]): JSX.Element => (
-    <Spark label={label} tone={tone} unit={unit} points={points} stepSeconds={FOLLOW_MS / 1_000} at={at} onPoint={setAt} />
+    <Spark label={label} tone={tone} unit={unit} points={points} stepSeconds={REFRESH_MS / 1_000} at={at} onPoint={setAt} />
   );
   return (
     <main class="queue">
@@ -197,7 +197,7 @@ export function QueueView({ route }: { route: Route }): JSX.Element {
   );
 }
 
-const USUAL_PRIORITY = 5;
+const DEFAULT_PRIORITY = 5;
 
 type Entry = NonNullable<Queue['places']>[number] & { priority?: number };
 
@@ -219,7 +219,7 @@ function Entries({ entries, total, none }: { entries: Entry[]; total: number; no
               </td>
               <td>{entry.effect !== '' && <Text value={entry.effect} max={60} />}</td>
               <td class="muted">{entry.key !== '' && <Text value={entry.key} max={60} />}</td>
-              {entry.priority !== undefined && <td class="muted">{entry.priority !== USUAL_PRIORITY && 'priority ' + entry.priority}</td>}
+              {entry.priority !== undefined && <td class="muted">{entry.priority !== DEFAULT_PRIORITY && 'priority ' + entry.priority}</td>}
               <td class="right">
                 <Took from={entry.since} to={null} />
               </td>

@@ -5,12 +5,12 @@ import { useLoad } from '../api/load';
 import type { Restarted, Run, Timeline } from '../api/types';
 import { labelOf, type Row, rowsOf } from '../model/rows';
 import { count, counted } from '../model/text';
-import { useMeant } from '../session';
+import { useExpectedRun } from '../session';
 import { ActionDialog, type Try } from '../ui/action-dialog';
 import { announce } from '../ui/announce';
 import { Loading } from '../ui/notice';
 import { Text } from '../ui/text';
-import { Meanwhile } from './meanwhile';
+import { ConflictNotice } from './conflict';
 
 /** Returns the main branch's finished steps, which are the possible restart points. */
 function stepsOf(timeline: Timeline): Row[] {
@@ -46,7 +46,7 @@ function places(steps: Row[], kept: number | null): Shown[] {
 export function RestartDialog({ run, position, onClose }: { run: Run; position: number | null; onClose: () => void }): JSX.Element {
   const [chosen, setKept] = useState(position);
   const [plan, setPlan] = useState<Restarted['restart'] | null>(null);
-  const meant = useMeant();
+  const meant = useExpectedRun();
   const timeline = useLoad(run.workflow, signal =>
     get<Timeline>(['runs', run.workflow, 'timeline'], { run: run.run, limit: 5_000 }, signal),
   );
@@ -75,7 +75,7 @@ export function RestartDialog({ run, position, onClose }: { run: Run; position: 
         onClose();
       }}
       onClose={onClose}
-      meanwhile={<Meanwhile run={run} onClose={onClose} />}
+      meanwhile={<ConflictNotice run={run} onClose={onClose} />}
     >
       <p class="muted">This creates a new run with the same ID. Kept steps are not executed again.</p>
       <div class="restart">

@@ -5,14 +5,14 @@ import type { Answered, Done, Handler, Run, RunDetail, WorkflowType } from '../a
 import type { Schema } from '../model/schema';
 import { cut } from '../model/text';
 import { address, go } from '../router';
-import { useMeant, useTypes } from '../session';
+import { useExpectedRun, useTypes } from '../session';
 import { ActionDialog, type Try } from '../ui/action-dialog';
 import { announce } from '../ui/announce';
 import { Text } from '../ui/text';
 import { Value } from '../ui/value';
-import { type Edited, editedBegin, ValueEditor } from '../ui/value-editor';
+import { type Edited, initialEdit, ValueEditor } from '../ui/value-editor';
 import { inWords } from './doing';
-import { Meanwhile } from './meanwhile';
+import { ConflictNotice } from './conflict';
 
 const REASON_CHARS = 200;
 
@@ -46,12 +46,12 @@ export function MessageDialog({ run, message, onClose }: { run: Run; message: Me
   const [name, setName] = useState(awaited ?? onlyName(known));
   const handler = known.find(one => one.name === name);
   const query = message === 'query';
-  const [value, setValue] = useState<Edited>(editedBegin(schemaOf(handler), query));
+  const [value, setValue] = useState<Edited>(initialEdit(schemaOf(handler), query));
   const [answer, setAnswer] = useState<string | null>(null);
-  const meant = useMeant();
+  const meant = useExpectedRun();
   const choose = (chosen: string): void => {
     setName(chosen);
-    setValue(editedBegin(schemaOf(known.find(one => one.name === chosen)), query));
+    setValue(initialEdit(schemaOf(known.find(one => one.name === chosen)), query));
     setAnswer(null);
   };
   const path = ['runs', run.workflow, PATHS[message], name];
@@ -78,7 +78,7 @@ export function MessageDialog({ run, message, onClose }: { run: Run; message: Me
         }
       }}
       onClose={onClose}
-      meanwhile={<Meanwhile run={run} onClose={onClose} />}
+      meanwhile={<ConflictNotice run={run} onClose={onClose} />}
     >
       <p class="muted">{EXPLAINED[message]}</p>
       <NameField message={message} known={known} name={name} onChange={choose} />
@@ -146,7 +146,7 @@ export function NameField({
 /** Cancels or terminates a run. The reason defaults to its current activity. */
 export function EndDialog({ run, how, onClose }: { run: Run; how: 'cancel' | 'terminate'; onClose: () => void }): JSX.Element {
   const [reason, setReason] = useState(() => (run.activity === null || run.activity === undefined ? '' : cut(inWords(run.activity), REASON_CHARS)));
-  const meant = useMeant();
+  const meant = useExpectedRun();
   const cancel = how === 'cancel';
   return (
     <ActionDialog<Done>
@@ -169,7 +169,7 @@ export function EndDialog({ run, how, onClose }: { run: Run; how: 'cancel' | 'te
         onClose();
       }}
       onClose={onClose}
-      meanwhile={<Meanwhile run={run} onClose={onClose} />}
+      meanwhile={<ConflictNotice run={run} onClose={onClose} />}
     >
       <p>
         {cancel

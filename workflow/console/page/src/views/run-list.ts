@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import { get, type Problem, problemOf } from '../api/client';
-import { useFound } from '../api/found';
+import { useStreamingSearch } from '../api/found';
 import { useTopic } from '../api/live';
 import { useLoad } from '../api/load';
 import type { Run, RunPage } from '../api/types';
@@ -9,7 +9,7 @@ import { useTypes } from '../session';
 
 const PAGE = 100;
 /** The minimum refresh interval. */
-const FOLLOW_MS = 2_000;
+const REFRESH_MS = 2_000;
 
 export interface RunList {
   /** Null until the first response. */
@@ -39,7 +39,7 @@ export function useRuns(key: string, filter: Filter): RunList {
   const types = useTypes();
   const searchable = new Set(types.flatMap(type => type.searchable ?? []));
   const search = filter.unchanged !== '' || filter.where.some(condition => !searchable.has(subjectOf(condition)));
-  const found = useFound(search ? key : null, () => toParameters(filter, Date.now()), PAGE);
+  const found = useStreamingSearch(search ? key : null, () => toParameters(filter, Date.now()), PAGE);
   const pages = usePages(key, filter, search);
   if (!search) {
     return pages;
@@ -65,7 +65,7 @@ function usePages(key: string, filter: Filter, off: boolean): RunList {
     off ? 'off' : key,
     signal => (off ? Promise.resolve(null) : load(signal)),
     off || statistics === null ? 0 : JSON.stringify([statistics.counts, statistics.index.ready]),
-    FOLLOW_MS,
+    REFRESH_MS,
   );
   const [below, setBelow] = useState<{ key: string; pages: RunPage[] }>({ key, pages: [] });
   const [busy, setBusy] = useState(false);

@@ -5,7 +5,7 @@ import { useEvent } from '../api/live';
 import { useLoad } from '../api/load';
 import type { ReplicaList, Run, RunChange, RunDetail, RunPage, Timeline, ValueText } from '../api/types';
 import { blockageOf } from '../model/blocked';
-import { talks } from '../model/conversation';
+import { hasModelCalls } from '../model/conversation';
 import { earlierRun, isLatest } from '../model/runs';
 import { count, counted } from '../model/text';
 import { address, type Route } from '../router';
@@ -36,7 +36,7 @@ const TABS = ['timeline', 'conversation', 'variables', 'values', 'replicas', 'jo
 type Tab = (typeof TABS)[number];
 
 /** The types whose runs call models. */
-const TALKING = new Set<string>();
+const AGENT_TYPES = new Set<string>();
 
 export function RunView({ route }: { route: Route }): JSX.Element {
   const id = route.path[1] ?? '';
@@ -54,7 +54,7 @@ export function RunView({ route }: { route: Route }): JSX.Element {
   const replicas = useLoad('replicas ' + id, signal => get<ReplicaList>(['runs', id, 'replicas'], {}, signal), version);
   const [opened, setOpened] = useState<Opened | null>(null);
   // Once one run has called a model, assume that all runs of its type do.
-  const [, setTalking] = useState(false);
+  const [, setIsAgent] = useState(false);
   const close = (): void => {
     setOpened(null);
     run.reload();
@@ -65,7 +65,7 @@ export function RunView({ route }: { route: Route }): JSX.Element {
         {run.problem === null ? (
           <Loading lines={6} />
         ) : run.problem.status === 404 ? (
-          <Gone id={id} number={number} />
+          <RunNotFound id={id} number={number} />
         ) : (
           <ProblemNotice problem={run.problem} onRetry={run.reload} />
         )}
@@ -132,7 +132,7 @@ export function RunView({ route }: { route: Route }): JSX.Element {
       )}
       <RunNotes run={detail} blockage={blockage} />
       <nav class="tabs" aria-label="Run details">
-        {TABS.filter(one => one !== 'conversation' || one === tab || TALKING.has(detail.type)).map(one => (
+        {TABS.filter(one => one !== 'conversation' || one === tab || AGENT_TYPES.has(detail.type)).map(one => (
           <a key={one} href={to(one)} aria-current={one === tab ? 'page' : undefined}>
             {tabs[one]}
           </a>
@@ -143,9 +143,9 @@ export function RunView({ route }: { route: Route }): JSX.Element {
           run={detail}
           version={version}
           onRestart={position => open({ kind: 'restart', position })}
-          onTalk={() => {
-            TALKING.add(detail.type);
-            setTalking(true);
+          onModelCall={() => {
+            AGENT_TYPES.add(detail.type);
+            setIsAgent(true);
           }}
         />
       )}
@@ -177,7 +177,7 @@ export function RunView({ route }: { route: Route }): JSX.Element {
 }
 
 /** The page for a run that was deleted or never existed. */
-function Gone({ id, number }: { id: string; number: string }): JSX.Element {
+function RunNotFound({ id, number }: { id: string; number: string }): JSX.Element {
   const alike = useLoad('like ' + id, signal => get<RunPage>(['runs'], { text: id, newest: true, limit: 5 }, signal));
   const runs = alike.data?.runs ?? [];
   return (
@@ -329,23 +329,23 @@ function TimelineTab({
   run,
   version,
   onRestart,
-  onTalk,
+  onModelCall,
 }: {
   run: RunDetail;
   version: number;
   onRestart: (position: number) => void;
   /** Called when the run is found to call models. */
-  onTalk: () => void;
+  onModelCall: () => void;
 }): JSX.Element {
   const timeline = useLoad(
     'timeline ' + run.run,
     signal => get<Timeline>(['runs', run.workflow, 'timeline'], { run: earlierRun(run) }, signal),
     version,
   );
-  const talking = timeline.data !== null && talks(timeline.data.bars);
+  const talking = timeline.data !== null && hasModelCalls(timeline.data.bars);
   useEffect(() => {
     if (talking) {
-      onTalk();
+      onModelCall();
     }
   }, [talking]);
   if (timeline.data === null) {

@@ -151,14 +151,14 @@ interface TableProps {
 }
 
 /** The maximum number of columns for searchable values. */
-const MOST_VALUES = 5;
+const MAX_VALUE_COLUMNS = 5;
 
 function RunTable({ runs, filter, chosen, total, onChoose, onSort, onValue, onOpen }: TableProps): JSX.Element {
-  const names = [...new Set(runs.flatMap(run => Object.keys(run.values ?? {})))].slice(0, MOST_VALUES);
+  const names = [...new Set(runs.flatMap(run => Object.keys(run.values ?? {})))].slice(0, MAX_VALUE_COLUMNS);
   const all = chosen === 'matching';
   const newest = new Map(runs.filter(isNewest).map(run => [run.workflow, run.run]));
   const whole = all || (newest.size > 0 && [...newest.keys()].every(id => chosen.has(id)));
-  const held = useHeld(runs, JSON.stringify(filter));
+  const held = useFrozenOrder(runs, JSON.stringify(filter));
   const toggle = (run: Run): void => {
     const changed = new Map(all ? newest : chosen);
     if (!changed.delete(run.workflow)) {
@@ -315,7 +315,7 @@ function Sorted(props: { name: string; label: string; title?: string; sort: stri
  * Freezes the row order while the pointer is over the list, to prevent misclicks. The rows'
  * contents still update.
  */
-function useHeld(runs: Run[], key: string): { runs: Run[]; waiting: number; hold: () => void; release: () => void; show: () => void } {
+function useFrozenOrder(runs: Run[], key: string): { runs: Run[]; waiting: number; hold: () => void; release: () => void; show: () => void } {
   const [held, setHeld] = useState<{ key: string; order: number[] } | null>(null);
   const order = held?.key === key ? held.order : null;
   const newest = useRef(runs);

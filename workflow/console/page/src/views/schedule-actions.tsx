@@ -5,13 +5,13 @@ import type { Backfilled, Done, Overlap, Schedule, ValueText } from '../api/type
 import type { Schema } from '../model/schema';
 import { count } from '../model/text';
 import { address, go } from '../router';
-import { useSeen, useTypes } from '../session';
+import { useExpectedRevision, useTypes } from '../session';
 import { ActionDialog, type Try } from '../ui/action-dialog';
 import { announce } from '../ui/announce';
 import { Text } from '../ui/text';
 import { Time } from '../ui/time';
-import { type Edited, editedBegin, ValueEditor } from '../ui/value-editor';
-import { Moment } from './filter-bar';
+import { type Edited, initialEdit, ValueEditor } from '../ui/value-editor';
+import { TimeInput } from './filter-bar';
 
 export type Change = 'pause' | 'resume' | 'trigger' | 'backfill' | 'delete';
 
@@ -46,7 +46,7 @@ const CHANGES: Record<Change, { title: string; explained: string; confirm: strin
 /** Confirms an action on a schedule. It is rejected if the schedule has changed since it was displayed. */
 export function ChangeDialog({ change, schedule, onClose }: { change: Change; schedule: Schedule; onClose: () => void }): JSX.Element {
   const id = schedule.schedule;
-  const revision = useSeen()(schedule);
+  const revision = useExpectedRevision()(schedule);
   const known = CHANGES[change];
   const [from, setFrom] = useState('');
   const [before, setBefore] = useState(() => new Date().toISOString());
@@ -83,10 +83,10 @@ export function ChangeDialog({ change, schedule, onClose }: { change: Change; sc
       {backfill && (
         <>
           <label class="field">
-            From <Moment label="From" at={from} onChange={setFrom} />
+            From <TimeInput label="From" at={from} onChange={setFrom} />
           </label>
           <label class="field">
-            To <Moment label="To" at={before} onChange={setBefore} />
+            To <TimeInput label="To" at={before} onChange={setBefore} />
           </label>
           {times.length > 0 && (
             <p class="muted">
@@ -109,7 +109,7 @@ const HOUR_MS = 60 * MINUTE_MS;
  */
 export function ScheduleDialog({ schedule, onClose }: { schedule?: Schedule & { input?: ValueText }; onClose: () => void }): JSX.Element {
   const types = useTypes();
-  const seen = useSeen();
+  const seen = useExpectedRevision();
   const schemaOf = (name: string): Schema | null => (types.find(one => one.type === name)?.input as Schema | null | undefined) ?? null;
   const [id, setId] = useState(schedule?.schedule ?? '');
   const [type, setType] = useState(schedule?.type ?? types[0]?.type ?? '');
@@ -122,7 +122,7 @@ export function ScheduleDialog({ schedule, onClose }: { schedule?: Schedule & { 
   const given = (name: string): string | undefined => (schedule?.type === name ? schedule.input?.text : undefined);
   const begin = (name: string): Edited => {
     const json = given(name);
-    return json === undefined ? editedBegin(schemaOf(name)) : { json, problem: '' };
+    return json === undefined ? initialEdit(schemaOf(name)) : { json, problem: '' };
   };
   const [input, setInput] = useState(begin(type));
   const everyMs = Math.round(Number(minutes) * MINUTE_MS);

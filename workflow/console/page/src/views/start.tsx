@@ -7,7 +7,7 @@ import { address, go } from '../router';
 import { useTypes } from '../session';
 import { ActionDialog, type Try } from '../ui/action-dialog';
 import { announce } from '../ui/announce';
-import { type Edited, editedBegin, ValueEditor } from '../ui/value-editor';
+import { type Edited, initialEdit, ValueEditor } from '../ui/value-editor';
 
 /** Starts a run, with a form for its input. */
 export function StartDialog({ onClose }: { onClose: () => void }): JSX.Element {
@@ -15,7 +15,7 @@ export function StartDialog({ onClose }: { onClose: () => void }): JSX.Element {
   const [type, setType] = useState(types[0]?.type ?? '');
   const schemaOf = (name: string): Schema | null => (types.find(one => one.type === name)?.input as Schema | null | undefined) ?? null;
   const [id, setId] = useState('');
-  const [input, setInput] = useState<Edited>(editedBegin(schemaOf(type)));
+  const [input, setInput] = useState<Edited>(initialEdit(schemaOf(type)));
   const body = jsonObject({ type: JSON.stringify(type), id: JSON.stringify(id), input: input.json ?? undefined });
   return (
     <ActionDialog<Done>
@@ -38,7 +38,7 @@ export function StartDialog({ onClose }: { onClose: () => void }): JSX.Element {
           onChange={event => {
             const chosen = event.currentTarget.value;
             setType(chosen);
-            setInput(editedBegin(schemaOf(chosen)));
+            setInput(initialEdit(schemaOf(chosen)));
           }}
         >
           {types.map(one => (

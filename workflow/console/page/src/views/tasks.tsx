@@ -7,11 +7,11 @@ import { duration } from '../model/time';
 import { address } from '../router';
 import { Empty, Loading, ProblemNotice } from '../ui/notice';
 import { Text } from '../ui/text';
-import { useFollowed } from './queues';
+import { usePolling } from './queues';
 
 /** Waiting and running tasks by name, and the connected workers. */
 export function Tasks(): JSX.Element {
-  const list = useFollowed('tasks', signal => get<TaskList>(['tasks'], {}, signal));
+  const list = usePolling('tasks', signal => get<TaskList>(['tasks'], {}, signal));
   return (
     <main>
       <div class="title">

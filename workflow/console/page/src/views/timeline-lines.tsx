@@ -169,7 +169,7 @@ interface LineProps {
 function Line({ row, top, axis, chosen, size, index, onChoose }: LineProps): JSX.Element {
   const parts = row.attempts.length > 0 ? row.attempts : [row];
   const took = duration(row.to - row.from);
-  const place = tookPlace(axis.x(row.from), axis.x(row.to));
+  const place = durationLabelPosition(axis.x(row.from), axis.x(row.to));
   return (
     <div
       id={'step-' + row.key}
@@ -214,7 +214,7 @@ function Line({ row, top, axis, chosen, size, index, onChoose }: LineProps): JSX
  * Places the duration label after the bar, or else before it. Null if neither fits, because a label
  * on the bar would look like a gap.
  */
-function tookPlace(from: number, to: number): { side: string; style: CSSProperties } | null {
+function durationLabelPosition(from: number, to: number): { side: string; style: CSSProperties } | null {
   if (to < 0.8) {
     return { side: 'after', style: { left: (to * 100).toFixed(3) + '%' } };
   }

@@ -3,9 +3,9 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { get } from '../api/client';
 import { useLoad } from '../api/load';
 import type { RunDetail, Timeline } from '../api/types';
-import { Axis, quietTimes, type Range } from '../model/axis';
+import { Axis, idleRanges, type Range } from '../model/axis';
 import { labelOf, type Row, rowsOf, worstFirst } from '../model/rows';
-import { withPresent } from '../model/present';
+import { withCurrentActivities } from '../model/present';
 import { earlierRun } from '../model/runs';
 import { count, counted } from '../model/text';
 import { duration } from '../model/time';
@@ -40,10 +40,10 @@ export function TimelineView({
   const now = useNow(!open);
   const from = Date.parse(timeline.from);
   const to = open ? Math.max(now, Date.parse(timeline.to)) : Date.parse(timeline.to);
-  const rows = useMemo(() => rowsOf(withPresent(timeline.bars, open ? run.doing : []), to), [timeline, run.doing, to]);
+  const rows = useMemo(() => rowsOf(withCurrentActivities(timeline.bars, open ? run.doing : []), to), [timeline, run.doing, to]);
   const [zoom, setZoom] = useState<Range | null>(null);
   const [chosen, setChosen] = useState<string | null>(null);
-  const gaps = useMemo(() => quietTimes(rows, from, to), [rows, from, to]);
+  const gaps = useMemo(() => idleRanges(rows, from, to), [rows, from, to]);
   const [squeezed, setSqueezed] = useState(true);
   const whole = new Axis(from, to, squeezed ? gaps : []);
   const axis = zoom === null ? whole : new Axis(zoom.from, zoom.to, squeezed ? gaps : []);
@@ -127,7 +127,7 @@ export function TimelineView({
       <Strip rows={rows} axis={whole} zoom={zoom} onZoom={setZoom} />
       <div class="panes">
         <Lines rows={shown} axis={axis} origin={from} ownerChanges={ownerChanges} chosen={chosen} onChoose={setChosen} onZoomBy={zoomBy} />
-        <Worst rows={shown} chosen={chosen} onChoose={setChosen} />
+        <RankedSteps rows={shown} chosen={chosen} onChoose={setChosen} />
       </div>
       {selected !== null && <BarDetail row={selected} run={run} onRestart={onRestart} onClose={() => setChosen(null)} />}
     </div>
@@ -153,7 +153,7 @@ function useFoundSteps(run: RunDetail, loaded: Timeline, wanted: string): Timeli
 const TYPING_MS = 200;
 const FIRST = 50;
 
-function Worst({ rows, chosen, onChoose }: { rows: Row[]; chosen: string | null; onChoose: (key: string) => void }): JSX.Element {
+function RankedSteps({ rows, chosen, onChoose }: { rows: Row[]; chosen: string | null; onChoose: (key: string) => void }): JSX.Element {
   const [all, setAll] = useState(false);
   const sorted = useMemo(() => worstFirst(rows), [rows]);
   const shown = all ? sorted : sorted.slice(0, FIRST);
@@ -180,7 +180,7 @@ function Worst({ rows, chosen, onChoose }: { rows: Row[]; chosen: string | null;
                   <span class={'dot ' + row.bar.kind + ' ' + row.bar.state} aria-hidden="true" />
                   <Text value={labelOf(row)} max={80} />
                 </button>
-                <Why row={row} />
+                <StepStatus row={row} />
               </td>
               <td class="right">{duration(row.to - row.from)}</td>
             </tr>
@@ -196,7 +196,7 @@ function Worst({ rows, chosen, onChoose }: { rows: Row[]; chosen: string | null;
   );
 }
 
-function Why({ row }: { row: Row }): JSX.Element | null {
+function StepStatus({ row }: { row: Row }): JSX.Element | null {
   const failed = row.attempts.filter(attempt => attempt.bar.state === 'failed').length;
   if (row.bar.state === 'failed') {
     return <span class="bad-text"> failed{failed > 1 && ' ' + failed + ' times'}</span>;

@@ -161,13 +161,13 @@ export class Cluster {
     if (!dryRun) {
       const outcomes: Outcome[] = runs.map(run => ({ workflow: run.workflow, outcome: 'WAITING', code: null, detail: null }));
       this.batches.set(batch.batch!, { batch, outcomes });
-      this.goOn(batch.batch!, body.reason === WAITS ? 1 : runs.length);
+      this.advanceBatch(batch.batch!, body.reason === WAITS ? 1 : runs.length);
     }
     return batch;
   }
 
   /** Advances a batch by a fifth of its runs every 100 ms, up to `most` runs. */
-  goOn(id: string, most = Infinity): void {
+  advanceBatch(id: string, most = Infinity): void {
     const { batch, outcomes } = this.batches.get(id)!;
     batch.state = 'RUNNING';
     batch.endedAt = null;
@@ -453,7 +453,7 @@ function batches(cluster: Cluster, call: Call, id: string, what: string): unknow
   if (call.method === 'DELETE') {
     found.batch.state = 'STOPPED';
   } else if (what === 'continue') {
-    cluster.goOn(id);
+    cluster.advanceBatch(id);
   }
   return what !== 'outcomes'
     ? found.batch

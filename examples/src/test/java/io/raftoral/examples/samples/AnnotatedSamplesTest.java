@@ -112,7 +112,7 @@ class AnnotatedSamplesTest {
   }
 
   @Test
-  void approvalThatNobodyGivesIsRefused() {
+  void approvalIsRejectedWhenAllApproversTimeOut() {
     var run =
         cluster
             .client()

@@ -106,7 +106,7 @@ class LedgerTest {
   }
 
   @Test
-  void anAddressHasToBeHttp() {
+  void aNonHttpUrlIsRejected() {
     for (String url : List.of("ftp://127.0.0.1/", "127.0.0.1:80", "http:///nowhere")) {
       assertThatThrownBy(() -> new HttpLedger(url))
           .isInstanceOf(IllegalArgumentException.class)

@@ -287,7 +287,7 @@ final class ActionRoutes {
     String id = call.path("id");
     String node = call.body(Node.class).node();
     String command = Shell.command("workflow skip").about(id);
-    List<String> active = acting(id);
+    List<String> active = ownersOf(id);
     if (node != null && active.contains(node)) {
       throw ProblemException.badRequest(
           node
@@ -310,7 +310,7 @@ final class ActionRoutes {
    * Returns the nodes that execute the run. Release 0.2.0 reports no owner, and executes all runs
    * on the leader.
    */
-  private List<String> acting(String id) {
+  private List<String> ownersOf(String id) {
     String owner = client.describe(id).owner();
     return owner != null
         ? List.of(owner)

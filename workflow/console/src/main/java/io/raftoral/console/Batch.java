@@ -106,7 +106,7 @@ final class Batch {
         List<Long> runs = head.runs();
         RaftoralClient acting = client.actingFor(head.by());
         RaftoralClient meant = runs == null ? acting : acting.forRun(runs.get(place));
-        head.task().carryOut(meant, head.workflows().get(place), head.requestId(place));
+        head.task().apply(meant, head.workflows().get(place), head.requestId(place));
         record(new BatchFile.Line(place, Result.DONE, null, null), false);
       } catch (NodeStoppedException e) {
         // The node is shutting down. The remaining runs can be resumed after a restart.

@@ -37,7 +37,7 @@ final class BatchRoutes {
   private static final int MAX_IDS = 10_000;
 
   /** The maximum number of IDs in the equivalent CLI command. */
-  private static final int MAX_WRITTEN = 100;
+  private static final int MAX_IDS_IN_COMMAND = 100;
 
   private final RaftoralClient client;
   private final Batches batches;
@@ -109,7 +109,7 @@ final class BatchRoutes {
               Targets targets = targets(start, asOf);
               // A retry applies to any run, and older members support neither queues nor run
               // numbers.
-              boolean byNumbers = action != BatchAction.RETRY && namesRuns();
+              boolean byNumbers = action != BatchAction.RETRY && supportsRunNumbers();
               EndingOrder order =
                   task.ends() && byNumbers
                       ? EndingOrder.of(client, targets.workflows(), targets.found())
@@ -145,11 +145,11 @@ final class BatchRoutes {
               + batch.id()
               + ", which does something else; use a new key");
     }
-    return under(batch);
+    return startedResponse(batch);
   }
 
   /** Returns the response for a started batch. */
-  private static HttpAnswer under(Batch batch) {
+  private static HttpAnswer startedResponse(Batch batch) {
     return Json.answer(202, batch.view())
         .withHeaders(Map.of("Location", ConsoleServer.BASE + "/batches/" + batch.id()));
   }
@@ -160,10 +160,10 @@ final class BatchRoutes {
       return Json.ok(batch.view());
     }
     batches.resume(batch);
-    return under(batch);
+    return startedResponse(batch);
   }
 
-  private boolean namesRuns() {
+  private boolean supportsRunNumbers() {
     return client.clusterStatus(false).nodes().stream()
         .anyMatch(node -> node.format() >= Format.THIRD);
   }
@@ -272,7 +272,7 @@ final class BatchRoutes {
           + ".workflow + \"\\u0000\"' | "
           + one;
     }
-    return start.ids().size() > MAX_WRITTEN
+    return start.ids().size() > MAX_IDS_IN_COMMAND
         ? "tr '\\n' '\\0' < ids.txt | " + one
         : "printf '%s\\0' "
             + String.join(" ", start.ids().stream().map(Shell::quote).toList())

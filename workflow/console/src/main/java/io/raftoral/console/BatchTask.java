@@ -35,7 +35,7 @@ record BatchTask(
    *
    * @param key the request ID, which deduplicates retries
    */
-  void carryOut(RaftoralClient client, String workflow, String key) {
+  void apply(RaftoralClient client, String workflow, String key) {
     switch (action) {
       case CANCEL -> client.cancel(workflow, why(), key);
       case TERMINATE -> client.terminate(workflow, why(), key);

@@ -36,10 +36,10 @@ final class ConsoleServer implements ConsoleProvider.Console {
   static final String BASE = "/api/v1";
 
   /** The maximum number of warm-up attempts. After that, the first search builds the index. */
-  private static final int MAX_WARMINGS = 300;
+  private static final int MAX_WARM_UP_ATTEMPTS = 300;
 
   /** The wildcard bind addresses. */
-  private static final Set<String> EVERYWHERE = Set.of("0.0.0.0", "::");
+  private static final Set<String> WILDCARD_HOSTS = Set.of("0.0.0.0", "::");
 
   private static final Duration WARMING_PAUSE = Duration.ofSeconds(1);
 
@@ -89,7 +89,7 @@ final class ConsoleServer implements ConsoleProvider.Console {
     }
     url =
         (https == null ? "http://" : "https://")
-            + new HostPort(reachedAt(address, options, https, home), server.port());
+            + new HostPort(advertisedHost(address, options, https, home), server.port());
     files.forEach(AccessFile::watch);
     LOG.info("The console is at {}", url);
     warming = Thread.ofVirtual().name("raftoral-console-index").start(() -> warm(client, whole));
@@ -118,7 +118,7 @@ final class ConsoleServer implements ConsoleProvider.Console {
 
   /** Triggers building the run index before a user opens the first list. */
   private static void warm(RaftoralClient client, ClusterRoutes whole) {
-    for (int i = 0; i < MAX_WARMINGS; i++) {
+    for (int i = 0; i < MAX_WARM_UP_ATTEMPTS; i++) {
       try {
         var _ = whole.cluster();
         var _ = client.statistics(1);
@@ -177,12 +177,12 @@ final class ConsoleServer implements ConsoleProvider.Console {
    * Returns the host that browsers use. For a wildcard address this is a name in the certificate,
    * preferably the node's.
    */
-  private static String reachedAt(
+  private static String advertisedHost(
       HostPort address,
       ConsoleOptions options,
       @Nullable TlsContext https,
       ConsoleProvider.Home home) {
-    if (https == null || !EVERYWHERE.contains(address.host())) {
+    if (https == null || !WILDCARD_HOSTS.contains(address.host())) {
       return address.host();
     }
     String host = home.host();

@@ -30,7 +30,7 @@ final class Csv {
    * Matches strings that a spreadsheet would evaluate as a formula or convert to a number, such as
    * {@code 0815}, {@code 1E5} or a card number.
    */
-  private static final Pattern TAKEN_FOR_MORE =
+  private static final Pattern NEEDS_ESCAPING =
       Pattern.compile(
           "[=+\\-@\\t\\r\\n].*|\\s+[=+\\-@].*|0\\d+|\\d{16,}|\\d+[eE]\\d+", Pattern.DOTALL);
 
@@ -104,7 +104,7 @@ final class Csv {
 
   /** Formats a string, with a leading apostrophe if a spreadsheet would otherwise interpret it. */
   static String text(@Nullable String value) {
-    return value == null ? "" : TAKEN_FOR_MORE.matcher(value).matches() ? "'" + value : value;
+    return value == null ? "" : NEEDS_ESCAPING.matcher(value).matches() ? "'" + value : value;
   }
 
   private static String line(Stream<String> fields) {

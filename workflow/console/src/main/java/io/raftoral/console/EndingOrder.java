@@ -22,7 +22,7 @@ import java.util.stream.Gatherers;
  */
 record EndingOrder(List<String> workflows, List<Integer> stages) {
   /** The number of concurrent describe requests. */
-  private static final int AT_A_TIME = 16;
+  private static final int CONCURRENCY = 16;
 
   /**
    * Orders workflows.
@@ -35,7 +35,7 @@ record EndingOrder(List<String> workflows, List<Integer> stages) {
     Map<String, RunSummary> runs = new HashMap<>(known);
     if (!runs.keySet().containsAll(workflows) && anybodyWaits(client)) {
       workflows.stream()
-          .gather(Gatherers.mapConcurrent(AT_A_TIME, workflow -> summary(client, workflow)))
+          .gather(Gatherers.mapConcurrent(CONCURRENCY, workflow -> summary(client, workflow)))
           .flatMap(Optional::stream)
           .forEach(run -> runs.put(run.workflowId(), run));
     }

@@ -41,13 +41,13 @@ final class EventRoutes {
   private static final long TICK_MS = 500;
 
   /** The keep-alive interval. */
-  private static final long SILENCE_NS = Duration.ofSeconds(5).toNanos();
+  private static final long KEEP_ALIVE_NS = Duration.ofSeconds(5).toNanos();
 
   /** A run's polling interval is at least this multiple of the time that describing it takes. */
-  private static final int SHARE_OF_TIME = 20;
+  private static final int INTERVAL_FACTOR = 20;
 
   /** How often a finished or unknown workflow is checked for a new run. */
-  private static final long OVER_NS = Duration.ofSeconds(5).toNanos();
+  private static final long FINISHED_POLL_NS = Duration.ofSeconds(5).toNanos();
 
   private final RaftoralClient client;
   private final Batches batches;
@@ -147,10 +147,10 @@ final class EventRoutes {
         }
         for (Watched watched : runs) {
           if (watched.isDue()) {
-            guarded("run " + watched.id, () -> List.of(watched.look()));
+            guarded("run " + watched.id, () -> List.of(watched.poll()));
           }
         }
-        if (System.nanoTime() - sentNs > SILENCE_NS) {
+        if (System.nanoTime() - sentNs > KEEP_ALIVE_NS) {
           write(": still here\n\n");
         }
         pause();
@@ -238,12 +238,12 @@ final class EventRoutes {
       return System.nanoTime() - dueNs >= 0;
     }
 
-    byte[] look() {
+    byte[] poll() {
       long beganNs = System.nanoTime();
-      dueNs = beganNs + OVER_NS;
+      dueNs = beganNs + FINISHED_POLL_NS;
       RunDescription run = client.describe(id);
       if (!run.summary().status().ended()) {
-        dueNs = System.nanoTime() + SHARE_OF_TIME * (System.nanoTime() - beganNs);
+        dueNs = System.nanoTime() + INTERVAL_FACTOR * (System.nanoTime() - beganNs);
       }
       return Json.bytes(
           new RunChange(RunView.of(run), run.activities().stream().map(DoingView::of).toList()));

@@ -132,7 +132,7 @@ final class JournalRoutes {
     String next =
         to == page.entries().size()
             ? page.nextPageToken()
-            : of + POSITION_SEPARATOR + place(page.entries().get(to - 1));
+            : of + POSITION_SEPARATOR + positionOf(page.entries().get(to - 1));
     return JournalView.of(new HistoryPage(page.entries().subList(from, to), next), details, values);
   }
 
@@ -142,14 +142,14 @@ final class JournalRoutes {
 
   private static int after(HistoryPage page, String last) {
     for (int i = 0; i < page.entries().size(); i++) {
-      if (place(page.entries().get(i)).equals(last)) {
+      if (positionOf(page.entries().get(i)).equals(last)) {
         return i + 1;
       }
     }
     return -1;
   }
 
-  private static String place(HistoryEntry entry) {
+  private static String positionOf(HistoryEntry entry) {
     return entry.branch() + entry.position();
   }
 

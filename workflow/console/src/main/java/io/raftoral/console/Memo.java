@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * computing it takes at most 5% of the time.
  */
 final class Memo<T> {
-  private static final int SHARE_OF_TIME = 20;
+  private static final int INTERVAL_FACTOR = 20;
 
   private final Supplier<T> source;
   private final long maxAgeNs;
@@ -29,7 +29,7 @@ final class Memo<T> {
       known = source.get();
       value = known;
       long nowNs = System.nanoTime();
-      dueNs = nowNs + Math.max(maxAgeNs, SHARE_OF_TIME * (nowNs - beganNs));
+      dueNs = nowNs + Math.max(maxAgeNs, INTERVAL_FACTOR * (nowNs - beganNs));
     }
     return known;
   }

@@ -130,7 +130,7 @@ class ConcurrentOperatorsTest {
   }
 
   /** Returns the operator actions that are recorded for a run. */
-  private static List<String> told(JsonNode run) {
+  private static List<String> recordedActions(JsonNode run) {
     return run.get("actions")
         .valueStream()
         .map(each -> each.get("by").asString() + " " + each.get("kind").asString())
@@ -155,7 +155,7 @@ class ConcurrentOperatorsTest {
           together(person -> console.post(path + "/restart" + failed, "{}", as(person)));
       assertThat(restarted).hasSize(1);
       await().until(() -> DONE.getOrDefault("ship " + id, 0) == 1);
-      assertThat(told(run(id))).containsExactly(restarted.getFirst() + " restart");
+      assertThat(recordedActions(run(id))).containsExactly(restarted.getFirst() + " restart");
 
       // Requests from stale pages still refer to the failed run.
       assertThat(together(person -> console.post(path + "/terminate" + failed, "{}", as(person))))
@@ -185,7 +185,7 @@ class ConcurrentOperatorsTest {
               : result.at("/failure/message").asString();
       assertThat(ended).contains(by.replace("by ", ""));
       assertThat(
-              told(run(id)).stream()
+              recordedActions(run(id)).stream()
                   .map(each -> each.replaceAll(" .*", ""))
                   .collect(Collectors.toSet()))
           .containsAll(ended)

@@ -250,7 +250,7 @@ class HttpApiTest {
   }
 
   @Test
-  void nodesAreShown() {
+  void theClusterRouteListsTheNodes() {
     JsonNode cluster = console.get("/cluster").json();
     assertThat(cluster.get("leader").asString()).isEqualTo("n1");
     assertThat(cluster.get("nodes")).hasSize(1);
@@ -287,7 +287,7 @@ class HttpApiTest {
   }
 
   @Test
-  void aRepeatedRequestIsCarriedOutOnce() {
+  void aRepeatedRequestIsExecutedOnce() {
     String id = started("book");
     for (int i = 0; i < 2; i++) {
       console.post("/runs/" + id + "/signals/note", "1", "Idempotency-Key", "key-1");
@@ -631,7 +631,7 @@ class HttpApiTest {
   }
 
   @Test
-  void runsAreCountedByTypeAndStatusAndBySeconds() {
+  void runsAreCountedByTypeAndStatusAndPerSecond() {
     ended("book");
     JsonNode statistics = console.get("/statistics").json();
     assertThat(statistics.at("/index/ready").asBoolean()).isTrue();
@@ -854,7 +854,7 @@ class HttpApiTest {
   }
 
   /** Checks that the second of two changes based on the same revision is rejected. */
-  private void changesOfOthersStay(String queue) {
+  private void assertConflictingChangeIsRejected(String queue) {
     String seen = "?revision=" + console.get(queue).json().get("revision").asString();
     assertThat(console.send("PUT", queue + seen, "{\"running\": 7}").status()).isEqualTo(200);
     // A retry after a lost response.
@@ -918,13 +918,13 @@ class HttpApiTest {
           .isEqualTo(200);
     }
     assertThat(console.send("PUT", queue, "{\"running\": -1}").status()).isEqualTo(400);
-    changesOfOthersStay(queue);
+    assertConflictingChangeIsRejected(queue);
     assertThat(console.send("DELETE", queue, null).status()).isEqualTo(200);
     assertThat(console.get(queue).status()).isEqualTo(404);
   }
 
   @Test
-  void anActiveReplicaIsRetriedButNotLeftOut() {
+  void anActiveReplicaCanBeRetriedButNotSkipped() {
     String id = started("book");
     assertThat(
             console
@@ -944,7 +944,7 @@ class HttpApiTest {
   }
 
   @Test
-  void aRepeatedRestartBeginsOneRun() {
+  void aRepeatedRestartCreatesOneRun() {
     String id = ended("book");
     for (int i = 0; i < 2; i++) {
       console.post("/runs/" + id + "/restart", "{\"position\": 0}", "Idempotency-Key", "again");

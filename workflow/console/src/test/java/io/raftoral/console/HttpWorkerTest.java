@@ -538,7 +538,7 @@ class HttpWorkerTest {
   }
 
   @Test
-  void anInvalidTakeNamesItsField() {
+  void anInvalidPollRequestNamesTheInvalidField() {
     String valid = "\"worker\": \"w\", \"tasks\": [\"t\"]";
     assertProblem(
         console.post("/tasks/take", "{\"tasks\": [\"t\"]}", WORKER), 400, "BAD_REQUEST", "worker");
@@ -594,7 +594,7 @@ class HttpWorkerTest {
   }
 
   @Test
-  void thePollOfADisconnectedWorkerSwallowsNoTask() throws IOException {
+  void aDisconnectedWorkersPollLosesNoTask() throws IOException {
     try (Socket socket = openPoll(console, "abandoned")) {
       await().until(() -> list("abandoned").get("workers").size() == 1);
       socket.shutdownOutput();

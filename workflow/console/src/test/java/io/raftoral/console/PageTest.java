@@ -45,7 +45,7 @@ class PageTest {
   private static final Duration YEAR = Duration.ofDays(365);
 
   /** A stub, because these tests send no requests to the cluster. */
-  private static final RaftoralClient NOBODY =
+  private static final RaftoralClient UNUSED_CLIENT =
       RaftoralClient.connect(List.of("127.0.0.1:1"), Duration.ofSeconds(1));
 
   private static final ConsoleProvider.Home ALONE = new ConsoleProvider.Home("test", null);
@@ -76,7 +76,7 @@ class PageTest {
             one -> assertThat(String.valueOf(one.console())).startsWith("http://127.0.0.1:"));
     node.close();
     try (ConsoleProvider.Console other =
-        new ConsoleStarter().open(ConsoleOptions.on("127.0.0.1:0"), NOBODY, ALONE)) {
+        new ConsoleStarter().open(ConsoleOptions.on("127.0.0.1:0"), UNUSED_CLIENT, ALONE)) {
       String taken = other.url().substring("http://".length());
       assertThatThrownBy(
               () ->
@@ -94,7 +94,7 @@ class PageTest {
   @Test
   void thePageLoadsNoExternalResourcesAndIsCacheable() throws Exception {
     try (ConsoleProvider.Console console =
-            new ConsoleStarter().open(ConsoleOptions.on("127.0.0.1:0"), NOBODY, ALONE);
+            new ConsoleStarter().open(ConsoleOptions.on("127.0.0.1:0"), UNUSED_CLIENT, ALONE);
         HttpClient http = HttpClient.newHttpClient()) {
       HttpResponse<String> page = get(http, console.url() + "/");
       assertThat(page.statusCode()).isEqualTo(200);
@@ -138,7 +138,7 @@ class PageTest {
         ConsoleOptions.on("127.0.0.1:0", new Tls(own.authority(), own.certificate(), own.key()))
             .withTokens(tokens)
             .withReaders(Set.of("wall"));
-    try (ConsoleProvider.Console console = new ConsoleStarter().open(options, NOBODY, ALONE)) {
+    try (ConsoleProvider.Console console = new ConsoleStarter().open(options, UNUSED_CLIENT, ALONE)) {
       String session = console.url() + "/api/v1/session";
       assertThat(console.url()).startsWith("https://");
       assertThat(get(client(own, null), session).statusCode()).isEqualTo(401);
@@ -168,10 +168,10 @@ class PageTest {
     assertThatThrownBy(
             () ->
                 new ConsoleStarter()
-                    .open(options.withReaders(Set.of("wall")), NOBODY, ALONE, access, NOBODY))
+                    .open(options.withReaders(Set.of("wall")), UNUSED_CLIENT, ALONE, access, UNUSED_CLIENT))
         .hasMessageContaining("reader certificate NAME");
     try (ConsoleProvider.Console console =
-        new ConsoleStarter().open(options, NOBODY, ALONE, access, NOBODY)) {
+        new ConsoleStarter().open(options, UNUSED_CLIENT, ALONE, access, UNUSED_CLIENT)) {
       for (var expected :
           Map.of(
                   CertificateIdentity.client("test", "wal"), "\"reader\"",

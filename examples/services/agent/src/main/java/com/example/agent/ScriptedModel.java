@@ -16,7 +16,7 @@ class ScriptedModel {
   private static final int PORT = 8099;
 
   /** The duration of a response. */
-  private static final Duration SPEAKS = Duration.ofSeconds(1);
+  private static final Duration RESPONSE_TIME = Duration.ofSeconds(1);
 
   @Bean
   ScriptedProvider scriptedProvider() {
@@ -28,7 +28,7 @@ class ScriptedModel {
               case 1 -> ScriptedReply.tool("refund", "{\"order\": \"ada-1\", \"cents\": 1999}");
               default ->
                   ScriptedReply.text("About your teapot: " + request.lastMessage())
-                      .withDelay(SPEAKS);
+                      .withDelay(RESPONSE_TIME);
             });
   }
 }

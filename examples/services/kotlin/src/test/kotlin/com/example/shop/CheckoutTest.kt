@@ -74,7 +74,7 @@ class CheckoutTest {
   }
 
   @Test
-  fun `an order waits in a queue for the customer's order before it`() {
+  fun `an order waits in a queue for the same customer's previous order`() {
     cluster.client().queues().put("orders", QueueLimits.atMost(10).withRunningPerKey(1))
     val ada = cluster.client().with(StartOptions.DEFAULT.withQueue(QueueEntry.`in`("orders").withKey("Ada")))
     val first = ada.start(Checkout::run, "o-1", order)
@@ -90,7 +90,7 @@ class CheckoutTest {
   }
 
   @Test
-  fun `an effect with a limit waits for its turn`() {
+  fun `a limited side effect waits for a permit`() {
     cluster.client().queues().put("bank", QueueLimits.atMost(1))
     cluster.client().queues().pause("bank")
     val run = cluster.client().start(Refund::run, "r-1", order)
@@ -127,7 +127,7 @@ class CheckoutTest {
 
   @ParameterizedTest
   @CsvSource("Suspended, is a suspend function", "Lottery, [random]", "Unordered, [unordered]")
-  fun `code that cannot run on every node is refused`(workflow: String, reason: String) {
+  fun `the lint rejects unsafe workflow code`(workflow: String, reason: String) {
     val type = Class.forName("${javaClass.name}$$workflow")
     val refused =
       assertThrows(ConfigurationException::class.java) {

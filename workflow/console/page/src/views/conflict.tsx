@@ -9,7 +9,7 @@ import { ActionLine } from './notes';
 const MOST = 3;
 
 /** Shows who acted on a run before the user did, and its current status. */
-export function Meanwhile({ run, onClose }: { run: Run; onClose: () => void }): JSX.Element | null {
+export function ConflictNotice({ run, onClose }: { run: Run; onClose: () => void }): JSX.Element | null {
   const { data } = useLoad('meanwhile ' + run.workflow, signal => get<RunDetail>(['runs', run.workflow], { values: 'text', valueChars: 0 }, signal));
   return data === null ? null : (
     <section class="notice" aria-label="Concurrent change">

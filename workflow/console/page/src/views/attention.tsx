@@ -12,7 +12,7 @@ import { DoingBrief } from './doing';
 import { type Opened, RowActions, RunDialog } from './run-dialog';
 
 const SHOWN = 5;
-const SOONEST_MS = 2_000;
+const MIN_REFRESH_MS = 2_000;
 
 /** Returns the list filter for workflows that have failed since a time, latest first. */
 export function failedSince(since: string): { status: string[]; endedFrom: string; sort: string } {
@@ -20,7 +20,7 @@ export function failedSince(since: string): { status: string[]; endedFrom: strin
 }
 
 /** Lists the runs that need attention, with their actions. */
-export function Needed({ statistics, since }: { statistics: Statistics; since: string }): JSX.Element | null {
+export function RunsNeedingAttention({ statistics, since }: { statistics: Statistics; since: string }): JSX.Element | null {
   const stuck = statistics.oldestStuck?.workflow;
   const failed = statistics.failedLately ?? 0;
   const loaded = useLoad(
@@ -33,7 +33,7 @@ export function Needed({ statistics, since }: { statistics: Statistics; since: s
       return [...(last?.runs ?? []), ...(one === null || one.endedAt !== null ? [] : [one])];
     },
     JSON.stringify([stuck, failed, statistics.failures]),
-    SOONEST_MS,
+    MIN_REFRESH_MS,
   );
   const [opened, setOpened] = useState<Opened | null>(null);
   const runs = loaded.data ?? [];
