@@ -146,7 +146,8 @@ final class DemoObserver {
       }
       return;
     }
-    boolean byNewOwner = kill != null && term > kill.token();
+    // Position 0 is the start, which carries the leader's term instead of an owner's epoch.
+    boolean byNewOwner = kill != null && position > 0 && term > kill.token();
     if (byNewOwner && failoverAt == 0) {
       failoverAt = System.nanoTime();
       failoverOf = workflowId;
@@ -159,7 +160,6 @@ final class DemoObserver {
     if (count == killAfter) {
       killMoment.countDown();
     }
-    // Position 0 is the start, which the leader records instead of the owner.
     Map.Entry<Long, Long> previous = terms.lowerEntry(position);
     if (byNewOwner && !restarted && previous != null && previous.getKey() > 0 && previous.getValue() < term) {
       takenOver.add(workflowId);

@@ -22,7 +22,7 @@ class DemoOrder extends OrderFulfilment {
   public OrderReceipt run(Order order) throws IOException, InterruptedException {
     OrderReceipt receipt = super.run(order);
     if (receipt.status() == OrderStatus.CANCELLED) {
-      throw new NotPaidException(receipt.note());
+      throw new NotPaidException(receipt.note() + " for " + receipt.orderId());
     }
     return receipt;
   }

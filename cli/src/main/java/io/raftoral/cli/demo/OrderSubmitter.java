@@ -99,7 +99,7 @@ final class OrderSubmitter implements AutoCloseable {
     try {
       return client.handle(prefix + order.id(), OrderReceipt.class).result();
     } catch (WorkflowFailedException e) {
-      if (!e.is(DemoOrder.NotPaidException.class)) {
+      if (!e.is(DemoOrder.NotPaidException.class) || !e.failureMessage().endsWith(" for " + order.id())) {
         throw e;
       }
       return new OrderReceipt(order.id(), OrderStatus.CANCELLED, null, null, e.failureMessage());

@@ -51,6 +51,8 @@ class DemoObserverTest {
   @Test
   void aProbeMeasuresTheFailoverButDoesNotCountAsAnOrder() {
     observer.killed("n1", 2);
+    n2.checkpointApplied("n2", observer.probePrefix() + 1, 0, 3);
+    assertThat(observer.failoverNanos()).as("a start needs no owner").isEmpty();
     n2.checkpointApplied("n2", observer.probePrefix() + 1, 1, 3);
 
     assertThat(observer.failoverNanos()).isPresent();
