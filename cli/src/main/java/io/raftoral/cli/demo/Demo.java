@@ -22,8 +22,9 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Runs the demo's scenario. It starts three nodes, submits the orders, and kills the leader after a
- * number of checkpoints. Once the other nodes have taken over, it restarts the killed node, and waits until all orders
- * have finished and all nodes have the same state. {@link Verdict} checks the resulting {@link Evidence}.
+ * number of checkpoints. Once the other nodes have taken over, it restarts the killed node, and
+ * waits until all orders have finished and all nodes have the same state. {@link Verdict} checks
+ * the resulting {@link Evidence}.
  */
 final class Demo {
   private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(30);
@@ -63,9 +64,7 @@ final class Demo {
     this.prefix = "order-" + tag;
     long longestWaitMs = orders.stream().mapToLong(Order::waitMs).max().orElse(0);
     this.timeout =
-        BASE_TIMEOUT
-            .plus(TIMEOUT_PER_ORDER.multipliedBy(orders.size()))
-            .plusMillis(longestWaitMs);
+        BASE_TIMEOUT.plus(TIMEOUT_PER_ORDER.multipliedBy(orders.size())).plusMillis(longestWaitMs);
     this.observer = new DemoObserver(prefix, timeline::event);
     this.cluster = new DemoCluster(directory, basePort, ledger, observer);
   }
@@ -105,7 +104,9 @@ final class Demo {
       try (RaftoralClient client = RaftoralClient.connect(cluster.addresses(), REQUEST_TIMEOUT);
           OrderSubmitter submitter = new OrderSubmitter(client, prefix, timeout)) {
         Evidence evidence = run(client, submitter, startedAt);
-        epilogue.accept(evidence, new LiveDemo(cluster, client, new LiveWorkload(client, orders, tag), timeline));
+        epilogue.accept(
+            evidence,
+            new LiveDemo(cluster, client, new LiveWorkload(client, orders, tag), timeline));
         return evidence;
       }
     }
@@ -120,7 +121,11 @@ final class Demo {
         cluster.kill(
             observer.leader().orElseThrow(),
             newestToken(),
-            imminent -> timeline.event(imminent.node() + " is killed after " + Counted.of(imminent.afterCheckpoints(), "checkpoint"),
+            imminent ->
+                timeline.event(
+                    imminent.node()
+                        + " is killed after "
+                        + Counted.of(imminent.afterCheckpoints(), "checkpoint"),
                     Tone.BAD));
 
     List<String> probes = awaitFailover(client);
@@ -133,8 +138,7 @@ final class Demo {
                         + nanos / 1_000_000
                         + " ms after the kill"));
 
-    long enough =
-        kill.afterCheckpoints() + (expectedCheckpoints - kill.afterCheckpoints()) / 3;
+    long enough = kill.afterCheckpoints() + (expectedCheckpoints - kill.afterCheckpoints()) / 3;
     await("the orders have stalled", timeout, () -> reached(submitter, enough));
     observer.restarting();
     Optional<Evidence.Restart> restart = restart(kill.node());
@@ -157,7 +161,7 @@ final class Demo {
         kill,
         observer.failoverNanos(),
         probes.contains(observer.failoverOf()),
- observer.takenOver(),
+        observer.takenOver(),
         restart,
         observer.count(),
         lost,
@@ -172,10 +176,9 @@ final class Demo {
     return ledger.entries().stream().mapToLong(entry -> entry.call().term()).max().orElse(0);
   }
 
-  /**
-   * Waits on a latch, because the orders could finish between two polls.
-   */
-  private void awaitKillMoment(OrderSubmitter submitter) throws InterruptedException, DemoFailedException {
+  /** Waits on a latch, because the orders could finish between two polls. */
+  private void awaitKillMoment(OrderSubmitter submitter)
+      throws InterruptedException, DemoFailedException {
     long end = System.nanoTime() + timeout.toNanos();
     while (!observer.killMoment().await(POLL_MS, TimeUnit.MILLISECONDS)) {
       if (reached(submitter, killAfter)) {
@@ -203,7 +206,8 @@ final class Demo {
   }
 
   /**
-   * Waits for the first checkpoint by a new owner. The killed node's orders may all have finished, so this also starts probe runs, of which about a third belong to that node.
+   * Waits for the first checkpoint by a new owner. The killed node's orders may all have finished,
+   * so this also starts probe runs, of which about a third belong to that node.
    *
    * @return the IDs of the probe runs
    */
@@ -216,16 +220,16 @@ final class Demo {
         timeline.event(
             "none of its workflows resumed within " + FAILOVER_TIMEOUT.toSeconds() + " s",
             Tone.BAD);
- break;
- }
- probes.add(observer.probePrefix() + i);
- try {
+        break;
+      }
+      probes.add(observer.probePrefix() + i);
+      try {
         client.start(Sleeper.type(), probes.getLast(), new Sleeper.Request(1)).result();
       } catch (RaftoralException e) {
         timeline.event("a run started after the kill did not finish: " + e.getMessage(), Tone.BAD);
       }
     }
-  return probes;
+    return probes;
   }
 
   /** Removes the probe runs, so that the console lists only orders. */
@@ -259,7 +263,9 @@ final class Demo {
     return Optional.empty();
   }
 
-  /** Waits until all nodes have the same state or the timeout expires, and returns their statuses. */
+  /**
+   * Waits until all nodes have the same state or the timeout expires, and returns their statuses.
+   */
   private List<NodeStatus> awaitConvergence(RaftoralClient client) throws InterruptedException {
     long end = System.nanoTime() + CONVERGENCE_TIMEOUT.toNanos();
     while (true) {

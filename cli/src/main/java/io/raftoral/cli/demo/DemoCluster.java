@@ -86,7 +86,8 @@ final class DemoCluster implements AutoCloseable {
    * Kills a node without a graceful shutdown.
    *
    * @param token the greatest fencing token that was seen
-   * @param announce called just before the kill, so that it is reported before the election that follows
+   * @param announce called just before the kill, so that it is reported before the election that
+   *     follows
    */
   DemoObserver.Kill kill(String name, long token, Consumer<DemoObserver.Kill> announce) {
     RaftoralNode node = running(name);

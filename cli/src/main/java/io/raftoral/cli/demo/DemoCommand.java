@@ -67,7 +67,7 @@ public final class DemoCommand implements Callable<Integer> {
       fallbackValue = "127.0.0.1:7180",
       description =
           "Afterwards, serve the web console on this address, with new orders and another failover"
- + " (default address: ${FALLBACK-VALUE}).")
+              + " (default address: ${FALLBACK-VALUE}).")
   private @Nullable String console;
 
   @Option(names = "--all", description = "List all orders instead of truncating the table.")

@@ -14,7 +14,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records the nodes' leadership changes, checkpoints and problems, and detects when to kill the leader and when the failover is complete. Thread-safe.
+ * Records the nodes' leadership changes, checkpoints and problems, and detects when to kill the
+ * leader and when the failover is complete. Thread-safe.
  */
 final class DemoObserver {
   private final String prefix;
@@ -50,7 +51,8 @@ final class DemoObserver {
   /**
    * Creates an observer.
    *
-   * @param prefix the prefix of the orders' workflow IDs; the data directories may also contain older runs
+   * @param prefix the prefix of the orders' workflow IDs; the data directories may also contain
+   *     older runs
    * @param announce receives a message for each leadership change and problem
    */
   DemoObserver(String prefix, Consumer<String> announce) {
@@ -63,9 +65,7 @@ final class DemoObserver {
     killAfter = checkpointCount;
   }
 
-  /**
-   * Creates a listener for a node. A restarted node needs a new one.
-   */
+  /** Creates a listener for a node. A restarted node needs a new one. */
   Listener listener() {
     return new Listener();
   }
@@ -160,8 +160,11 @@ final class DemoObserver {
     if (count == killAfter) {
       killMoment.countDown();
     }
-    Map.Entry<Long, Long> previous = terms.lowerEntry(position);
-    if (byNewOwner && !restarted && previous != null && previous.getKey() > 0 && previous.getValue() < term) {
+    // Wait for the new owner's second checkpoint: a timeline does not mark a change at its end.
+    if (byNewOwner
+        && !restarted
+        && terms.getOrDefault(1L, term) < term
+        && terms.getOrDefault(position - 1, 0L) == term) {
       takenOver.add(workflowId);
     }
   }
@@ -176,7 +179,9 @@ final class DemoObserver {
     restarted = true;
   }
 
-  /** Returns the orders that one owner began and another continued while the killed node was down. */
+  /**
+   * Returns the orders that one owner began and another continued while the killed node was down.
+   */
   synchronized List<String> takenOver() {
     return List.copyOf(takenOver);
   }
@@ -216,7 +221,9 @@ final class DemoObserver {
     return failover;
   }
 
-  /** Returns the ID of the workflow that released {@link #failover}; empty if there was none yet. */
+  /**
+   * Returns the ID of the workflow that released {@link #failover}; empty if there was none yet.
+   */
   synchronized String failoverOf() {
     return failoverOf;
   }

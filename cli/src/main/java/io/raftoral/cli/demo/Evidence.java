@@ -13,7 +13,8 @@ import java.util.Optional;
  * @param prefix the prefix of the orders' workflow IDs
  * @param ends each order's outcome, by order ID
  * @param calls the orders' calls to the fake services
- * @param failoverNanos the time from the kill to the first checkpoint by a new owner; empty if there was none
+ * @param failoverNanos the time from the kill to the first checkpoint by a new owner; empty if
+ *     there was none
  * @param probed whether that checkpoint belongs to a probe run instead of an order
  * @param takenOver the workflow IDs of orders that changed owners while the killed node was down
  * @param restart the killed node's recovery; empty if it did not catch up

@@ -49,13 +49,20 @@ final class LiveDemo {
    * Serves the console until {@code input} has a line other than "k". If the input ends first, as
    * it does without a terminal, this continues until the process is stopped.
    */
-  void run(String address, Evidence evidence, Screen screen, InputStream input) throws InterruptedException {
-    try (ConsoleProvider.Console console = new ConsoleStarter().open(ConsoleOptions.on(address), client, new ConsoleProvider.Home(DemoCluster.CLUSTER, null))) {
+  void run(String address, Evidence evidence, Screen screen, InputStream input)
+      throws InterruptedException {
+    try (ConsoleProvider.Console console =
+        new ConsoleStarter()
+            .open(
+                ConsoleOptions.on(address),
+                client,
+                new ConsoleProvider.Home(DemoCluster.CLUSTER, null))) {
       refill();
       printInstructions(console.url(), evidence, screen);
       dueNanos = System.nanoTime() + FIRST_KILL_DELAY.toNanos();
       BlockingQueue<String> lines = new SynchronousQueue<>();
-      Thread reader = Thread.ofPlatform().daemon().name("demo-input").start(() -> read(input, lines));
+      Thread reader =
+          Thread.ofPlatform().daemon().name("demo-input").start(() -> read(input, lines));
       try {
         handleInput(lines);
       } finally {
@@ -71,7 +78,9 @@ final class LiveDemo {
       String id = URLEncoder.encode(evidence.takenOver().getFirst(), StandardCharsets.UTF_8);
       screen.line("One that survived the failover: " + url + "/#/run/" + id.replace("+", "%20"));
     }
-    screen.line("New orders keep arriving. In %d s the leader is killed again, and stays down for %d s.".formatted(FIRST_KILL_DELAY.toSeconds(), DOWNTIME.toSeconds()));
+    screen.line(
+        "New orders keep arriving. In %d s the leader is killed again, and stays down for %d s."
+            .formatted(FIRST_KILL_DELAY.toSeconds(), DOWNTIME.toSeconds()));
     screen.line("Type k and Enter to kill the leader yourself, or to restart the killed node.");
     screen.line("");
   }
@@ -104,7 +113,9 @@ final class LiveDemo {
     }
   }
 
-  /** Keeps at most one node down. During an election, the kill stays due until there is a leader. */
+  /**
+   * Keeps at most one node down. During an election, the kill stays due until there is a leader.
+   */
   private void killOrRestart() {
     if (killedNode == null) {
       cluster.leader().ifPresent(this::kill);

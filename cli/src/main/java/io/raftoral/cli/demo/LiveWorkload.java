@@ -68,11 +68,23 @@ final class LiveWorkload {
     String withdrawn = "refund-" + tag + 1;
     client.start(Approval::run, withdrawn, new Approval.Request("refund a teapot", approvers, 24));
     client.cancel(withdrawn, "the customer kept the teapot", withdrawn);
-    client.start(Approval::run, "refund-" + tag + 2, new Approval.Request("refund a telescope", approvers, 24));
+    client.start(
+        Approval::run,
+        "refund-" + tag + 2,
+        new Approval.Request("refund a telescope", approvers, 24));
   }
 
   private Order nextOrder() {
     Order template = templates.get(started % templates.size());
-    return new Order("live-order-" + tag + (started + 1), template.customer(), template.item(), template.quantity(), template.amountCents(), template.declines(), template.refused(), WAITS_MS.get(started % WAITS_MS.size()), null);
+    return new Order(
+        "live-order-" + tag + (started + 1),
+        template.customer(),
+        template.item(),
+        template.quantity(),
+        template.amountCents(),
+        template.declines(),
+        template.refused(),
+        WAITS_MS.get(started % WAITS_MS.size()),
+        null);
   }
 }

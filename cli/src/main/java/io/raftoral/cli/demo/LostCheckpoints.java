@@ -2,8 +2,8 @@ package io.raftoral.cli.demo;
 
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralException;
-import io.raftoral.workflow.RunDescription.Checkpoint;
 import io.raftoral.workflow.RunDescription;
+import io.raftoral.workflow.RunDescription.Checkpoint;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,14 +30,19 @@ final class LostCheckpoints {
     this.timeout = timeout;
   }
 
-  /** Returns one message per missing checkpoint, given the expected terms by workflow ID and position. */
-  List<String> missing(Map<String, NavigableMap<Long, Long>> checkpoints) throws InterruptedException {
+  /**
+   * Returns one message per missing checkpoint, given the expected terms by workflow ID and
+   * position.
+   */
+  List<String> missing(Map<String, NavigableMap<Long, Long>> checkpoints)
+      throws InterruptedException {
     List<Future<List<String>>> answers = new ArrayList<>();
     List<String> missing = new ArrayList<>();
     long deadline = System.nanoTime() + timeout.toNanos();
     ExecutorService readers = Executors.newFixedThreadPool(READERS, Thread.ofVirtual().factory());
     try {
-      checkpoints.forEach((id, positions) -> answers.add(readers.submit(() -> missing(id, positions))));
+      checkpoints.forEach(
+          (id, positions) -> answers.add(readers.submit(() -> missing(id, positions))));
       for (Future<List<String>> answer : answers) {
         missing.addAll(answer.get(Math.max(1, deadline - System.nanoTime()), TimeUnit.NANOSECONDS));
       }
@@ -70,7 +75,9 @@ final class LostCheckpoints {
     long firstShown = journal.isEmpty() ? Long.MAX_VALUE : journal.firstKey();
     positions.forEach(
         (position, term) -> {
-          if (position >= firstShown ? !term.equals(journal.get(position)) : position > run.summary().checkpoints()) {
+          if (position >= firstShown
+              ? !term.equals(journal.get(position))
+              : position > run.summary().checkpoints()) {
             missing.add(
                 "checkpoint %d of %s was committed in term %d and is lost"
                     .formatted(position, run.summary().workflowId(), term));

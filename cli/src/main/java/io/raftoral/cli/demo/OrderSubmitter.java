@@ -19,7 +19,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 
 /**
- * Starts one workflow per order and collects the outcomes. It retries requests that are rejected temporarily or time out, which is safe because starts are idempotent.
+ * Starts one workflow per order and collects the outcomes. It retries requests that are rejected
+ * temporarily or time out, which is safe because starts are idempotent.
  */
 final class OrderSubmitter implements AutoCloseable {
   /** Limits the requests in flight, but not the number of running workflows. */
@@ -76,8 +77,7 @@ final class OrderSubmitter implements AutoCloseable {
   }
 
   private void start(Order order) {
-    String refusal =
-        withRetries(() -> client.start(DemoOrder::run, prefix + order.id(), order));
+    String refusal = withRetries(() -> client.start(DemoOrder::run, prefix + order.id(), order));
     if (!refusal.isEmpty()) {
       ends.put(order.id(), new OrderOutcome.Problem("could not be started: " + refusal));
     }
@@ -88,8 +88,7 @@ final class OrderSubmitter implements AutoCloseable {
       return;
     }
     String refusal =
-        withRetries(
-            () -> ends.put(order.id(), new OrderOutcome.Receipt(awaitReceipt(order))));
+        withRetries(() -> ends.put(order.id(), new OrderOutcome.Receipt(awaitReceipt(order))));
     if (!refusal.isEmpty()) {
       ends.put(order.id(), new OrderOutcome.Problem(refusal));
     }
@@ -99,7 +98,8 @@ final class OrderSubmitter implements AutoCloseable {
     try {
       return client.handle(prefix + order.id(), OrderReceipt.class).result();
     } catch (WorkflowFailedException e) {
-      if (!e.is(DemoOrder.NotPaidException.class) || !e.failureMessage().endsWith(" for " + order.id())) {
+      if (!e.is(DemoOrder.NotPaidException.class)
+          || !e.failureMessage().endsWith(" for " + order.id())) {
         throw e;
       }
       return new OrderReceipt(order.id(), OrderStatus.CANCELLED, null, null, e.failureMessage());

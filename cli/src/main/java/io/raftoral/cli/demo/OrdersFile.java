@@ -22,7 +22,8 @@ import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Reads a file of orders: a JSON array of objects with the fields of {@link Order}, of which {@code
- * id}, {@code customer}, {@code item} and {@code amountCents} are required. It uses a streaming parser, so that it can report the line and column of the first error.
+ * id}, {@code customer}, {@code item} and {@code amountCents} are required. It uses a streaming
+ * parser, so that it can report the line and column of the first error.
  */
 final class OrdersFile {
   /** The most orders that one file may hold. */

@@ -188,9 +188,7 @@ final class Report {
             + " from the kill of "
             + evidence.kill().node()
             + " to the next checkpoint of its orders"
-            + (evidence.probed()
-                ? " (measured with an extra run)"
-                : ""),
+            + (evidence.probed() ? " (measured with an extra run)" : ""),
         evidence.failoverNanos().isPresent());
     evidence
         .restart()
@@ -199,8 +197,7 @@ final class Report {
               fact(
                   "restart",
                   "%s recovered its log up to index %d and its state up to %d"
-                      .formatted(
-                          evidence.kill().node(), restart.logIndex(), restart.stateIndex()),
+                      .formatted(evidence.kill().node(), restart.logIndex(), restart.stateIndex()),
                   true);
               fact(
                   "",

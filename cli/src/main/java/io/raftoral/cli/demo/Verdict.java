@@ -140,7 +140,8 @@ record Verdict(List<Row> rows, List<String> lost, List<String> stray, List<Strin
   }
 
   /**
-   * Finds calls by a workflow's former owner: those that follow another node's call with the same or a higher fencing token.
+   * Finds calls by a workflow's former owner: those that follow another node's call with the same
+   * or a higher fencing token.
    */
   private static List<String> strayCalls(Evidence evidence) {
     List<String> stray = new ArrayList<>();

@@ -69,25 +69,45 @@ class DemoCommandTest {
 
   @Test
   void theConsoleShowsRunsInEveryStateAndAKilledLeader() throws Exception {
-    Path orders = orders("{\"id\":\"probe-1\",\"customer\":\"c\",\"item\":\"x\",\"amountCents\":1}");
+    Path orders =
+        orders("{\"id\":\"probe-1\",\"customer\":\"c\",\"item\":\"x\",\"amountCents\":1}");
     String address = "127.0.0.1:" + FreePorts.next();
     Pipe keyboard = Pipe.open();
     Screen screen = Screen.plain(new PrintWriter(out), new PrintWriter(err));
-    CommandLine command = new CommandLine(new DemoCommand(screen, Channels.newInputStream(keyboard.source())));
-    FutureTask<Integer> demo = new FutureTask<>(() -> command.execute("--orders=" + orders, "--data=" + directory.resolve("data"), "--console=" + address));
+    CommandLine command =
+        new CommandLine(new DemoCommand(screen, Channels.newInputStream(keyboard.source())));
+    FutureTask<Integer> demo =
+        new FutureTask<>(
+            () ->
+                command.execute(
+                    "--orders=" + orders,
+                    "--data=" + directory.resolve("data"),
+                    "--console=" + address));
     Thread.ofPlatform().daemon().start(demo);
     try {
       eventually(() -> assertThat(out.toString()).contains("demo: ok", "press Enter to end"));
-      eventually(() -> assertThat(out.toString().lines()).anyMatch(line -> line.endsWith("is killed")));
+      eventually(
+          () -> assertThat(out.toString().lines()).anyMatch(line -> line.endsWith("is killed")));
       eventually(() -> assertThat(get(address, "cluster")).containsOnlyOnce("\"reachable\":false"));
-      eventually(() -> assertThat(get(address, "runs?status=FAILED")).contains("\"order-3\"", "payment declined"));
-      eventually(() -> assertThat(get(address, "runs")).contains("\"order-probe-1\"", "COMPLETED", "CANCELLED", "\"queue\"", "\"timer\"").doesNotContain("sleeper"));
+      eventually(
+          () ->
+              assertThat(get(address, "runs?status=FAILED"))
+                  .contains("\"order-3\"", "payment declined"));
+      eventually(
+          () ->
+              assertThat(get(address, "runs"))
+                  .contains("\"order-probe-1\"", "COMPLETED", "CANCELLED", "\"queue\"", "\"timer\"")
+                  .doesNotContain("sleeper"));
 
       keyboard.sink().write(StandardCharsets.UTF_8.encode("k\n"));
       eventually(() -> assertThat(get(address, "cluster")).doesNotContain("\"reachable\":false"));
-    keyboard.sink().write(StandardCharsets.UTF_8.encode("k\n"));
-eventually(() -> assertThat(out.toString().lines()).filteredOn(line -> line.endsWith("is killed")).hasSizeGreaterThan(1));
-} finally {
+      keyboard.sink().write(StandardCharsets.UTF_8.encode("k\n"));
+      eventually(
+          () ->
+              assertThat(out.toString().lines())
+                  .filteredOn(line -> line.endsWith("is killed"))
+                  .hasSizeGreaterThan(1));
+    } finally {
       keyboard.sink().write(StandardCharsets.UTF_8.encode("\n"));
       keyboard.sink().close();
     }
@@ -95,11 +115,16 @@ eventually(() -> assertThat(out.toString().lines()).filteredOn(line -> line.ends
   }
 
   private static void eventually(ThrowingRunnable assertion) {
-    Awaitility.await().atMost(Duration.ofMinutes(2)).dontCatchUncaughtExceptions().ignoreExceptionsInstanceOf(IOException.class).untilAsserted(assertion);
+    Awaitility.await()
+        .atMost(Duration.ofMinutes(2))
+        .dontCatchUncaughtExceptions()
+        .ignoreExceptionsInstanceOf(IOException.class)
+        .untilAsserted(assertion);
   }
 
   private static String get(String address, String path) throws IOException {
-    try (InputStream body = URI.create("http://" + address + "/api/v1/" + path).toURL().openStream()) {
+    try (InputStream body =
+        URI.create("http://" + address + "/api/v1/" + path).toURL().openStream()) {
       return new String(body.readAllBytes(), StandardCharsets.UTF_8);
     }
   }

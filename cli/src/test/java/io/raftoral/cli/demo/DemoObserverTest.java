@@ -61,13 +61,17 @@ class DemoObserverTest {
 
   @Test
   void onlyOrdersThatChangeOwnersWhileTheNodeIsDownCountAsTakenOver() {
-    List.of("demo/moved", "demo/stayed", "demo/rebalanced").forEach(id -> n1.checkpointApplied("n1", id, 1, 2));
+    List.of("demo/moved", "demo/stayed", "demo/rebalanced")
+        .forEach(id -> n1.checkpointApplied("n1", id, 1, 2));
     observer.killed("n1", 2);
     n2.checkpointApplied("n2", "demo/moved", 2, 3);
+    n2.checkpointApplied("n2", "demo/moved", 3, 3);
     n2.checkpointApplied("n2", "demo/stayed", 2, 2);
     n2.checkpointApplied("n2", "demo/new", 1, 3);
+    n2.checkpointApplied("n2", "demo/new", 2, 3);
     observer.restarting();
     n2.checkpointApplied("n2", "demo/rebalanced", 2, 4);
+    n2.checkpointApplied("n2", "demo/rebalanced", 3, 4);
 
     assertThat(observer.takenOver()).containsExactly("demo/moved");
   }

@@ -33,10 +33,12 @@ final class EvidenceFixture {
   EvidenceFixture() {
     orders.add(new Order("A", "Žofie Nováková", "Teapot", 1, 1, 0, false, 0, null));
     orders.add(new Order("B", "山田 太郎", "Pen", 1, 1, 0, true, 0, null));
-    ends.put("A", new OrderOutcome.Receipt(new OrderReceipt("A", OrderStatus.SHIPPED, "P", "T", "")));
+    ends.put(
+        "A", new OrderOutcome.Receipt(new OrderReceipt("A", OrderStatus.SHIPPED, "P", "T", "")));
     ends.put(
         "B",
-        new OrderOutcome.Receipt(new OrderReceipt("B", OrderStatus.CANCELLED, null, null, "refused")));
+        new OrderOutcome.Receipt(
+            new OrderReceipt("B", OrderStatus.CANCELLED, null, null, "refused")));
     periods.add(new LeaderPeriod("n1", 2, nanos(100), nanos(500), true));
     periods.add(new LeaderPeriod("n2", 3, nanos(600), LeaderPeriod.OPEN, false));
     call("A", "reserve-stock", "A/1", "n1", 2, 200);
@@ -70,8 +72,8 @@ final class EvidenceFixture {
         kill,
         failoverMs < 0 ? Optional.empty() : Optional.of(nanos(failoverMs)),
         false,
- List.of(PREFIX + "A", PREFIX + "B"),
- restarted ? Optional.of(new Evidence.Restart(7, 4, 9, nanos(50))) : Optional.empty(),
+        List.of(PREFIX + "A", PREFIX + "B"),
+        restarted ? Optional.of(new Evidence.Restart(7, 4, 9, nanos(50))) : Optional.empty(),
         12,
         lost,
         statuses,

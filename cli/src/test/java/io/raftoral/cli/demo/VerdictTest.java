@@ -22,7 +22,8 @@ class VerdictTest {
   @Test
   void aWrongOutcomeIsDetected() {
     fixture.ends.put(
-        "A", new OrderOutcome.Receipt(new OrderReceipt("A", OrderStatus.CANCELLED, null, null, "")));
+        "A",
+        new OrderOutcome.Receipt(new OrderReceipt("A", OrderStatus.CANCELLED, null, null, "")));
 
     assertThat(problemsOfFirstOrder()).isEqualTo("ended as cancelled, not as shipped");
   }

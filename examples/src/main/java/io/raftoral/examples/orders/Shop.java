@@ -29,7 +29,8 @@ public final class Shop {
   }
 
   /** Reserves stock, and returns the reservation's reference. */
-  public String reserveStock(EffectContext call, Order order) throws IOException, InterruptedException {
+  public String reserveStock(EffectContext call, Order order)
+      throws IOException, InterruptedException {
     perform(call);
     return reference("R", call) + " " + order.quantity() + " × " + order.item();
   }
@@ -53,13 +54,15 @@ public final class Shop {
   }
 
   /** Releases reserved stock, and returns a reference. */
-  public String releaseStock(EffectContext call, Order order) throws IOException, InterruptedException {
+  public String releaseStock(EffectContext call, Order order)
+      throws IOException, InterruptedException {
     perform(call);
     return reference("B", call) + " " + order.quantity() + " × " + order.item();
   }
 
   /** Sends the parcel, and returns its number. */
-  public String shipParcel(EffectContext call, Order order) throws IOException, InterruptedException {
+  public String shipParcel(EffectContext call, Order order)
+      throws IOException, InterruptedException {
     perform(call);
     return reference("T", call) + " to " + order.customer();
   }

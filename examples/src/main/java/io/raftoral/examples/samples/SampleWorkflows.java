@@ -43,7 +43,8 @@ public final class SampleWorkflows {
   }
 
   /** Fails the requested number of times, and then succeeds. */
-  private static String unreliableApi(Ledger ledger, EffectContext call, RetryLoop.Request request, int retry)
+  private static String unreliableApi(
+      Ledger ledger, EffectContext call, RetryLoop.Request request, int retry)
       throws IOException, InterruptedException {
     ledger.record(ServiceCall.of(call));
     if (retry < request.failures()) {

@@ -12,7 +12,8 @@ import io.raftoral.workflow.EffectContext;
  * @param term the fencing token of the run's owner
  * @param node the executing node
  */
-public record ServiceCall(String workflow, String step, int attempt, String idempotencyKey, long term, String node) {
+public record ServiceCall(
+    String workflow, String step, int attempt, String idempotencyKey, long term, String node) {
   /** The call that a side effect is about to make. */
   public static ServiceCall of(EffectContext context) {
     return new ServiceCall(

@@ -15,6 +15,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.PriorityQueue;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +30,10 @@ public final class Timeline {
   private static final int DETAIL_CHARS = 200;
   private static final int INPUT_CHARS = 1_000;
   private static final int MAX_OWNER_CHANGES = 20;
+
+  /** The kind of a run's last entry is its final status. */
+  private static final Set<String> END_KINDS =
+      Set.of("completed", "failed", "cancelled", "terminated", "timed-out", "continued-as-new");
 
   /** The least interesting bar first. */
   private static final Comparator<Bar> INTEREST =
@@ -120,9 +125,12 @@ public final class Timeline {
     recordEpoch(entry);
   }
 
-  /** Ignores entries that a restart has kept, because their owners belong to the earlier run. */
+  /**
+   * Ignores entries that may carry a Raft term instead of an owner's epoch: those that a restart
+   * has copied, and the end, which the state machine writes for a terminated run.
+   */
   private void recordEpoch(HistoryEntry entry) {
-    if (!entry.time().isBefore(run.startedAt())) {
+    if (entry.time().isAfter(run.startedAt()) && !END_KINDS.contains(entry.kind())) {
       // A journal that is ordered by branch is not in time order.
       epochStarts.merge(entry.term(), entry.time(), (a, b) -> a.isBefore(b) ? a : b);
       if (epochStarts.size() > MAX_OWNER_CHANGES + 1) {
@@ -363,7 +371,8 @@ public final class Timeline {
                     null)));
     List<Bar> shown = new ArrayList<>(bars);
     shown.sort(Comparator.comparing(Bar::from).thenComparing(Bar::branch));
-    return new TimelineView(begun, to, shown, total, epochStarts.values().stream().skip(1).toList());
+    return new TimelineView(
+        begun, to, shown, total, epochStarts.values().stream().skip(1).toList());
   }
 
   private void unended(
@@ -395,7 +404,8 @@ public final class Timeline {
    * @param total how many bars there are, of which some may have been left out
    * @param ownerChanges when each new owner recorded its first checkpoint
    */
-  record TimelineView(Instant from, Instant to, List<Bar> bars, int total, List<Instant> ownerChanges) {}
+  record TimelineView(
+      Instant from, Instant to, List<Bar> bars, int total, List<Instant> ownerChanges) {}
 
   /** The operation that a bar represents. */
   enum Kind {

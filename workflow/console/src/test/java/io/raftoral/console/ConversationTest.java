@@ -29,10 +29,17 @@ class ConversationTest {
           String.class,
           String.class,
           (context, question) -> {
-            Object asked = List.of(Map.of("role", "system", "text", "be kind"), Map.of("role", "user", "text", question));
+            Object asked =
+                List.of(
+                    Map.of("role", "system", "text", "be kind"),
+                    Map.of("role", "user", "text", question));
             ask(context, asked, 1, said("", "orders", "{\"customer\": \"ada\"}"));
             var _ = context.sideEffect("tool orders", String.class, effect -> "[\"o-1\"]").call();
-            ask(context, List.of(Map.of("role", "tool", "tool", "orders", "id", "c1", "text", "[\"o-1\"]")), 0, said("one order", "", ""));
+            ask(
+                context,
+                List.of(Map.of("role", "tool", "tool", "orders", "id", "c1", "text", "[\"o-1\"]")),
+                0,
+                said("one order", "", ""));
             context.sleep(Duration.ofMillis(1));
             ask(context, List.of(Map.of("role", "user", "text", "sure?")), 0, Map.of());
             return "done";
@@ -40,17 +47,38 @@ class ConversationTest {
 
   private static Map<String, Object> said(String text, String tool, String arguments) {
     return Map.of(
-        "model", "m-1", "id", "a", "metadata", Map.of(),
-        "tokens", Map.of("input", 10, "output", 5, "total", 15, "cacheRead", 4, "cacheWritten", 0),
-        "cost", Map.of("amount", 0.0025, "currency", "USD"),
+        "model",
+        "m-1",
+        "id",
+        "a",
+        "metadata",
+        Map.of(),
+        "tokens",
+        Map.of("input", 10, "output", 5, "total", 15, "cacheRead", 4, "cacheWritten", 0),
+        "cost",
+        Map.of("amount", 0.0025, "currency", "USD"),
         "messages",
-            List.of(
-                Map.of(
-                    "text", text,
-                    "tools", tool.isEmpty() ? List.of() : List.of(Map.of("id", "c1", "type", "function", "name", tool, "arguments", arguments)))));
+        List.of(
+            Map.of(
+                "text",
+                text,
+                "tools",
+                tool.isEmpty()
+                    ? List.of()
+                    : List.of(
+                        Map.of(
+                            "id",
+                            "c1",
+                            "type",
+                            "function",
+                            "name",
+                            tool,
+                            "arguments",
+                            arguments)))));
   }
 
-  private static void ask(WorkflowContext context, Object news, int faults, Map<String, Object> answer) {
+  private static void ask(
+      WorkflowContext context, Object news, int faults, Map<String, Object> answer) {
     var _ =
         context
             .sideEffect(
@@ -76,13 +104,19 @@ class ConversationTest {
     try (TestConsole console = TestConsole.open(directory, List.of(AGENT))) {
       console.client().start(AGENT, "a/1", "my orders?");
       String path = "/runs/a%2F1/conversation";
-      await().until(() -> console.get(path).json().at("/turns/2/state").asString("").equals("open"));
-      await().until(() -> console.get(path).json().at("/turns/2/said").asString("").equals("…I am"));
+      await()
+          .until(() -> console.get(path).json().at("/turns/2/state").asString("").equals("open"));
+      await()
+          .until(() -> console.get(path).json().at("/turns/2/said").asString("").equals("…I am"));
       JsonNode talk = console.get(path).json();
       JsonNode first = talk.at("/turns/0");
       assertThat(first.get("attempts").asInt()).isEqualTo(2);
       assertThat(first.get("error").isNull()).isTrue();
-      assertThat(first.get("told").valueStream().map(each -> each.get("role").asString() + ": " + each.get("text").asString()))
+      assertThat(
+              first
+                  .get("told")
+                  .valueStream()
+                  .map(each -> each.get("role").asString() + ": " + each.get("text").asString()))
           .containsExactly("system: be kind", "user: my orders?");
       assertThat(first.at("/tools/0/result").asString()).isEqualTo("[\"o-1\"]");
       assertThat(talk.at("/turns/1/said").asString()).isEqualTo("one order");

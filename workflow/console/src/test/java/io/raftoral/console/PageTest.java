@@ -138,7 +138,8 @@ class PageTest {
         ConsoleOptions.on("127.0.0.1:0", new Tls(own.authority(), own.certificate(), own.key()))
             .withTokens(tokens)
             .withReaders(Set.of("wall"));
-    try (ConsoleProvider.Console console = new ConsoleStarter().open(options, UNUSED_CLIENT, ALONE)) {
+    try (ConsoleProvider.Console console =
+        new ConsoleStarter().open(options, UNUSED_CLIENT, ALONE)) {
       String session = console.url() + "/api/v1/session";
       assertThat(console.url()).startsWith("https://");
       assertThat(get(client(own, null), session).statusCode()).isEqualTo(401);
@@ -168,7 +169,12 @@ class PageTest {
     assertThatThrownBy(
             () ->
                 new ConsoleStarter()
-                    .open(options.withReaders(Set.of("wall")), UNUSED_CLIENT, ALONE, access, UNUSED_CLIENT))
+                    .open(
+                        options.withReaders(Set.of("wall")),
+                        UNUSED_CLIENT,
+                        ALONE,
+                        access,
+                        UNUSED_CLIENT))
         .hasMessageContaining("reader certificate NAME");
     try (ConsoleProvider.Console console =
         new ConsoleStarter().open(options, UNUSED_CLIENT, ALONE, access, UNUSED_CLIENT)) {

@@ -99,7 +99,14 @@ class TimelineTest {
 
   @Test
   void anOwnerChangeIsTheEarliestEntryOfANewEpochInAnyBranch() {
-    TimelineView view = timeline(null, 100, inEpoch(2, "", 1), inEpoch(5, "", 9), inEpoch(2, "1.0.", 2), inEpoch(5, "1.0.", 7));
+    TimelineView view =
+        timeline(
+            null,
+            100,
+            inEpoch(2, "", 1),
+            inEpoch(5, "", 9),
+            inEpoch(2, "1.0.", 2),
+            inEpoch(5, "1.0.", 7));
     assertThat(view.ownerChanges()).containsExactly(at(7));
   }
 
@@ -109,9 +116,21 @@ class TimelineTest {
   }
 
   @Test
+  void terminatingARunIsNotAnOwnerChange() {
+    assertThat(
+            timeline(at(2), 100, inEpoch(5, "", 1), entry("", 2, 2, "terminated", "", ""))
+                .ownerChanges())
+        .isEmpty();
+  }
+
+  @Test
   void onlyTheLatestOwnerChangesAreKept() {
-    HistoryEntry[] journal = IntStream.rangeClosed(1, 50).mapToObj(i -> inEpoch(i, "", i)).toArray(HistoryEntry[]::new);
-    assertThat(timeline(null, 100, journal).ownerChanges()).hasSize(20).startsWith(at(31)).endsWith(at(50));
+    HistoryEntry[] journal =
+        IntStream.rangeClosed(1, 50).mapToObj(i -> inEpoch(i, "", i)).toArray(HistoryEntry[]::new);
+    assertThat(timeline(null, 100, journal).ownerChanges())
+        .hasSize(20)
+        .startsWith(at(31))
+        .endsWith(at(50));
   }
 
   private static HistoryEntry inEpoch(long epoch, String branch, int second) {

@@ -18,12 +18,17 @@ public class Approvals {
   @Bean
   ApplicationRunner chair(RaftoralClient client) {
     return arguments -> {
-      TypedRun<Approval, String> run = client.start(Approval::run, "chair-1", new Approval.Wish("chair", 12_000));
+      TypedRun<Approval, String> run =
+          client.start(Approval::run, "chair-1", new Approval.Wish("chair", 12_000));
       System.out.println("remark: " + run.update(Approval::remark, "the blue one"));
       System.out.println("status: " + run.query(Approval::status));
       run.signal(Approval::approve, "Ann");
       System.out.println("result: " + run.result());
-      client.list(RunFilter.ALL).runs().forEach(each -> System.out.println("listed: " + each.workflowId() + " " + each.status()));
+      client
+          .list(RunFilter.ALL)
+          .runs()
+          .forEach(
+              each -> System.out.println("listed: " + each.workflowId() + " " + each.status()));
     };
   }
 }

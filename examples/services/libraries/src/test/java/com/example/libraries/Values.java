@@ -65,7 +65,15 @@ final class Values {
   record Point(int y, int x) {}
 
   /** Property names that JavaBeans naming conventions could change. */
-  record Names(String zebra, String aURL, String URLOf, boolean isOpen, String getName, int xIndex, String _private, String ähre) {}
+  record Names(
+      String zebra,
+      String aURL,
+      String URLOf,
+      boolean isOpen,
+      String getName,
+      int xIndex,
+      String _private,
+      String ähre) {}
 
   record Renamed(@JsonProperty("order-id") String id, @JsonProperty(index = 0) int first) {}
 
@@ -117,29 +125,63 @@ final class Values {
     anything.put("whole", 5.0);
     anything.put("long", Long.MIN_VALUE);
     anything.put("null", null);
-    anything.put("list", Arrays.asList(new BigDecimal("0.10"), 0.1, "x", null, List.of(), Map.of()));
+    anything.put(
+        "list", Arrays.asList(new BigDecimal("0.10"), 0.1, "x", null, List.of(), Map.of()));
     anything.put("date", LocalDate.EPOCH);
     anything.put("set", new LinkedHashSet<>(List.of("y", "x")));
     return List.of(
-        value("text", String.class, "größe-☕ 😀 \"quoted\" \\ / \b\f\n\r\t\u0000\u001f\u007f\u2028<&>'"),
+        value(
+            "text",
+            String.class,
+            "größe-☕ 😀 \"quoted\" \\ / \b\f\n\r\t\u0000\u001f\u007f\u2028<&>'"),
         value("half an emoji", String.class, "cut \ud83d"),
-        value("texts", new TypeRef<List<String>>() {}, Arrays.asList("a\u0001", "\ud83d", null, "")),
+        value(
+            "texts", new TypeRef<List<String>>() {}, Arrays.asList("a\u0001", "\ud83d", null, "")),
         value("character", Character.class, 'ß'),
         value("true", Boolean.class, true),
         value("byte", Byte.class, (byte) -128),
         value("short", Short.class, Short.MAX_VALUE),
         value("int", Integer.class, Integer.MIN_VALUE),
         value("long", Long.class, Long.MAX_VALUE),
-        value("floats", float[].class, new float[] {0.1f, 1e10f, Float.MIN_VALUE, Float.MAX_VALUE, Float.NaN, -0f, 16777216f, 3.4e-5f}),
+        value(
+            "floats",
+            float[].class,
+            new float[] {
+              0.1f, 1e10f, Float.MIN_VALUE, Float.MAX_VALUE, Float.NaN, -0f, 16777216f, 3.4e-5f
+            }),
         value(
             "doubles",
             double[].class,
-            new double[] {0.1, 1, 1e7, 1e-3, 9.999e-4, 1e21, 1e22, 2e23, 4.9e-324, 1.7976931348623157e308, Double.NEGATIVE_INFINITY, -0.0, 100.0, 1.0e23}),
-        value("integers", new TypeRef<List<BigInteger>>() {}, List.of(BigInteger.ZERO, BigInteger.TEN.pow(60), BigInteger.TWO.pow(90).negate())),
+            new double[] {
+              0.1,
+              1,
+              1e7,
+              1e-3,
+              9.999e-4,
+              1e21,
+              1e22,
+              2e23,
+              4.9e-324,
+              1.7976931348623157e308,
+              Double.NEGATIVE_INFINITY,
+              -0.0,
+              100.0,
+              1.0e23
+            }),
+        value(
+            "integers",
+            new TypeRef<List<BigInteger>>() {},
+            List.of(BigInteger.ZERO, BigInteger.TEN.pow(60), BigInteger.TWO.pow(90).negate())),
         value(
             "decimals",
             new TypeRef<List<BigDecimal>>() {},
-            List.of(new BigDecimal("19.90"), new BigDecimal("1E+3"), new BigDecimal("1E-30"), new BigDecimal("0E-9"), new BigDecimal("-1.50"), new BigDecimal("123456789012345678901234567890.123456789"))),
+            List.of(
+                new BigDecimal("19.90"),
+                new BigDecimal("1E+3"),
+                new BigDecimal("1E-30"),
+                new BigDecimal("0E-9"),
+                new BigDecimal("-1.50"),
+                new BigDecimal("123456789012345678901234567890.123456789"))),
         value("decimal alone", BigDecimal.class, new BigDecimal("1E+400")),
         value("anything", new TypeRef<Map<String, Object>>() {}, anything),
         value("any decimal", Object.class, new BigDecimal("1.00")),
@@ -151,18 +193,26 @@ final class Values {
         value("currency", Currency.class, Currency.getInstance("EUR")),
         value("class", Class.class, String.class),
         value("instant", Instant.class, Instant.parse("2026-11-24T10:00:00.123456789Z")),
-        value("instants", new TypeRef<List<Instant>>() {}, List.of(Instant.EPOCH, Instant.parse("-0001-01-01T00:00:00Z"), Instant.ofEpochMilli(-1))),
+        value(
+            "instants",
+            new TypeRef<List<Instant>>() {},
+            List.of(
+                Instant.EPOCH, Instant.parse("-0001-01-01T00:00:00Z"), Instant.ofEpochMilli(-1))),
         value("date of old", Date.class, new Date(1234567890123L)),
         value("date", LocalDate.class, LocalDate.of(2026, 2, 3)),
         value("time", LocalTime.class, LocalTime.of(7, 0)),
         value("time with nanos", LocalTime.class, LocalTime.of(7, 0, 1, 1000)),
-        value("date and time", LocalDateTime.class, LocalDateTime.of(2026, 2, 3, 4, 5, 6, 7_000_000)),
+        value(
+            "date and time", LocalDateTime.class, LocalDateTime.of(2026, 2, 3, 4, 5, 6, 7_000_000)),
         value("offset date and time", OffsetDateTime.class, paris.toOffsetDateTime()),
         value("offset time", OffsetTime.class, OffsetTime.of(1, 2, 3, 0, ZoneOffset.ofHours(-3))),
         value("zoned date and time", ZonedDateTime.class, paris),
         value("zoned at UTC", ZonedDateTime.class, paris.withZoneSameInstant(ZoneOffset.UTC)),
         value("duration", Duration.class, Duration.ofSeconds(90, 5)),
-        value("durations", new TypeRef<List<Duration>>() {}, List.of(Duration.ZERO, Duration.ofMillis(-1500), Duration.ofDays(3))),
+        value(
+            "durations",
+            new TypeRef<List<Duration>>() {},
+            List.of(Duration.ZERO, Duration.ofMillis(-1500), Duration.ofDays(3))),
         value("period", Period.class, Period.of(1, 2, 3)),
         value("year", Year.class, Year.of(2026)),
         value("month", YearMonth.class, YearMonth.of(2026, 3)),
@@ -170,10 +220,16 @@ final class Values {
         value("weekday", DayOfWeek.class, DayOfWeek.FRIDAY),
         value("zone", ZoneId.class, ZoneId.of("Europe/Paris")),
         value("enum", Room.class, Room.SUITE),
-        value("enums", new TypeRef<Map<Room, List<Room>>>() {}, Map.of(Room.SUITE, List.of(Room.SINGLE, Room.SUITE), Room.SINGLE, List.of())),
+        value(
+            "enums",
+            new TypeRef<Map<Room, List<Room>>>() {},
+            Map.of(Room.SUITE, List.of(Room.SINGLE, Room.SUITE), Room.SINGLE, List.of())),
         value("optional", new TypeRef<Optional<Point>>() {}, Optional.of(new Point(1, 2))),
         value("empty optional", new TypeRef<Optional<Point>>() {}, Optional.empty()),
-        value("optional numbers", new TypeRef<Box<OptionalInt>>() {}, new Box<>(OptionalInt.of(1), Optional.of(OptionalInt.empty()), List.of())),
+        value(
+            "optional numbers",
+            new TypeRef<Box<OptionalInt>>() {},
+            new Box<>(OptionalInt.of(1), Optional.of(OptionalInt.empty()), List.of())),
         value("optional double", OptionalDouble.class, OptionalDouble.of(0.5)),
         value("record", Point.class, new Point(1, 2)),
         value("names", Names.class, new Names("1", "2", "3", true, "4", 5, "6", "7")),
@@ -184,13 +240,34 @@ final class Values {
         value("sealed", Payment.class, new Payment.Card("4711", 100)),
         value("sealed by its own class", Payment.Card.class, new Payment.Card("4711", 100)),
         value("sealed enum", Payment.class, Payment.Promise.LATER),
-        value("generic", new TypeRef<Box<Payment>>() {}, new Box<Payment>(new Payment.Card("1", 2), Optional.of(new Payment.Voucher("x")), List.of(new Payment.Voucher("y")))),
-        value("numbers in a set", new TypeRef<Set<Integer>>() {}, new LinkedHashSet<>(List.of(3, 1, 2))),
-        value("records in a set", new TypeRef<Set<Point>>() {}, new LinkedHashSet<>(List.of(new Point(2, 1), new Point(1, 2)))),
-        value("map", new TypeRef<Map<String, Integer>>() {}, new LinkedHashMap<>(Map.of("b", 1, "a", 2, "ä", 3, "Z", 4))),
+        value(
+            "generic",
+            new TypeRef<Box<Payment>>() {},
+            new Box<Payment>(
+                new Payment.Card("1", 2),
+                Optional.of(new Payment.Voucher("x")),
+                List.of(new Payment.Voucher("y")))),
+        value(
+            "numbers in a set",
+            new TypeRef<Set<Integer>>() {},
+            new LinkedHashSet<>(List.of(3, 1, 2))),
+        value(
+            "records in a set",
+            new TypeRef<Set<Point>>() {},
+            new LinkedHashSet<>(List.of(new Point(2, 1), new Point(1, 2)))),
+        value(
+            "map",
+            new TypeRef<Map<String, Integer>>() {},
+            new LinkedHashMap<>(Map.of("b", 1, "a", 2, "ä", 3, "Z", 4))),
         value("map by number", new TypeRef<Map<Long, String>>() {}, Map.of(10L, "ten", 9L, "nine")),
-        value("map by date", new TypeRef<Map<LocalDate, UUID>>() {}, Map.of(LocalDate.of(2026, 1, 2), new UUID(0, 0), LocalDate.EPOCH, new UUID(0, 1))),
-        value("map by instant", new TypeRef<Map<Instant, Integer>>() {}, Map.of(Instant.ofEpochMilli(5), 1)),
+        value(
+            "map by date",
+            new TypeRef<Map<LocalDate, UUID>>() {},
+            Map.of(LocalDate.of(2026, 1, 2), new UUID(0, 0), LocalDate.EPOCH, new UUID(0, 1))),
+        value(
+            "map by instant",
+            new TypeRef<Map<Instant, Integer>>() {},
+            Map.of(Instant.ofEpochMilli(5), 1)),
         value("nothing", Point.class, null));
   }
 

@@ -18,7 +18,8 @@ public final class Main {
             .owners(Owners.EVERY_NODE)
             .register(Greeting.class)
             .start()) {
-      System.out.println(node.client().start(Greeting::run, "greeting of " + args[1], args[1]).result());
+      System.out.println(
+          node.client().start(Greeting::run, "greeting of " + args[1], args[1]).result());
     }
   }
 }

@@ -40,7 +40,12 @@ class PackagedIT {
     command.addAll(List.of(directory.resolve("data").toString(), "world"));
     Path said = directory.resolve("said.txt");
     Path complained = directory.resolve("complained.txt");
-    int code = new ProcessBuilder(command).redirectOutput(said.toFile()).redirectError(complained.toFile()).start().waitFor();
+    int code =
+        new ProcessBuilder(command)
+            .redirectOutput(said.toFile())
+            .redirectError(complained.toFile())
+            .start()
+            .waitFor();
     assertEquals(0, code, () -> read(complained));
     return read(said).strip();
   }

@@ -22,7 +22,8 @@ import org.awaitility.core.TerminalFailureException;
 
 /** A service instance in its own process. */
 record Instance(int port, Process process, Path log) {
-  private static final String JAVA = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+  private static final String JAVA =
+      Path.of(System.getProperty("java.home"), "bin", "java").toString();
   static final Duration PATIENCE = Duration.ofMinutes(2);
 
   /** Starts a JVM in {@code directory}, with its output redirected to {@code log}. */
@@ -30,9 +31,11 @@ record Instance(int port, Process process, Path log) {
     return java(directory, log, arguments, Map.of());
   }
 
-  private static Process java(Path directory, Path log, List<String> arguments, Map<String, String> environment)
+  private static Process java(
+      Path directory, Path log, List<String> arguments, Map<String, String> environment)
       throws IOException {
-    List<String> command = new ArrayList<>(List.of(JAVA, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m"));
+    List<String> command =
+        new ArrayList<>(List.of(JAVA, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m"));
     command.addAll(arguments);
     ProcessBuilder process =
         new ProcessBuilder(command)
@@ -49,7 +52,9 @@ record Instance(int port, Process process, Path log) {
    */
   static List<Integer> freePorts(int count) throws IOException {
     List<Integer> ports = new ArrayList<>();
-    for (int port = ThreadLocalRandom.current().nextInt(20_000, 32_000); ports.size() < count; port++) {
+    for (int port = ThreadLocalRandom.current().nextInt(20_000, 32_000);
+        ports.size() < count;
+        port++) {
       try (ServerSocket _ = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
         ports.add(port);
       } catch (BindException taken) {
@@ -60,15 +65,19 @@ record Instance(int port, Process process, Path log) {
   }
 
   /** Starts the service. Call {@link #awaitReady} before using it. */
-  static Instance start(Path jar, Path directory, int port, String... properties) throws IOException {
+  static Instance start(Path jar, Path directory, int port, String... properties)
+      throws IOException {
     return start(jar, directory, port, Map.of(), properties);
   }
 
   /** Starts the service with environment variables besides the test's own. */
-  static Instance start(Path jar, Path directory, int port, Map<String, String> environment, String... properties)
+  static Instance start(
+      Path jar, Path directory, int port, Map<String, String> environment, String... properties)
       throws IOException {
     Path log = directory.resolve("instance-" + port + ".log");
-    List<String> arguments = new ArrayList<>(List.of("-jar", jar.toString(), "--server.address=127.0.0.1", "--server.port=" + port));
+    List<String> arguments =
+        new ArrayList<>(
+            List.of("-jar", jar.toString(), "--server.address=127.0.0.1", "--server.port=" + port));
     arguments.addAll(List.of(properties));
     return new Instance(port, java(directory, log, arguments, environment), log);
   }
@@ -85,7 +94,8 @@ record Instance(int port, Process process, Path log) {
     }
   }
 
-  HttpResponse<String> send(HttpClient http, String method, String path) throws IOException, InterruptedException {
+  HttpResponse<String> send(HttpClient http, String method, String path)
+      throws IOException, InterruptedException {
     HttpRequest request =
         HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
             .method(method, HttpRequest.BodyPublishers.noBody())
