@@ -1,5 +1,7 @@
 package io.raftoral.workflow.engine;
 
+import io.raftoral.workflow.engine.owners.LeaseTimes;
+import io.raftoral.workflow.engine.owners.TransferTargets;
 import io.raftoral.raft.driver.Group;
 import io.raftoral.raft.driver.StateMachine.RoleChange;
 import io.raftoral.raft.message.Message;
@@ -17,10 +19,10 @@ import java.util.List;
  * one takes over.
  */
 public final class Leadership {
-  /** How long a transfer may take before the next voter is tried, in milliseconds. */
+  /** The longest time that a transfer may take before the next voter is tried, in milliseconds. */
   static final long TRANSFER_TIMEOUT_MS = 2_000;
 
-  private final EngineRuntime runtime;
+  private final EngineRuntime runtime; private final long transferTimeoutMs;
 
   /** The members that can become leader. */
   private volatile List<Long> voters = List.of();
@@ -45,7 +47,7 @@ public final class Leadership {
   /** The last term in which this node was leader; 0 if it never was. */
   private long lastLedTerm;
 
-  Leadership(EngineRuntime runtime, long appliedTerm) {
+  Leadership(EngineRuntime runtime, LeaseTimes times, long appliedTerm) { transferTimeoutMs = Math.min(TRANSFER_TIMEOUT_MS, times.transferTimeoutMs());
     this.runtime = runtime;
     onApplied(appliedTerm);
   }
@@ -91,19 +93,8 @@ public final class Leadership {
     if (term != Proposer.PASSIVE && proposer.isLeader(term)) {
       group.transferLeadership(node, term);
       runtime.schedule(
-          TRANSFER_TIMEOUT_MS, () -> attemptTransfer(group, proposer, nextVoter(node), term));
+          transferTimeoutMs, () -> attemptTransfer(group, proposer, TransferTargets.next(node, role.leader(), voters), term));
     }
-  }
-
-  /**
-   * Returns the voter after {@code node} in ID order, wrapping around. Selecting this node wastes
-   * one attempt, unless it has become the only voter. In that case it starts a new term.
-   */
-  private long nextVoter(long node) {
-    return voters.stream()
-        .filter(voter -> voter > node)
-        .findFirst()
-        .orElse(voters.isEmpty() ? node : voters.getFirst());
   }
 
   // The following methods run on the apply thread.

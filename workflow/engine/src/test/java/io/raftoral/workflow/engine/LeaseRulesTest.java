@@ -272,7 +272,7 @@ class LeaseRulesTest {
 
     three.advance(Leadership.TRANSFER_TIMEOUT_MS);
     assertThat(three.node(1).group.transferredTo()).isEqualTo(3);
-    three.advance(2 * Leadership.TRANSFER_TIMEOUT_MS);
+    three.advance(Leadership.TRANSFER_TIMEOUT_MS);
     assertThat(three.node(1).group.transferredTo()).isEqualTo(2);
 
     three.elect(3);

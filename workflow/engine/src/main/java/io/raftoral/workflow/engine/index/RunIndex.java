@@ -116,7 +116,7 @@ public final class RunIndex {
   private final StateReader reader;
   private final SearchableFields searchable;
   private final long budgetBytes;
-  private final int maxQueuedEvents;
+  private final int maxQueuedEvents; private final boolean background;
   private final RecentCounts recent;
   private final AtomicInteger queuedEvents = new AtomicInteger();
   private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
@@ -146,17 +146,17 @@ public final class RunIndex {
   /** How many events may wait before a build tries to discard some. */
   private int shedAbove;
 
-  /** The highest run number that the apply thread has reported. */
-  private long highestRun;
+  
 
   /**
    * Creates an inactive index of the runs in {@code reader}.
    *
    * @param budgetBytes the maximum heap size of the index
    * @param nowMs when the activity counts start
+   * @param background false to do the work of the index thread on the searching thread
    */
   public RunIndex(
-      String node, StateReader reader, SearchableFields searchable, long budgetBytes, long nowMs) {
+      String node, StateReader reader, SearchableFields searchable, long budgetBytes, long nowMs, boolean background) { this.background = background;
     this.node = node;
     this.reader = reader;
     this.searchable = searchable;
@@ -176,8 +176,7 @@ public final class RunIndex {
     }
     switch (event) {
       case Applied.Started started when started.created() -> enqueueStarted(started.info());
-      // A restarted run first appears as a wake-up, with part of its journal already present.
-      case Applied.Woken woken when woken.info().run() > highestRun -> enqueueStarted(woken.info());
+      case Applied.Woken woken when woken.created() -> enqueueStarted(woken.info());
       case Applied.Ended ended ->
           enqueue(
               new IndexEvent.Ended(
@@ -193,7 +192,6 @@ public final class RunIndex {
   }
 
   private void enqueueStarted(RunInfo info) {
-    highestRun = Math.max(highestRun, info.run());
     enqueue(new IndexEvent.Started(info.withoutLargeInput()));
   }
 
@@ -266,10 +264,26 @@ public final class RunIndex {
       boolean built = true;
       while (queue != null && !stopped) {
         batch.add(queue.take());
-        // Process all events that arrived during a build in one batch, because they may be out of
-        // order with the
-        // table.
-        int _ = queue.drainTo(batch, built ? Integer.MAX_VALUE : MAX_BATCH);
+// Events that arrived during a build may be out of order with the table, so they form one batch.
+built = process(queue, batch, built ? Integer.MAX_VALUE : MAX_BATCH);
+        batch.clear();
+      }
+    } catch (InterruptedException e) {
+      // The node is shutting down.
+    } catch (RuntimeException e) {
+      if (!stopped) {
+        complete = false;
+        LOG.error(
+            "{}: the run index has failed; run lists will be incomplete until the node is restarted",
+            node,
+            e);
+      }
+    }
+  }
+
+  /** Adds waiting events to a batch and applies it. Returns whether the index was rebuilt. */
+private boolean process(LinkedBlockingQueue<IndexEvent> queue, List<IndexEvent> batch, int maxEvents) throws InterruptedException {
+int _ = queue.drainTo(batch, maxEvents);
         queuedEvents.addAndGet(-batch.size());
         boolean rebuild = overflowed;
         insertOlderRuns(batch);
@@ -288,8 +302,7 @@ public final class RunIndex {
           replaceTable(table.sorted());
         }
         rebuild |= budget.hasOmitted() && budget.hasRecovered(table, reader.storedRunCount());
-        built = rebuild;
-        if (rebuild) {
+                if (rebuild) {
           overflowed = false;
           build();
         }
@@ -298,22 +311,9 @@ public final class RunIndex {
             asked.done().complete(null);
           }
         }
-        batch.clear();
-      }
-    } catch (InterruptedException e) {
-      // The node is shutting down.
-    } catch (RuntimeException e) {
-      if (!stopped) {
-        complete = false;
-        LOG.error(
-            "{}: the run index has failed; run lists will be incomplete until the node is restarted",
-            node,
-            e);
-      }
-    }
-  }
+return rebuild;}
 
-  /**
+/**
    * Inserts started runs that belong before the last row. A build may see some runs that start
    * during it but miss older ones.
    */
@@ -435,7 +435,7 @@ public final class RunIndex {
         found = budget.trim(found);
       }
       runsRead = found.size();
-      Thread.sleep(1);
+      if (background) {Thread.sleep(1);}
     }
     return found;
   }
@@ -471,6 +471,8 @@ public final class RunIndex {
     long endedMs = head.status().ended() ? head.endedMs() : 0;
     if (budget.admits(info.startedMs(), endedMs)) {
       found.append(row(info, head.status(), endedMs, failure(info, head), head.release()));
+// The table cannot tell this if the later run was deleted or omitted.
+if (head.status().ended() && !reader.isNewest(info)) { found.markSuperseded(found.size() - 1); }
     }
   }
 
@@ -509,14 +511,19 @@ public final class RunIndex {
    * Starts the index if necessary, and waits up to {@link #CATCH_UP_TIMEOUT_MS} until it contains
    * everything applied so far.
    */
-  private void catchUp() {
+  private void catchUp() { if (!background) { catchUpOnCallingThread(); return; }
     startIfNeeded();
     CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
     enqueue(new IndexEvent.Barrier(done));
     done.completeOnTimeout(null, CATCH_UP_TIMEOUT_MS, TimeUnit.MILLISECONDS).join();
   }
 
-  /** Returns the size of the index and whether it is complete. */
+  private void catchUpOnCallingThread() {
+LinkedBlockingQueue<IndexEvent> queue = eventQueue;
+try { if (queue == null) { eventQueue = new LinkedBlockingQueue<>(); build(); } else { boolean _ = process(queue, new ArrayList<>(), Integer.MAX_VALUE); }
+} catch (InterruptedException e) { Thread.currentThread().interrupt(); } }
+
+/** Returns the size of the index and whether it is complete. */
   public IndexState state() {
     return state(RunSearch.ALL);
   }
@@ -603,7 +610,7 @@ public final class RunIndex {
     while (more
         && found.size() < pageSize
         && !isFull.getAsBoolean()
-        && System.nanoTime() - endNs < 0) {
+        && (examined == 0 || System.nanoTime() - endNs < 0)) {
       RunScan.Page next =
           lookUp(
               scan,
@@ -708,7 +715,7 @@ public final class RunIndex {
     void applied(Applied event) {
       switch (event) {
         case Applied.Started started when started.created() ->
-            count(STARTS, started.info().startedMs(), 1);
+            count(STARTS, started.info().startedMs(), 1); case Applied.Woken woken when woken.created() -> count(STARTS, woken.info().startedMs(), 1);
         case Applied.Ended ended -> {
           long atMs = ended.info().startedMs() + ended.durationMs();
           count(ENDS, atMs, 1);

@@ -252,7 +252,7 @@ final class RunTable {
   }
 
   /** Marks a row as superseded by a later run with the same workflow ID. */
-  private void markSuperseded(int row) {
+  void markSuperseded(int row) {
     adjustCounts(row, -1);
     superseded[row] = true;
     adjustCounts(row, 1);

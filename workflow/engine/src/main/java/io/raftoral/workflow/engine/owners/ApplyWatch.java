@@ -133,17 +133,9 @@ final class ApplyWatch {
             group.status(
                 raft -> {
                   if (!stopped && raft.role() == RoleName.LEADER && raft.term() == term) {
-                    transferWithRetry(nextVoter(node, raft.confState().voters()), term);
+                    transferWithRetry(TransferTargets.next(node, raft.node(), raft.confState().voters()), term);
                   }
                 }));
-  }
-
-  /**
-   * Returns the next voter in round-robin order. This node is included: if it is the only voter
-   * left, the transfer starts a new term.
-   */
-  private static long nextVoter(long node, List<Long> voters) {
-    return voters.stream().filter(voter -> voter > node).findFirst().orElse(voters.getFirst());
   }
 
   /** Stops retrying transfers. */

@@ -124,7 +124,7 @@ public record LeaseTimes(long electionMs) {
    * How long to wait for a leadership transfer before trying another node. Raft aborts a transfer
    * after one election timeout.
    */
-  long transferTimeoutMs() {
+  public long transferTimeoutMs() {
     return 2 * electionMs;
   }
 

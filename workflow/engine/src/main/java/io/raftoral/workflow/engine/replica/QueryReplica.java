@@ -29,25 +29,8 @@ public final class QueryReplica {
       Watchdog watchdog,
       long position) {
     this.position = position;
-    host = new RunHost(services, info, headAt(position), code, Epoch.NONE, sleeping, watchdog);
+    host = new RunHost(services, info, RunHead.openAt(position), code, Epoch.NONE, sleeping, watchdog);
     host.startProbe();
-  }
-
-  private static RunHead headAt(long position) {
-    RunHead.BranchHead main =
-        new RunHead.BranchHead(position + 1, null, null, RunHead.BranchHead.NO_TIMER);
-    return new RunHead(
-        RunStatus.RUNNING,
-        0,
-        position,
-        main,
-        0,
-        RunHead.AWAKE,
-        RunHead.Requests.NONE,
-        List.of(),
-        "",
-        List.of(),
-        false);
   }
 
   public RunInfo info() {
@@ -62,7 +45,7 @@ public final class QueryReplica {
       if (settled > position
           || !info().cooperative() && current != null && current.branches().size() > 1) {
         position = Math.max(position, settled);
-        host.onSnapshotRestored(headAt(position));
+        host.onSnapshotRestored(RunHead.openAt(position));
       }
     }
   }

@@ -130,6 +130,9 @@ public interface EngineRuntime {
    */
   void runInBackground(Runnable task);
 
+/** Whether the search index has a thread of its own. Otherwise each search first updates the index, and searches must not overlap. */
+default boolean indexesInBackground() { return true; }
+
   /** A thread created by the runtime. */
   interface EngineThread {
     /** Ends this thread's current or next {@link EngineRuntime#park()}. */

@@ -118,7 +118,25 @@ public record RunHead(
     }
   }
 
-  /** Whether the run is sleeping, so that no node has threads for it. */
+  /** Returns a head that makes a replay stop after this position of the main branch. */
+  public static RunHead openAt(long position) {
+    BranchHead main =
+        new BranchHead(position + 1, null, null, BranchHead.NO_TIMER);
+    return new RunHead(
+        RunStatus.RUNNING,
+        0,
+        position,
+        main,
+        0,
+        AWAKE,
+        Requests.NONE,
+        List.of(),
+        "",
+        List.of(),
+        false);
+  }
+
+/** Whether the run is sleeping, so that no node has threads for it. */
   public boolean isAsleep() {
     return wakeMs != AWAKE;
   }

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.state.store;
 
+import java.util.Arrays;
 import io.raftoral.proto.Roster;
 import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.storage.StateStore;
@@ -320,7 +321,9 @@ public sealed class StateReader permits StateWriter {
           runs.to(),
           (key, value) -> {
             long run = KeyLayout.runNumber(key);
-            if (info[0] == null) {
+            if (info[0] == null) { if (!Arrays.equals(key, keys.info(currentSlot, run))) {
+// A child that continues or restarts is indexed under its parent, even a deleted one.
+return keys.run(currentSlot, run + 1); }
               info[0] = RecordCodec.decodeInfo(run, value);
               return keys.head(currentSlot, run);
             }

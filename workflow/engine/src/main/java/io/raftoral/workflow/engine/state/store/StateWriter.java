@@ -650,7 +650,7 @@ public final class StateWriter extends StateReader {
   private void wake(OpenRun run) {
     run.wake();
     meta = meta.plusRuns(0, 0, -1);
-    events.add(new Applied.Woken(run.info, run.head()));
+    events.add(new Applied.Woken(run.info, run.head(), false));
   }
 
   /** Whether a run is waiting in a queue. It is then asleep, and only being dispatched wakes it. */
