@@ -172,6 +172,12 @@ public final class PlanGenerator {
     }
     long endMs =
         faults.stream().mapToLong(fault -> fault.atMs() + fault.durationMs()).max().orElse(atMs);
+    if (profile == Profile.WORKFLOW && schedules > 0 && random.chance(0.7)) {
+      // Other faults of small plans rarely last long enough to make a schedule catch up.
+      long outageMs = random.between(2_000, 4_500);
+      faults.add(new Fault.PowerCut(endMs + outageMs, outageMs));
+      endMs += 2 * outageMs;
+    }
     long faultMs =
         endMs + random.between(0, SETTLING_ELECTION_TIMEOUTS * knobs.electionTimeoutMs());
     if (profile == Profile.UPGRADE || profile == Profile.DEPLOY) {

@@ -394,6 +394,18 @@ public enum PlantedBug {
       "a new leader does not dispatch a queue that waits for its rate",
       Profile.OPERATIONS,
       new Skips("io.raftoral.workflow.engine.schedule.DueAlarm", "activate")),
+  INDEX_SURVIVES_A_SNAPSHOT(
+      "the search index misses the runs that arrive in a snapshot",
+      Profile.OPERATIONS,
+      new Skips("io.raftoral.workflow.engine.index.RunIndex", "onStateReplaced")),
+  INDEX_MISSES_ASSIGNMENTS(
+      "the search index keeps the old value of a search attribute",
+      Profile.OPERATIONS,
+      new Skips("io.raftoral.workflow.engine.index.RunIndex", "enqueueAssignments")),
+  DIVERGENCE_NOT_REPORTED(
+      "a replica's divergence is not sent to the leader",
+      Profile.OPERATIONS,
+      new Skips(Names.REPLICA + "Watchdog", "reportDivergence")),
   RUN_CACHE_SURVIVES_A_SNAPSHOT(
       "the applier keeps cached records when a snapshot replaces the state",
       Profile.OPERATIONS,

@@ -73,6 +73,13 @@ public record RequiredMarks(int seeds, Set<Mark> marks) {
                   Mark.RUN_WOKEN,
                   Mark.REQUEST_DEDUPLICATED,
                   Mark.SCHEDULE_REPLACED,
+                  Mark.SEARCH_PAGED,
+                  Mark.ACTIVITY_CHECKED,
+                  Mark.BACKUP_REPLAYED,
+                  Mark.DIVERGENCE_STORED,
+                  Mark.PAYLOAD_STORE_FAILED,
+                  Mark.EXPORTER_CHANGED,
+                  Mark.PACED_QUEUE_HANDED_OVER,
                   Mark.QUEUE_DELETED,
                   Mark.DEADLINES_CHECKED);
         };

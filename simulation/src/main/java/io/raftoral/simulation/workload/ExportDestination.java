@@ -6,9 +6,14 @@ import io.raftoral.simulation.workflow.WorkflowCluster;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.workflow.FinishedRun;
 import io.raftoral.workflow.HistoryExporter;
+import io.raftoral.workflow.engine.state.codec.ExpiryKeys;
+import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.model.ExportPosition;
+import io.raftoral.workflow.engine.state.store.StateReader;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -16,23 +21,60 @@ import java.util.TreeMap;
  * never change, and are not deleted before they have arrived.
  */
 final class ExportDestination {
+  static final String NAME = "archive";
+
   private static final long NANOS_PER_MS = 1_000_000;
 
   private final WorkflowCluster cluster;
   private final SimRandom random;
   private final TreeMap<ExportPosition, String> stored = new TreeMap<>();
+
+  /** The runs that an operator has skipped, or that expired while the exporter was detached. */
+  private final Set<Long> waived = new HashSet<>();
+
+  private boolean attached = true;
   private double failureChance;
 
-  ExportDestination(WorkflowCluster cluster, SimRandom random, RunRules runs) {
+  ExportDestination(WorkflowCluster cluster, SimRandom random, ReferenceState reference) {
+    RunRules runs = reference.runs();
     this.cluster = cluster;
     this.random = random;
     failureChance = random.pick(0.0, 0.02, 0.2);
-    runs.onDeleted(
-        run ->
-            require(
-                stored.containsKey(new ExportPosition(run.head.endedMs(), run.info.run())),
-                "a run to be exported before it is deleted",
-                run));
+    runs.onDeleted(this::onDeleted);
+    runs.onExporterChanged(
+        change -> {
+          switch (change.kind()) {
+            case ATTACH -> onAttached(reference);
+            case DETACH -> attached = false;
+            case SKIP -> waived.add(change.run());
+          }
+        });
+  }
+
+  /** An expired run may still be stored for the sake of its parent or children. */
+  private void onAttached(ReferenceState reference) {
+    StateReader state = reference.reader();
+    ExpiryKeys keys = state.keys.expiryKeys();
+    if (!attached) {
+      for (RunRules.Run run : reference.runs().stored()) {
+        long number = run.info.run();
+        state.forEach(
+            new KeyLayout.Range(keys.retained(number), keys.retained(number + 1)),
+            (_, _) -> waived.add(number));
+      }
+    }
+    attached = true;
+  }
+
+  private void onDeleted(RunRules.Run run) {
+    if (!attached) {
+      waived.add(run.info.run());
+    }
+    require(
+        waived.contains(run.info.run())
+            || stored.containsKey(new ExportPosition(run.head.endedMs(), run.info.run())),
+        "a run to be exported before it is deleted",
+        run);
   }
 
   HistoryExporter exporter(SimRuntime runtime) {
@@ -53,7 +95,10 @@ final class ExportDestination {
     run.openHistory().transferTo(OutputStream.nullOutputStream());
     String before = stored.put(position, content);
     if (before == null) {
-      require(position.equals(stored.lastKey()), "runs to be exported in order", content);
+      require(
+          position.equals(stored.lastKey()) || waived.contains(run.run()),
+          "runs to be exported in order",
+          content);
     } else {
       require(before.equals(content), "a repeated export to equal " + before, content);
     }

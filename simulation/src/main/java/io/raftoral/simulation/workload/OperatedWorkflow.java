@@ -7,11 +7,13 @@ import io.raftoral.workflow.Effect;
 import io.raftoral.workflow.EffectBody;
 import io.raftoral.workflow.ParentClosePolicy;
 import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * The workflow of {@link OperationsWorkload}. It does what its signals say, so clients can steer it
@@ -21,6 +23,7 @@ final class OperatedWorkflow {
   static final String TYPE = "operated";
   static final String SIGNAL = "do";
   static final String UPDATE = "echo";
+  static final String STEP = "step";
   static final String RUN_QUEUE = "runs";
   static final String EFFECT_QUEUE = "effects";
   static final long MAX_EFFECT_MS = 300;
@@ -46,16 +49,32 @@ final class OperatedWorkflow {
 
   private OperatedWorkflow() {}
 
-  static WorkflowType<String, String> type(EffectBody<String> body) {
+  /** Returns the type. A replica takes a wrong first step if {@code diverges} accepts its ID. */
+  static WorkflowType<String, String> type(EffectBody<String> body, Predicate<String> diverges) {
     return WorkflowType.of(
-        TYPE, 1, String.class, String.class, (context, input) -> run(context, input, body));
+            TYPE,
+            1,
+            String.class,
+            String.class,
+            (context, input) -> run(context, input, body, diverges))
+        .withSearchable(STEP);
   }
 
-  private static String run(WorkflowContext context, String input, EffectBody<String> body) {
+  private static String run(
+      WorkflowContext context, String input, EffectBody<String> body, Predicate<String> diverges) {
     context.onUpdate(UPDATE, String.class, String.class, (String value) -> value);
-    for (String next = input;
+    if (diverges.test(context.workflowId())) {
+      context.sleep(Duration.ofMillis(1));
+    }
+    ReplicatedVar<String> step = context.replicated(STEP, String.class, "");
+    for (String next = input.strip();
         ;
-        next = context.receive(SIGNAL, String.class, PATIENCE).orElse(Action.COMPLETE.name())) {
+        next =
+            context
+                .receive(SIGNAL, String.class, PATIENCE)
+                .orElse(Action.COMPLETE.name())
+                .strip()) {
+      step.set(next);
       switch (Action.valueOf(next)) {
         case WAIT -> {}
         case EFFECT -> call(context.sideEffect(next, String.class, body));
@@ -99,8 +118,8 @@ final class OperatedWorkflow {
     String input = (choice % 2 == 0 ? Action.WAIT : Action.COMPLETE).name();
     ParentClosePolicy onClose = List.of(ParentClosePolicy.values()).get(choice % 3);
     return choice % 5 == 0
-        ? context.startChild(type(body), id, input, onClose, QueueEntry.in(RUN_QUEUE))
-        : context.startChild(type(body), id, input, onClose);
+        ? context.startChild(type(body, _ -> false), id, input, onClose, QueueEntry.in(RUN_QUEUE))
+        : context.startChild(type(body, _ -> false), id, input, onClose);
   }
 
   /** Whether a run of this workflow has no reason to wait, so that its journal must grow. */

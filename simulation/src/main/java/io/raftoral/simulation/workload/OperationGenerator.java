@@ -39,11 +39,13 @@ final class OperationGenerator {
     PUT_SCHEDULE,
     CHANGE_SCHEDULE,
     PUT_QUEUE,
-    CHANGE_QUEUE
+    CHANGE_QUEUE,
+    CHANGE_EXPORTER
   }
 
   private final SimRandom random;
   private final RunRules runs;
+  private final ValueStorage values;
   private final int workflows;
   private final double queueChance;
   private final Action usualInput;
@@ -60,7 +62,8 @@ final class OperationGenerator {
   private final List<Action> actions = new ArrayList<>(List.of(Action.EFFECT));
   private final List<Request.Command> earlier = new ArrayList<>();
 
-  OperationGenerator(SimRandom random, RunRules runs, int workflows) {
+  OperationGenerator(SimRandom random, RunRules runs, ValueStorage values, int workflows) {
+    this.values = values;
     this.random = random;
     this.runs = runs;
     this.workflows = workflows;
@@ -91,7 +94,10 @@ final class OperationGenerator {
   private Request.Command generate(WorkflowEngine engine, String requestId) {
     Kind kind = any(kinds);
     List<RunRules.Run> known =
-        List.copyOf(random.chance(kind == Kind.DELETE ? 0.1 : 0.75) ? runs.open() : runs.stored());
+        List.copyOf(
+            random.chance(kind == Kind.DELETE || kind == Kind.CHANGE_EXPORTER ? 0.1 : 0.75)
+                ? runs.open()
+                : runs.stored());
     if (known.isEmpty()) {
       return startWithOptions(anyId(), requestId);
     }
@@ -109,13 +115,14 @@ final class OperationGenerator {
               id,
               requestId,
               OperatedWorkflow.SIGNAL,
-              json(any(actions)),
+              padded(any(actions)),
               false,
               target,
               false,
               random.pick("", "operator"));
       case UPDATE ->
-          new Request.Signal(id, requestId, OperatedWorkflow.UPDATE, json(requestId), true, target);
+          new Request.Signal(
+              id, requestId, OperatedWorkflow.UPDATE, padded(requestId), true, target);
       case CANCEL -> new Request.Cancel(id, requestId, requestId, random.chance(0.4), target);
       case RESTART ->
           new Request.Restart(
@@ -146,6 +153,15 @@ final class OperationGenerator {
             requestId,
             scheduleRevision(engine));
       }
+      case CHANGE_EXPORTER -> {
+        Request.ChangeExporter.Kind change =
+            random.chance(0.4)
+                ? Request.ChangeExporter.Kind.ATTACH
+                : random.pick(Request.ChangeExporter.Kind.values());
+        boolean skips = change == Request.ChangeExporter.Kind.SKIP;
+        yield new Request.ChangeExporter(
+            ExportDestination.NAME, change, skips ? id : "", skips ? run.info.run() : 0, requestId);
+      }
       case PUT_QUEUE -> {
         String queue = anyQueue();
         yield new Request.PutQueue(
@@ -169,7 +185,7 @@ final class OperationGenerator {
         OperatedWorkflow.TYPE,
         0,
         id,
-        json(random.chance(0.9) ? usualInput : Action.EFFECT),
+        padded(random.chance(0.9) ? usualInput : Action.EFFECT),
         random.chance(0.3) ? random.between(100, 4_000) : Request.Start.NO_TIMEOUT,
         Map.of("id", id),
         delayMs);
@@ -178,14 +194,16 @@ final class OperationGenerator {
   private Request.StartAgain startWithOptions(String id, String requestId) {
     QueueEntry queue = queueEntry();
     boolean signals = random.chance(0.4);
+    boolean updates = !signals && random.chance(0.25);
     return new Request.StartAgain(
         start(id, queue == null && random.chance(0.2) ? random.between(1, 1_000) : 0),
         requestId,
         random.pick(IdReuse.NEVER, IdReuse.IF_FAILED, IdReuse.IF_ENDED, IdReuse.IF_ENDED),
-        signals ? OperatedWorkflow.SIGNAL : "",
-        signals ? json(any(actions)) : new byte[0],
+        signals ? OperatedWorkflow.SIGNAL : updates ? OperatedWorkflow.UPDATE : "",
+        signals ? padded(any(actions)) : updates ? padded(requestId) : new byte[0],
         false,
-        queue);
+        queue,
+        updates);
   }
 
   private @Nullable QueueEntry queueEntry() {
@@ -211,6 +229,7 @@ final class OperationGenerator {
   }
 
   private Schedule schedule() {
+    Action input = random.pick(Action.WAIT, Action.WAIT, Action.CONTINUE, Action.FAIL);
     ScheduleTiming timing =
         random.chance(0.1)
             ? ScheduleTiming.cron("* * * * *", ZoneOffset.UTC)
@@ -218,7 +237,8 @@ final class OperationGenerator {
     return new Schedule(
             SCHEDULE,
             OperatedWorkflow.TYPE,
-            json(random.pick(Action.WAIT, Action.WAIT, Action.CONTINUE, Action.FAIL)),
+            // The input of a schedule is never offloaded.
+            values.isEncrypted() ? padded(input) : json(input),
             timing,
             random.pick(OverlapPolicy.values()),
             random.pick(500L, 10_000L),
@@ -253,6 +273,10 @@ final class OperationGenerator {
 
   private <T> T any(List<T> choices) {
     return choices.get(random.nextInt(choices.size()));
+  }
+
+  private byte[] padded(Object value) {
+    return json(values.pad(value.toString()));
   }
 
   static byte[] json(Object text) {

@@ -3,6 +3,7 @@ package io.raftoral.simulation.workload;
 import io.raftoral.raft.driver.StateMachine.Committed;
 import io.raftoral.simulation.check.Invariant;
 import io.raftoral.simulation.check.Marks;
+import io.raftoral.simulation.check.Marks.Mark;
 import io.raftoral.simulation.plan.SimPlan.OwnerPolicy;
 import io.raftoral.simulation.plan.SimPlan.Workload;
 import io.raftoral.simulation.workflow.EngineThreads;
@@ -16,17 +17,24 @@ import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.HistoryExporter;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.NodeListener;
+import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RunLimits;
+import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.request.EngineRequests;
+import io.raftoral.workflow.payload.LargeValues;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
+import java.time.Duration;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +47,8 @@ public final class OperationsWorkload implements EngineWorkload {
   private static final long NANOS_PER_MS = 1_000_000;
   private static final long CALM_MS = 3_000;
   private static final String PLAIN_ID = "plain";
+  private static final String PACED_QUEUE = "paced";
+  private static final int PACED_RUNS = 3;
   private static final long POLL_NANOS = 100 * NANOS_PER_MS;
 
   private final World world;
@@ -51,6 +61,13 @@ public final class OperationsWorkload implements EngineWorkload {
   private final ResponseCheck responses;
   private final MemoryPressure memory;
   private final @Nullable ExportDestination destination;
+  private final Marks marks;
+  private final ValueStorage values;
+  private final ReadCheck reads;
+  private final Map<Integer, NodeProcess> running = new HashMap<>();
+  private final double readChance;
+  private final double backupChance;
+  private double divergenceChance;
   private final boolean everyNode;
   private final long retentionMs;
   private double thinkNanos;
@@ -62,6 +79,18 @@ public final class OperationsWorkload implements EngineWorkload {
   private boolean silent;
   private @Nullable String remaining = "the cleanup has not begun";
 
+  /** The workload's state that ends with a node's process. */
+  private static final class NodeProcess {
+    final SimRuntime runtime;
+    final DivergenceFaults divergences;
+    @Nullable BackupCheck backup;
+
+    NodeProcess(SimRuntime runtime, DivergenceFaults divergences) {
+      this.runtime = runtime;
+      this.divergences = divergences;
+    }
+  }
+
   /** Plans the workload, which begins once the cluster has the newest format. */
   public OperationsWorkload(
       World world,
@@ -72,15 +101,22 @@ public final class OperationsWorkload implements EngineWorkload {
       EngineThreads.Kind threads) {
     this.world = world;
     this.cluster = cluster;
-    this.reference = reference;
     this.threads = threads;
+    this.reference = reference;
+    this.marks = marks;
     random = world.random("operations");
     runs = reference.runs();
-    generator = new OperationGenerator(random, runs, Math.max(1, workload.workflows()));
-    responses = new ResponseCheck(cluster, runs);
+    values = new ValueStorage(world.random("values"), marks);
+    reads = new ReadCheck(cluster, reference, world.random("reads"), marks, values.isEncrypted());
+    // Reads flush a node's buffered writes, so some plans have none.
+    readChance = random.pick(0.0, 0.05, 0.2);
+    backupChance = random.pick(0.0, 0.01);
+    divergenceChance = random.pick(0.0, 0.0, 0.0, 0.1);
+    generator = new OperationGenerator(random, runs, values, Math.max(1, workload.workflows()));
+    responses = new ResponseCheck(cluster, runs, values);
     memory = new MemoryPressure(world, marks, cluster::violated, true);
     SimRandom exports = world.random("export");
-    destination = exports.chance(0.3) ? new ExportDestination(cluster, exports, runs) : null;
+    destination = exports.chance(0.3) ? new ExportDestination(cluster, exports, reference) : null;
     boolean drawn = random.chance(0.5);
     everyNode = workload.owners() == null ? drawn : workload.owners() == OwnerPolicy.EVERY_NODE;
     retentionMs = workload.retentionMs();
@@ -100,15 +136,7 @@ public final class OperationsWorkload implements EngineWorkload {
     if (cleaningUp || silent) {
       return;
     }
-    Request.Start start =
-        new Request.Start(
-            OperatedWorkflow.TYPE,
-            0,
-            PLAIN_ID,
-            OperationGenerator.json(OperatedWorkflow.Action.COMPLETE),
-            Request.Start.NO_TIMEOUT,
-            Map.of("id", PLAIN_ID),
-            0);
+    Request.Start start = startOfShortRun(PLAIN_ID);
     RunRules.Run run = runs.newest(PLAIN_ID);
     if (ready && run == null) {
       send(start);
@@ -116,6 +144,17 @@ public final class OperationsWorkload implements EngineWorkload {
       send(new Request.StartAgain(start, nextId(), IdReuse.IF_ENDED, "", new byte[0], false, null));
     }
     later(retentionMs / 2 * NANOS_PER_MS, this::reusePlainRunId);
+  }
+
+  private static Request.Start startOfShortRun(String id) {
+    return new Request.Start(
+        OperatedWorkflow.TYPE,
+        0,
+        id,
+        OperationGenerator.json(OperatedWorkflow.Action.COMPLETE),
+        Request.Start.NO_TIMEOUT,
+        Map.of("id", id),
+        0);
   }
 
   private void later(long nanos, Runnable action) {
@@ -132,12 +171,31 @@ public final class OperationsWorkload implements EngineWorkload {
             if (!ready) {
               announce(node, engine);
             }
+            if (ready && remaining != null) {
+              inspect(node, engine);
+            }
             if (cleaningUp && remaining != null && engine.status().active()) {
               remaining = cleanUp(engine);
             }
           });
     }
     later(POLL_NANOS, this::poll);
+  }
+
+  /** Handles a node's divergences, and reads its state. */
+  private void inspect(int node, WorkflowEngine engine) {
+    NodeProcess process = Objects.requireNonNull(running.get(node));
+    process.divergences.poll(engine).forEach(this::send);
+    if (random.chance(readChance)) {
+      reads.check(node, engine);
+    }
+    if (process.backup != null) {
+      if (!process.backup.readPart(random.pick(200, 5_000), process.runtime)) {
+        process.backup = null;
+      }
+    } else if (random.chance(backupChance) && engine.status().appliedIndex() > 0) {
+      process.backup = new BackupCheck(node, engine, cluster, reference, marks, values);
+    }
   }
 
   private void announce(int node, WorkflowEngine engine) {
@@ -169,9 +227,10 @@ public final class OperationsWorkload implements EngineWorkload {
     Request.Command request = generator.next(engine);
     send(request);
     RunRules.Run run = runs.newest(request.workflowId());
-    if (request instanceof Request.Signal signal && signal.update()) {
+    if (request instanceof Request.Signal signal && signal.update()
+        || request instanceof Request.StartAgain start && start.update()) {
       responses.await(
-          node, engine, new Request.AwaitUpdate(signal.workflowId(), signal.requestId()));
+          node, engine, new Request.AwaitUpdate(request.workflowId(), request.requestId()));
     } else if (run != null && random.chance(0.2)) {
       responses.await(node, engine, new Request.AwaitEnd(request.workflowId(), run.info.run()));
     }
@@ -207,21 +266,62 @@ public final class OperationsWorkload implements EngineWorkload {
     if (destination != null) {
       destination.heal();
     }
+    values.heal();
+    divergenceChance = 0;
     thinkNanos *= random.pick(2, 10);
     if (random.chance(0.4)) {
       // The new leader must find all deadlines in the state, without a request to remind it.
       silent = true;
-      for (int id = 1; id <= cluster.nodes(); id++) {
-        int successor = id % cluster.nodes() + 1;
-        cluster.onNode(
-            id,
-            engine -> {
-              if (engine.status().active()) {
-                engine.transferLeadership(successor);
-              }
-            });
-      }
+      later(2 * cluster.electionTimeoutMs() * NANOS_PER_MS, this::fillPacedQueue);
+    } else {
+      scheduleCleanup();
     }
+  }
+
+  /**
+   * Leaves runs waiting only for a rate. The queue has no open run whose end could dispatch them,
+   * so they depend on the next leader's timer.
+   */
+  private void fillPacedQueue() {
+    send(
+        new Request.PutQueue(
+            PACED_QUEUE, QueueLimits.atMost(0).withRate(1, Duration.ofSeconds(1)), true, nextId()));
+    later(
+        POLL_NANOS,
+        () -> {
+          for (int i = 0; i < PACED_RUNS; i++) {
+            send(
+                new Request.StartAgain(
+                    startOfShortRun(PACED_QUEUE + i),
+                    nextId(),
+                    IdReuse.NEVER,
+                    "",
+                    new byte[0],
+                    false,
+                    QueueEntry.in(PACED_QUEUE)));
+          }
+        });
+    later(2 * POLL_NANOS, this::transferLeadership);
+  }
+
+  private void transferLeadership() {
+    for (int id = 1; id <= cluster.nodes(); id++) {
+      int successor = id % cluster.nodes() + 1;
+      cluster.onNode(
+          id,
+          engine -> {
+            if (engine.status().active()) {
+              engine.transferLeadership(successor);
+              if (reference.reader().queueDueTimes().containsKey(PACED_QUEUE)) {
+                marks.hit(Mark.PACED_QUEUE_HANDED_OVER);
+              }
+            }
+          });
+    }
+    scheduleCleanup();
+  }
+
+  private void scheduleCleanup() {
     later((2 * cluster.electionTimeoutMs() + CALM_MS) * NANOS_PER_MS, () -> cleaningUp = true);
   }
 
@@ -311,6 +411,7 @@ public final class OperationsWorkload implements EngineWorkload {
         .withLimits(RunLimits.DEFAULT.withMaxRunMemoryBytes(memory.budgetBytes(process)))
         .withSleep(
             new EngineConfig.Sleep(nodeRandom.pick(0L, 100L, 10_000L), nodeRandom.pick(100L, 400L)))
+        .withEnvelopes(values.withOutages())
         .withFlushBytes(nodeRandom.pick(500L, 1L << 20))
         .withRetentionMs(retentionMs > 0 ? retentionMs : EngineConfig.KEEP_FOREVER)
         .withShadowLagMs(nodeRandom.pick(0, 50, 1_000))
@@ -319,6 +420,9 @@ public final class OperationsWorkload implements EngineWorkload {
 
   @Override
   public List<WorkflowType<?, ?>> types(int node, SimRuntime runtime) {
+    DivergenceFaults divergences =
+        new DivergenceFaults(node, cluster, reference, () -> random.chance(divergenceChance));
+    running.put(node, new NodeProcess(runtime, divergences));
     return List.of(
         OperatedWorkflow.type(
             effect -> {
@@ -333,26 +437,33 @@ public final class OperationsWorkload implements EngineWorkload {
               runtime.sleep(
                   random.between(0, random.pick(10L, OperatedWorkflow.MAX_EFFECT_MS))
                       * NANOS_PER_MS);
-              return "done";
-            }));
+              return values.pad(effect.idempotencyKey());
+            },
+            divergences::shouldDiverge));
   }
 
   @Override
   public Map<String, HistoryExporter> exporters(SimRuntime runtime) {
-    return destination == null ? Map.of() : Map.of("archive", destination.exporter(runtime));
+    return destination == null
+        ? Map.of()
+        : Map.of(ExportDestination.NAME, destination.exporter(runtime));
   }
 
   @Override
   public NodeListener listener(int node) {
     return new NodeListener() {
       @Override
-      public void runBlocked(String name, String workflowId, String problem) {
-        if (!problem.contains("simulated disk")) {
+      public void runBlocked(String name, String workflowId, RunProblem problem) {
+        if (!problem.message().contains("simulated disk")
+            && !LargeValues.reportsOutage(problem.message())
+            && !Objects.requireNonNull(running.get(node))
+                .divergences
+                .onBlocked(workflowId, problem)) {
           cluster.violated(
               Invariant.I9_JOURNAL,
               node,
               "no replica of " + workflowId + " to be blocked",
-              problem);
+              problem.message());
         }
       }
     };
@@ -381,5 +492,6 @@ public final class OperationsWorkload implements EngineWorkload {
   @Override
   public void died(int node) {
     responses.onDied(node);
+    running.remove(node);
   }
 }

@@ -49,6 +49,7 @@ final class PoisonEffects {
   private final Map<Integer, Integer> crashes = new HashMap<>();
   private @Nullable EffectRun poison;
   private long crashedNanos;
+  private boolean healed;
   private boolean fixed;
 
   private static final class MemoryStore implements CrashStore {
@@ -101,7 +102,7 @@ final class PoisonEffects {
         poison == null
             || world.nowNanos() - crashedNanos
                 > GONE_ELECTION_TIMEOUTS * cluster.electionTimeoutMs() * NANOS_PER_MS;
-    if (gone && !effect.equals(poison) && random.chance(EFFECT_CHANCE)) {
+    if (gone && !healed && !effect.equals(poison) && random.chance(EFFECT_CHANCE)) {
       poison = effect;
       crashes.clear();
     }
@@ -135,7 +136,7 @@ final class PoisonEffects {
         World.NOBODY,
         EventKind.CLIENT,
         () -> {
-          fix();
+          fixed = true;
           cluster.onNode(node, engine -> release(node, engine, workflowId));
         });
   }
@@ -156,8 +157,10 @@ final class PoisonEffects {
     return problem.startsWith("quarantined");
   }
 
-  /** From now on no effect kills its process. */
-  void fix() {
-    fixed = true;
+  /**
+   * Poisons no further effect. The current one stays, because most plans end before its quarantine.
+   */
+  void heal() {
+    healed = true;
   }
 }

@@ -330,7 +330,7 @@ public final class RandomWorkflows implements EngineWorkload {
   @Override
   public void heal() {
     slow = false;
-    poison.fix();
+    poison.heal();
     sharedState.heal();
     if (deployments != null) {
       deployments.heal();

@@ -111,6 +111,18 @@ public final class ReferenceState implements ReferenceModel {
     }
   }
 
+  StateReader reader() {
+    return current.reader;
+  }
+
+  long appliedIndex() {
+    return digests.size();
+  }
+
+  long digestAt(long index) {
+    return digests.get((int) index - 1);
+  }
+
   RunRules runs() {
     return runs;
   }

@@ -9,7 +9,6 @@ import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -27,9 +26,11 @@ final class ResponseCheck {
 
   private final WorkflowCluster cluster;
   private final RunRules runs;
+  private final ValueStorage values;
   private final List<Pending> pending = new ArrayList<>();
 
-  ResponseCheck(WorkflowCluster cluster, RunRules runs) {
+  ResponseCheck(WorkflowCluster cluster, RunRules runs, ValueStorage values) {
+    this.values = values;
     this.cluster = cluster;
     this.runs = runs;
   }
@@ -120,14 +121,13 @@ final class ResponseCheck {
         switch (done.request) {
           case Request.AwaitUpdate update ->
               !(answer instanceof Answer.Answered result)
-                  || Arrays.equals(result.json(), OperationGenerator.json(update.requestId()));
+                  || values.holds(result.json(), values.pad(update.requestId()));
           case Request.AwaitEnd end ->
               runs.open().stream().noneMatch(run -> run.info.run() == end.run())
                   && !(answer instanceof Answer.Failed failed
                       && failed.status() == RunStatus.CONTINUED_AS_NEW)
                   && (!(answer instanceof Answer.Completed result)
-                      || Arrays.equals(
-                          result.resultJson(), OperationGenerator.json(end.workflowId())));
+                      || values.holds(result.resultJson(), end.workflowId()));
           case Request.StartAgain start ->
               start.signal().isEmpty() || runs.hasSucceeded(start.workflowId(), start.requestId());
           case Request.Start _ -> answer instanceof Answer.Started;

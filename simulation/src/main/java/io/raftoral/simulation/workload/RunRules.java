@@ -5,6 +5,8 @@ import io.raftoral.simulation.check.Marks.Mark;
 import io.raftoral.simulation.workflow.StateKey;
 import io.raftoral.simulation.workload.ReferenceState.Step;
 import io.raftoral.workflow.IdReuse;
+import io.raftoral.workflow.RunDivergence;
+import io.raftoral.workflow.RunStatistics;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Applied.RequestStatus;
@@ -18,6 +20,7 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.wire.CompletionToken;
 import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Request;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -59,6 +62,9 @@ final class RunRules {
     /** The request IDs of the signals and updates that it has yet to receive, in order. */
     final List<String> inbox = new ArrayList<>();
 
+    /** The latest divergence that each node has reported. */
+    final Map<String, RunDivergence> divergences = new TreeMap<>();
+
     Run(RunInfo info, RunHead head) {
       this.info = info;
       this.head = head;
@@ -90,7 +96,11 @@ final class RunRules {
   /** The runs whose threads have something new to process after the current command. */
   private final Set<Run> notified = new HashSet<>();
 
+  /** The activity in each second of cluster time. */
+  private final Map<Long, RunStatistics.Second> activity = new HashMap<>();
+
   private long finished;
+  private Consumer<Request.ChangeExporter> exporterListener = _ -> {};
   private Consumer<Run> deletionListener = _ -> {};
 
   RunRules(ReferenceState.Rule rule, Marks marks) {
@@ -100,6 +110,10 @@ final class RunRules {
 
   void onDeleted(Consumer<Run> listener) {
     deletionListener = listener;
+  }
+
+  void onExporterChanged(Consumer<Request.ChangeExporter> listener) {
+    exporterListener = listener;
   }
 
   Collection<Run> open() {
@@ -112,6 +126,26 @@ final class RunRules {
 
   @Nullable Run newest(String workflowId) {
     return newest.get(workflowId);
+  }
+
+  boolean isNewest(Run run) {
+    return run.equals(newest.get(run.info.workflowId()));
+  }
+
+  RunStatistics.Second activityIn(long second) {
+    return activity.getOrDefault(second, new RunStatistics.Second(0, 0, 0, 0));
+  }
+
+  private void countActivity(Step step, int starts, int ends, int failures, int effects) {
+    long second = step.meta().clockMs() / 1000;
+    RunStatistics.Second before = activityIn(second);
+    activity.put(
+        second,
+        new RunStatistics.Second(
+            before.starts() + starts,
+            before.ends() + ends,
+            before.failures() + failures,
+            before.effects() + effects));
   }
 
   long finished() {
@@ -181,6 +215,7 @@ final class RunRules {
             "a deletion to succeed if and only if the run is gone",
             step.status());
       }
+      case Command.Diverged report -> checkDivergence(step, report);
       case Command.Sleep sleep -> {
         checkFence(step, sleep.run(), sleep.epoch());
         Run run = open.get(sleep.run());
@@ -196,6 +231,23 @@ final class RunRules {
       case Command.Expire expire when !expire.epoch().isNone() ->
           checkFence(step, expire.run(), expire.epoch());
       default -> {}
+    }
+  }
+
+  private void checkDivergence(Step step, Command.Diverged report) {
+    Run run = stored.get(report.run());
+    rule.require(
+        (step.status() == RequestStatus.ACCEPTED) == (run != null),
+        "a divergence report to be accepted if and only if its run is stored",
+        step.status());
+    if (run != null) {
+      run.divergences.put(report.divergence().node(), report.divergence());
+      List<RunDivergence> found = step.state().divergences(run.info);
+      rule.require(
+          found.equals(List.copyOf(run.divergences.values())),
+          "a run to keep the latest divergence of each node",
+          found);
+      marks.hit(Mark.DIVERGENCE_STORED);
     }
   }
 
@@ -270,6 +322,10 @@ final class RunRules {
           deliver(remember(step, signal.workflowId(), signal.requestId()), signal.requestId());
       case Command.Restart restart when accepted ->
           remember(step, restart.workflowId(), restart.requestId());
+      case Command.ChangeExporter change when accepted -> {
+        marks.hit(Mark.EXPORTER_CHANGED);
+        exporterListener.accept(change.request());
+      }
       case Command.Cancel cancel when accepted -> {
         Run run = remember(step, cancel.workflowId(), cancel.requestId());
         RunHead head = step.state().head(run.info);
@@ -332,6 +388,9 @@ final class RunRules {
         notified.add(run);
         for (Outcome.JournalEntry entry : advanced.entries()) {
           run.last = advanced.branch().equals(BranchPath.MAIN) ? entry.outcome() : null;
+          if (entry.outcome() instanceof Outcome.EffectDone) {
+            countActivity(step, 0, 0, 0, 1);
+          }
           if (entry.outcome() instanceof Outcome.Received received
               && isFromClient(received.entry().requestId())) {
             rule.require(
@@ -370,6 +429,7 @@ final class RunRules {
   }
 
   private void onCreated(Step step, Run run, @Nullable Run before) {
+    countActivity(step, 1, 0, 0, 0);
     RunInfo.Origin origin = run.info.origin();
     run.changedMs = step.meta().clockMs();
     rule.require(
@@ -450,6 +510,8 @@ final class RunRules {
   private void onEnded(Step step, Run run, RunStatus status) {
     rule.require(open.remove(run.info.run()) != null, "a run to end once", run);
     finished++;
+    countActivity(
+        step, 0, 1, status == RunStatus.FAILED || status == RunStatus.TIMED_OUT ? 1 : 0, 0);
     if (status == RunStatus.TIMED_OUT) {
       marks.hit(Mark.RUN_TIMED_OUT);
       rule.require(

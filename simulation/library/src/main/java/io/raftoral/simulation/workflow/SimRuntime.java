@@ -156,6 +156,11 @@ public final class SimRuntime implements EngineRuntime {
   }
 
   @Override
+  public boolean indexesInBackground() {
+    return false;
+  }
+
+  @Override
   public long longestWaitMs() {
     return longestWaitMs;
   }

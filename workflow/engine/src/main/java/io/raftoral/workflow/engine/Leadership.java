@@ -1,12 +1,12 @@
 package io.raftoral.workflow.engine;
 
-import io.raftoral.workflow.engine.owners.LeaseTimes;
-import io.raftoral.workflow.engine.owners.TransferTargets;
 import io.raftoral.raft.driver.Group;
 import io.raftoral.raft.driver.StateMachine.RoleChange;
 import io.raftoral.raft.message.Message;
 import io.raftoral.workflow.engine.cluster.Proposer;
 import io.raftoral.workflow.engine.lifecycle.Runs;
+import io.raftoral.workflow.engine.owners.LeaseTimes;
+import io.raftoral.workflow.engine.owners.TransferTargets;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import java.util.List;
 
@@ -22,7 +22,8 @@ public final class Leadership {
   /** The longest time that a transfer may take before the next voter is tried, in milliseconds. */
   static final long TRANSFER_TIMEOUT_MS = 2_000;
 
-  private final EngineRuntime runtime; private final long transferTimeoutMs;
+  private final EngineRuntime runtime;
+  private final long transferTimeoutMs;
 
   /** The members that can become leader. */
   private volatile List<Long> voters = List.of();
@@ -47,7 +48,8 @@ public final class Leadership {
   /** The last term in which this node was leader; 0 if it never was. */
   private long lastLedTerm;
 
-  Leadership(EngineRuntime runtime, LeaseTimes times, long appliedTerm) { transferTimeoutMs = Math.min(TRANSFER_TIMEOUT_MS, times.transferTimeoutMs());
+  Leadership(EngineRuntime runtime, LeaseTimes times, long appliedTerm) {
+    transferTimeoutMs = Math.min(TRANSFER_TIMEOUT_MS, times.transferTimeoutMs());
     this.runtime = runtime;
     onApplied(appliedTerm);
   }
@@ -93,7 +95,10 @@ public final class Leadership {
     if (term != Proposer.PASSIVE && proposer.isLeader(term)) {
       group.transferLeadership(node, term);
       runtime.schedule(
-          transferTimeoutMs, () -> attemptTransfer(group, proposer, TransferTargets.next(node, role.leader(), voters), term));
+          transferTimeoutMs,
+          () ->
+              attemptTransfer(
+                  group, proposer, TransferTargets.next(node, role.leader(), voters), term));
     }
   }
 

@@ -194,14 +194,21 @@ public final class WorkflowEngine implements StateMachine {
     waits = new Waits(reader, this::isAwake);
     index =
         new RunIndex(
-            config.node(), reader, searchable, config.limits().maxIndexBytes(), runtime.nowMs(), runtime.indexesInBackground());
+            config.node(),
+            reader,
+            searchable,
+            config.limits().maxIndexBytes(),
+            runtime.nowMs(),
+            runtime.indexesInBackground());
     RunFinder finder = new RunFinder(reader, index, searchable, clock, this::runs);
     views =
         new EngineViews(config, this.types, capabilities, reader, finder, index, clock, this::runs);
     // Everything in a store that was just opened is durable.
     durability =
         new Durability(this.store, runtime, config.flushBytes(), applier.applied().index());
-    leadership = new Leadership(runtime, new LeaseTimes(config.sharing().electionMs()), applier.applied().term());
+    leadership =
+        new Leadership(
+            runtime, new LeaseTimes(config.sharing().electionMs()), applier.applied().term());
     onGroupChanged();
     publishAppliedState();
   }

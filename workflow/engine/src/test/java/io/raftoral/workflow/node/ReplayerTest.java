@@ -77,10 +77,18 @@ class ReplayerTest {
       for (int i = 0; i < OPEN_RUNS; i++) {
         client.start(RECORDED, "open-" + i, "x".repeat(300_000));
       }
-      var terminated = client.start(RECORDED, "terminated", ""); var finished = client.start(RECORDED, "finished", "");
+      var terminated = client.start(RECORDED, "terminated", "");
+      var finished = client.start(RECORDED, "finished", "");
       finished.signal("paid", "yes");
       assertThat(finished.result()).isEqualTo("yes");
-      await().atMost(TestCluster.MAX_WAIT).until(() -> EFFECTS.get() == 2 * OPEN_RUNS + 5); await().atMost(TestCluster.MAX_WAIT).until(() -> client.describe("terminated").activities().stream().anyMatch(activity -> activity.name().equals("paid"))); terminated.terminate("obsolete");
+      await().atMost(TestCluster.MAX_WAIT).until(() -> EFFECTS.get() == 2 * OPEN_RUNS + 5);
+      await()
+          .atMost(TestCluster.MAX_WAIT)
+          .until(
+              () ->
+                  client.describe("terminated").activities().stream()
+                      .anyMatch(activity -> activity.name().equals("paid")));
+      terminated.terminate("obsolete");
       client.backup(backup, false);
       for (String id : List.of("finished", "terminated", "open-7")) {
         RunExport export = new RunExport(id, client.describe(id).summary().run());
@@ -148,11 +156,15 @@ class ReplayerTest {
         .isEqualTo(1);
   }
 
-  @Test void aTerminatedRunIsReplayedUpToItsTermination() {
-assertThat(ofExport("terminated").register(RECORDED).replay()).isEqualTo(new ReplayReport(1, 0, List.of()));
-assertThat(ofExport("terminated").register(order("wrap", "ship")).replay().failedRuns()).isEqualTo(1); }
+  @Test
+  void aTerminatedRunIsReplayedUpToItsTermination() {
+    assertThat(ofExport("terminated").register(RECORDED).replay())
+        .isEqualTo(new ReplayReport(1, 0, List.of()));
+    assertThat(ofExport("terminated").register(order("wrap", "ship")).replay().failedRuns())
+        .isEqualTo(1);
+  }
 
-@Test
+  @Test
   void anExportTransfersAndContainsLittleMoreThanItsRun() throws IOException {
     assertThat(ofExport("open-7").register(RECORDED).replay().replayedRuns()).isEqualTo(1);
     assertThat(Files.size(directory.resolve("open-7")))

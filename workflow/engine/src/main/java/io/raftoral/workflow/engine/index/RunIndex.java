@@ -116,7 +116,8 @@ public final class RunIndex {
   private final StateReader reader;
   private final SearchableFields searchable;
   private final long budgetBytes;
-  private final int maxQueuedEvents; private final boolean background;
+  private final int maxQueuedEvents;
+  private final boolean background;
   private final RecentCounts recent;
   private final AtomicInteger queuedEvents = new AtomicInteger();
   private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
@@ -146,8 +147,6 @@ public final class RunIndex {
   /** How many events may wait before a build tries to discard some. */
   private int shedAbove;
 
-  
-
   /**
    * Creates an inactive index of the runs in {@code reader}.
    *
@@ -156,7 +155,13 @@ public final class RunIndex {
    * @param background false to do the work of the index thread on the searching thread
    */
   public RunIndex(
-      String node, StateReader reader, SearchableFields searchable, long budgetBytes, long nowMs, boolean background) { this.background = background;
+      String node,
+      StateReader reader,
+      SearchableFields searchable,
+      long budgetBytes,
+      long nowMs,
+      boolean background) {
+    this.background = background;
     this.node = node;
     this.reader = reader;
     this.searchable = searchable;
@@ -264,8 +269,9 @@ public final class RunIndex {
       boolean built = true;
       while (queue != null && !stopped) {
         batch.add(queue.take());
-// Events that arrived during a build may be out of order with the table, so they form one batch.
-built = process(queue, batch, built ? Integer.MAX_VALUE : MAX_BATCH);
+        // Events that arrived during a build may be out of order with the table, so they form one
+        // batch.
+        built = process(queue, batch, built ? Integer.MAX_VALUE : MAX_BATCH);
         batch.clear();
       }
     } catch (InterruptedException e) {
@@ -282,38 +288,41 @@ built = process(queue, batch, built ? Integer.MAX_VALUE : MAX_BATCH);
   }
 
   /** Adds waiting events to a batch and applies it. Returns whether the index was rebuilt. */
-private boolean process(LinkedBlockingQueue<IndexEvent> queue, List<IndexEvent> batch, int maxEvents) throws InterruptedException {
-int _ = queue.drainTo(batch, maxEvents);
-        queuedEvents.addAndGet(-batch.size());
-        boolean rebuild = overflowed;
-        insertOlderRuns(batch);
-        lock.writeLock().lock();
-        try {
-          appendStarted(batch);
-          for (IndexEvent event : batch) {
-            rebuild |= applyEvent(event);
-          }
-        } finally {
-          lock.writeLock().unlock();
-        }
-        if (budget.isExceededBy(table)) {
-          replaceTable(budget.trim(table));
-        } else if (table.needsCompaction()) {
-          replaceTable(table.sorted());
-        }
-        rebuild |= budget.hasOmitted() && budget.hasRecovered(table, reader.storedRunCount());
-                if (rebuild) {
-          overflowed = false;
-          build();
-        }
-        for (IndexEvent event : batch) {
-          if (event instanceof IndexEvent.Barrier asked) {
-            asked.done().complete(null);
-          }
-        }
-return rebuild;}
+  private boolean process(
+      LinkedBlockingQueue<IndexEvent> queue, List<IndexEvent> batch, int maxEvents)
+      throws InterruptedException {
+    int _ = queue.drainTo(batch, maxEvents);
+    queuedEvents.addAndGet(-batch.size());
+    boolean rebuild = overflowed;
+    insertOlderRuns(batch);
+    lock.writeLock().lock();
+    try {
+      appendStarted(batch);
+      for (IndexEvent event : batch) {
+        rebuild |= applyEvent(event);
+      }
+    } finally {
+      lock.writeLock().unlock();
+    }
+    if (budget.isExceededBy(table)) {
+      replaceTable(budget.trim(table));
+    } else if (table.needsCompaction()) {
+      replaceTable(table.sorted());
+    }
+    rebuild |= budget.hasOmitted() && budget.hasRecovered(table, reader.storedRunCount());
+    if (rebuild) {
+      overflowed = false;
+      build();
+    }
+    for (IndexEvent event : batch) {
+      if (event instanceof IndexEvent.Barrier asked) {
+        asked.done().complete(null);
+      }
+    }
+    return rebuild;
+  }
 
-/**
+  /**
    * Inserts started runs that belong before the last row. A build may see some runs that start
    * during it but miss older ones.
    */
@@ -435,7 +444,9 @@ return rebuild;}
         found = budget.trim(found);
       }
       runsRead = found.size();
-      if (background) {Thread.sleep(1);}
+      if (background) {
+        Thread.sleep(1);
+      }
     }
     return found;
   }
@@ -471,8 +482,10 @@ return rebuild;}
     long endedMs = head.status().ended() ? head.endedMs() : 0;
     if (budget.admits(info.startedMs(), endedMs)) {
       found.append(row(info, head.status(), endedMs, failure(info, head), head.release()));
-// The table cannot tell this if the later run was deleted or omitted.
-if (head.status().ended() && !reader.isNewest(info)) { found.markSuperseded(found.size() - 1); }
+      // The table cannot tell this if the later run was deleted or omitted.
+      if (head.status().ended() && !reader.isNewest(info)) {
+        found.markSuperseded(found.size() - 1);
+      }
     }
   }
 
@@ -511,7 +524,11 @@ if (head.status().ended() && !reader.isNewest(info)) { found.markSuperseded(foun
    * Starts the index if necessary, and waits up to {@link #CATCH_UP_TIMEOUT_MS} until it contains
    * everything applied so far.
    */
-  private void catchUp() { if (!background) { catchUpOnCallingThread(); return; }
+  private void catchUp() {
+    if (!background) {
+      catchUpOnCallingThread();
+      return;
+    }
     startIfNeeded();
     CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
     enqueue(new IndexEvent.Barrier(done));
@@ -519,11 +536,20 @@ if (head.status().ended() && !reader.isNewest(info)) { found.markSuperseded(foun
   }
 
   private void catchUpOnCallingThread() {
-LinkedBlockingQueue<IndexEvent> queue = eventQueue;
-try { if (queue == null) { eventQueue = new LinkedBlockingQueue<>(); build(); } else { boolean _ = process(queue, new ArrayList<>(), Integer.MAX_VALUE); }
-} catch (InterruptedException e) { Thread.currentThread().interrupt(); } }
+    LinkedBlockingQueue<IndexEvent> queue = eventQueue;
+    try {
+      if (queue == null) {
+        eventQueue = new LinkedBlockingQueue<>();
+        build();
+      } else {
+        boolean _ = process(queue, new ArrayList<>(), Integer.MAX_VALUE);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
 
-/** Returns the size of the index and whether it is complete. */
+  /** Returns the size of the index and whether it is complete. */
   public IndexState state() {
     return state(RunSearch.ALL);
   }
@@ -715,7 +741,8 @@ try { if (queue == null) { eventQueue = new LinkedBlockingQueue<>(); build(); } 
     void applied(Applied event) {
       switch (event) {
         case Applied.Started started when started.created() ->
-            count(STARTS, started.info().startedMs(), 1); case Applied.Woken woken when woken.created() -> count(STARTS, woken.info().startedMs(), 1);
+            count(STARTS, started.info().startedMs(), 1);
+        case Applied.Woken woken when woken.created() -> count(STARTS, woken.info().startedMs(), 1);
         case Applied.Ended ended -> {
           long atMs = ended.info().startedMs() + ended.durationMs();
           count(ENDS, atMs, 1);

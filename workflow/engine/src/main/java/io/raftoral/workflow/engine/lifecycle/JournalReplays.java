@@ -150,7 +150,9 @@ public final class JournalReplays {
         return new ReplayResult.Inconclusive(
             "not replayed, because other runs of its type have timed out");
       }
-      RunHost host = new RunHost(services, info, withoutImposedEnd(info, head), code, Epoch.NONE, sleeping, watchdog);
+      RunHost host =
+          new RunHost(
+              services, info, withoutImposedEnd(info, head), code, Epoch.NONE, sleeping, watchdog);
       running.put(id, host);
       if (stopped) {
         host.stop(false);
@@ -211,13 +213,20 @@ public final class JournalReplays {
     }
   }
 
-  /** Leaves out an end that the applier has written, for a termination, timeout or restart. The code never reached that end, so it cannot replay it. */
-private RunHead withoutImposedEnd(RunInfo info, RunHead head) {
-long next = head.main().next();
-boolean imposed = head.status().ended() && services.reader().newestEntries(info, next, 1).stream().anyMatch(end -> end.author().incarnation() == 0);
-return imposed ? RunHead.openAt(next - 2) : head; }
+  /**
+   * Leaves out an end that the applier has written, for a termination, timeout or restart. The code
+   * never reached that end, so it cannot replay it.
+   */
+  private RunHead withoutImposedEnd(RunInfo info, RunHead head) {
+    long next = head.main().next();
+    boolean imposed =
+        head.status().ended()
+            && services.reader().newestEntries(info, next, 1).stream()
+                .anyMatch(end -> end.author().incarnation() == 0);
+    return imposed ? RunHead.openAt(next - 2) : head;
+  }
 
-private void countTimeout(TypeVersion type) {
+  private void countTimeout(TypeVersion type) {
     recentTimeouts.merge(type, 1, Integer::sum);
     services
         .runtime()

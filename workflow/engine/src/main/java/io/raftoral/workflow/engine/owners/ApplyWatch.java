@@ -7,7 +7,6 @@ import io.raftoral.raft.Status;
 import io.raftoral.raft.driver.Group;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.wire.Request;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 
@@ -133,7 +132,8 @@ final class ApplyWatch {
             group.status(
                 raft -> {
                   if (!stopped && raft.role() == RoleName.LEADER && raft.term() == term) {
-                    transferWithRetry(TransferTargets.next(node, raft.node(), raft.confState().voters()), term);
+                    transferWithRetry(
+                        TransferTargets.next(node, raft.node(), raft.confState().voters()), term);
                   }
                 }));
   }

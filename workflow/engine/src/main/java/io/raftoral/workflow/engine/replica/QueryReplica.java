@@ -2,7 +2,6 @@ package io.raftoral.workflow.engine.replica;
 
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.RunProblem;
-import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Epoch;
@@ -29,7 +28,8 @@ public final class QueryReplica {
       Watchdog watchdog,
       long position) {
     this.position = position;
-    host = new RunHost(services, info, RunHead.openAt(position), code, Epoch.NONE, sleeping, watchdog);
+    host =
+        new RunHost(services, info, RunHead.openAt(position), code, Epoch.NONE, sleeping, watchdog);
     host.startProbe();
   }
 

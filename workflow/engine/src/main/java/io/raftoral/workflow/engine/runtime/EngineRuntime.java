@@ -130,8 +130,13 @@ public interface EngineRuntime {
    */
   void runInBackground(Runnable task);
 
-/** Whether the search index has a thread of its own. Otherwise each search first updates the index, and searches must not overlap. */
-default boolean indexesInBackground() { return true; }
+  /**
+   * Whether the search index has a thread of its own. Otherwise each search first updates the
+   * index, and searches must not overlap.
+   */
+  default boolean indexesInBackground() {
+    return true;
+  }
 
   /** A thread created by the runtime. */
   interface EngineThread {

@@ -44,7 +44,8 @@ class IndexRebuildTest {
           reader,
           new SearchableFields(reader, _ -> List.of(), List.of(), Envelopes.NONE),
           BUDGET_BYTES,
-          0, true);
+          0,
+          true);
   private final AtomicInteger started = new AtomicInteger();
 
   /** Confined to the index thread. */

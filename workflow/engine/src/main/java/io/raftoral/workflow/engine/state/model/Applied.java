@@ -258,11 +258,11 @@ public sealed interface Applied {
   record FellAsleep(RunInfo info, long wakeMs) implements Applied {}
 
   /**
- * A sleeping run was woken and needs threads again. Precedes the event that woke it.
- *
- * @param created whether a restart has just created the run, with part of its journal present
- */
-record Woken(RunInfo info, RunHead head, boolean created) implements Applied {}
+   * A sleeping run was woken and needs threads again. Precedes the event that woke it.
+   *
+   * @param created whether a restart has just created the run, with part of its journal present
+   */
+  record Woken(RunInfo info, RunHead head, boolean created) implements Applied {}
 
   /** Why a checkpoint or intent was rejected. */
   enum RejectionReason {

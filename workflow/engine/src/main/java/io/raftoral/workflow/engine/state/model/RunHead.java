@@ -120,8 +120,7 @@ public record RunHead(
 
   /** Returns a head that makes a replay stop after this position of the main branch. */
   public static RunHead openAt(long position) {
-    BranchHead main =
-        new BranchHead(position + 1, null, null, BranchHead.NO_TIMER);
+    BranchHead main = new BranchHead(position + 1, null, null, BranchHead.NO_TIMER);
     return new RunHead(
         RunStatus.RUNNING,
         0,
@@ -136,7 +135,7 @@ public record RunHead(
         false);
   }
 
-/** Whether the run is sleeping, so that no node has threads for it. */
+  /** Whether the run is sleeping, so that no node has threads for it. */
   public boolean isAsleep() {
     return wakeMs != AWAKE;
   }

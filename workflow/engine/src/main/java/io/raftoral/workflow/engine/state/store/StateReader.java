@@ -1,6 +1,5 @@
 package io.raftoral.workflow.engine.state.store;
 
-import java.util.Arrays;
 import io.raftoral.proto.Roster;
 import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.storage.StateStore;
@@ -41,6 +40,7 @@ import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -321,9 +321,12 @@ public sealed class StateReader permits StateWriter {
           runs.to(),
           (key, value) -> {
             long run = KeyLayout.runNumber(key);
-            if (info[0] == null) { if (!Arrays.equals(key, keys.info(currentSlot, run))) {
-// A child that continues or restarts is indexed under its parent, even a deleted one.
-return keys.run(currentSlot, run + 1); }
+            if (info[0] == null) {
+              if (!Arrays.equals(key, keys.info(currentSlot, run))) {
+                // A child that continues or restarts is indexed under its parent, even a deleted
+                // one.
+                return keys.run(currentSlot, run + 1);
+              }
               info[0] = RecordCodec.decodeInfo(run, value);
               return keys.head(currentSlot, run);
             }
