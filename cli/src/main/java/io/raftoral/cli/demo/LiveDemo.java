@@ -133,7 +133,7 @@ final class LiveDemo {
     dueNanos = System.nanoTime() + DOWNTIME.toNanos();
   }
 
-  /** Survives failures, because the user can drain or delete the queue in the console. */
+  /** Survives failures, because the user can delete the queue in the console. */
   private void refill() {
     try {
       workload.refill();

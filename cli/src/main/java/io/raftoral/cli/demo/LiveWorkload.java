@@ -60,7 +60,8 @@ final class LiveWorkload {
   }
 
   private static boolean needsOrder(QueueDescription queue) {
-    return queue.waiting() < WAITING || queue.running() + queue.waiting() < RUNNING + WAITING;
+    return !queue.draining()
+        && (queue.waiting() < WAITING || queue.running() + queue.waiting() < RUNNING + WAITING);
   }
 
   private void startApprovals() {
