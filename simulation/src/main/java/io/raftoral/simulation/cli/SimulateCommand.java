@@ -127,7 +127,8 @@ public final class SimulateCommand implements Callable<Integer> {
       names = "--planted",
       description =
           "Inject these known bugs (or all) into the production classes one by one, and check that each is"
-              + " detected. --time-limit applies per bug.")
+              + " detected. Each bug has its own profile and starts at seed 1. Only --max-seeds and"
+              + " --time-limit apply, per bug.")
   private @Nullable String planted;
 
   @Option(
@@ -171,6 +172,10 @@ public final class SimulateCommand implements Callable<Integer> {
       policy = parseOwners();
       String bug = planted;
       if (bug != null) {
+        if (planFile != null) {
+          throw new IllegalArgumentException(
+              "--planted searches from seed 1, and cannot be combined with --plan");
+        }
         return plantedBugs(bug);
       }
       Path file = planFile;
@@ -232,6 +237,13 @@ public final class SimulateCommand implements Callable<Integer> {
         "seed %d: %d events, hash %016x%n", plan.seed(), result.counts().events(), result.hash());
     Violation violation = result.violation();
     if (violation == null) {
+      if (twice) {
+        long hash = Simulation.run(plan).hash();
+        console.printf("second run: hash %016x%n", hash);
+        if (hash != result.hash()) {
+          return reportNondeterminism(plan);
+        }
+      }
       console.println("simulate: ok");
       return ExitCodes.OK;
     }
@@ -273,6 +285,15 @@ public final class SimulateCommand implements Callable<Integer> {
         Runtime.getRuntime().removeShutdownHook(onInterrupt);
       }
     }
+  }
+
+  private int reportNondeterminism(SimPlan plan) {
+    console.println(
+        "simulate: seed "
+            + plan.seed()
+            + " gave two different runs; "
+            + FailureReport.firstDifference(plan));
+    return ExitCodes.NON_DETERMINISM;
   }
 
   /** Replays a profile's regression plans. */
@@ -358,13 +379,7 @@ public final class SimulateCommand implements Callable<Integer> {
       console.print(progress.stats(runner[0].counts(), runner[0].marks()));
     }
     if (!different.isEmpty()) {
-      SimPlan plan = different.getFirst().plan();
-      console.println(
-          "simulate: seed "
-              + plan.seed()
-              + " gave two different runs; "
-              + FailureReport.firstDifference(plan));
-      return ExitCodes.NON_DETERMINISM;
+      return reportNondeterminism(different.getFirst().plan());
     }
     RunResult failure = runner[0].failure();
     if (failure != null) {

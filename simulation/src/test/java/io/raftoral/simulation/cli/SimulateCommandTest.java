@@ -80,6 +80,20 @@ class SimulateCommandTest {
     assertThat(printed()).contains("seed 9:").contains("simulate: ok");
   }
 
+  @Test
+  void loggedPlanCanBeRunTwice(@TempDir Path directory) {
+    Path file = directory.resolve("plan.json");
+    PlanJson.write(file, SimPlan.calm(9, 3, 2_000));
+    assertThat(run("--plan", file.toString(), "--log", "full", "--twice")).isZero();
+    assertThat(printed()).containsPattern("events, hash (\\w+)\\Rsecond run: hash \\1");
+  }
+
+  @Test
+  void planCannotBeCombinedWithAPlantedBug() {
+    assertThat(run("--planted", "no-fence", "--plan", "plan.json")).isEqualTo(5);
+    assertThat(printed()).contains("cannot be combined with --plan");
+  }
+
   /** By default, every node owns workflows with seed 4, and only the leader does with seed 1. */
   @Test
   void ownersOptionOverridesTheSeed() {

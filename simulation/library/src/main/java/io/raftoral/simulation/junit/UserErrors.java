@@ -164,7 +164,9 @@ final class UserErrors {
     WorkflowEngine active = active();
     RunDescription run = active == null ? null : active.views().describe(workflowId);
     if (run == null) {
-      return "";
+      return active == null
+          ? ""
+          : ": no run has this ID (it was deleted, or everyStepOf or open has replaced the cluster)";
     }
     if (run.problem() != null) {
       return ": it is blocked: " + run.problem();

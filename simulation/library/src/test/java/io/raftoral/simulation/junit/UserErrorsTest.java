@@ -66,6 +66,15 @@ class UserErrorsTest {
   }
 
   @Test
+  void waitingForARunOfAReplacedClusterSaysThatItIsGone() {
+    try (VirtualCluster cluster = VirtualCluster.of(1).register(OTHER).open()) {
+      SimulatedRun<String> run = cluster.start(OTHER, "w", "");
+      cluster.open();
+      assertThatThrownBy(run::result).hasMessageContaining("no run has this ID");
+    }
+  }
+
+  @Test
   void readingTheClockInWorkflowCodeIsReportedAsAUserError() {
     WorkflowType<String, String> clock =
         WorkflowType.of(
