@@ -57,7 +57,13 @@ public final class TimerThread implements AutoCloseable {
     Due due = new Due(nowNanos() + delayNanos, sequence.incrementAndGet());
     tasks.put(due, task);
     if (!started.get() && started.compareAndSet(false, true)) {
-      thread.start();
+      try {
+        thread.start();
+      } catch (OutOfMemoryError noNativeThread) {
+        // The next call tries again.
+        started.set(false);
+        throw noNativeThread;
+      }
     } else if (due.nanos < wakeAtNanos) {
       LockSupport.unpark(thread);
     }
