@@ -233,15 +233,16 @@ final class TaskWorkload implements SimWorker.Environment {
 
   /** Sometimes kills or isolates a node soon after it has recorded an execution. */
   private void maybeFailOwner(int node) {
-    if (ownerFaultsLeft > 0 && random.chance(0.3)) {
+    if (ownerFaultsLeft > 0 && random.chance(0.6)) {
       ownerFaultsLeft--;
       later(
           random.between(950, 2_000) * NANOS_PER_MS,
           () -> {
             if (!healed && random.chance(0.3)) {
               cluster.isolateNode(node, 6 * cluster.electionTimeoutMs());
-            } else if (!healed) {
-              cluster.restartNode(node, random.pick(1L, 300L, 1_500L));
+            } else if (!open.isEmpty()) {
+// Short plans are healed by now, and would otherwise adopt no task.
+cluster.restartNode(node, random.pick(1L, 300L, 1_500L, 1_500L));
             }
           });
     }
