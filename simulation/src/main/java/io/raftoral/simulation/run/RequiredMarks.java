@@ -56,7 +56,8 @@ public record RequiredMarks(int seeds, Set<Mark> marks) {
               common(Mark.FORMAT_RAISED, Mark.EFFECT_INTERRUPTED, Mark.DEADLINES_CHECKED);
           case OWNERS ->
               common(
-                  Mark.SLOTS_REVOKED, Mark.TASK_ADOPTED,
+                  Mark.SLOTS_REVOKED,
+                  Mark.TASK_ADOPTED,
                   Mark.EFFECT_INTERRUPTED,
                   Mark.SHUT_DOWN_GRACEFULLY,
                   Mark.DEADLINES_CHECKED);

@@ -200,7 +200,7 @@ final class QueueClient implements QueueWorkload {
                   .withBurst(rush.pick(1, 1, 3)),
               this::next);
       case 3, 4 -> enqueueDuring(Kind.PAUSE, (int) rush.between(3, 10));
-      case 5 -> enqueueDuring(Kind.DRAIN, 1);
+      case 5, 7 -> enqueueDuring(Kind.DRAIN, 1);
       case 6 -> change(purges ? Kind.PURGE : Kind.RESUME, this::next);
       default -> enqueue(this::next);
     }
@@ -257,7 +257,7 @@ final class QueueClient implements QueueWorkload {
                 QueueEntry.DEFAULT_PRIORITY,
                 QueueEntry.DEFAULT_PRIORITY,
                 QueueEntry.LAST))
-        .withDeduplicationKey(rush.pick("", "", "", "", "x", "y"));
+        .withDeduplicationKey(rush.pick("", "", "", "x", "x", "y"));
   }
 
   private String program() {

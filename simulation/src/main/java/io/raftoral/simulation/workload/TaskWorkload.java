@@ -241,8 +241,8 @@ final class TaskWorkload implements SimWorker.Environment {
             if (!healed && random.chance(0.3)) {
               cluster.isolateNode(node, 6 * cluster.electionTimeoutMs());
             } else if (!open.isEmpty()) {
-// Short plans are healed by now, and would otherwise adopt no task.
-cluster.restartNode(node, random.pick(1L, 300L, 1_500L, 1_500L));
+              // Short plans are healed by now, and would otherwise adopt no task.
+              cluster.restartNode(node, random.pick(1L, 300L, 1_500L, 1_500L));
             }
           });
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftoral.workflow.NodeProblem;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.quarantine.CrashStore;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -41,6 +43,7 @@ class QuarantineTest {
   /** The node and workflow ID of each execution of workflow code. */
   private final List<String> executions = new ArrayList<>();
 
+  private Scheduling scheduling = Scheduling.COOPERATIVE;
   private int crashes;
   private boolean fixed;
   private boolean serviceIsUp;
@@ -90,7 +93,12 @@ class QuarantineTest {
       cluster.node(id).registered =
           List.of(
               WorkflowType.of(
-                  "w", 1, String.class, String.class, (context, kind) -> run(node, context, kind)));
+                      "w",
+                      1,
+                      String.class,
+                      String.class,
+                      (context, kind) -> run(node, context, kind))
+                  .withScheduling(scheduling));
     }
     (shared ? cluster.share() : cluster).open().elect(1);
     cluster.settle();
@@ -103,6 +111,11 @@ class QuarantineTest {
     return switch (kind) {
       case "code" -> kill(node, 0);
       case "effect" -> effect(context, () -> kill(node, 0));
+      case "handler" -> {
+        var seen = context.replicated("seen", Integer.class, 0);
+        context.onSignal("poke", Integer.class, seen::set);
+        yield effect(context, () -> kill(node, 500));
+      }
       case "delayed" -> effect(context, () -> kill(node, 7_000));
       case "branch" ->
           context
@@ -258,6 +271,28 @@ class QuarantineTest {
     supervise(70_000);
     assertThat(status("poison")).isEqualTo(RunStatus.COMPLETED);
     assertThat(quarantined()).isZero();
+  }
+
+  @ParameterizedTest
+  @EnumSource(Scheduling.class)
+  void handledSignalsDoNotClearAnEffectOfSuspicion(Scheduling chosen) {
+    scheduling = chosen;
+    open(1, false);
+    start("poison", "handler");
+    for (int i = 0; i < 50; i++) {
+      supervise(300);
+      cluster.settle();
+      execute(
+          new Request.Signal(
+              "poison",
+              "poke-" + i,
+              "poke",
+              String.valueOf(i).getBytes(StandardCharsets.UTF_8),
+              false));
+    }
+
+    assertThat(quarantined()).isOne();
+    assertThat(crashes).isEqualTo(3);
   }
 
   @Test

@@ -76,10 +76,13 @@ public final class Branch implements LingerBuffer.Sender {
   private int operationsAfterDiscard;
 
   /**
-   * The journal's position when the latest operation started. Written before an effect's thread
-   * starts.
+   * The journal's position when the latest operation started, not counting those of handlers during
+   * an effect. Written before an effect's thread starts.
    */
   private long operationPosition;
+
+  /** How many effect operations are on this thread's stack. Confined to that thread. */
+  private int effectDepth;
 
   @GuardedByRun private EngineRuntime.@Nullable EngineThread thread;
   @GuardedByRun private boolean parked;
@@ -290,8 +293,7 @@ public final class Branch implements LingerBuffer.Sender {
    */
   void runInContext(Runnable body) {
     CrashGuard.Tracker lent = newTracker();
-    // Other branches advance a shared journal, which must not count as progress of this effect.
-    lent.enter(turn == null ? journal.position() : operationPosition);
+    lent.enter(operationPosition);
     try (WorkflowLog.MdcScope _ = WorkflowLog.MdcScope.open(host.info())) {
       scopedBindings().run(body);
     } finally {
@@ -331,6 +333,9 @@ public final class Branch implements LingerBuffer.Sender {
       earlier.onNextOperation();
     }
     scope.checkAllowed(operation);
+    if (effectDepth == 0) {
+      operationPosition = journal.position();
+    }
     if (!operation.isLongRunning()) {
       return replayOrExecute(operation, action, signalHandler);
     }
@@ -339,9 +344,12 @@ public final class Branch implements LingerBuffer.Sender {
     currentOperation = operation;
     markYield();
     BranchTurn yielding = yieldingTurn(operation);
+    int outerDepth = effectDepth;
+    effectDepth += operation instanceof Operation.Effect ? 1 : 0;
     try {
       return replayOrExecute(operation, action, signalHandler);
     } finally {
+      effectDepth = outerDepth;
       if (yielding != null) {
         effects.onAttemptEnded();
         yielding.resume();
@@ -363,6 +371,14 @@ public final class Branch implements LingerBuffer.Sender {
     }
   }
 
+  /**
+   * The position for the crash guard. Handlers and other branches advance the journal during an
+   * effect, which must not clear that effect of suspicion.
+   */
+  private long progressPosition() {
+    return effectDepth == 0 ? journal.position() : operationPosition;
+  }
+
   /** The branch's turn if it is yielded during the operation, otherwise null. */
   private @Nullable BranchTurn yieldingTurn(Operation operation) {
     return operation instanceof Operation.Effect ? turn : null;
@@ -373,8 +389,7 @@ public final class Branch implements LingerBuffer.Sender {
       Supplier<Outcome> action,
       @Nullable Consumer<Outcome.Received> signalHandler) {
     BranchTurn yielding = yieldingTurn(operation);
-    operationPosition = journal.position();
-    long keyPosition = operationPosition + 1;
+    long keyPosition = journal.position() + 1;
     Outcome outcome;
     while (true) {
       outcome = yielding == null ? journal.replayNext(operation) : yielding.replayEffect(operation);
@@ -399,7 +414,8 @@ public final class Branch implements LingerBuffer.Sender {
       }
       journal.produce(outcome, yielding == null ? 0 : keyPosition);
     }
-    tracker.advance(journal.position());
+    boolean endsEffect = operation instanceof Operation.Effect && effectDepth == 1;
+    tracker.advance(endsEffect ? journal.position() : progressPosition());
     return scope.deliver(outcome);
   }
 
@@ -417,7 +433,7 @@ public final class Branch implements LingerBuffer.Sender {
     Outcome arrived =
         own == null ? journal.await(operation, waiting) : own.await(operation, waiting);
     currentOperation = null;
-    tracker.advance(journal.position());
+    tracker.advance(progressPosition());
     return arrived == null ? null : scope.deliver(arrived);
   }
 
@@ -575,7 +591,7 @@ public final class Branch implements LingerBuffer.Sender {
       }
       tracker.leave();
       services.runtime().park();
-      tracker.enter(journal.position());
+      tracker.enter(progressPosition());
       if (alarm != null) {
         alarm.cancel();
       }
