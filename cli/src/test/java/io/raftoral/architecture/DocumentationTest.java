@@ -57,9 +57,9 @@ class DocumentationTest {
           @Override
           public FileVisitResult preVisitDirectory(Path dir, BasicFileAttributes attributes) {
             String name = String.valueOf(dir.getFileName());
-            boolean foreign =
+            boolean isIgnored =
                 name.equals("target") || name.startsWith(".") || name.equals("node_modules");
-            return foreign && !dir.equals(ROOT)
+            return isIgnored && !dir.equals(ROOT)
                 ? FileVisitResult.SKIP_SUBTREE
                 : FileVisitResult.CONTINUE;
           }
@@ -105,13 +105,13 @@ class DocumentationTest {
    * Returns the anchors that GitHub generates for the headings. Duplicates get a numeric suffix.
    */
   private static Set<String> anchors(String text) {
-    Map<String, Integer> seen = new HashMap<>();
+    Map<String, Integer> anchorCounts = new HashMap<>();
     Set<String> anchors = new HashSet<>();
     for (String heading : groups(HEADING, text)) {
       String words = heading.replaceAll("]\\([^)]*\\)", "").toLowerCase(Locale.ROOT);
       String anchor = words.replaceAll("[^\\p{L}\\p{N}_ -]", "").replace(' ', '-');
-      int before = seen.merge(anchor, 1, Integer::sum) - 1;
-      anchors.add(before == 0 ? anchor : anchor + "-" + before);
+      int duplicateCount = anchorCounts.merge(anchor, 1, Integer::sum) - 1;
+      anchors.add(duplicateCount == 0 ? anchor : anchor + "-" + duplicateCount);
     }
     return anchors;
   }
@@ -151,14 +151,16 @@ class DocumentationTest {
     List<String> unknown = new ArrayList<>();
     PAGES.forEach(
         (page, text) -> {
-          for (MatchResult named : CLASS.matcher(text).results().toList()) {
-            boolean known =
-                named.group(1) == null
-                    ? words.contains(named.group(2))
+          for (MatchResult reference : CLASS.matcher(text).results().toList()) {
+            boolean exists =
+                reference.group(1) == null
+                    ? words.contains(reference.group(2))
                         || PAGES_WITH_EXTERNAL_CLASSES.contains(ROOT.relativize(page).toString())
-                    : packages.getOrDefault(named.group(2), Set.of()).contains(named.group(1));
-            if (!known) {
-              unknown.add(ROOT.relativize(page) + ": " + named.group().substring(1));
+                    : packages
+                        .getOrDefault(reference.group(2), Set.of())
+                        .contains(reference.group(1));
+            if (!exists) {
+              unknown.add(ROOT.relativize(page) + ": " + reference.group().substring(1));
             }
           }
         });

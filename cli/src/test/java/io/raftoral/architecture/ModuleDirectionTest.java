@@ -190,7 +190,7 @@ class ModuleDirectionTest {
         .check(production);
   }
 
-  /** The two exceptions are references that the released API fixes. */
+  /** The two ignored dependencies are part of the released API, so they cannot be removed. */
   @Test
   void packagesHaveNoDependencyCycles() {
     slices()
@@ -297,10 +297,10 @@ class ModuleDirectionTest {
         .check(production);
   }
 
-  /** Each of the four exceptions is an established term in two different areas. */
+  /** Each of the four permitted duplicate names is an established term in two different areas. */
   @Test
   void noTwoClassesShareAName() {
-    Map<String, List<String>> places =
+    Map<String, List<String>> packagesByClassName =
         production.stream()
             .filter(each -> each.isTopLevelClass() && !each.getSimpleName().equals("package-info"))
             .filter(
@@ -312,22 +312,22 @@ class ModuleDirectionTest {
                     JavaClass::getSimpleName,
                     TreeMap::new,
                     Collectors.mapping(JavaClass::getPackageName, Collectors.toList())));
-    places.keySet().removeAll(Set.of("Entry", "Json", "Operation", "Role"));
-    places.values().removeIf(packages -> packages.size() == 1);
-    assertThat(places).isEmpty();
+    packagesByClassName.keySet().removeAll(Set.of("Entry", "Json", "Operation", "Role"));
+    packagesByClassName.values().removeIf(packages -> packages.size() == 1);
+    assertThat(packagesByClassName).isEmpty();
   }
 
   @Test
   void everyPackageIsNullMarked() {
-    List<String> without = new ArrayList<>();
+    List<String> unmarkedPackages = new ArrayList<>();
     for (JavaPackage each : production.getPackage("io.raftoral").getSubpackagesInTree()) {
       boolean generated =
           each.getName().startsWith("io.raftoral.proto.v1")
               || each.getName().endsWith(".jmh_generated");
       if (!generated && !each.getClasses().isEmpty() && !each.isAnnotatedWith(NullMarked.class)) {
-        without.add(each.getName());
+        unmarkedPackages.add(each.getName());
       }
     }
-    assertThat(without).as("packages without a @NullMarked package-info").isEmpty();
+    assertThat(unmarkedPackages).as("packages without a @NullMarked package-info").isEmpty();
   }
 }

@@ -9,8 +9,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The tutorial shows the files of a project that the build compiles and tests against the packaged
- * artifacts.
+ * Checks that docs/tutorial.md shows the exact files of the tutorial project, which the build
+ * compiles and tests against the packaged artifacts.
  */
 class TutorialTest {
   private static final Path ROOT = Path.of(System.getProperty("raftoral.root"));

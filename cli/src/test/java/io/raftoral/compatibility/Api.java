@@ -78,8 +78,8 @@ final class Api {
     return of(jars, List.of(), INTEGRATION_PACKAGES);
   }
 
-  private static byte[] of(List<Path> jars, List<String> always, List<String> packages) {
-    List<String> names = new ArrayList<>(always);
+  private static byte[] of(List<Path> jars, List<String> extraClasses, List<String> packages) {
+    List<String> names = new ArrayList<>(extraClasses);
     List<URL> urls = new ArrayList<>();
     for (Path jar : jars) {
       try (JarFile file = new JarFile(jar.toFile())) {

@@ -9,14 +9,17 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
 
-/** Runs small workflows sequentially, and records each unexpected outcome. */
+/**
+ * Keeps a cluster under load during an upgrade test. It runs small workflows sequentially, and
+ * records each unexpected outcome.
+ */
 final class BackgroundWorkload implements AutoCloseable {
   private final RaftoralClient client;
   private final Semaphore pauseLock = new Semaphore(1);
   private final List<String> faults = new ArrayList<>();
   private final Thread thread = new Thread(this::run, "load");
   private volatile boolean stopped;
-  private final AtomicInteger done = new AtomicInteger();
+  private final AtomicInteger successCount = new AtomicInteger();
 
   BackgroundWorkload(RaftoralClient client) {
     this.client = client;
@@ -35,7 +38,7 @@ final class BackgroundWorkload implements AutoCloseable {
 
   /** Returns the number of successful workflows. */
   int done() {
-    return done.get();
+    return successCount.get();
   }
 
   /** Waits until {@code count} more workflows have succeeded. */
@@ -55,7 +58,7 @@ final class BackgroundWorkload implements AutoCloseable {
         client.handle(id, String.class).signal("finish", id, "done ");
         String result = client.handle(id, String.class).result();
         if (result.equals("done 7")) {
-          done.incrementAndGet();
+          successCount.incrementAndGet();
         } else {
           faults.add(id + " returned " + result);
         }

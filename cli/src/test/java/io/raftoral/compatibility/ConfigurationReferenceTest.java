@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** The table of node options in {@code docs/configuration.md} matches the builder, the Spring properties and the CLI. */
+/**
+ * Checks that the table of node options in {@code docs/configuration.md} matches the builder, the
+ * Spring properties and the CLI.
+ */
 class ConfigurationReferenceTest {
   private static final Path DOCS = Path.of(System.getProperty("raftoral.root"), "docs");
 
@@ -31,12 +34,17 @@ class ConfigurationReferenceTest {
   /** PropertiesReferenceTest keeps the table in spring.md equal to the properties that exist. */
   @Test
   void everyNamedSpringPropertyExists() throws IOException {
-    assertThat(Files.readString(DOCS.resolve("spring.md"))).contains(column(1, "(`raftoral\\.[\\w.-]+`)"));
+    assertThat(Files.readString(DOCS.resolve("spring.md")))
+        .contains(column(1, "(`raftoral\\.[\\w.-]+`)"));
   }
 
   @Test
   void everyNamedFlagExists() throws IOException {
-    String usage = CommandSynopses.all().stream().filter(line -> line.startsWith("raftoral node ")).findFirst().orElseThrow();
+    String usage =
+        CommandSynopses.all().stream()
+            .filter(line -> line.startsWith("raftoral node "))
+            .findFirst()
+            .orElseThrow();
 
     assertThat(usage).contains(column(2, "`(--[\\w-]+)`"));
   }

@@ -17,7 +17,7 @@ import java.time.Duration;
 
 /**
  * A state machine that counts commands, and a process that runs it with only the API of release
- * 0.4.0. A command's result has as many MiB as its first byte says.
+ * 0.4.0. A command's first byte is the size of its result in MiB.
  */
 class CountingServer implements RaftStateMachine {
   private long count;

@@ -13,8 +13,9 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Runs the current code on each release's unmodified data and program, with open runs of every
- * kind. See {@link Fixtures}.
+ * Checks that the current code opens each earlier release's data directories and backup, and
+ * finishes their open runs with the same results. The workflows come from that release's {@link
+ * FixtureProgram}, and {@link Fixtures} generates the data.
  */
 class DataCompatibilityTest {
   @TempDir private Path directory;

@@ -16,8 +16,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Runs a release's precompiled {@code program.jar} on the current classes. The program leaves runs
- * of every kind open and finishes them later. Its methods are documented in {@code shop.Shop}.
+ * Runs a release's fixture program on the current classes. That program, {@code program.jar}, is a
+ * sample application compiled against the release and stored with the tests. It leaves runs of
+ * every kind open and finishes them later. Its methods are documented in {@code shop.Shop}.
  */
 final class FixtureProgram implements AutoCloseable {
   static final String MAIN = "shop.Shop";
@@ -62,7 +63,10 @@ final class FixtureProgram implements AutoCloseable {
     call(shop, "open", client, prefix, pauseSeconds);
   }
 
-  /** Finishes all runs that the release left open, and returns one outcome per line. */
+  /**
+   * Finishes all runs that are open in the release's archived data, and returns one outcome per
+   * line.
+   */
   @SuppressWarnings("unchecked")
   List<String> ends(RaftoralClient client) {
     return (List<String>) call(fixture, "ends", client);

@@ -15,9 +15,10 @@ import java.util.jar.JarFile;
 import java.util.stream.Stream;
 
 /**
- * Generates a release's fixtures from its own jars: {@code api.jar}, {@code spring.jar}, {@code
- * integrations.jar}, text listings of its other interfaces, {@code program.jar}, and the data that
- * {@code shop.Fixture} writes.
+ * Generates a release's fixtures, the stored files against which compatibility is tested. They are
+ * built from the release's own jars: {@code api.jar}, {@code spring.jar}, {@code integrations.jar},
+ * text listings of its other interfaces, {@code program.jar}, and the data that {@code
+ * shop.Fixture} writes.
  */
 final class Fixtures {
   private final Release release;
@@ -59,7 +60,10 @@ final class Fixtures {
     }
   }
 
-  /** Keeps the lines of a resource from every jar that has it. */
+  /**
+   * Converts a resource to lines in every release jar that contains it, and writes them to a
+   * fixture.
+   */
   private void writeLines(
       String resource, Function<byte[], Collection<String>> lines, String fixture)
       throws IOException {
@@ -77,7 +81,10 @@ final class Fixtures {
     }
   }
 
-  /** Compiles the program, and weaves one of its packages to cover build-time weaving. */
+  /**
+   * Compiles the {@link FixtureProgram}, and weaves one of its packages to cover build-time
+   * weaving.
+   */
   void writeProgram() throws IOException, InterruptedException {
     Path classes = Files.createDirectories(directory.resolve("classes"));
     Path woven = Files.createDirectories(directory.resolve("woven"));

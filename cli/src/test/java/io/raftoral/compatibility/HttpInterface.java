@@ -33,16 +33,16 @@ final class HttpInterface {
 
   /** Lists the elements of an OpenAPI document in YAML. */
   static Collection<String> lines(byte[] openApi) {
-    HttpInterface all = new HttpInterface(new YAMLMapper().readTree(openApi));
-    for (Map.Entry<String, JsonNode> path : all.document.path("paths").properties()) {
+    HttpInterface api = new HttpInterface(new YAMLMapper().readTree(openApi));
+    for (Map.Entry<String, JsonNode> path : api.document.path("paths").properties()) {
       for (Map.Entry<String, JsonNode> method : path.getValue().properties()) {
         if (METHODS.contains(method.getKey())) {
           String operation = method.getKey().toUpperCase(Locale.ROOT) + " " + path.getKey();
-          all.addOperation(operation, path.getValue().path("parameters"), method.getValue());
+          api.addOperation(operation, path.getValue().path("parameters"), method.getValue());
         }
       }
     }
-    return all.lines;
+    return api.lines;
   }
 
   /** Returns the breaking changes: removed elements and new requirements. */
@@ -80,10 +80,10 @@ final class HttpInterface {
         + (part.startsWith("body.") ? " takes " + part.substring(0, dot) + " " : " ");
   }
 
-  private void addOperation(String operation, JsonNode common, JsonNode described) {
+  private void addOperation(String operation, JsonNode pathParameters, JsonNode definition) {
     List<JsonNode> parameters = new ArrayList<>();
-    common.forEach(parameters::add);
-    described.path("parameters").forEach(parameters::add);
+    pathParameters.forEach(parameters::add);
+    definition.path("parameters").forEach(parameters::add);
     for (JsonNode each : parameters) {
       JsonNode parameter = resolved(each);
       String name = parameter.path("in").asString() + "." + parameter.path("name").asString();
@@ -94,7 +94,7 @@ final class HttpInterface {
           parameter.path("schema"),
           new HashSet<>());
     }
-    JsonNode body = resolved(described.path("requestBody"));
+    JsonNode body = resolved(definition.path("requestBody"));
     for (Map.Entry<String, JsonNode> content : body.path("content").properties()) {
       addRequestElement(
           operation,
@@ -103,7 +103,7 @@ final class HttpInterface {
           content.getValue().path("schema"),
           new HashSet<>());
     }
-    for (Map.Entry<String, JsonNode> response : described.path("responses").properties()) {
+    for (Map.Entry<String, JsonNode> response : definition.path("responses").properties()) {
       for (Map.Entry<String, JsonNode> content :
           resolved(response.getValue()).path("content").properties()) {
         String prefix = operation + " answers " + response.getKey() + " " + content.getKey();
@@ -116,13 +116,13 @@ final class HttpInterface {
       String operation,
       String name,
       boolean required,
-      JsonNode declared,
+      JsonNode schemaOrReference,
       Set<String> enclosingSchemas) {
     if (required) {
       lines.add(operation + " needs " + name);
     }
-    String reference = declared.path("$ref").asString("");
-    JsonNode schema = resolved(declared);
+    String reference = schemaOrReference.path("$ref").asString("");
+    JsonNode schema = resolved(schemaOrReference);
     lines.add(operation + " takes " + name + " " + type(schema));
     for (JsonNode value : schema.path("enum")) {
       lines.add(operation + " takes " + name + " = " + value.asString());
@@ -131,13 +131,17 @@ final class HttpInterface {
       return; // a recursive schema
     }
     for (Map.Entry<String, JsonNode> property : schema.path("properties").properties()) {
-      boolean needed =
+      boolean isRequired =
           schema
               .path("required")
               .valueStream()
               .anyMatch(each -> each.asString().equals(property.getKey()));
       addRequestElement(
-          operation, name + "." + property.getKey(), needed, property.getValue(), enclosingSchemas);
+          operation,
+          name + "." + property.getKey(),
+          isRequired,
+          property.getValue(),
+          enclosingSchemas);
     }
     if (schema.has("items")) {
       addRequestElement(operation, name + "[]", false, schema.path("items"), enclosingSchemas);
@@ -146,9 +150,9 @@ final class HttpInterface {
   }
 
   private void addResponseElement(
-      String prefix, String name, JsonNode declared, Set<String> enclosingSchemas) {
-    String reference = declared.path("$ref").asString("");
-    JsonNode schema = resolved(declared);
+      String prefix, String name, JsonNode schemaOrReference, Set<String> enclosingSchemas) {
+    String reference = schemaOrReference.path("$ref").asString("");
+    JsonNode schema = resolved(schemaOrReference);
     lines.add((prefix + " " + name + " " + type(schema)).replace("  ", " "));
     if (!reference.isEmpty() && !enclosingSchemas.add(reference)) {
       return; // a recursive schema
@@ -178,11 +182,11 @@ final class HttpInterface {
         : type.asString("any");
   }
 
-  private JsonNode resolved(@Nullable JsonNode declared) {
-    JsonNode at = declared == null ? document.path("nothing") : declared;
-    while (at.has("$ref")) {
-      at = document.at(at.path("$ref").asString().substring(1));
+  private JsonNode resolved(@Nullable JsonNode schemaOrReference) {
+    JsonNode node = schemaOrReference == null ? document.path("nothing") : schemaOrReference;
+    while (node.has("$ref")) {
+      node = document.at(node.path("$ref").asString().substring(1));
     }
-    return at;
+    return node;
   }
 }

@@ -25,7 +25,10 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
 
-/** Three processes that run a release's program, each on that release or the current code. */
+/**
+ * Three processes that run a release's {@link FixtureProgram}, each on that release or the current
+ * code.
+ */
 final class MixedCluster extends ClusterProcesses {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(60);

@@ -28,12 +28,12 @@ class MixedClusterTest {
   /** The duration of timers and retry backoffs, chosen so that they expire during the upgrade. */
   private static final int PAUSE_SECONDS = 5;
 
-  private static final Release FIRST = new Release("0.1.0");
+  private static final Release FIRST_RELEASE = new Release("0.1.0");
 
   /**
    * How many runs must finish under each ownership policy. Their IDs spread them over the nodes.
    */
-  private static final int RUNS_UNDER_A_POLICY = 10;
+  private static final int RUNS_PER_POLICY = 10;
 
   @TempDir private Path directory;
 
@@ -43,11 +43,11 @@ class MixedClusterTest {
 
   /** Returns the releases whose leaders let a node rejoin after it lost its data. */
   static List<Release> releasesThatSupportRejoining() {
-    return releases().stream().filter(release -> !release.equals(FIRST)).toList();
+    return releases().stream().filter(release -> !release.equals(FIRST_RELEASE)).toList();
   }
 
   static List<Release> firstRelease() {
-    return releases().stream().filter(FIRST::equals).toList();
+    return releases().stream().filter(FIRST_RELEASE::equals).toList();
   }
 
   /**
@@ -84,12 +84,12 @@ class MixedClusterTest {
       cluster.startCurrent(last);
       startMoreRuns(program, cluster, load, "3 ");
 
-      boolean newest = release.equals(Release.previous());
-      if (newest) {
+      boolean isPreviousRelease = release.equals(Release.previous());
+      if (isPreviousRelease) {
         enableEveryNodeOwnership(cluster, load);
       }
       assertThatRunsEndAsInTheRelease(release, program, cluster, "0 ", "2 ");
-      if (newest) {
+      if (isPreviousRelease) {
         restoreLeaderOwnership(cluster, load);
       }
       assertThatRunsEndAsInTheRelease(release, program, cluster, "1 ", "3 ");
@@ -102,7 +102,10 @@ class MixedClusterTest {
     }
   }
 
-  /** Old and new nodes grant each other owner leases and hand off slots. */
+  /**
+   * Old and new nodes must grant each other owner leases, and hand off slots (groups of workflow
+   * IDs).
+   */
   @Test
   void nodesThatEachOwnAShareAreUpgradedOneByOneUnderLoad() throws Exception {
     Release release = Release.previous();
@@ -156,7 +159,7 @@ class MixedClusterTest {
   }
 
   private static void assertClusterMakesProgress(MixedCluster cluster, BackgroundWorkload load) {
-    load.awaitMore(RUNS_UNDER_A_POLICY);
+    load.awaitMore(RUNS_PER_POLICY);
     load.runPaused(cluster::awaitEqualStates);
     cluster.assertNothingIsBlocked();
   }
@@ -256,20 +259,20 @@ class MixedClusterTest {
       String leader = cluster.leader();
       List<String> others =
           MixedCluster.NAMES.stream().filter(name -> !name.equals(leader)).toList();
-      String lost = others.getFirst();
-      cluster.process(lost).kill();
-      cluster.wipe(lost);
+      String wipedNode = others.getFirst();
+      cluster.process(wipedNode).kill();
+      cluster.wipe(wipedNode);
 
-      cluster.startCurrent(lost);
-      cluster.awaitOutput(lost, "does not vote until it has them");
+      cluster.startCurrent(wipedNode);
+      cluster.awaitOutput(wipedNode, "does not vote until it has them");
       cluster.client().start("chance", "meanwhile", "\"x\"");
-      assertThat(cluster.status(lost).role()).isEqualTo("learner");
-      assertThat(cluster.status(lost).appliedIndex()).isZero();
+      assertThat(cluster.status(wipedNode).role()).isEqualTo("learner");
+      assertThat(cluster.status(wipedNode).appliedIndex()).isZero();
 
       cluster.process(leader).terminate();
       cluster.startOld(leader).awaitReady();
       cluster.awaitEqualStates();
-      cluster.awaitOutput(lost, "has caught up and votes again");
+      cluster.awaitOutput(wipedNode, "has caught up and votes again");
       cluster.assertNothingIsBlocked();
 
       cluster.process(others.getLast()).kill();

@@ -27,8 +27,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Standalone servers of this release in one cluster with a process that runs the jars of release
- * 0.4.0.
+ * Tests standalone Raft servers of this release in one cluster with a process that runs the jars of
+ * release 0.4.0.
  */
 class MixedServerClusterTest {
   @TempDir Path root;
@@ -66,11 +66,11 @@ class MixedServerClusterTest {
             root.resolve(directory).toString());
     ChildProcess process = ChildProcess.startPiped(name, root, command);
     processes.add(process);
-    assertThat(ask(process, "ready")).isEqualTo("ready");
+    assertThat(sendLine(process, "ready")).isEqualTo("ready");
     return process;
   }
 
-  private static String ask(ChildProcess process, String line) throws IOException {
+  private static String sendLine(ChildProcess process, String line) throws IOException {
     process.stdin().append(line).append('\n').flush();
     Optional<String> response =
         process.stdout().lines().filter(each -> each.startsWith("> ")).findFirst();
@@ -96,8 +96,8 @@ class MixedServerClusterTest {
     execute(n2, "evicted");
     n2.transferLeadership("n2").join();
     submitLargeResults(n3, "first");
-    assertThat(ask(old, "evicted")).isEqualTo("done");
-    assertThat(List.of(ask(old, "count"), execute(n2, "count"), execute(n3, "count")))
+    assertThat(sendLine(old, "evicted")).isEqualTo("done");
+    assertThat(List.of(sendLine(old, "count"), execute(n2, "count"), execute(n3, "count")))
         .as("both releases evict the same IDs")
         .containsOnly("35");
 
@@ -134,12 +134,12 @@ class MixedServerClusterTest {
 
     old.kill();
     old = startOld("n1", "new-disk");
-    assertThat(ask(old, "restores")).containsOnlyDigits().isNotEqualTo("0");
-    assertThat(ask(old, "id")).isEqualTo("done");
-    assertThat(ask(old, "count")).isEqualTo("21");
+    assertThat(sendLine(old, "restores")).containsOnlyDigits().isNotEqualTo("0");
+    assertThat(sendLine(old, "id")).isEqualTo("done");
+    assertThat(sendLine(old, "count")).isEqualTo("21");
 
     n2.close();
-    CountingServer needsTime =
+    CountingServer contextAwareMachine =
         new CountingServer() {
           @Override
           public byte[] apply(byte[] command, CommandContext context) {
@@ -147,7 +147,10 @@ class MixedServerClusterTest {
           }
         };
     RaftServer waiting =
-        start(builder("n2", "n2").stateMachine(needsTime).requestTimeout(Duration.ofMillis(500)));
+        start(
+            builder("n2", "n2")
+                .stateMachine(contextAwareMachine)
+                .requestTimeout(Duration.ofMillis(500)));
     await()
         .atMost(Duration.ofSeconds(90))
         .untilAsserted(
@@ -155,7 +158,7 @@ class MixedServerClusterTest {
                 assertThatThrownBy(() -> execute(waiting, "timed"))
                     .hasMessageContaining("[n1] are down or run release 0.4.0"));
     waiting.close();
-    assertThat(ask(startOld("n2", "n2"), "count")).isEqualTo("21");
+    assertThat(sendLine(startOld("n2", "n2"), "count")).isEqualTo("21");
   }
 
   @Test
@@ -165,20 +168,21 @@ class MixedServerClusterTest {
     n2.transferLeadership("n1").join();
     n2.removeMember("n3").join();
     n2.close();
-    RaftServer impatient = start(builder("n2", "n2").requestTimeout(Duration.ofSeconds(1)));
+    RaftServer shortTimeoutServer =
+        start(builder("n2", "n2").requestTimeout(Duration.ofSeconds(1)));
     String address = "127.0.0.1:" + FreePorts.next();
     await()
         .atMost(Duration.ofSeconds(90))
         .ignoreExceptions()
         .untilAsserted(
             () -> {
-              impatient.transferLeadership("n2").join();
-              assertThatThrownBy(() -> impatient.addVoter("n3", address).join())
+              shortTimeoutServer.transferLeadership("n2").join();
+              assertThatThrownBy(() -> shortTimeoutServer.addVoter("n3", address).join())
                   .hasMessageContaining("release 0.5.0");
-              assertThatThrownBy(() -> impatient.updateAddress("n1", address).join())
+              assertThatThrownBy(() -> shortTimeoutServer.updateAddress("n1", address).join())
                   .hasMessageContaining("release 0.5.0");
             });
-    impatient.close();
+    shortTimeoutServer.close();
 
     RaftServer removed = start(builder("n3", "n3").bootstrapWait(Duration.ofMinutes(1)));
     assertThatThrownBy(() -> execute(removed, "write")).hasMessageContaining("was removed");

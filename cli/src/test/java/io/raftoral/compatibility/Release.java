@@ -10,7 +10,8 @@ import java.util.Locale;
 import java.util.stream.Stream;
 
 /**
- * Locates the fixtures and jars of a published release.
+ * Locates the fixtures and jars of a published release. Fixtures are the API listings, sample
+ * program and data that {@link Fixtures} generated from it.
  *
  * @param name its version
  */
@@ -32,13 +33,13 @@ record Release(String name) {
     return names(FIXTURES).map(Release::new).toList();
   }
 
-  /** The release that main must form a cluster with. */
+  /** Returns the latest release, with which the current code must be able to form a cluster. */
   static Release previous() {
     return all().getLast();
   }
 
   /**
-   * The releases whose jars are run: the previous one, or every one with {@code
+   * Returns the releases whose jars the tests execute: the previous one, or every one with {@code
    * -Draftoral.releases.all=true}.
    */
   static List<Release> withJars() {
@@ -66,7 +67,10 @@ record Release(String name) {
         .toList();
   }
 
-  /** Whether its program uses the standalone Raft server, which release 0.4.0 introduced. */
+  /**
+   * Whether the release's {@link FixtureProgram} uses the standalone Raft server, which release
+   * 0.4.0 introduced.
+   */
   boolean hasRaftServer() {
     return Files.isDirectory(fixture("program/ledger"));
   }

@@ -11,8 +11,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Checks the fixtures against the released jars. {@code -Draftoral.compatibility=VERSION}
- * regenerates those of one release.
+ * Checks the stored compatibility {@link Fixtures} against the released jars. {@code
+ * -Draftoral.compatibility=VERSION} regenerates those of one release.
  */
 class ReleaseFixturesTest {
   private static final String REGENERATE_PROPERTY = "raftoral.compatibility";

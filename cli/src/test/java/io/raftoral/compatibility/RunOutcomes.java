@@ -6,14 +6,23 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The outcomes of the fixture program's runs. */
+/**
+ * Reads the run outcomes that the compatibility tests expect.
+ *
+ * <p>{@link Fixtures} runs a sample application, the {@link FixtureProgram}, on an old release and
+ * archives its data while runs are still open. It then finishes those runs on the same release, and
+ * stores their outcomes in {@code ends.txt}. The current code must produce the same outcomes.
+ */
 final class RunOutcomes {
-  /** The ID prefix of the last batch of runs that the release left open. */
+  /**
+   * The workflow ID prefix of the last batch of runs in {@code ends.txt}. Every batch starts the
+   * same workflows, so this one serves as the template for any prefix.
+   */
   private static final String FIXTURE_PREFIX = "late ";
 
   private RunOutcomes() {}
 
-  /** Returns the outcomes that the release itself produced for its open runs, one per line. */
+  /** Returns the lines of the release's {@code ends.txt}, one per outcome. */
   static List<String> fixture(Release release) throws IOException {
     return Files.readAllLines(release.fixture("ends.txt"));
   }

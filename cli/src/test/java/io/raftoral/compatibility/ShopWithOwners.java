@@ -5,7 +5,10 @@ import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.RaftoralNode;
 import java.nio.file.Path;
 
-/** A release's fixture program, configured so that every node owns runs. */
+/**
+ * Runs a node of a release's sample shop, the {@link FixtureProgram}, configured so that every node
+ * owns runs.
+ */
 final class ShopWithOwners {
   private ShopWithOwners() {}
 

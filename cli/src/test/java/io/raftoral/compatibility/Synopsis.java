@@ -25,15 +25,16 @@ record Synopsis(
     List<String> required = new ArrayList<>();
     List<String> parameters = new ArrayList<>();
     for (String token : line.split(" ", -1)) {
-      String bare = token.replaceAll("^[\\[(]+", "");
-      if (bare.startsWith("--")) {
-        String name = bare.split("[=\\])]", 2)[0];
-        options.put(name, bare.contains("="));
-        if (token.equals(bare) && !token.endsWith(")")) {
+      String unbracketedToken = token.replaceAll("^[\\[(]+", "");
+      if (unbracketedToken.startsWith("--")) {
+        String name = unbracketedToken.split("[=\\])]", 2)[0];
+        options.put(name, unbracketedToken.contains("="));
+        if (token.equals(unbracketedToken) && !token.endsWith(")")) {
           required.add(name);
         }
-      } else if (bare.startsWith("-")) {
-        bare.chars()
+      } else if (unbracketedToken.startsWith("-")) {
+        unbracketedToken
+            .chars()
             .filter(Character::isLetter)
             .forEach(letter -> options.put("-" + (char) letter, false));
       } else if (token.matches("[a-z-]+")) {
@@ -57,10 +58,10 @@ record Synopsis(
     required.stream()
         .filter(option -> !before.required.contains(option))
         .forEach(option -> problems.add(command + " now needs " + option));
-    boolean sameBeginning =
+    boolean keepsOldParameters =
         parameters.size() >= before.parameters.size()
             && parameters.subList(0, before.parameters.size()).equals(before.parameters);
-    if (!sameBeginning
+    if (!keepsOldParameters
         || parameters.stream()
             .skip(before.parameters.size())
             .anyMatch(each -> !each.startsWith("["))) {

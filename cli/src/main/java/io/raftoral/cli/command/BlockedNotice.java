@@ -26,11 +26,11 @@ record BlockedNotice(String id, @Nullable RunProblem problem) {
   }
 
   /**
-   * A blocked shadow does not stop a run that its owner executes, or that is sleeping or has
-   * finished.
+   * Builds the notice from the run's state on each node. A blocked shadow does not stop a run that
+   * its owner executes, or that is sleeping or has finished.
    */
   static BlockedNotice of(String id, List<RunReplica> replicas) {
-    boolean proceeds =
+    boolean canProceed =
         replicas.stream()
             .map(RunReplica::state)
             .anyMatch(
@@ -40,7 +40,7 @@ record BlockedNotice(String id, @Nullable RunProblem problem) {
                         || state == RunReplica.State.ENDED);
     return new BlockedNotice(
         id,
-        proceeds
+        canProceed
             ? null
             : replicas.stream()
                 .map(RunReplica::problem)

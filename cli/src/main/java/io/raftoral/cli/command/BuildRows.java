@@ -15,7 +15,11 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Formats the builds and replay checks in {@code cluster status}. */
+/**
+ * Formats the builds and replay checks in {@code cluster status}. A build is the version of the
+ * workflow code that a node runs, and its replay check tests that code against the open runs. See
+ * docs/deployments.md.
+ */
 final class BuildRows {
   private BuildRows() {}
 

@@ -242,11 +242,11 @@ abstract class ChangeClusterCommand implements Callable<Integer> {
   }
 
   private static String name(String member) {
-    int equals = member.indexOf('=');
-    if (equals < 1) {
+    int separatorIndex = member.indexOf('=');
+    if (separatorIndex < 1) {
       throw new UsageException("\"" + member + "\" is not name=host:port");
     }
-    return Names.check("node", member.substring(0, equals));
+    return Names.check("node", member.substring(0, separatorIndex));
   }
 
   private static String address(String member) {
@@ -256,12 +256,12 @@ abstract class ChangeClusterCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    String changed;
+    String outcome;
     try (RaftoralClient cluster = client.connect();
         ServerAdminClient servers = client.servers()) {
-      changed = servers.isServerCluster() ? change(servers) : change(cluster);
+      outcome = servers.isServerCluster() ? change(servers) : change(cluster);
     }
-    screen.line(client.json() ? Json.text(Json.object().put("changed", true)) : changed);
+    screen.line(client.json() ? Json.text(Json.object().put("changed", true)) : outcome);
     return ExitCode.OK;
   }
 }

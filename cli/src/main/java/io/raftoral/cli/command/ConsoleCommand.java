@@ -53,12 +53,12 @@ public final class ConsoleCommand implements Callable<Integer> {
     ConsoleOptions options = flags.options(listen);
     boolean showsValues = options.values() || flags.accessFile() == null;
     try (RaftoralClient cluster = client.connect();
-        RaftoralClient users = client.connect(showsValues ? client.codec() : null);
+        RaftoralClient userClient = client.connect(showsValues ? client.codec() : null);
         ConsoleProvider.Console console =
             new ConsoleStarter()
                 .open(
                     options,
-                    users,
+                    userClient,
                     new ConsoleProvider.Home(cluster.clusterStatus(false).cluster(), data)
                         .withCodec(client.codec()),
                     flags.accessFile(),

@@ -139,11 +139,11 @@ final class CreateScheduleCommand implements Callable<Integer> {
   public Integer call() {
     ScheduleTiming timing = timing();
     String json = Json.argument("--input", input);
-    String before = "";
+    String previousDescription = "";
     try (RaftoralClient cluster = client.connect()) {
       ScheduleOptions options = new ScheduleOptions(overlap, catchUp, headers, queue.entry());
       if (replace) {
-        before = describeExisting(cluster.schedules());
+        previousDescription = describeExisting(cluster.schedules());
         revision.of(cluster.schedules()).put(id, timing, type, json, options);
       } else {
         revision.of(cluster.schedules()).create(id, timing, type, json, options);
@@ -161,7 +161,7 @@ final class CreateScheduleCommand implements Callable<Integer> {
                 + type
                 + (json.equals("null") ? " without input, " : ", ")
                 + ScheduleRows.timing(timing)
-                + before);
+                + previousDescription);
     return ExitCode.OK;
   }
 

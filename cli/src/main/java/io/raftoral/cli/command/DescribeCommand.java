@@ -29,7 +29,7 @@ import tools.jackson.databind.node.ObjectNode;
     mixinStandardHelpOptions = true)
 final class DescribeCommand implements Callable<Integer> {
   /** How many branches are shown. */
-  private static final int MAX_SHOWN = 10;
+  private static final int MAX_BRANCHES_SHOWN = 10;
 
   private final Screen screen;
   @Mixin private final ConnectionOptions client;
@@ -57,96 +57,104 @@ final class DescribeCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     try (RaftoralClient cluster = client.connect()) {
-      RunDescription found = run == 0 ? cluster.describe(id) : cluster.describe(id, run);
+      RunDescription runDescription = run == 0 ? cluster.describe(id) : cluster.describe(id, run);
       List<RunThread> threads =
-          stack && found.summary().endedAt() == null ? cluster.threads(id) : List.of();
+          stack && runDescription.summary().endedAt() == null ? cluster.threads(id) : List.of();
       String scheduler =
-          cluster.scheduling(id, found.summary().run()).name().toLowerCase(Locale.ROOT);
+          cluster.scheduling(id, runDescription.summary().run()).name().toLowerCase(Locale.ROOT);
       if (client.json()) {
-        screen.line(Json.text(json(found, threads).put("scheduler", scheduler)));
+        screen.line(Json.text(json(runDescription, threads).put("scheduler", scheduler)));
       } else {
-        print(found, scheduler);
+        print(runDescription, scheduler);
         print(threads);
       }
       return ExitCode.OK;
     }
   }
 
-  private void print(RunDescription found, String scheduler) {
+  private void print(RunDescription runDescription, String scheduler) {
     DetailTable details = new DetailTable();
-    details.add("workflow", found.summary().workflowId());
+    details.add("workflow", runDescription.summary().workflowId());
     details.add(
         "run",
-        found.summary().run()
-            + (found.previous() == 0 ? "" : ", continues run " + found.previous()));
-    if (!found.parent().isEmpty()) {
-      details.add("started by", found.parent());
+        runDescription.summary().run()
+            + (runDescription.previous() == 0
+                ? ""
+                : ", continues run " + runDescription.previous()));
+    if (!runDescription.parent().isEmpty()) {
+      details.add("started by", runDescription.parent());
     }
-    details.add("type", found.summary().type() + ", version " + found.summary().version());
+    details.add(
+        "type",
+        runDescription.summary().type() + ", version " + runDescription.summary().version());
     details.add("scheduler", scheduler);
-    details.add("status", RunRows.status(found.summary()));
-    details.add("started", found.summary().startedAt().toString());
-    if (found.summary().endedAt() != null) {
-      details.add("ended", found.summary().endedAt().toString());
+    details.add("status", RunRows.status(runDescription.summary()));
+    details.add("started", runDescription.summary().startedAt().toString());
+    if (runDescription.summary().endedAt() != null) {
+      details.add("ended", runDescription.summary().endedAt().toString());
     }
-    if (found.owner() != null) {
-      details.add("owner", found.owner());
+    if (runDescription.owner() != null) {
+      details.add("owner", runDescription.owner());
     }
     // The status line shows that the run is blocked, and the problem follows below.
     List<RunActivity> activities =
-        found.activities().stream().filter(each -> !each.kind().equals("blocked")).toList();
-    for (int i = 0; i < Math.min(MAX_SHOWN, activities.size()); i++) {
+        runDescription.activities().stream()
+            .filter(each -> !each.kind().equals("blocked"))
+            .toList();
+    for (int i = 0; i < Math.min(MAX_BRANCHES_SHOWN, activities.size()); i++) {
       details.add(i == 0 ? "now" : "", activities.get(i).text());
     }
-    if (activities.size() > MAX_SHOWN) {
+    if (activities.size() > MAX_BRANCHES_SHOWN) {
       details.add("", "and other branches: --json shows " + activities.size());
     }
-    if (!found.signals().isEmpty()) {
-      details.add("pending signals", String.join(", ", found.signals()));
+    if (!runDescription.signals().isEmpty()) {
+      details.add("pending signals", String.join(", ", runDescription.signals()));
     }
-    if (!found.headers().isEmpty()) {
-      details.add("headers", RunRows.headers(found.headers()));
+    if (!runDescription.headers().isEmpty()) {
+      details.add("headers", RunRows.headers(runDescription.headers()));
     }
-    details.add("input", found.input());
-    found.variables().forEach((name, value) -> details.add("  " + name, value));
-    if (found.result() != null) {
-      details.add("result", found.result());
+    details.add("input", runDescription.input());
+    runDescription.variables().forEach((name, value) -> details.add("  " + name, value));
+    if (runDescription.result() != null) {
+      details.add("result", runDescription.result());
     }
-    if (found.failureType() != null) {
-      String trace = found.failureTrace();
+    if (runDescription.failureType() != null) {
+      String trace = runDescription.failureTrace();
       String[] lines =
-          (trace == null ? found.failureType() + ": " + found.failureMessage() : trace)
+          (trace == null
+                  ? runDescription.failureType() + ": " + runDescription.failureMessage()
+                  : trace)
               .split("\n", -1);
       for (int i = 0; i < lines.length; i++) {
         details.add(i == 0 ? "failure" : "", lines[i].replace("\t", "  "));
       }
     }
-    if (found.problem() != null) {
-      details.add("problem", found.problem());
+    if (runDescription.problem() != null) {
+      details.add("problem", runDescription.problem());
     }
-    Map<String, List<String>> diverged = new LinkedHashMap<>();
-    for (RunDivergence divergence : found.divergences()) {
-      diverged
+    Map<String, List<String>> nodesByDivergence = new LinkedHashMap<>();
+    for (RunDivergence divergence : runDescription.divergences()) {
+      nodesByDivergence
           .computeIfAbsent(divergence.problem().message(), any -> new ArrayList<>())
           .add(divergence.node() + " at " + Times.seconds(divergence.at()));
     }
     // The message is usually the same on all nodes, and repeats the problem of a blocked run.
-    diverged.forEach(
+    nodesByDivergence.forEach(
         (message, where) ->
             details.add(
                 "diverged",
                 "on "
                     + String.join(", ", where)
-                    + (message.equals(found.problem()) ? "" : ": " + message)));
-    details.add("checkpoints", checkpoints(found));
+                    + (message.equals(runDescription.problem()) ? "" : ": " + message)));
+    details.add("checkpoints", checkpoints(runDescription));
     details.print(screen);
-    String shownId = found.summary().workflowId();
-    if (!found.journal().isEmpty()) {
+    String shownId = runDescription.summary().workflowId();
+    if (!runDescription.journal().isEmpty()) {
       screen.line(
           "Full history: raftoral workflow history " + shownId + (run == 0 ? "" : " --run " + run),
           Tone.FAINT);
     }
-    if (found.previous() != 0 || found.summary().successor() != 0) {
+    if (runDescription.previous() != 0 || runDescription.summary().successor() != 0) {
       screen.line("Other runs with this ID: raftoral workflow list --id " + shownId, Tone.FAINT);
     }
   }
@@ -197,11 +205,11 @@ final class DescribeCommand implements Callable<Integer> {
     ArrayNode activities = json.putArray("activities");
     run.activities().forEach(activity -> activities.add(ActivityRows.json(activity)));
     if (stack) {
-      ArrayNode all = json.putArray("threads");
+      ArrayNode threadsJson = json.putArray("threads");
       for (RunThread thread : threads) {
-        ObjectNode one = all.addObject();
-        one.set("activity", ActivityRows.json(thread.activity()));
-        thread.stack().forEach(one.putArray("stack")::add);
+        ObjectNode threadJson = threadsJson.addObject();
+        threadJson.set("activity", ActivityRows.json(thread.activity()));
+        thread.stack().forEach(threadJson.putArray("stack")::add);
       }
     }
     json.set("input", Json.payload(run.input()));

@@ -73,9 +73,7 @@ final class DescribeQueueCommand implements Callable<Integer> {
     return ExitCode.OK;
   }
 
-  /**
-   * Returns the problems of the listed permit holders, by workflow ID. Their owners describe them.
-   */
+  /** Returns why each blocked permit holder is blocked, by workflow ID. */
   private static Map<String, String> blockedHolders(
       RaftoralClient cluster, QueueDescription queue) {
     Map<String, String> problems = new TreeMap<>();

@@ -193,7 +193,7 @@ final class DevelopmentAuthority {
       ExtendedKeyUsage purposes,
       Duration lifetime)
       throws CertificateProblemException {
-    Instant wanted = Instant.now().plus(lifetime);
+    Instant requestedExpiry = Instant.now().plus(lifetime);
     try {
       KeyPair keys = newKeys();
       X509v3CertificateBuilder issued =
@@ -201,7 +201,7 @@ final class DevelopmentAuthority {
                   certificate.getSubject(),
                   name(commonName),
                   keys,
-                  wanted.isAfter(expiry()) ? expiry() : wanted)
+                  requestedExpiry.isAfter(expiry()) ? expiry() : requestedExpiry)
               .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
               .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
               .addExtension(Extension.extendedKeyUsage, false, purposes)

@@ -82,24 +82,24 @@ public final class InspectCommand implements Callable<Integer> {
     }
     Path directory = source.data == null ? Path.of("") : source.data;
     try {
-      DataInspection found =
+      DataInspection inspection =
           Inspector.isServerDirectory(directory)
               ? Inspector.inspect(directory, inspector -> inspectServer(directory, inspector))
               : DataInspection.of(directory, !noVerify, this::progress);
       if (json) {
-        screen.line(Json.text(json(directory, found)));
+        screen.line(Json.text(json(directory, inspection)));
       } else {
-        print(directory, found);
+        print(directory, inspection);
       }
       return ExitCode.OK;
     } catch (StorageException e) {
-      return failed(directory, e);
+      return reportFailure(directory, e);
     }
   }
 
   /**
-   * The snapshot is read after the log, so that a running server's compaction cannot look like a
-   * gap.
+   * Inspects a Raft server's directory. The snapshot is read after the log, so that a running
+   * server's compaction cannot look like a gap.
    */
   private DataInspection inspectServer(Path directory, Inspector inspector) {
     if (!noVerify) {
@@ -162,7 +162,7 @@ public final class InspectCommand implements Callable<Integer> {
       }
       backup = BackupFile.read(file, part -> {});
     } catch (ConfigurationException | IOException e) {
-      return damaged(file, "BACKUP", String.valueOf(e.getMessage()));
+      return reportDamage(file, "BACKUP", String.valueOf(e.getMessage()));
     }
     if (json) {
       screen.line(Json.text(BackupCommand.json(file, backup).put("whole", true)));
@@ -173,20 +173,20 @@ public final class InspectCommand implements Callable<Integer> {
     return ExitCode.OK;
   }
 
-  private int failed(Path directory, StorageException e) {
-    boolean usage =
+  private int reportFailure(Path directory, StorageException e) {
+    boolean isUsageError =
         switch (e.kind()) {
           case FOREIGN, NEWER_FORMAT, LOCKED -> true;
           case DAMAGED, IO, READ_ONLY, FULL, CLOSED -> false;
         };
     String message = String.valueOf(e.getMessage());
-    if (usage) {
+    if (isUsageError) {
       throw new UsageException(message);
     }
-    return damaged(directory, e.kind().name(), message);
+    return reportDamage(directory, e.kind().name(), message);
   }
 
-  private int damaged(Path what, String kind, String message) {
+  private int reportDamage(Path what, String kind, String message) {
     if (json) {
       screen.line(
           Json.text(
@@ -207,27 +207,31 @@ public final class InspectCommand implements Callable<Integer> {
     }
   }
 
-  private void print(Path directory, DataInspection found) {
+  private void print(Path directory, DataInspection inspection) {
     screen.line("directory  " + directory.toAbsolutePath());
     boolean server = Inspector.isServerDirectory(directory);
     screen.line("type       " + (server ? "RaftServer" : "workflow node"));
-    screen.line("cluster    " + found.identity().cluster());
-    screen.line("node       " + found.identity().node() + ", number " + found.identity().nodeId());
-    screen.line("bootstrap  " + found.identity().initialMembers());
-    for (DataInspection.GroupData group : found.groups()) {
+    screen.line("cluster    " + inspection.identity().cluster());
+    screen.line(
+        "node       "
+            + inspection.identity().node()
+            + ", number "
+            + inspection.identity().nodeId());
+    screen.line("bootstrap  " + inspection.identity().initialMembers());
+    for (DataInspection.GroupData group : inspection.groups()) {
       LogReport log = group.log();
-      HardState hard = log.hardState();
+      HardState hardState = log.hardState();
       SnapshotMetadata applied = group.applied();
       screen.line("");
       screen.line("group " + log.group());
       screen.line(
           "  term       "
-              + hard.term()
+              + hardState.term()
               + ", "
-              + (hard.votedFor() == 0 ? "no vote" : "voted for number " + hard.votedFor())
-              + (hard.amnesic() ? " (does not vote until it has caught up)" : "")
+              + (hardState.votedFor() == 0 ? "no vote" : "voted for number " + hardState.votedFor())
+              + (hardState.amnesic() ? " (does not vote until it has caught up)" : "")
               + ", committed at least "
-              + hard.commit());
+              + hardState.commit());
       screen.line(
           log.lastIndex() < log.firstIndex()
               ? "  log        empty, next index " + log.firstIndex()
@@ -273,22 +277,23 @@ public final class InspectCommand implements Callable<Integer> {
     return text.isEmpty() ? "none" : text;
   }
 
-  private ObjectNode json(Path directory, DataInspection found) {
-    ObjectNode all =
+  private ObjectNode json(Path directory, DataInspection inspection) {
+    ObjectNode rootJson =
         Json.object()
             .put("directory", directory.toAbsolutePath().toString())
             .put("whole", true)
             .put("verified", !noVerify)
             .put("type", Inspector.isServerDirectory(directory) ? "server" : "workflow")
-            .put("cluster", found.identity().cluster())
-            .put("node", found.identity().node())
-            .put("nodeId", found.identity().nodeId());
-    ObjectNode members = all.putObject("founded");
-    found.identity().initialMembers().forEach((name, id) -> members.put(name, id.longValue()));
-    for (DataInspection.GroupData group : found.groups()) {
+            .put("cluster", inspection.identity().cluster())
+            .put("node", inspection.identity().node())
+            .put("nodeId", inspection.identity().nodeId());
+    ObjectNode members = rootJson.putObject("founded");
+    inspection.identity().initialMembers().forEach((name, id) -> members.put(name, id.longValue()));
+    for (DataInspection.GroupData group : inspection.groups()) {
       LogReport log = group.log();
-      ObjectNode one =
-          all.withArray("groups")
+      ObjectNode groupJson =
+          rootJson
+              .withArray("groups")
               .addObject()
               .put("group", log.group())
               .put("term", log.hardState().term())
@@ -301,11 +306,11 @@ public final class InspectCommand implements Callable<Integer> {
               .put("snapshotIndex", log.snapshot().index())
               .put("appliedIndex", group.applied().index())
               .put("appliedTerm", group.applied().term());
-      ObjectNode runs = one.putObject("runs");
+      ObjectNode runs = groupJson.putObject("runs");
       for (RunStatus status : RunStatus.values()) {
         runs.put(status.name(), group.runs().getOrDefault(status, 0L).longValue());
       }
     }
-    return all;
+    return rootJson;
   }
 }

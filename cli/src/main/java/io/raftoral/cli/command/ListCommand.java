@@ -181,11 +181,11 @@ final class ListCommand implements Callable<Integer> {
     if (limit < 1) {
       throw new UsageException("--limit must be at least 1, but is " + limit);
     }
-    List<VariableCondition> wanted = where.stream().map(ListCommand::condition).toList();
+    List<VariableCondition> conditions = where.stream().map(ListCommand::condition).toList();
     RunFilter filter =
         new RunFilter(type, statuses.size() == 1 ? statuses.getFirst() : null, 1, "")
             .withStarted(Times.optional("--since", since), Times.optional("--until", until))
-            .withVariables(wanted);
+            .withVariables(conditions);
     filter = stuck == null ? filter : filter.withStuckFor(stuck);
     filter = id == null ? filter : filter.withWorkflowId(id);
     filter = diverged ? filter.withDiverged() : filter;
@@ -218,7 +218,7 @@ final class ListCommand implements Callable<Integer> {
 
   /** Fetches a page, using the search index if the filter needs it. */
   private RunPage page(RaftoralClient cluster, RunFilter filter) {
-    boolean plain =
+    boolean needsNoIndex =
         statuses.size() < 2
             && idPrefix == null
             && text == null
@@ -226,10 +226,10 @@ final class ListCommand implements Callable<Integer> {
             && parent == null
             && endedSince == null
             && endedUntil == null;
-    if (plain) {
+    if (needsNoIndex) {
       return cluster.list(filter);
     }
-    RunMatches found =
+    RunMatches matches =
         cluster.search(
             RunSearch.ALL
                 .withOrder(RunSearch.Order.OLDEST)
@@ -242,9 +242,9 @@ final class ListCommand implements Callable<Integer> {
                 .withEnded(
                     Times.optional("--ended-since", endedSince),
                     Times.optional("--ended-until", endedUntil)));
-    index = found.index();
+    index = matches.index();
     return new RunPage(
-        found.matches().stream().map(RunMatches.Match::run).toList(), found.nextPageToken());
+        matches.matches().stream().map(RunMatches.Match::run).toList(), matches.nextPageToken());
   }
 
   private void warnIfIncomplete() {
@@ -285,14 +285,14 @@ final class ListCommand implements Callable<Integer> {
       screen.line("no runs");
       return;
     }
-    screen.table(stuck == null ? table(runs) : stuck(runs));
+    screen.table(stuck == null ? table(runs) : stuckRunsTable(runs));
     if (!token.isEmpty()) {
       screen.line("More runs match: raise --limit, or use --page-token " + token, Tone.FAINT);
     }
   }
 
   /** Returns a table of how long each run has been stuck, on what, and why. */
-  private static ScreenTable stuck(List<RunSummary> runs) {
+  private static ScreenTable stuckRunsTable(List<RunSummary> runs) {
     ScreenTable table =
         new ScreenTable(
             List.of(
@@ -303,17 +303,17 @@ final class ListCommand implements Callable<Integer> {
                 new Column("now", Fit.ELASTIC, false),
                 new Column("error", Fit.OPTIONAL, false)));
     for (RunSummary run : runs) {
-      RunActivity now = run.activity();
-      if (now != null) {
-        Instant since = now.stuckSince();
+      RunActivity activity = run.activity();
+      if (activity != null) {
+        Instant since = activity.stuckSince();
         table.row(
             List.of(
                 Cell.of(run.workflowId()),
                 Cell.of(run.type()),
                 Cell.of(since == null ? "" : Times.seconds(since)),
-                Cell.of(now.node()),
-                Cell.of(now.brief()),
-                Cell.of(now.error())));
+                Cell.of(activity.node()),
+                Cell.of(activity.brief()),
+                Cell.of(activity.error())));
       }
     }
     return table;

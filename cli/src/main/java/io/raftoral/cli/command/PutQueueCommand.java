@@ -132,10 +132,10 @@ final class PutQueueCommand implements Callable<Integer> {
               .orElse(null);
       QueueLimits limits = applyOptions(existing == null ? QueueLimits.NONE : existing.limits());
       // Compare-and-set, so that a concurrent change to the other limits is not overwritten.
-      Queues unchanged =
+      Queues conditionalQueues =
           queues.ifUnchanged(existing == null ? Queues.NO_QUEUE : existing.revision());
       try {
-        (revision.isGiven() ? revision.of(queues) : unchanged).put(name, limits);
+        (revision.isGiven() ? revision.of(queues) : conditionalQueues).put(name, limits);
         return limits;
       } catch (RefusedException refused) {
         if (refused.code() != RefusedException.Code.ID_IN_USE

@@ -4,7 +4,10 @@ import io.raftoral.workflow.Queues;
 import io.raftoral.workflow.Schedules;
 import picocli.CommandLine.Option;
 
-/** The option that makes a change conditional on a revision. */
+/**
+ * The option that makes a change to a queue or schedule conditional on its current revision
+ * (optimistic locking).
+ */
 final class RevisionOption {
   @Option(
       names = "--revision",

@@ -68,8 +68,9 @@ final class ServerAdminClient implements AutoCloseable {
   }
 
   /**
-   * Asks every member in the newest roster that a seed knows. A seed is contacted at the given
-   * address, which may be a forwarded port.
+   * Requests the status of every member in the newest member list that a seed reports. Seeds are
+   * the addresses in {@code --peers}. A seed is contacted at the given address, which may be a
+   * forwarded port.
    */
   List<MemberReport> members() {
     Map<String, ServerStatus> statuses = statuses(seeds);
@@ -113,7 +114,8 @@ final class ServerAdminClient implements AutoCloseable {
         addresses.stream()
             .map(
                 address ->
-                    send(address, statusRequest()).exceptionally(ServerAdminClient::unanswered))
+                    send(address, statusRequest())
+                        .exceptionally(ServerAdminClient::failureAsResponse))
             .toList();
     Map<String, ServerStatus> statuses = new LinkedHashMap<>();
     for (int i = 0; i < addresses.size(); i++) {
@@ -158,18 +160,18 @@ final class ServerAdminClient implements AutoCloseable {
 
   private PeerResponse retry(List<String> addresses, PeerRequest.Builder request, Deadline deadline)
       throws InterruptedException {
-    String incomplete = "";
+    String incompleteReason = "";
     do {
       for (String address : addresses) {
         PeerResponse response =
-            send(address, request).exceptionally(ServerAdminClient::unanswered).join();
+            send(address, request).exceptionally(ServerAdminClient::failureAsResponse).join();
         switch (response.getCode()) {
           case CODE_OK -> {
             return response;
           }
           case CODE_INVALID ->
               throw new RefusedException(RefusedException.Code.BAD_REQUEST, response.getMessage());
-          case CODE_IN_PROGRESS -> incomplete = address + ": " + response.getMessage();
+          case CODE_IN_PROGRESS -> incompleteReason = address + ": " + response.getMessage();
           default -> {}
         }
         if (deadline.isOver()) {
@@ -178,14 +180,14 @@ final class ServerAdminClient implements AutoCloseable {
       }
       Thread.sleep(RETRY_MS);
     } while (!deadline.isOver());
-    throw request.hasAdmin() && !incomplete.isEmpty()
+    throw request.hasAdmin() && !incompleteReason.isEmpty()
         ? new RequestOutcomeUnknownException(
-            "the change is incomplete, and is safe to retry: " + incomplete)
+            "the change is incomplete, and is safe to retry: " + incompleteReason)
         : new RefusedException(
             RefusedException.Code.NO_LEADER, "no leader responded in time at " + addresses);
   }
 
-  private static PeerResponse unanswered(Throwable failure) {
+  private static PeerResponse failureAsResponse(Throwable failure) {
     return PeerResponse.newBuilder()
         .setCode(PeerResponse.Code.CODE_IN_PROGRESS)
         .setMessage(
@@ -216,7 +218,7 @@ final class ServerAdminClient implements AutoCloseable {
     try {
       return PeerResponse.parseFrom(response);
     } catch (IOException otherProtocol) {
-      return unanswered(otherProtocol);
+      return failureAsResponse(otherProtocol);
     }
   }
 

@@ -63,7 +63,10 @@ final class StatusCommand implements Callable<Integer> {
     }
   }
 
-  /** The leader of the newest term: an old one may not know yet that it was deposed. */
+  /**
+   * Returns the leader of the newest term, because an older leader may not know yet that it was
+   * deposed.
+   */
   static Optional<NodeStatus> leader(ClusterStatus status) {
     return status.nodes().stream()
         .filter(node -> node.reachable() && node.role().equals("leader"))
@@ -108,8 +111,8 @@ final class StatusCommand implements Callable<Integer> {
     json.put("term", status.nodes().stream().mapToLong(NodeStatus::term).max().orElse(0));
     ArrayNode nodes = json.putArray("nodes");
     for (NodeStatus node : status.nodes()) {
-      ObjectNode shown = nodes.addObject();
-      shown
+      ObjectNode nodeJson = nodes.addObject();
+      nodeJson
           .put("node", node.node())
           .put("address", node.address())
           .put("reachable", node.reachable())
@@ -128,10 +131,10 @@ final class StatusCommand implements Callable<Integer> {
           .put("freeDiskBytes", node.freeDiskBytes() < 0 ? null : node.freeDiskBytes())
           .put("console", node.console())
           .put("format", node.format() == 0 ? null : node.format());
-      BuildRows.put(shown, node.build());
-      ArrayNode labels = shown.putArray("labels");
+      BuildRows.put(nodeJson, node.build());
+      ArrayNode labels = nodeJson.putArray("labels");
       node.labels().forEach(labels::add);
-      ArrayNode warnings = shown.putArray("warnings");
+      ArrayNode warnings = nodeJson.putArray("warnings");
       node.warnings().forEach(warnings::add);
     }
     return json;

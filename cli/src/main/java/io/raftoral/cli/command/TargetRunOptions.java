@@ -28,7 +28,10 @@ final class TargetRunOptions {
           "Idempotency key: requests with the same ID are applied once (default: a new ID).")
   private @Nullable String requestId;
 
-  /** Returns a client that targets this run. */
+  /**
+   * Returns a client that records the {@code --by} requester, and acts only on the run selected by
+   * {@code --run}, if any.
+   */
   RaftoralClient of(RaftoralClient client) {
     RaftoralClient acting = client.actingFor(by == null ? System.getProperty("user.name", "") : by);
     return number == null ? acting : acting.forRun(number);

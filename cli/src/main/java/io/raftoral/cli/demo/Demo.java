@@ -138,8 +138,12 @@ final class Demo {
                         + nanos / 1_000_000
                         + " ms after the kill"));
 
-    long enough = kill.afterCheckpoints() + (expectedCheckpoints - kill.afterCheckpoints()) / 3;
-    await("the orders have stalled", timeout, () -> reached(submitter, enough));
+    long restartAfterCheckpoints =
+        kill.afterCheckpoints() + (expectedCheckpoints - kill.afterCheckpoints()) / 3;
+    await(
+        "the orders have stalled",
+        timeout,
+        () -> hasReachedOrFinished(submitter, restartAfterCheckpoints));
     observer.restarting();
     Optional<Evidence.Restart> restart = restart(kill.node());
 
@@ -176,12 +180,15 @@ final class Demo {
     return ledger.entries().stream().mapToLong(entry -> entry.call().term()).max().orElse(0);
   }
 
-  /** Waits on a latch, because the orders could finish between two polls. */
+  /**
+   * Waits until it is time to kill the leader. Uses a latch, because the orders could finish
+   * between two polls.
+   */
   private void awaitKillMoment(OrderSubmitter submitter)
       throws InterruptedException, DemoFailedException {
     long end = System.nanoTime() + timeout.toNanos();
     while (!observer.killMoment().await(POLL_MS, TimeUnit.MILLISECONDS)) {
-      if (reached(submitter, killAfter)) {
+      if (hasReachedOrFinished(submitter, killAfter)) {
         break;
       }
       if (System.nanoTime() - end > 0) {
@@ -191,7 +198,7 @@ final class Demo {
     await("the cluster has no leader", LEADER_TIMEOUT, () -> observer.leader().isPresent());
   }
 
-  private boolean reached(OrderSubmitter submitter, long checkpoints) {
+  private boolean hasReachedOrFinished(OrderSubmitter submitter, long checkpoints) {
     timeline.progress(() -> progress(submitter));
     return observer.count() >= checkpoints || submitter.ended() == orders.size();
   }
@@ -244,19 +251,21 @@ final class Demo {
   }
 
   private Optional<Evidence.Restart> restart(String name) throws InterruptedException {
-    DataInspection.GroupData found = cluster.inspect(name);
+    DataInspection.GroupData storedData = cluster.inspect(name);
     long restartedAt = System.nanoTime();
-    long goal = cluster.anyRunning().status().appliedIndex();
+    long targetIndex = cluster.anyRunning().status().appliedIndex();
     cluster.start(name);
-    timeline.event(name + " is restarted, with its log up to index " + found.log().lastIndex());
+    timeline.event(
+        name + " is restarted, with its log up to index " + storedData.log().lastIndex());
     long end = restartedAt + CONVERGENCE_TIMEOUT.toNanos();
     while (System.nanoTime() - end < 0) {
       long applied = cluster.running(name).status().appliedIndex();
-      if (applied >= goal) {
+      if (applied >= targetIndex) {
         long nanos = System.nanoTime() - restartedAt;
         timeline.event(name + " has caught up to index " + applied);
         return Optional.of(
-            new Evidence.Restart(found.log().lastIndex(), found.applied().index(), applied, nanos));
+            new Evidence.Restart(
+                storedData.log().lastIndex(), storedData.applied().index(), applied, nanos));
       }
       Thread.sleep(POLL_MS);
     }
@@ -278,14 +287,14 @@ final class Demo {
     }
   }
 
-  private void await(String message, Duration atMost, BooleanSupplier condition)
+  private void await(String message, Duration maxWait, BooleanSupplier condition)
       throws InterruptedException, DemoFailedException {
-    long end = System.nanoTime() + atMost.toNanos();
+    long end = System.nanoTime() + maxWait.toNanos();
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() - end > 0) {
         timeline.done();
         throw new DemoFailedException(
-            message + " after " + atMost.toSeconds() + " s", observer.problems());
+            message + " after " + maxWait.toSeconds() + " s", observer.problems());
       }
       Thread.sleep(POLL_MS);
     }

@@ -86,14 +86,14 @@ public final class DemoCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     List<Order> orders = readOrders();
-    long moment = killMoment(orders);
+    long killAfterCheckpoints = killMoment(orders);
     if (basePort < 0 || basePort > MAX_BASE_PORT) {
       throw new UsageException(
           "--base-port must be 1 to " + MAX_BASE_PORT + ", but is " + basePort);
     }
     try (Workspace workspace = Workspace.open("demo", data, screen)) {
       Logging.toFile(workspace.directory().resolve("demo.log"));
-      boolean ok = run(orders, moment, workspace);
+      boolean ok = run(orders, killAfterCheckpoints, workspace);
       if (ok) {
         workspace.deleteOnClose();
       }
@@ -103,10 +103,10 @@ public final class DemoCommand implements Callable<Integer> {
     }
   }
 
-  private boolean run(List<Order> orders, long moment, Workspace workspace)
+  private boolean run(List<Order> orders, long killAfterCheckpoints, Workspace workspace)
       throws InterruptedException {
     EventLog timeline = new EventLog(screen);
-    Demo demo = new Demo(orders, workspace.directory(), basePort, moment, timeline);
+    Demo demo = new Demo(orders, workspace.directory(), basePort, killAfterCheckpoints, timeline);
     Evidence evidence;
     try {
       evidence = demo.run(this::serveConsole);

@@ -137,12 +137,12 @@ final class DemoObserver {
 
   private void checkpoint(String node, String workflowId, long position, long term) {
     NavigableMap<Long, Long> terms = checkpoints.computeIfAbsent(workflowId, id -> new TreeMap<>());
-    Long before = terms.putIfAbsent(position, term);
-    if (before != null) {
-      if (before != term) {
+    Long previousTerm = terms.putIfAbsent(position, term);
+    if (previousTerm != null) {
+      if (previousTerm != term) {
         problems.add(
             "position %d of %s was committed in term %d, and again in term %d (seen on %s)"
-                .formatted(position, workflowId, before, term, node));
+                .formatted(position, workflowId, previousTerm, term, node));
       }
       return;
     }
@@ -160,7 +160,8 @@ final class DemoObserver {
     if (count == killAfter) {
       killMoment.countDown();
     }
-    // Wait for the new owner's second checkpoint: a timeline does not mark a change at its end.
+    // Wait for the new owner's second checkpoint, because the console's timeline does not mark
+    // an owner change at a run's last checkpoint.
     if (byNewOwner
         && !restarted
         && terms.getOrDefault(1L, term) < term
@@ -197,10 +198,10 @@ final class DemoObserver {
       term = Math.max(term, period.term());
     }
     Map<String, NavigableMap<Long, Long>> acknowledged = checkpoints();
-    Kill now = new Kill(node, Math.max(term, token), System.nanoTime(), count, acknowledged);
+    Kill newKill = new Kill(node, Math.max(term, token), System.nanoTime(), count, acknowledged);
     end(node, term, true);
-    kill = now;
-    return now;
+    kill = newKill;
+    return newKill;
   }
 
   private void end(String node, long term, boolean byKill) {
@@ -228,7 +229,10 @@ final class DemoObserver {
     return failoverOf;
   }
 
-  /** Nanoseconds from the kill to that checkpoint; empty if there was none yet. */
+  /**
+   * Returns the nanoseconds from the kill to the first checkpoint by a new owner; empty if there
+   * was none yet.
+   */
   synchronized Optional<Long> failoverNanos() {
     return kill == null || failoverAt == 0
         ? Optional.empty()

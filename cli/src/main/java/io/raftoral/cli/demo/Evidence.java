@@ -15,15 +15,16 @@ import java.util.Optional;
  * @param calls the orders' calls to the fake services
  * @param failoverNanos the time from the kill to the first checkpoint by a new owner; empty if
  *     there was none
- * @param probed whether that checkpoint belongs to a probe run instead of an order
+ * @param probed whether that checkpoint belongs to a probe run, which is started only to measure
+ *     the failover time, instead of an order
  * @param takenOver the workflow IDs of orders that changed owners while the killed node was down
  * @param restart the killed node's recovery; empty if it did not catch up
  * @param checkpoints the number of committed checkpoints
  * @param lost one message per checkpoint that was committed before the kill and is now missing
  * @param statuses the nodes' final statuses
  * @param problems the problems that the nodes reported
- * @param startedAt by {@link System#nanoTime}
- * @param finishedAt by {@link System#nanoTime}
+ * @param startedAt when the demo started, by {@link System#nanoTime}
+ * @param finishedAt when the demo finished, by {@link System#nanoTime}
  */
 record Evidence(
     List<Order> orders,

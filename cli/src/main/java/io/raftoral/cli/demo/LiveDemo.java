@@ -114,7 +114,8 @@ final class LiveDemo {
   }
 
   /**
-   * Keeps at most one node down. During an election, the kill stays due until there is a leader.
+   * Restarts the killed node if there is one, and otherwise kills the leader. During an election,
+   * the kill stays due until there is a leader.
    */
   private void killOrRestart() {
     if (killedNode == null) {
@@ -133,7 +134,10 @@ final class LiveDemo {
     dueNanos = System.nanoTime() + DOWNTIME.toNanos();
   }
 
-  /** Survives failures, because the user can delete the queue in the console. */
+  /**
+   * Submits more orders. A failure is only logged, because the user can delete the queue in the
+   * console.
+   */
   private void refill() {
     try {
       workload.refill();

@@ -18,7 +18,10 @@ final class LiveWorkload {
   private static final int RUNNING = 3;
   private static final int WAITING = 3;
 
-  /** Bounds the memory and disk use of a demo that is left running. Lasts about four hours. */
+  /**
+   * Bounds the memory and disk use of a demo that is left running. This many orders take about four
+   * hours.
+   */
   private static final int MAX_ORDERS = 3_000;
 
   /** The orders' durations, which differ so that the orders do not finish together. */
@@ -28,7 +31,7 @@ final class LiveWorkload {
   private final List<Order> templates;
   private final String tag;
   private boolean initialized;
-  private int started;
+  private int startedOrders;
 
   /**
    * Creates a workload without starting it.
@@ -49,13 +52,13 @@ final class LiveWorkload {
       startApprovals();
       initialized = true;
     }
-    RaftoralClient queued = client.with(StartOptions.DEFAULT.withQueue(QueueEntry.in(QUEUE)));
+    RaftoralClient queueClient = client.with(StartOptions.DEFAULT.withQueue(QueueEntry.in(QUEUE)));
     // Bounded per call, because the queue never fills if the user raises its limit.
-    int end = Math.min(MAX_ORDERS, started + RUNNING + WAITING);
-    while (started < end && needsOrder(client.queues().describe(QUEUE))) {
+    int end = Math.min(MAX_ORDERS, startedOrders + RUNNING + WAITING);
+    while (startedOrders < end && needsOrder(client.queues().describe(QUEUE))) {
       Order order = nextOrder();
-      queued.start(DemoOrder::run, order.id(), order);
-      started++;
+      queueClient.start(DemoOrder::run, order.id(), order);
+      startedOrders++;
     }
   }
 
@@ -66,9 +69,10 @@ final class LiveWorkload {
 
   private void startApprovals() {
     List<String> approvers = List.of("support", "finance");
-    String withdrawn = "refund-" + tag + 1;
-    client.start(Approval::run, withdrawn, new Approval.Request("refund a teapot", approvers, 24));
-    client.cancel(withdrawn, "the customer kept the teapot", withdrawn);
+    String cancelledId = "refund-" + tag + 1;
+    client.start(
+        Approval::run, cancelledId, new Approval.Request("refund a teapot", approvers, 24));
+    client.cancel(cancelledId, "the customer kept the teapot", cancelledId);
     client.start(
         Approval::run,
         "refund-" + tag + 2,
@@ -76,16 +80,16 @@ final class LiveWorkload {
   }
 
   private Order nextOrder() {
-    Order template = templates.get(started % templates.size());
+    Order template = templates.get(startedOrders % templates.size());
     return new Order(
-        "live-order-" + tag + (started + 1),
+        "live-order-" + tag + (startedOrders + 1),
         template.customer(),
         template.item(),
         template.quantity(),
         template.amountCents(),
         template.declines(),
         template.refused(),
-        WAITS_MS.get(started % WAITS_MS.size()),
+        WAITS_MS.get(startedOrders % WAITS_MS.size()),
         null);
   }
 }

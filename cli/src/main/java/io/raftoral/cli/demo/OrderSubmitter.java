@@ -33,7 +33,7 @@ final class OrderSubmitter implements AutoCloseable {
   private final long deadline;
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
   private final Semaphore requests = new Semaphore(MAX_REQUESTS);
-  private final Map<String, OrderOutcome> ends = new ConcurrentHashMap<>();
+  private final Map<String, OrderOutcome> outcomes = new ConcurrentHashMap<>();
 
   /**
    * Creates a submitter.
@@ -69,28 +69,28 @@ final class OrderSubmitter implements AutoCloseable {
 
   /** Returns the outcomes of the finished orders, by order ID. */
   Map<String, OrderOutcome> ends() {
-    return Map.copyOf(ends);
+    return Map.copyOf(outcomes);
   }
 
   int ended() {
-    return ends.size();
+    return outcomes.size();
   }
 
   private void start(Order order) {
-    String refusal = withRetries(() -> client.start(DemoOrder::run, prefix + order.id(), order));
-    if (!refusal.isEmpty()) {
-      ends.put(order.id(), new OrderOutcome.Problem("could not be started: " + refusal));
+    String error = withRetries(() -> client.start(DemoOrder::run, prefix + order.id(), order));
+    if (!error.isEmpty()) {
+      outcomes.put(order.id(), new OrderOutcome.Problem("could not be started: " + error));
     }
   }
 
   private void awaitEnd(Order order) {
-    if (ends.containsKey(order.id())) {
+    if (outcomes.containsKey(order.id())) {
       return;
     }
-    String refusal =
-        withRetries(() -> ends.put(order.id(), new OrderOutcome.Receipt(awaitReceipt(order))));
-    if (!refusal.isEmpty()) {
-      ends.put(order.id(), new OrderOutcome.Problem(refusal));
+    String error =
+        withRetries(() -> outcomes.put(order.id(), new OrderOutcome.Receipt(awaitReceipt(order))));
+    if (!error.isEmpty()) {
+      outcomes.put(order.id(), new OrderOutcome.Problem(error));
     }
   }
 
@@ -108,7 +108,7 @@ final class OrderSubmitter implements AutoCloseable {
 
   /** Retries {@code request}, and returns its final error, or an empty string on success. */
   private String withRetries(Runnable request) {
-    String refusal = "";
+    String error = "";
     while (System.nanoTime() - deadline < 0) {
       try {
         requests.acquire();
@@ -119,12 +119,12 @@ final class OrderSubmitter implements AutoCloseable {
           requests.release();
         }
       } catch (RefusedException e) {
-        refusal = String.valueOf(e.getMessage());
+        error = String.valueOf(e.getMessage());
         if (!e.retryable()) {
-          return refusal;
+          return error;
         }
       } catch (RequestOutcomeUnknownException e) {
-        refusal = "did not finish in time: " + e.getMessage();
+        error = "did not finish in time: " + e.getMessage();
       } catch (RaftoralException e) {
         return String.valueOf(e.getMessage());
       } catch (InterruptedException e) {
@@ -138,7 +138,7 @@ final class OrderSubmitter implements AutoCloseable {
         return "interrupted";
       }
     }
-    return refusal.isEmpty() ? "the deadline had passed" : refusal;
+    return error.isEmpty() ? "the deadline had passed" : error;
   }
 
   /** Stops waiting for unfinished orders. */

@@ -85,11 +85,11 @@ final class OrdersFile {
         }
         orders.add(order(orders.size() + 1, next));
       }
-      JsonToken after = json.nextToken();
-      if (after != null) {
+      JsonToken trailingToken = json.nextToken();
+      if (trailingToken != null) {
         throw problem(
             json.currentTokenLocation(),
-            "expected the end of the file, but found " + describe(after));
+            "expected the end of the file, but found " + describe(trailingToken));
       }
       if (orders.isEmpty()) {
         throw new OrdersFileException(name + ": contains no orders");
@@ -103,37 +103,37 @@ final class OrdersFile {
   }
 
   private Order order(int number, @Nullable JsonToken token) throws OrdersFileException {
-    String which = "order " + number;
+    String orderLabel = "order " + number;
     TokenStreamLocation start = json.currentTokenLocation();
     if (token != JsonToken.START_OBJECT) {
-      throw problem(start, which + ": expected an object, but found " + describe(token));
+      throw problem(start, orderLabel + ": expected an object, but found " + describe(token));
     }
     Fields fields = new Fields();
     Map<String, TokenStreamLocation> locations = new LinkedHashMap<>();
     for (JsonToken next = json.nextToken(); next != JsonToken.END_OBJECT; next = json.nextToken()) {
       if (next != JsonToken.PROPERTY_NAME) {
-        throw problem(json.currentLocation(), which + ": unexpected end of file");
+        throw problem(json.currentLocation(), orderLabel + ": unexpected end of file");
       }
       String field = json.currentName();
       TokenStreamLocation fieldLocation = json.currentTokenLocation();
       JsonToken value = json.nextToken();
       if (locations.put(field, json.currentTokenLocation()) != null) {
-        throw problem(fieldLocation, which + ": field \"" + field + "\" occurs twice");
+        throw problem(fieldLocation, orderLabel + ": field \"" + field + "\" occurs twice");
       }
-      fields.read(which, field, fieldLocation, value);
+      fields.read(orderLabel, field, fieldLocation, value);
     }
-    return checked(which, start, locations, fields);
+    return validate(orderLabel, start, locations, fields);
   }
 
-  private Order checked(
-      String which,
+  private Order validate(
+      String orderLabel,
       TokenStreamLocation start,
       Map<String, TokenStreamLocation> locations,
       Fields fields)
       throws OrdersFileException {
     for (String required : List.of("id", "customer", "item", "amountCents")) {
       if (!locations.containsKey(required)) {
-        throw problem(start, which + ": field \"" + required + "\" is missing");
+        throw problem(start, orderLabel + ": field \"" + required + "\" is missing");
       }
     }
     Order order;
@@ -142,13 +142,14 @@ final class OrdersFile {
     } catch (IllegalArgumentException e) {
       String message = firstLine(String.valueOf(e.getMessage()));
       String field = message.substring(0, Math.max(0, message.indexOf(' ')));
-      throw problem(locations.getOrDefault(field, start), which + ": " + message);
+      throw problem(locations.getOrDefault(field, start), orderLabel + ": " + message);
     }
     TokenStreamLocation idLocation = locations.getOrDefault("id", start);
-    Integer before = lineOfId.putIfAbsent(order.id(), idLocation.getLineNr());
-    if (before != null) {
+    Integer previousLine = lineOfId.putIfAbsent(order.id(), idLocation.getLineNr());
+    if (previousLine != null) {
       throw problem(
-          idLocation, which + ": id \"" + order.id() + "\" is already used in line " + before);
+          idLocation,
+          orderLabel + ": id \"" + order.id() + "\" is already used in line " + previousLine);
     }
     return order;
   }
@@ -165,32 +166,35 @@ final class OrdersFile {
     private long waitMs;
     private @Nullable OrderStatus expected;
 
-    void read(String which, String field, TokenStreamLocation location, @Nullable JsonToken value)
+    void read(
+        String orderLabel, String field, TokenStreamLocation location, @Nullable JsonToken value)
         throws OrdersFileException {
       switch (field) {
-        case "id" -> id = text(which, field, value);
-        case "customer" -> customer = text(which, field, value);
-        case "item" -> item = text(which, field, value);
-        case "quantity" -> quantity = (int) number(which, field, value, Integer.MAX_VALUE);
-        case "amountCents" -> amountCents = number(which, field, value, Long.MAX_VALUE);
-        case "declines" -> declines = (int) number(which, field, value, Integer.MAX_VALUE);
-        case "waitMs" -> waitMs = number(which, field, value, Long.MAX_VALUE);
+        case "id" -> id = text(orderLabel, field, value);
+        case "customer" -> customer = text(orderLabel, field, value);
+        case "item" -> item = text(orderLabel, field, value);
+        case "quantity" -> quantity = (int) number(orderLabel, field, value, Integer.MAX_VALUE);
+        case "amountCents" -> amountCents = number(orderLabel, field, value, Long.MAX_VALUE);
+        case "declines" -> declines = (int) number(orderLabel, field, value, Integer.MAX_VALUE);
+        case "waitMs" -> waitMs = number(orderLabel, field, value, Long.MAX_VALUE);
         case "refused" -> {
           if (value != JsonToken.VALUE_TRUE && value != JsonToken.VALUE_FALSE) {
-            throw wrongType(which, field, "true or false", value);
+            throw wrongType(orderLabel, field, "true or false", value);
           }
           refused = value == JsonToken.VALUE_TRUE;
         }
         case "expected" ->
             expected =
-                switch (text(which, field, value)) {
+                switch (text(orderLabel, field, value)) {
                   case "shipped" -> OrderStatus.SHIPPED;
                   case "cancelled" -> OrderStatus.CANCELLED;
-                  default -> throw wrongType(which, field, "\"shipped\" or \"cancelled\"", value);
+                  default ->
+                      throw wrongType(orderLabel, field, "\"shipped\" or \"cancelled\"", value);
                 };
         default ->
             throw problem(
-                location, which + ": unknown field \"" + field + "\"; valid fields are " + FIELDS);
+                location,
+                orderLabel + ": unknown field \"" + field + "\"; valid fields are " + FIELDS);
       }
     }
 
@@ -200,18 +204,18 @@ final class OrdersFile {
     }
   }
 
-  private String text(String which, String field, @Nullable JsonToken value)
+  private String text(String orderLabel, String field, @Nullable JsonToken value)
       throws OrdersFileException {
     if (value != JsonToken.VALUE_STRING) {
-      throw wrongType(which, field, "a string", value);
+      throw wrongType(orderLabel, field, "a string", value);
     }
     return json.getString();
   }
 
-  private long number(String which, String field, @Nullable JsonToken value, long max)
+  private long number(String orderLabel, String field, @Nullable JsonToken value, long max)
       throws OrdersFileException {
     if (value != JsonToken.VALUE_NUMBER_INT) {
-      throw wrongType(which, field, "a whole number", value);
+      throw wrongType(orderLabel, field, "a whole number", value);
     }
     boolean fits =
         switch (json.getNumberType()) {
@@ -222,16 +226,16 @@ final class OrdersFile {
     if (!fits) {
       throw problem(
           json.currentTokenLocation(),
-          which + ": " + field + " is out of range: " + json.getString());
+          orderLabel + ": " + field + " is out of range: " + json.getString());
     }
     return json.getLongValue();
   }
 
   private OrdersFileException wrongType(
-      String which, String field, String wanted, @Nullable JsonToken value) {
+      String orderLabel, String field, String expectedType, @Nullable JsonToken value) {
     return problem(
         json.currentTokenLocation(),
-        which + ": " + field + " must be " + wanted + ", but is " + describe(value));
+        orderLabel + ": " + field + " must be " + expectedType + ", but is " + describe(value));
   }
 
   private String describe(@Nullable JsonToken token) {

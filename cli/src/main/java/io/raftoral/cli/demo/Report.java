@@ -37,19 +37,19 @@ final class Report {
   }
 
   void print(boolean allRows) {
-    orders(allRows ? Integer.MAX_VALUE : MAX_ROWS);
+    printOrders(allRows ? Integer.MAX_VALUE : MAX_ROWS);
     screen.line("");
-    effects();
+    printEffects();
     screen.line("");
-    nodes();
+    printNodes();
     screen.line("");
-    facts();
-    problems();
+    printSummary();
+    printProblems();
     screen.line("");
     screen.line(verdict.ok() ? "demo: ok" : "demo: failed", verdict.ok() ? Tone.GOOD : Tone.BAD);
   }
 
-  private void orders(int limit) {
+  private void printOrders(int limit) {
     List<Column> columns = new ArrayList<>();
     columns.add(new Column("order", Fit.ELASTIC, false));
     columns.add(new Column("customer", Fit.OPTIONAL, false));
@@ -65,12 +65,14 @@ final class Report {
     screen.table(table);
     if (rows.size() > limit) {
       List<Verdict.Row> hidden = rows.subList(limit, rows.size());
-      long bad = hidden.stream().filter(row -> !row.problems().isEmpty()).count();
+      long problemCount = hidden.stream().filter(row -> !row.problems().isEmpty()).count();
       screen.line(
           "… and %s, %s (--all lists them)"
               .formatted(
                   Counted.of(hidden.size(), "more order"),
-                  bad == 0 ? "all as expected" : bad + " of them not as expected"),
+                  problemCount == 0
+                      ? "all as expected"
+                      : problemCount + " of them not as expected"),
           Tone.FAINT);
     }
   }
@@ -105,7 +107,7 @@ final class Report {
     return effect.substring(0, effect.indexOf('-'));
   }
 
-  private void effects() {
+  private void printEffects() {
     ScreenTable table =
         new ScreenTable(
             List.of(
@@ -132,7 +134,7 @@ final class Report {
   }
 
   /** Prints each node's work before, during and after the failover. */
-  private void nodes() {
+  private void printNodes() {
     ScreenTable table =
         new ScreenTable(
             List.of(
@@ -143,15 +145,15 @@ final class Report {
                 Column.number("before"),
                 Column.number("failover"),
                 Column.number("after")));
-    long tookOver = evidence.kill().nanoTime() + evidence.failoverNanos().orElse(0L);
+    long takeoverNanos = evidence.kill().nanoTime() + evidence.failoverNanos().orElse(0L);
     for (String node : DemoCluster.NAMES) {
       List<MemoryLedger.Entry> calls =
           evidence.calls().stream().filter(entry -> entry.call().node().equals(node)).toList();
       boolean killed = node.equals(evidence.kill().node());
       // The killed node's in-flight calls may arrive after the kill.
-      long end = killed ? tookOver : evidence.kill().nanoTime();
+      long end = killed ? takeoverNanos : evidence.kill().nanoTime();
       long before = calls.stream().filter(entry -> entry.nanoTime() - end <= 0).count();
-      long after = calls.stream().filter(entry -> entry.nanoTime() - tookOver > 0).count();
+      long after = calls.stream().filter(entry -> entry.nanoTime() - takeoverNanos > 0).count();
       table.row(
           List.of(
               killed ? new Cell(node + ", killed", Tone.BAD) : Cell.of(node),
@@ -181,8 +183,8 @@ final class Report {
     return leaderPeriods.isEmpty() ? "-" : leaderPeriods;
   }
 
-  private void facts() {
-    fact(
+  private void printSummary() {
+    printSummaryLine(
         "failover",
         evidence.failoverNanos().map(nanos -> nanos / 1_000_000 + " ms").orElse("none")
             + " from the kill of "
@@ -194,18 +196,18 @@ final class Report {
         .restart()
         .ifPresent(
             restart -> {
-              fact(
+              printSummaryLine(
                   "restart",
                   "%s recovered its log up to index %d and its state up to %d"
                       .formatted(evidence.kill().node(), restart.logIndex(), restart.stateIndex()),
                   true);
-              fact(
+              printSummaryLine(
                   "",
                   "replayed the rest of the log, and caught up to index %d in %d ms"
                       .formatted(restart.caughtUpIndex(), restart.catchUpNanos() / 1_000_000),
                   true);
             });
-    fact(
+    printSummaryLine(
         "checkpoints",
         "%d committed; %d of them before the kill, %s"
             .formatted(
@@ -213,7 +215,7 @@ final class Report {
                 evidence.kill().afterCheckpoints(),
                 verdict.lost().isEmpty() ? "none lost" : verdict.lost().size() + " lost"),
         verdict.lost().isEmpty());
-    fact(
+    printSummaryLine(
         "owners",
         verdict.stray().isEmpty()
             ? "no node executed an order after another had taken it over"
@@ -221,7 +223,7 @@ final class Report {
                 + " ran on a node after another had taken over",
         verdict.stray().isEmpty());
     for (NodeStatus status : evidence.statuses()) {
-      fact(
+      printSummaryLine(
           "state of " + status.node(),
           status.reachable()
               ? "index %d, digest %s".formatted(status.digestIndex(), digest(status.stateDigest()))
@@ -236,13 +238,13 @@ final class Report {
         : whole;
   }
 
-  private void fact(String name, String text, boolean good) {
+  private void printSummaryLine(String name, String text, boolean good) {
     screen.line(
         String.format(Locale.ROOT, "%-14s  ", name)
             + (good ? text : Tone.BAD.paint(text, screen.colour())));
   }
 
-  private void problems() {
+  private void printProblems() {
     List<String> problems = new ArrayList<>(verdict.problems());
     for (Verdict.Row row : verdict.rows()) {
       if (!row.problems().isEmpty()) {

@@ -82,8 +82,8 @@ record Verdict(List<Row> rows, List<String> lost, List<String> stray, List<Strin
     }
     List<Row> rows = new ArrayList<>();
     for (Order order : evidence.orders()) {
-      Map<String, Calls> made = calls.getOrDefault(evidence.prefix() + order.id(), Map.of());
-      rows.add(row(order, evidence.ends().get(order.id()), made));
+      Map<String, Calls> actualCalls = calls.getOrDefault(evidence.prefix() + order.id(), Map.of());
+      rows.add(row(order, evidence.ends().get(order.id()), actualCalls));
     }
     List<String> problems = new ArrayList<>(evidence.problems());
     if (evidence.failoverNanos().isEmpty()) {
@@ -126,12 +126,12 @@ record Verdict(List<Row> rows, List<String> lost, List<String> stray, List<Strin
           }
         };
     for (String effect : OrderFulfilment.EFFECTS) {
-      Calls made = calls.getOrDefault(effect, Calls.NONE);
-      if (made.effective() != expectation.calls(effect)) {
+      Calls actualCalls = calls.getOrDefault(effect, Calls.NONE);
+      if (actualCalls.effective() != expectation.calls(effect)) {
         problems.add(
             effect
                 + " took effect "
-                + times(made.effective())
+                + times(actualCalls.effective())
                 + " instead of "
                 + times(expectation.calls(effect)));
       }

@@ -8,19 +8,19 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The current network partitions of a cluster. All relays share one instance, because a node's
- * outgoing connections pass through the other nodes' relays.
+ * The current network partitions of a cluster. All {@link Relay} proxies share one instance,
+ * because a node's outgoing connections pass through the other nodes' relays.
  */
 final class NodePartitions {
   private final Map<String, LinkCut> cuts = new HashMap<>();
 
   /** The blocked links, as {@code [from, to]} pairs. */
-  private final Set<List<String>> separated = new HashSet<>();
+  private final Set<List<String>> blockedLinks = new HashSet<>();
 
   /** Cuts the links between two nodes, until either is healed. Both still reach all others. */
   synchronized void separate(String one, String other) {
-    separated.add(List.of(one, other));
-    separated.add(List.of(other, one));
+    blockedLinks.add(List.of(one, other));
+    blockedLinks.add(List.of(other, one));
   }
 
   synchronized void cut(String node, LinkCut cut) {
@@ -30,7 +30,7 @@ final class NodePartitions {
 
   synchronized void heal(String node) {
     cuts.remove(node);
-    separated.removeIf(pair -> pair.contains(node));
+    blockedLinks.removeIf(pair -> pair.contains(node));
     notifyAll();
   }
 
@@ -44,7 +44,7 @@ final class NodePartitions {
     try {
       while (blocks(from, true, !fromCaller)
           || blocks(to, false, fromCaller)
-          || separated.contains(List.of(from, to))) {
+          || blockedLinks.contains(List.of(from, to))) {
         wait();
       }
     } catch (InterruptedException e) {

@@ -12,10 +12,12 @@ import java.util.stream.Stream;
 
 /** A cluster of {@code raftoral node} processes on loopback, with optional network faults. */
 public final class NodeProcesses extends ClusterProcesses {
-  /** The nodes that may join a cluster {@link #withLinks}. */
+  /** The spare nodes that may join a cluster created by {@link #withLinks}. */
   public static final List<String> SPARES = List.of("n4", "n5");
 
-  /** A string, because a class reference would create a package cycle. */
+  /**
+   * The nodes' main class. It is a string, because a class reference would create a package cycle.
+   */
   private static final String MAIN = "io.raftoral.cli.Main";
 
   private final int heapMb;
@@ -52,12 +54,13 @@ public final class NodeProcesses extends ClusterProcesses {
   }
 
   /** Starts or restarts nodes with additional options, and waits until they are ready. */
-  public void start(List<String> names, String... more) throws IOException, InterruptedException {
+  public void start(List<String> names, String... extraOptions)
+      throws IOException, InterruptedException {
     for (String name : names) {
-      List<String> all = new ArrayList<>(membershipOptions(name));
-      all.addAll(options);
-      all.addAll(List.of(more));
-      launch(name, command(name, directory(), address(name), heapMb, all));
+      List<String> allOptions = new ArrayList<>(membershipOptions(name));
+      allOptions.addAll(options);
+      allOptions.addAll(List.of(extraOptions));
+      launch(name, command(name, directory(), address(name), heapMb, allOptions));
     }
     awaitReady(names);
   }

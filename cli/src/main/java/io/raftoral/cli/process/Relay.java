@@ -21,7 +21,7 @@ final class Relay implements AutoCloseable {
   private final String name;
   private final int port;
   private final NodePartitions partitions;
-  private final Set<Socket> open = ConcurrentHashMap.newKeySet();
+  private final Set<Socket> openSockets = ConcurrentHashMap.newKeySet();
 
   /** Listens on a free loopback port, and forwards to the given port of the node {@code name}. */
   Relay(String name, int port, NodePartitions partitions) {
@@ -44,7 +44,7 @@ final class Relay implements AutoCloseable {
     while (!listener.isClosed()) {
       try {
         Socket caller = listener.accept();
-        open.add(caller);
+        openSockets.add(caller);
         Thread.ofVirtual().name("relay").start(() -> connect(caller));
       } catch (IOException e) {
         return; // closed
@@ -57,7 +57,7 @@ final class Relay implements AutoCloseable {
       Greeting greeting = Greeting.read(caller.getInputStream());
       partitions.awaitLink(greeting.caller(), name, true);
       Socket node = new Socket(InetAddress.getLoopbackAddress(), port);
-      open.add(node);
+      openSockets.add(node);
       caller.setTcpNoDelay(true);
       node.setTcpNoDelay(true);
       Thread.ofVirtual()
@@ -101,7 +101,7 @@ final class Relay implements AutoCloseable {
   }
 
   private void close(Socket socket) {
-    open.remove(socket);
+    openSockets.remove(socket);
     try {
       socket.close();
     } catch (IOException e) {
@@ -117,6 +117,6 @@ final class Relay implements AutoCloseable {
       // New connections are refused.
     }
     partitions.heal(name);
-    open.forEach(this::close);
+    openSockets.forEach(this::close);
   }
 }

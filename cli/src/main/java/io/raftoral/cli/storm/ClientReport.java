@@ -6,7 +6,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The clients' view of one accepted workflow.
+ * The clients' view of one workflow that the cluster accepted during a {@link Storm} chaos test.
  *
  * @param failure the workflow's failure, or null if it completed
  * @param journal the journal of its only run, ordered by position

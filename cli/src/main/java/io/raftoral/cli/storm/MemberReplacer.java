@@ -26,7 +26,8 @@ final class MemberReplacer {
   /**
    * Creates the task.
    *
-   * @param strikes the number of planned strikes, over which the replacements are spread
+   * @param strikes the number of faults that {@link NodeKiller} will inject, over which the
+   *     replacements are spread
    */
   MemberReplacer(
       NodeProcesses nodes, RaftoralClient client, NodeKiller killer, int strikes, EventLog events) {

@@ -22,13 +22,13 @@ final class NodeKiller {
   private static final int MAX_DOWN_MS = 2_000;
 
   /** How long a node is paused, which is enough for others to take over its workflows. */
-  private static final Duration FROZEN = Duration.ofSeconds(4);
+  private static final Duration FREEZE_DURATION = Duration.ofSeconds(4);
 
   private final NodeProcesses nodes;
   private final RaftoralClient client;
   private final EventLog events;
   private final RandomGenerator random;
-  private final int planned;
+  private final int plannedStrikes;
   private final Duration pause;
   private final List<Target> targets;
   private int strikes;
@@ -47,7 +47,7 @@ final class NodeKiller {
     FROZEN
   }
 
-  /** The targets rotate, so that even a short storm covers all of them. */
+  /** The targets rotate, so that even a short test covers all of them. */
   private static final List<Target> TARGETS =
       List.of(Target.LEADER, Target.ALL, Target.FOLLOWER, Target.LEADER);
 
@@ -65,7 +65,7 @@ final class NodeKiller {
   /**
    * Creates a killer.
    *
-   * @param planned the number of strikes
+   * @param plannedStrikes the number of strikes
    * @param pause the delay before each strike, once all nodes are running
    * @param rough whether nodes are also paused and lose their data
    */
@@ -74,14 +74,14 @@ final class NodeKiller {
       RaftoralClient client,
       EventLog events,
       RandomGenerator random,
-      int planned,
+      int plannedStrikes,
       Duration pause,
       boolean rough) {
     this.nodes = nodes;
     this.client = client;
     this.events = events;
     this.random = random;
-    this.planned = planned;
+    this.plannedStrikes = plannedStrikes;
     this.pause = pause;
     targets = rough ? ROUGH_TARGETS : TARGETS;
   }
@@ -89,7 +89,7 @@ final class NodeKiller {
   /** Executes all planned strikes. Every node is running when this returns. */
   void run() throws IOException, InterruptedException {
     try {
-      for (int i = 0; i < planned; i++) {
+      for (int i = 0; i < plannedStrikes; i++) {
         Thread.sleep(pause);
         strike(targets.get(i % targets.size()));
       }
@@ -107,10 +107,11 @@ final class NodeKiller {
       List<String> victims = victims(target, leader);
       if (target == Target.FROZEN) {
         events.event(
-            victims.getFirst() + " is frozen for " + FROZEN.toSeconds() + " s", Tone.STRONG);
+            victims.getFirst() + " is frozen for " + FREEZE_DURATION.toSeconds() + " s",
+            Tone.STRONG);
         recordStrike();
         nodes.process(victims.getFirst()).freeze(true);
-        Thread.sleep(FROZEN);
+        Thread.sleep(FREEZE_DURATION);
         nodes.process(victims.getFirst()).freeze(false);
         return;
       }

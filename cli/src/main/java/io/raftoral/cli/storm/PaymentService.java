@@ -57,27 +57,27 @@ final class PaymentService implements AutoCloseable {
   private void pay(HttpExchange exchange) throws IOException {
     ServiceCall call = JsonMapper.shared().readValue(exchange.getRequestBody(), ServiceCall.class);
     // A call that is retried after a timeout waits for the original.
-    CompletableFuture<Void> end = new CompletableFuture<>();
-    CompletableFuture<Void> first =
-        calls.putIfAbsent(exchange.getRequestHeaders().getFirst("Raftoral-Call"), end);
-    if (first == null) {
+    CompletableFuture<Void> completion = new CompletableFuture<>();
+    CompletableFuture<Void> originalCall =
+        calls.putIfAbsent(exchange.getRequestHeaders().getFirst("Raftoral-Call"), completion);
+    if (originalCall == null) {
       work(call);
-      end.complete(null);
+      completion.complete(null);
     } else {
-      first.join();
+      originalCall.join();
     }
     exchange.sendResponseHeaders(204, -1);
     exchange.close();
   }
 
   private void work(ServiceCall call) {
-    long began = System.nanoTime();
+    long startNanos = System.nanoTime();
     try {
       Thread.sleep(latency);
     } catch (InterruptedException closing) {
       Thread.currentThread().interrupt();
     }
-    payments.add(new Payment(call.workflow(), call.term(), began, System.nanoTime()));
+    payments.add(new Payment(call.workflow(), call.term(), startNanos, System.nanoTime()));
   }
 
   /** Returns the value for the nodes' {@code --effects-url}. */

@@ -17,7 +17,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Compares the clients' results with the ledger.
+ * Compares the clients' results of a {@link Storm} chaos test with the ledger, an external service
+ * that records every side effect execution.
  *
  * <p>The ledger sees when a call arrives, not when it was sent. A delayed call, or one from a
  * paused node, can arrive after a takeover. Fencing tokens exist for that case, so it counts as
@@ -96,12 +97,12 @@ record Reconciliation(
           faultCount);
     }
 
-    private void check(ClientReport report, List<ServiceCall> arrived) {
+    private void check(ClientReport report, List<ServiceCall> callsByArrival) {
       String workflow = report.workflow();
       Map<String, List<ServiceCall>> calls =
-          arrived.stream().collect(Collectors.groupingBy(ServiceCall::step));
-      checkOneNodePerToken(workflow, arrived);
-      checkStepOrder(workflow, arrived, calls);
+          callsByArrival.stream().collect(Collectors.groupingBy(ServiceCall::step));
+      checkOneNodePerToken(workflow, callsByArrival);
+      checkStepOrder(workflow, callsByArrival, calls);
       Errand.Answer answer = report.answer();
       if (answer == null) {
         fault(workflow, "was accepted, and did not complete: " + report.failure());
@@ -122,10 +123,10 @@ record Reconciliation(
       checkJournal(report);
     }
 
-    private void checkOneNodePerToken(String workflow, List<ServiceCall> arrived) {
+    private void checkOneNodePerToken(String workflow, List<ServiceCall> callsByArrival) {
       Map<Long, Set<String>> nodes = new TreeMap<>();
       long highest = Long.MIN_VALUE;
-      for (ServiceCall call : arrived) {
+      for (ServiceCall call : callsByArrival) {
         nodes.computeIfAbsent(call.term(), any -> new TreeSet<>()).add(call.node());
         late += call.term() < highest ? 1 : 0;
         highest = Math.max(highest, call.term());
@@ -138,7 +139,7 @@ record Reconciliation(
                   "the nodes " + users + " ran its effects with the same fencing token, " + token);
             }
           });
-      takenOver += arrived.stream().map(ServiceCall::node).distinct().count() > 1 ? 1 : 0;
+      takenOver += callsByArrival.stream().map(ServiceCall::node).distinct().count() > 1 ? 1 : 0;
     }
 
     /**
@@ -146,21 +147,24 @@ record Reconciliation(
      * repeats a committed step.
      */
     private void checkStepOrder(
-        String workflow, List<ServiceCall> arrived, Map<String, List<ServiceCall>> calls) {
+        String workflow, List<ServiceCall> callsByArrival, Map<String, List<ServiceCall>> calls) {
       for (int step = 1; step <= request.steps(); step++) {
-        List<ServiceCall> before = calls.get(Errand.step(step));
-        List<ServiceCall> after =
+        List<ServiceCall> stepCalls = calls.get(Errand.step(step));
+        List<ServiceCall> nextStepCalls =
             calls.get(step < request.steps() ? Errand.step(step + 1) : Errand.ONCE);
-        if (before == null || after == null) {
+        if (stepCalls == null || nextStepCalls == null) {
           continue;
         }
-        if (arrived.indexOf(after.getFirst()) < arrived.indexOf(before.getFirst())) {
+        if (callsByArrival.indexOf(nextStepCalls.getFirst())
+            < callsByArrival.indexOf(stepCalls.getFirst())) {
           fault(
               workflow,
-              describe(after.getFirst()) + " arrived before " + describe(before.getFirst()));
+              describe(nextStepCalls.getFirst())
+                  + " arrived before "
+                  + describe(stepCalls.getFirst()));
         }
-        ServiceCall highest = Collections.max(before, BY_TOKEN);
-        ServiceCall lowest = Collections.min(after, BY_TOKEN);
+        ServiceCall highest = Collections.max(stepCalls, BY_TOKEN);
+        ServiceCall lowest = Collections.min(nextStepCalls, BY_TOKEN);
         if (lowest.term() < highest.term()) {
           fault(
               workflow,
@@ -186,16 +190,16 @@ record Reconciliation(
       }
     }
 
-    private void checkAtMostOnce(String workflow, boolean known, List<ServiceCall> calls) {
+    private void checkAtMostOnce(String workflow, boolean outcomeKnown, List<ServiceCall> calls) {
       if (calls.size() > 1) {
         fault(workflow, "an at-most-once side effect ran " + calls.size() + " times: " + calls);
       }
-      if (known && calls.isEmpty()) {
+      if (outcomeKnown && calls.isEmpty()) {
         fault(
             workflow,
             "an at-most-once side effect was reported as completed, but is not in the ledger");
       }
-      unknown += known ? 0 : 1;
+      unknown += outcomeKnown ? 0 : 1;
     }
 
     /** Checks that the journal has no gap, and records each side effect exactly once. */

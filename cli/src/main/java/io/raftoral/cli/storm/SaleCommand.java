@@ -11,7 +11,7 @@ import java.util.Locale;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The {@code sale} command. */
+/** The {@code sale} command, which runs the {@link Sale} chaos test and prints its result. */
 @Command(
     name = "sale",
     description = {

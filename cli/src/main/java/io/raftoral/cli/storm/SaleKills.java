@@ -6,7 +6,8 @@ import java.util.LongSummaryStatistics;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Statistics of the node kills during a sale. The intervals are 0 with fewer than two kills.
+ * Statistics of the node kills during a {@link Sale} chaos test. The intervals are 0 with fewer
+ * than two kills.
  *
  * @param late the kills that were delayed because the previous node was still down
  */
@@ -26,25 +27,25 @@ record SaleKills(int count, int late, long meanIntervalMs, long longestIntervalM
    * Kills a node at a fixed interval until the sale ends. To preserve the quorum, a kill waits
    * until the previous node is back, and the interval restarts from there.
    */
-  static SaleKills killPeriodically(Duration interval, Environment scene)
+  static SaleKills killPeriodically(Duration interval, Environment environment)
       throws IOException, InterruptedException {
     LongSummaryStatistics intervalsMs = new LongSummaryStatistics();
     int count = 0;
     int late = 0;
     long lastNanos = 0;
-    long dueNanos = scene.nowNanos() + interval.toNanos();
+    long dueNanos = environment.nowNanos() + interval.toNanos();
     boolean isLate = false;
-    while (scene.awaitWhileRunning(dueNanos)) {
-      long nowNanos = scene.nowNanos();
+    while (environment.awaitWhileRunning(dueNanos)) {
+      long nowNanos = environment.nowNanos();
       if (count++ > 0) {
         intervalsMs.accept(TimeUnit.NANOSECONDS.toMillis(nowNanos - lastNanos));
       }
       late += isLate ? 1 : 0;
       lastNanos = nowNanos;
-      scene.killAndRestart();
-      long backNanos = scene.nowNanos();
-      isLate = backNanos > dueNanos + interval.toNanos();
-      dueNanos = isLate ? backNanos : dueNanos + interval.toNanos();
+      environment.killAndRestart();
+      long restartedNanos = environment.nowNanos();
+      isLate = restartedNanos > dueNanos + interval.toNanos();
+      dueNanos = isLate ? restartedNanos : dueNanos + interval.toNanos();
     }
     return new SaleKills(
         count, late, Math.round(intervalsMs.getAverage()), Math.max(0, intervalsMs.getMax()));

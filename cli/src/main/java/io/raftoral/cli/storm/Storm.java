@@ -23,8 +23,9 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs a chaos test: starts three node processes, injects faults while clients run workflows, and
- * reconciles the results with an external ledger.
+ * Runs a chaos test, called a storm. It starts three node processes, injects faults while clients
+ * run workflows, and reconciles the results with a ledger, an external service that records every
+ * side effect execution.
  */
 final class Storm {
   private static final int NODE_HEAP_MB = 768;

@@ -12,7 +12,7 @@ import java.util.Locale;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The {@code storm} command. */
+/** The {@code storm} command, which runs the {@link Storm} chaos test and prints its result. */
 @Command(
     name = "storm",
     description = {

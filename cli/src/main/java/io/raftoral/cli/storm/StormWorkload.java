@@ -16,8 +16,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The client workload. It starts all workflows and then signals them gradually, so that they finish
- * throughout the storm.
+ * The client workload of the {@link Storm} chaos test. It starts all workflows and then signals
+ * them gradually, so that they finish throughout the storm.
  */
 final class StormWorkload {
   private static final int THREADS = 48;
@@ -34,7 +34,7 @@ final class StormWorkload {
   /**
    * Creates the workload.
    *
-   * @param strikes the number of planned strikes
+   * @param strikes the number of faults that {@link NodeKiller} will inject
    */
   StormWorkload(
       RaftoralClient client,
@@ -70,16 +70,16 @@ final class StormWorkload {
       int workflow = i;
       pending.add(threads.submit(() -> step.run(workflow)));
     }
-    List<T> done = new ArrayList<>();
+    List<T> results = new ArrayList<>();
     for (Future<T> each : pending) {
       try {
-        done.add(each.get());
+        results.add(each.get());
       } catch (ExecutionException e) {
         threads.shutdownNow();
         throw new IllegalStateException("a client gave up: " + e.getCause(), e);
       }
     }
-    return done;
+    return results;
   }
 
   private static String id(int workflow) {

@@ -18,8 +18,8 @@ public final class EventLog {
 
   private final Screen screen;
   private final long start = System.nanoTime();
-  private long lastShown = start;
-  private String shown = "";
+  private long lastProgressNanos = start;
+  private String progressText = "";
 
   /** Creates a log whose timestamps are relative to now. */
   public EventLog(Screen screen) {
@@ -41,13 +41,13 @@ public final class EventLog {
   /** Shows a rate-limited progress line, which the next output replaces. */
   public synchronized void progress(Supplier<String> text) {
     long interval = screen.interactive() ? INTERACTIVE_INTERVAL_NANOS : PLAIN_INTERVAL_NANOS;
-    if (System.nanoTime() - lastShown < interval) {
+    if (System.nanoTime() - lastProgressNanos < interval) {
       return;
     }
-    lastShown = System.nanoTime();
+    lastProgressNanos = System.nanoTime();
     if (screen.interactive()) {
       clear();
-      shown = text.get();
+      progressText = text.get();
       redraw();
     } else {
       screen.line(stamp() + text.get());
@@ -57,22 +57,22 @@ public final class EventLog {
   /** Ends the progress display. */
   public synchronized void done() {
     clear();
-    shown = "";
+    progressText = "";
     screen.out().flush();
   }
 
   private void clear() {
-    if (!shown.isEmpty()) {
+    if (!progressText.isEmpty()) {
       screen.out().print(CLEAR_LINE);
     }
   }
 
   private void redraw() {
-    if (!shown.isEmpty()) {
-      String line = stamp() + shown;
-      String fitting =
+    if (!progressText.isEmpty()) {
+      String line = stamp() + progressText;
+      String truncatedLine =
           line.length() < screen.width() ? line : line.substring(0, screen.width() - 1);
-      screen.out().print(Tone.FAINT.paint(fitting, screen.colour()));
+      screen.out().print(Tone.FAINT.paint(truncatedLine, screen.colour()));
       screen.out().flush();
     }
   }

@@ -91,16 +91,16 @@ public final class ScreenTable {
         if (excess <= 0) {
           return;
         }
-        Fit own = columns.get(i).fit();
-        if (own == Fit.WHOLE && fit == Fit.OPTIONAL) {
+        Fit columnFit = columns.get(i).fit();
+        if (columnFit == Fit.WHOLE && fit == Fit.OPTIONAL) {
           widths[i] = 0;
-        } else if (own == fit) {
-          int least =
+        } else if (columnFit == fit) {
+          int minWidth =
               Math.min(
                   widths[i], Math.max(MIN_ELASTIC_WIDTH, DisplayWidth.of(columns.get(i).title())));
-          int cut = Math.max(least, widths[i] - excess);
-          boolean hide = fit == Fit.OPTIONAL && widths[i] - cut < excess;
-          widths[i] = hide ? 0 : cut;
+          int reducedWidth = Math.max(minWidth, widths[i] - excess);
+          boolean hide = fit == Fit.OPTIONAL && widths[i] - reducedWidth < excess;
+          widths[i] = hide ? 0 : reducedWidth;
         }
       }
     }

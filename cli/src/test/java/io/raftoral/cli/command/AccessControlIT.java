@@ -46,7 +46,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Roles on three encrypted TLS nodes, and on a separate console behind a real oauth2-proxy. */
+/**
+ * Tests role-based access control on three encrypted TLS nodes, and on a separate console behind a
+ * real oauth2-proxy.
+ */
 @Isolated
 @Timeout(180)
 class AccessControlIT {
@@ -77,7 +80,7 @@ class AccessControlIT {
           (context, name) -> context.task(task(name), "secret input").call());
 
   private static final ByteArrayOutputStream LOG = new ByteArrayOutputStream();
-  private static final Deque<AutoCloseable> OPEN = new ArrayDeque<>();
+  private static final Deque<AutoCloseable> RESOURCES = new ArrayDeque<>();
   private static final List<RaftoralNode> NODES = new ArrayList<>();
   private static final List<String> CONSOLES = addresses();
   private static final HttpClient HTTP =
@@ -88,14 +91,14 @@ class AccessControlIT {
   static void startCluster() throws IOException {
     PrintStream err = System.err;
     System.setErr(new PrintStream(LOG, true, UTF_8));
-    OPEN.push(
+    RESOURCES.push(
         () -> {
           System.setErr(err);
           LOG.writeTo(err);
         });
     // Other commands in this JVM may have lowered the default level.
     System.setProperty("org.slf4j.simpleLogger.log.io.raftoral.audit", "info");
-    OPEN.push(HTTP);
+    RESOURCES.push(HTTP);
     assertThat(
             CommandResult.of(
                     "certs",
@@ -126,7 +129,7 @@ class AccessControlIT {
               .register(JOB)
               .start();
       NODES.add(node);
-      OPEN.push(node::kill);
+      RESOURCES.push(node::kill);
     }
     eventually()
         .until(
@@ -137,7 +140,7 @@ class AccessControlIT {
 
   @AfterAll
   static void stop() throws Exception {
-    for (AutoCloseable each : OPEN) {
+    for (AutoCloseable each : RESOURCES) {
       each.close();
     }
   }
@@ -189,16 +192,16 @@ class AccessControlIT {
 
   @Test
   void changesApplyToOpenConnectionsAndAStaleMemberIsReported() throws Exception {
-    String more = RULES + "reader certificate guest\nreader token new new" + SECRET;
+    String extendedRules = RULES + "reader certificate guest\nreader token new new" + SECRET;
     RaftoralNode first = NODES.getFirst();
     try (RaftoralClient guest = connect(first, "guest")) {
-      writeRules("n1", more);
-      writeRules("n2", more);
+      writeRules("n1", extendedRules);
+      writeRules("n2", extendedRules);
       eventually()
           .until(
               () ->
                   first.status().warnings().toString().contains("n3 has a different access file"));
-      writeRules("n3", more);
+      writeRules("n3", extendedRules);
       eventually().until(() -> guest.queues().list().isEmpty());
       eventually()
           .until(
@@ -270,9 +273,9 @@ class AccessControlIT {
     eventually().until(() -> send(proxy, bob, "/session", null).body().contains("\"reader\""));
 
     String start = "{\"type\": \"job\", \"id\": \"sso\", \"input\": \"unserved\"}";
-    String[] claimed = {"X-Forwarded-User", "ann", "X-Forwarded-Groups", "sre"};
-    assertThat(send(proxy, bob, "/runs", start, claimed).statusCode()).isEqualTo(403);
-    assertThat(send(console, ann, "/runs", start, claimed).statusCode()).isEqualTo(401);
+    String[] forgedHeaders = {"X-Forwarded-User", "ann", "X-Forwarded-Groups", "sre"};
+    assertThat(send(proxy, bob, "/runs", start, forgedHeaders).statusCode()).isEqualTo(403);
+    assertThat(send(console, ann, "/runs", start, forgedHeaders).statusCode()).isEqualTo(401);
     assertThat(send(proxy, ann, "/runs", start).statusCode()).isEqualTo(200);
     assertThat(send(proxy, ann, "/runs/sso/cancel?dryRun=%74rue", "{}").statusCode())
         .isEqualTo(200);
@@ -295,12 +298,12 @@ class AccessControlIT {
             send(console, bearer("worker"), "/tasks/take", take.replace("http", "java"))
                 .statusCode())
         .isEqualTo(403);
-    String taken =
+    String takeResponse =
         eventually()
             .until(
                 () -> send(console, bearer("worker"), "/tasks/take", take).body(),
                 body -> body.contains("secret input"));
-    String execution = JsonMapper.shared().readTree(taken).at("/executions/0/id").asString();
+    String execution = JsonMapper.shared().readTree(takeResponse).at("/executions/0/id").asString();
     for (String path : List.of("/tasks", "/runs/" + id, "/runs/" + id + "/journal")) {
       assertThat(send(console, bearer("reader"), path, null).body())
           .doesNotContain(execution, "secret");
@@ -328,7 +331,7 @@ class AccessControlIT {
             .redirectErrorStream(true)
             .redirectOutput(log.toFile())
             .start();
-    OPEN.push(
+    RESOURCES.push(
         () -> {
           process.destroyForcibly().waitFor();
           Files.copy(log, LOG);

@@ -19,7 +19,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A command on a blocked run either works, or says that the run remains blocked and what will help.
+ * Tests that a command on a blocked run either works, or says that the run remains blocked and what
+ * will help.
  */
 @Timeout(60)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)

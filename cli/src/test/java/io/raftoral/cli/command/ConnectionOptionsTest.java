@@ -35,10 +35,10 @@ class ConnectionOptionsTest {
     assertThatThrownBy(() -> ConnectionOptions.addresses("n1=127.0.0.1"))
         .isInstanceOf(UsageException.class)
         .hasMessage("--peers: \"n1=127.0.0.1\" is not host:port or name=host:port");
-    for (String lacking : List.of("a:1,,b:2", "a:1,", " ")) {
-      assertThatThrownBy(() -> ConnectionOptions.addresses(lacking))
+    for (String incompleteList : List.of("a:1,,b:2", "a:1,", " ")) {
+      assertThatThrownBy(() -> ConnectionOptions.addresses(incompleteList))
           .isInstanceOf(UsageException.class)
-          .hasMessageContaining("\"" + lacking + "\" has an empty entry");
+          .hasMessageContaining("\"" + incompleteList + "\" has an empty entry");
     }
   }
 }

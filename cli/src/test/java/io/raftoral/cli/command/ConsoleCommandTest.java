@@ -62,11 +62,11 @@ class ConsoleCommandTest {
 
   @Test
   void certificatesForAConsoleNameItsHosts() {
-    CommandResult made =
+    CommandResult result =
         CommandResult.of(
             "certs", "--out", directory.toString(), "--console", "ops.example.com,127.0.0.1");
-    assertThat(made.exitCode()).as(made.err()).isZero();
-    assertThat(made.out()).contains("console.pem", "ops.example.com");
+    assertThat(result.exitCode()).as(result.err()).isZero();
+    assertThat(result.out()).contains("console.pem", "ops.example.com");
     assertThat(Files.exists(directory.resolve("console.key"))).isTrue();
   }
 

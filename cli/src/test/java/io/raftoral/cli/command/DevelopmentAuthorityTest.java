@@ -41,9 +41,11 @@ class DevelopmentAuthorityTest {
     var _ = authority.issue(CertificateIdentity.client("test", "ops"), YEAR);
     var _ = authority.issueServer("console", List.of("ops.example.com", "::1"), YEAR);
     assertThat(certificate("ca.pem").getBasicConstraints())
-        .as("depth below the authority")
+        .as("the CA allows no intermediate CAs")
         .isZero();
-    assertThat(certificate("n1.pem").getBasicConstraints()).as("no authority").isEqualTo(-1);
+    assertThat(certificate("n1.pem").getBasicConstraints())
+        .as("a node certificate is not a CA")
+        .isEqualTo(-1);
     assertThat(certificate("n1.pem").getExtendedKeyUsage()).hasSize(2);
     assertThat(certificate("ops.pem").getExtendedKeyUsage()).containsExactly("1.3.6.1.5.5.7.3.2");
     assertThat(certificate("console.pem").getExtendedKeyUsage())
@@ -78,12 +80,12 @@ class DevelopmentAuthorityTest {
     assertThatThrownBy(this::create)
         .isInstanceOf(CertificateProblemException.class)
         .hasMessageContaining("already");
-    DevelopmentAuthority again = DevelopmentAuthority.open(directory);
-    TlsFiles second = again.issue(CertificateIdentity.node("test", "n2"), YEAR);
+    DevelopmentAuthority reopenedAuthority = DevelopmentAuthority.open(directory);
+    TlsFiles second = reopenedAuthority.issue(CertificateIdentity.node("test", "n2"), YEAR);
     assertThat(TlsContext.load(first).identity()).isEqualTo(NODE);
     assertThat(TlsContext.load(second).identity())
         .isEqualTo(CertificateIdentity.node("test", "n2"));
-    assertThatThrownBy(() -> again.issue(CertificateIdentity.node("t", "ca"), YEAR))
+    assertThatThrownBy(() -> reopenedAuthority.issue(CertificateIdentity.node("t", "ca"), YEAR))
         .hasMessageContaining("invalid node or client name: ca");
   }
 }

@@ -21,19 +21,24 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code cluster keys} names everything that still needs an encryption key. */
+/** Tests that {@code cluster keys} names everything that still needs an encryption key. */
 @Timeout(90)
 class KeyUsageCommandTest {
   private static final WorkflowType<String, String> TYPE =
-      WorkflowType.of("job", 1, String.class, String.class, (context, input) ->
-          switch (input) {
-            case "wait" -> context.receive("go", String.class);
-            case "continue" -> {
-              var _ = context.receive("go", String.class);
-              yield context.continueAsNew("done");
-            }
-            default -> input;
-          });
+      WorkflowType.of(
+          "job",
+          1,
+          String.class,
+          String.class,
+          (context, input) ->
+              switch (input) {
+                case "wait" -> context.receive("go", String.class);
+                case "continue" -> {
+                  var _ = context.receive("go", String.class);
+                  yield context.continueAsNew("done");
+                }
+                default -> input;
+              });
 
   @TempDir private Path directory;
   private final AtomicReference<EncryptionKeys> keys = new AtomicReference<>(EncryptionKeys.NONE);
@@ -43,7 +48,14 @@ class KeyUsageCommandTest {
   }
 
   private static String usage(String key, String open, String finished, String schedules) {
-    return "{\"key\":\"" + key + "\",\"openRuns\":" + open + ",\"finishedRuns\":" + finished + ",\"schedules\":" + schedules;
+    return "{\"key\":\""
+        + key
+        + "\",\"openRuns\":"
+        + open
+        + ",\"finishedRuns\":"
+        + finished
+        + ",\"schedules\":"
+        + schedules;
   }
 
   private static String holders(int count, String id) {
@@ -54,8 +66,13 @@ class KeyUsageCommandTest {
   void everyHolderOfAnOldKeyIsReported() {
     rotateTo("schedule");
     try (RaftoralNode node =
-        Raftoral.node("n1").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(directory.resolve("data"))
-            .valueCodec(AesGcm.of(keys::get)).register(TYPE).start()) {
+        Raftoral.node("n1")
+            .listen("127.0.0.1:0")
+            .peers("n1=127.0.0.1:0")
+            .dataDir(directory.resolve("data"))
+            .valueCodec(AesGcm.of(keys::get))
+            .register(TYPE)
+            .start()) {
       RaftoralClient client = node.client();
       ScheduleTiming daily = ScheduleTiming.every(Duration.ofDays(1));
       client.schedules().put("daily", daily, TYPE, "x", ScheduleOptions.DEFAULT);
@@ -80,14 +97,21 @@ class KeyUsageCommandTest {
               usage("queued", holders(1, "in-queue"), none, none),
               usage("input", holders(1, "waiting"), none, none),
               usage("signal", holders(1, "waiting"), none, none),
-              // The second run has re-encrypted the first input, so only the first run needs its key.
+              // The second run has re-encrypted the first input, so only the first run needs its
+              // key.
               usage("first-input", none, holders(1, "continued"), none));
 
       Path backup = directory.resolve("backup");
       var _ = client.backup(backup, false);
       client.schedules().put("daily", daily, TYPE, "x", ScheduleOptions.DEFAULT);
-      assertThat(CommandResult.of("cluster", "keys", "--peers", node.address(), "--require-unused", "schedule").exitCode()).isZero();
-      CommandResult old = CommandResult.of("cluster", "keys", "--backup", backup.toString(), "--require-unused", "schedule");
+      assertThat(
+              CommandResult.of(
+                      "cluster", "keys", "--peers", node.address(), "--require-unused", "schedule")
+                  .exitCode())
+          .isZero();
+      CommandResult old =
+          CommandResult.of(
+              "cluster", "keys", "--backup", backup.toString(), "--require-unused", "schedule");
       assertThat(old.exitCode()).isEqualTo(ExitCode.FAILED);
       assertThat(old.out()).contains("key schedule", "1, such as daily");
       assertThat(old.err()).contains("still needed");
@@ -97,7 +121,8 @@ class KeyUsageCommandTest {
   @Test
   void aClientCommandRejectsAnEmptyKeyFileBeforeItConnects() throws Exception {
     Path empty = Files.writeString(directory.resolve("keys"), "# none\n");
-    CommandResult result = CommandResult.of("workflow", "list", "--peers", "127.0.0.1:0", "--keys", empty.toString());
+    CommandResult result =
+        CommandResult.of("workflow", "list", "--peers", "127.0.0.1:0", "--keys", empty.toString());
     assertThat(result.exitCode()).isEqualTo(ExitCode.USAGE);
     assertThat(result.err()).contains("contains no keys");
   }

@@ -102,13 +102,13 @@ class MonitoringTest {
   private static List<String> unknownReferences(
       String expression, Map<String, Map<String, Set<String>>> series) {
     List<String> unknown = new ArrayList<>();
-    for (MatchResult named : SERIES.matcher(expression).results().toList()) {
-      Map<String, Set<String>> labels = series.get(named.group(1));
+    for (MatchResult metric : SERIES.matcher(expression).results().toList()) {
+      Map<String, Set<String>> labels = series.get(metric.group(1));
       if (labels == null) {
-        unknown.add(named.group(1));
+        unknown.add(metric.group(1));
         continue;
       }
-      String matchers = named.group(2) == null ? "" : named.group(2);
+      String matchers = metric.group(2) == null ? "" : metric.group(2);
       for (MatchResult matcher : MATCHER.matcher(matchers).results().toList()) {
         Set<String> values = labels.getOrDefault(matcher.group(1), Set.of());
         for (String value : matcher.group(2).split("\\|", -1)) {
@@ -116,14 +116,14 @@ class MonitoringTest {
               || !value.equals(VARIABLE)
                   && !values.contains(value)
                   && !otherValidLabelValues().contains(value)) {
-            unknown.add(named.group(1) + "{" + matcher.group(1) + "=" + value + "}");
+            unknown.add(metric.group(1) + "{" + matcher.group(1) + "=" + value + "}");
           }
         }
       }
       for (MatchResult grouping : GROUPING.matcher(expression).results().toList()) {
         for (String label : grouping.group(1).split(" *, *", -1)) {
           if (!labels.containsKey(label)) {
-            unknown.add(named.group(1) + " by " + label);
+            unknown.add(metric.group(1) + " by " + label);
           }
         }
       }
@@ -160,7 +160,7 @@ class MonitoringTest {
       // Bind twice, as happens when a node is reopened.
       new RaftoralMetrics(node).bindTo(registry);
       node.client().queues().put("mail", QueueLimits.NONE);
-      // Without a worker the task stays on the node, which then has its meters.
+      // No worker takes this task, so it keeps waiting and the node exports its task meters.
       var _ = node.client().start(INVOICE, "i-1", "");
       assertThat(node.client().start(ORDER, "o-1", "").result()).isEqualTo("receipt");
       await()

@@ -73,14 +73,14 @@ class TlsCommandsTest {
 
   @Test
   void aClientCertificateWithTheWrongAuthorityClusterOrValidityIsExplained() throws Exception {
-    Path other = temporary.resolve("other");
-    generateCertificates(other);
-    Path foreign = temporary.resolve("foreign");
-    Files.createDirectories(foreign);
+    Path otherCa = temporary.resolve("other");
+    generateCertificates(otherCa);
+    Path otherCluster = temporary.resolve("foreign");
+    Files.createDirectories(otherCluster);
     for (String file : new String[] {"ca.pem", "ca.key"}) {
-      Files.copy(certs.resolve(file), foreign.resolve(file));
+      Files.copy(certs.resolve(file), otherCluster.resolve(file));
     }
-    generateCertificates(foreign, "--cluster", "elsewhere");
+    generateCertificates(otherCluster, "--cluster", "elsewhere");
     Path expired = temporary.resolve("expired");
     Files.createDirectories(expired);
     for (String file : new String[] {"ca.pem", "ca.key"}) {
@@ -90,15 +90,15 @@ class TlsCommandsTest {
         DevelopmentAuthority.open(expired)
             .issue(CertificateIdentity.client("raftoral", "client"), Duration.ofSeconds(-1));
     try (RaftoralNode node = node().start()) {
-      CommandResult wrong = status(node, other);
-      assertThat(wrong.exitCode()).as(wrong.toString()).isNotZero();
-      assertThat(wrong.err()).contains("certificate");
-      CommandResult elsewhere = status(node, foreign);
-      assertThat(elsewhere.exitCode()).as(elsewhere.toString()).isNotZero();
-      assertThat(elsewhere.err()).contains("elsewhere");
-      CommandResult late = status(node, expired);
-      assertThat(late.exitCode()).as(late.toString()).isNotZero();
-      assertThat(late.err()).contains("expired");
+      CommandResult wrongCaResult = status(node, otherCa);
+      assertThat(wrongCaResult.exitCode()).as(wrongCaResult.toString()).isNotZero();
+      assertThat(wrongCaResult.err()).contains("certificate");
+      CommandResult wrongClusterResult = status(node, otherCluster);
+      assertThat(wrongClusterResult.exitCode()).as(wrongClusterResult.toString()).isNotZero();
+      assertThat(wrongClusterResult.err()).contains("elsewhere");
+      CommandResult expiryResult = status(node, expired);
+      assertThat(expiryResult.exitCode()).as(expiryResult.toString()).isNotZero();
+      assertThat(expiryResult.err()).contains("expired");
       assertThat(status(node, certs).exitCode()).isIn(ExitCode.OK, ExitCode.FAILED);
     }
   }
@@ -107,10 +107,10 @@ class TlsCommandsTest {
   void certificatesThatWouldExpireEarlierThanRequestedAreNotIssued() throws Exception {
     Path old = temporary.resolve("old-authority");
     var _ = DevelopmentAuthority.create(old, "old", Duration.ofDays(30).plusHours(1));
-    CommandResult late =
+    CommandResult expiryResult =
         CommandResult.of("certs", "--out", old.toString(), "--nodes", "n1", "--days", "31");
-    assertThat(late.exitCode()).isEqualTo(ExitCode.USAGE);
-    assertThat(late.err())
+    assertThat(expiryResult.exitCode()).isEqualTo(ExitCode.USAGE);
+    assertThat(expiryResult.err())
         .contains("expires at 20", "use --days 30 or less", "Nothing was written");
     try (Stream<Path> files = Files.list(old)) {
       assertThat(files).hasSize(2);
@@ -120,9 +120,9 @@ class TlsCommandsTest {
                 .out())
         .contains("'n1'", "'n2'");
 
-    Path over = temporary.resolve("ended-authority");
-    var _ = DevelopmentAuthority.create(over, "over", Duration.ofSeconds(-1));
-    assertThat(CommandResult.of("certs", "--out", over.toString()).err())
+    Path expiredCa = temporary.resolve("ended-authority");
+    var _ = DevelopmentAuthority.create(expiredCa, "over", Duration.ofSeconds(-1));
+    assertThat(CommandResult.of("certs", "--out", expiredCa.toString()).err())
         .contains("expired at 20", "create a new CA");
   }
 

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** The whole demo, on three real nodes, with few orders. */
+/** Runs the whole demo on three real nodes, with few orders. */
 @Timeout(180)
 class DemoCommandTest {
   private final StringWriter out = new StringWriter();
@@ -151,9 +151,9 @@ class DemoCommandTest {
     }
   }
 
-  /** Six ordinary orders and {@code another}. */
-  private Path orders(String another) throws IOException {
-    StringBuilder json = new StringBuilder("[").append(another);
+  /** Writes an orders file with six ordinary orders and the JSON order {@code extraOrder}. */
+  private Path orders(String extraOrder) throws IOException {
+    StringBuilder json = new StringBuilder("[").append(extraOrder);
     for (int i = 0; i < 6; i++) {
       json.append(",{\"id\":\"")
           .append(i)

@@ -34,7 +34,7 @@ class DemoObserverTest {
     n1.detach();
     n2.checkpointApplied("n2", "demo/A", 2, 2);
     assertThat(observer.failoverNanos())
-        .as("a checkpoint from before, or of another owner")
+        .as("a checkpoint with the old fencing token does not end the failover")
         .isEmpty();
 
     n2.activated("n2", 3);
@@ -52,7 +52,9 @@ class DemoObserverTest {
   void aProbeMeasuresTheFailoverButDoesNotCountAsAnOrder() {
     observer.killed("n1", 2);
     n2.checkpointApplied("n2", observer.probePrefix() + 1, 0, 3);
-    assertThat(observer.failoverNanos()).as("a start needs no owner").isEmpty();
+    assertThat(observer.failoverNanos())
+        .as("a start does not end the failover, because it needs no owner")
+        .isEmpty();
     n2.checkpointApplied("n2", observer.probePrefix() + 1, 1, 3);
 
     assertThat(observer.failoverNanos()).isPresent();

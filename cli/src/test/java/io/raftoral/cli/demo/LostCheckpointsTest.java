@@ -18,19 +18,22 @@ class LostCheckpointsTest {
   void presentCheckpointsAreNotReportedAsLost() {
     assertThat(
             LostCheckpoints.missing(
-                run(3, checkpoint(1, 2), checkpoint(2, 2), checkpoint(3, 3)), seen(1, 2, 2, 2)))
+                run(3, checkpoint(1, 2), checkpoint(2, 2), checkpoint(3, 3)),
+                committedTerms(1, 2, 2, 2)))
         .isEmpty();
   }
 
   @Test
   void aMissingCheckpointIsReportedAsLost() {
-    assertThat(LostCheckpoints.missing(run(1, checkpoint(1, 2)), seen(1, 2, 2, 2)))
+    assertThat(LostCheckpoints.missing(run(1, checkpoint(1, 2)), committedTerms(1, 2, 2, 2)))
         .containsExactly("checkpoint 2 of A was committed in term 2 and is lost");
   }
 
   @Test
   void aReplacedCheckpointIsReportedAsLost() {
-    assertThat(LostCheckpoints.missing(run(2, checkpoint(1, 2), checkpoint(2, 3)), seen(2, 2)))
+    assertThat(
+            LostCheckpoints.missing(
+                run(2, checkpoint(1, 2), checkpoint(2, 3)), committedTerms(2, 2)))
         .containsExactly("checkpoint 2 of A was committed in term 2 and is lost");
   }
 
@@ -38,7 +41,7 @@ class LostCheckpointsTest {
   void checkpointsBeforeTheReturnedJournalTailCountAsPresent() {
     assertThat(
             LostCheckpoints.missing(
-                run(500, checkpoint(499, 2), checkpoint(500, 2)), seen(7, 1, 499, 2)))
+                run(500, checkpoint(499, 2), checkpoint(500, 2)), committedTerms(7, 1, 499, 2)))
         .isEmpty();
   }
 
@@ -46,12 +49,12 @@ class LostCheckpointsTest {
     return new Checkpoint(position, "assign", "x", "1", term);
   }
 
-  private static NavigableMap<Long, Long> seen(long... positionsAndTerms) {
-    NavigableMap<Long, Long> seen = new TreeMap<>();
+  private static NavigableMap<Long, Long> committedTerms(long... positionsAndTerms) {
+    NavigableMap<Long, Long> termsByPosition = new TreeMap<>();
     for (int i = 0; i < positionsAndTerms.length; i += 2) {
-      seen.put(positionsAndTerms[i], positionsAndTerms[i + 1]);
+      termsByPosition.put(positionsAndTerms[i], positionsAndTerms[i + 1]);
     }
-    return seen;
+    return termsByPosition;
   }
 
   private static RunDescription run(long length, Checkpoint... journal) {

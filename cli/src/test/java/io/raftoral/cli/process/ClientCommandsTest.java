@@ -61,7 +61,7 @@ class ClientCommandsTest {
 
     assertThat(run("workflow", "describe", "bestellung/17").out())
         .contains("order-fulfilment, version 1", "completed", "Žofie", "checkpoints  13\n")
-        .as("in full, however long the line")
+        .as("long values are not truncated")
         .contains("\"status\":\"shipped\"}")
         .doesNotContain("charge-payment");
     assertThat(run("workflow", "history", "bestellung/17").out())
@@ -212,7 +212,7 @@ class ClientCommandsTest {
     assertThat(run("workflow", "result", "laptop").json().path("by").stringValue())
         .isEqualTo("Mia");
     assertThat(run(signal).out())
-        .as("repeated when the run is over")
+        .as("a repeated signal is acknowledged after the run has finished")
         .isEqualTo("laptop was sent signal decision\n");
     assertRefused("RUN_ENDED", "workflow", "signal", "laptop", "decision");
     assertRefused("UNKNOWN_WORKFLOW", "workflow", "signal", "nobody", "decision");

@@ -26,7 +26,8 @@ import tools.jackson.databind.JsonNode;
 /**
  * Runs counter workflows on three processes while the leader, a follower or all nodes are killed
  * with {@code kill -9} or lose power and their unsynced writes. Every acknowledged start must
- * finish with the right result, and match the external ledger.
+ * finish with the right result, and match the ledger, an external service that records every side
+ * effect execution.
  */
 @Timeout(600)
 @Order(2)
@@ -37,7 +38,7 @@ class KillTest {
   private static final String INPUT = "{\"steps\": " + STEPS + ", \"pauseMs\": 60}";
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  private final List<String> acknowledged = new ArrayList<>();
+  private final List<String> acknowledgedIds = new ArrayList<>();
 
   /** A fault that stops the named nodes simultaneously. */
   @FunctionalInterface
@@ -84,7 +85,7 @@ class KillTest {
       int callsBefore = ledger.calls().size();
       cluster.start(NodeProcesses.NAMES);
 
-      for (String id : acknowledged) {
+      for (String id : acknowledgedIds) {
         Result result =
             cluster.client().run("workflow", "result", id, "--timeout", "60s", "--json");
         assertThat(result.exitCode()).as("%s: %s", id, result.err()).isZero();
@@ -106,7 +107,7 @@ class KillTest {
               .client()
               .run("workflow", "start", "counter", id, "--input", INPUT, "--timeout", "20s");
       assertThat(start.exitCode()).as(start.err()).isZero();
-      acknowledged.add(id);
+      acknowledgedIds.add(id);
     }
   }
 
@@ -119,7 +120,7 @@ class KillTest {
   private void assertEveryStepRanWithOneIdempotencyKey(List<ServiceCall> calls) {
     List<String> allSteps =
         IntStream.rangeClosed(1, STEPS).mapToObj(step -> "step-" + step).sorted().toList();
-    for (String id : acknowledged) {
+    for (String id : acknowledgedIds) {
       Map<String, List<String>> keys =
           calls.stream()
               .filter(call -> call.workflow().equals(id))
@@ -131,7 +132,8 @@ class KillTest {
       assertThat(keys.keySet()).as("steps of " + id).containsExactlyElementsOf(allSteps);
       assertThat(keys)
           .allSatisfy(
-              (step, all) -> assertThat(all.stream().distinct()).as(id + " " + step).hasSize(1));
+              (step, stepKeys) ->
+                  assertThat(stepKeys.stream().distinct()).as(id + " " + step).hasSize(1));
     }
   }
 
@@ -147,7 +149,7 @@ class KillTest {
   }
 
   private void assertJournalsContainEachStepOnce(ProcessCluster cluster) {
-    for (String id : acknowledged) {
+    for (String id : acknowledgedIds) {
       JsonNode run = cluster.client().run("workflow", "describe", id, "--json").json();
       assertThat(run.path("status").stringValue()).isEqualTo("COMPLETED");
       assertThat(run.path("variables").path("count").intValue()).isEqualTo(STEPS);

@@ -30,20 +30,24 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Client load, pauses and partial partitions abort no long-running effect. Three processes with 256
- * MiB of heap, two carrier threads and the default election timeout. Failover times are printed
- * here, and asserted in virtual time by {@code GracePeriodTest}.
+ * Tests that client load, pauses and partial partitions abort no long-running side effect. The
+ * cluster has three processes with 256 MiB of heap, two carrier threads and the default election
+ * timeout. Failover times are printed here, and asserted in virtual time by {@code
+ * GracePeriodTest}.
  */
 @Isolated
 class NeedlessAbortsIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final Duration PAUSE = Duration.ofSeconds(2);
 
-  /** After this time an effect has its grace period. */
+  /**
+   * A side effect that has run for this long gets a grace period: it is not aborted at once when
+   * its node becomes unresponsive. See docs/failover.md.
+   */
   private static final Duration LONG_RUNNING = Duration.ofMillis(1_500);
 
-  /** Longer than the grace period: an abort that a fault causes has happened by then. */
-  private static final Duration AFTERMATH = Duration.ofSeconds(4);
+  /** How long to watch for aborts after a fault. It is longer than the grace period. */
+  private static final Duration OBSERVATION_TIME = Duration.ofSeconds(4);
 
   private static final int EFFECTS = 30;
   private static final int HEAP_MB = 256;
@@ -51,7 +55,7 @@ class NeedlessAbortsIT {
   @TempDir Path directory;
 
   private NodeProcesses cluster;
-  private final List<AutoCloseable> open = new ArrayList<>();
+  private final List<AutoCloseable> resources = new ArrayList<>();
 
   @BeforeEach
   void prepareCluster() {
@@ -60,7 +64,7 @@ class NeedlessAbortsIT {
 
   @AfterEach
   void closeAll() throws Exception {
-    for (AutoCloseable each : open.reversed()) {
+    for (AutoCloseable each : resources.reversed()) {
       each.close();
     }
   }
@@ -83,24 +87,26 @@ class NeedlessAbortsIT {
     }
     cluster.awaitReady(cluster.names());
     RaftoralClient client = connect(cluster.names().stream().map(cluster::address).toList());
-    boolean shared = Owners.of(owners).equals(Owners.EVERY_NODE);
+    boolean everyNodeOwnsRuns = Owners.of(owners).equals(Owners.EVERY_NODE);
     await()
         .atMost(TIMEOUT)
         .ignoreExceptions()
         .until(
-            () -> client.clusterStatus().nodes().stream().allMatch(node -> isReady(node, shared)));
+            () ->
+                client.clusterStatus().nodes().stream()
+                    .allMatch(node -> isReady(node, everyNodeOwnsRuns)));
     return client;
   }
 
-  private static boolean isReady(NodeStatus node, boolean shared) {
+  private static boolean isReady(NodeStatus node, boolean everyNodeOwnsRuns) {
     return node.reachable()
         && node.leader() != null
         && !node.role().equals("learner")
-        && (!shared || node.share() > 0.25);
+        && (!everyNodeOwnsRuns || node.share() > 0.25);
   }
 
   private <T extends AutoCloseable> T closedLater(T resource) {
-    open.add(resource);
+    resources.add(resource);
     return resource;
   }
 
@@ -149,7 +155,7 @@ class NeedlessAbortsIT {
   private void assertNoAborts(String after) {
     await()
         .alias("no effect is interrupted or repeated after " + after)
-        .during(AFTERMATH)
+        .during(OBSERVATION_TIME)
         .atMost(TIMEOUT)
         .failFast(
             () ->
@@ -216,15 +222,15 @@ class NeedlessAbortsIT {
     RaftoralClient client = startCluster(owners, proxied);
     List<WorkflowHandle<String>> runs = startLongEffects(client, Delivery.AT_LEAST_ONCE);
     ChildProcess killed = cluster.process(nodes(client, role).getFirst());
-    long lost = count(killed, "effect started");
-    assertThat(lost).isPositive();
+    long lostEffects = count(killed, "effect started");
+    assertThat(lostEffects).isPositive();
 
     long killedNanos = System.nanoTime();
     killed.kill();
     await()
         .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(20))
-        .until(() -> count("effect started") == EFFECTS + lost);
+        .until(() -> count("effect started") == EFFECTS + lostEffects);
     System.out.printf(
         "failover: owners %s, %s killed, proxied %s: %d ms%n",
         owners, role, proxied, Duration.ofNanos(System.nanoTime() - killedNanos).toMillis());

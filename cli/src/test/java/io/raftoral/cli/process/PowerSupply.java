@@ -36,12 +36,12 @@ final class PowerSupply implements AutoCloseable {
         LoopDisk.freeze(pid);
       }
     }
-    List<LoopDisk> cut = names.stream().map(disks::get).toList();
-    for (LoopDisk disk : cut) {
+    List<LoopDisk> affectedDisks = names.stream().map(disks::get).toList();
+    for (LoopDisk disk : affectedDisks) {
       disk.shutDown();
     }
     cluster.kill(names);
-    for (LoopDisk disk : cut) {
+    for (LoopDisk disk : affectedDisks) {
       disk.mountAgain();
     }
   }

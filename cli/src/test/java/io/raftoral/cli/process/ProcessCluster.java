@@ -40,7 +40,7 @@ final class ProcessCluster implements AutoCloseable {
     return nodes;
   }
 
-  /** Alternates the log store type with each call. */
+  /** Starts the named nodes. Alternates the log store type with each call. */
   void start(List<String> names) throws IOException, InterruptedException {
     LogStoreType[] types = LogStoreType.values();
     nodes.start(names, "--log-store", types[starts++ % types.length].toString());

@@ -30,18 +30,19 @@ class RelayTest {
   private static final int SILENCE_MS = 50;
 
   private final NodePartitions partitions = new NodePartitions();
-  private final ServerSocket port = new ServerSocket(0, 8, InetAddress.getLoopbackAddress());
-  private final Relay relay = new Relay("n1", port.getLocalPort(), partitions);
+  private final ServerSocket serverSocket =
+      new ServerSocket(0, 8, InetAddress.getLoopbackAddress());
+  private final Relay relay = new Relay("n1", serverSocket.getLocalPort(), partitions);
   private final List<Socket> sockets = new ArrayList<>();
 
   RelayTest() throws IOException {
-    port.setSoTimeout(TIMEOUT_MS);
+    serverSocket.setSoTimeout(TIMEOUT_MS);
   }
 
   @AfterEach
   void closeAll() throws IOException {
     relay.close();
-    port.close();
+    serverSocket.close();
     for (Socket socket : sockets) {
       socket.close();
     }
@@ -118,31 +119,32 @@ class RelayTest {
         .array();
   }
 
-  private Socket connect(byte[] first) throws IOException {
+  private Socket connect(byte[] initialBytes) throws IOException {
     String address = relay.address();
     Socket caller =
         new Socket(
             InetAddress.getLoopbackAddress(),
             Integer.parseInt(address.substring(address.indexOf(':') + 1)));
     sockets.add(caller);
-    caller.getOutputStream().write(first);
+    caller.getOutputStream().write(initialBytes);
     return caller;
   }
 
-  private Socket accept(byte[] first) throws IOException {
-    Socket accepted = port.accept();
+  private Socket accept(byte[] initialBytes) throws IOException {
+    Socket accepted = serverSocket.accept();
     sockets.add(accepted);
     accepted.setSoTimeout(TIMEOUT_MS);
-    assertThat(accepted.getInputStream().readNBytes(first.length)).isEqualTo(first);
+    assertThat(accepted.getInputStream().readNBytes(initialBytes.length)).isEqualTo(initialBytes);
     return accepted;
   }
 
-  private static void assertArrives(boolean arrives, Socket at, int value) throws IOException {
-    at.setSoTimeout(arrives ? TIMEOUT_MS : SILENCE_MS);
+  private static void assertArrives(boolean arrives, Socket receiver, int value)
+      throws IOException {
+    receiver.setSoTimeout(arrives ? TIMEOUT_MS : SILENCE_MS);
     if (arrives) {
-      assertThat(at.getInputStream().read()).isEqualTo(value);
+      assertThat(receiver.getInputStream().read()).isEqualTo(value);
     } else {
-      assertThatThrownBy(() -> at.getInputStream().read())
+      assertThatThrownBy(() -> receiver.getInputStream().read())
           .isInstanceOf(SocketTimeoutException.class);
     }
   }

@@ -10,7 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests that reconciliation detects a violation of each guarantee. */
+/**
+ * Tests that {@link Reconciliation}, the final check of the chaos test, detects a violation of each
+ * guarantee.
+ */
 class ReconciliationTest {
   private static final Errand.Request REQUEST = new Errand.Request(2, 1, 2);
   private static final Errand.Answer ANSWER = new Errand.Answer(2, true, List.of(1, 2));
@@ -29,7 +32,7 @@ class ReconciliationTest {
     return new ServiceCall("w", step, 1, step, token, node);
   }
 
-  private void arrive(ServiceCall... calls) {
+  private void setLedgerCalls(ServiceCall... calls) {
     ledger.clear();
     ledger.addAll(List.of(calls));
   }
@@ -56,7 +59,7 @@ class ReconciliationTest {
 
   @Test
   void aWorkflowMayGoToAnotherNodeAndComeBackWithHigherTokens() {
-    arrive(
+    setLedgerCalls(
         call("step-1", "n1", 1),
         call("step-1", "n2", 2),
         call("step-2", "n2", 3),
@@ -67,7 +70,7 @@ class ReconciliationTest {
 
   @Test
   void lateCallsFromFormerOwnersAreCountedButAllowed() {
-    arrive(
+    setLedgerCalls(
         call("step-1", "n3", 3),
         call("step-2", "n3", 3),
         call("step-1", "n1", 1),
@@ -79,13 +82,13 @@ class ReconciliationTest {
 
   @Test
   void twoNodesWithOneTokenAreDetected() {
-    arrive(call("step-1", "n1", 7), call("step-2", "n2", 7), call("once", "n2", 8));
+    setLedgerCalls(call("step-1", "n1", 7), call("step-2", "n2", 7), call("once", "n2", 8));
     assertFault(ANSWER, "the nodes [n1, n2] ran its effects with the same fencing token, 7");
   }
 
   @Test
   void aFormerOwnerThatStartsTheNextStepIsDetected() {
-    arrive(
+    setLedgerCalls(
         call("step-1", "n1", 1),
         call("step-1", "n2", 2),
         call("step-2", "n2", 2),
@@ -96,13 +99,13 @@ class ReconciliationTest {
 
   @Test
   void aDecreasingFencingTokenOnOneNodeIsDetected() {
-    arrive(call("step-1", "n1", 2), call("step-2", "n1", 2), call("once", "n1", 1));
+    setLedgerCalls(call("step-1", "n1", 2), call("step-2", "n1", 2), call("once", "n1", 1));
     assertFault(ANSWER, "token fell from step-2 (on n1, token 2) to once (on n1, token 1)");
   }
 
   @Test
   void consecutiveStepsThatOverlapOnTwoNodesAreDetected() {
-    arrive(call("step-2", "n2", 2), call("step-1", "n1", 1), call("once", "n2", 2));
+    setLedgerCalls(call("step-2", "n2", 2), call("step-1", "n1", 1), call("once", "n2", 2));
     assertFault(ANSWER, "step-2 (on n2, token 2) arrived before step-1 (on n1, token 1)");
   }
 
@@ -112,7 +115,7 @@ class ReconciliationTest {
         ledger.stream()
             .map(call -> new ServiceCall("v", call.step(), 1, call.step(), 1, "n2"))
             .toList();
-    arrive(call("step-1", "n1", 1), call("step-2", "n1", 5), call("once", "n1", 5));
+    setLedgerCalls(call("step-1", "n1", 1), call("step-2", "n1", 5), call("once", "n1", 5));
     ledger.addAll(others);
     List<ClientReport> reports =
         List.of(

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Runs a short sale end to end. Use {@code ./raftoral sale} for longer ones. */
+/** Runs a short {@link Sale} chaos test end to end. Use {@code ./raftoral sale} for longer ones. */
 @Order(3)
 class SaleCommandTest {
   private final StringWriter out = new StringWriter();

@@ -12,7 +12,9 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Runs a short storm end to end. Use {@code ./raftoral storm} for longer ones. */
+/**
+ * Runs a short {@link Storm} chaos test end to end. Use {@code ./raftoral storm} for longer ones.
+ */
 @Order(3)
 class StormCommandTest {
   private final StringWriter out = new StringWriter();

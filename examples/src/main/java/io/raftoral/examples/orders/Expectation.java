@@ -8,8 +8,8 @@ import java.util.TreeMap;
  * The expected outcome of an order, which the demo compares with the actual one.
  *
  * @param status the final status
- * @param calls the number of effective calls per side effect; absent for those that must not be
- *     called
+ * @param calls the number of effective calls (those with distinct idempotency keys) per side
+ *     effect; absent for those that must not be called
  * @param checkpoints the number of checkpoints, including the start and the end
  */
 public record Expectation(OrderStatus status, Map<String, Integer> calls, int checkpoints) {
@@ -36,11 +36,12 @@ public record Expectation(OrderStatus status, Map<String, Integer> calls, int ch
 
   private static int checkpoints(Order order, int charges, boolean paid) {
     int startAndEnd = 2;
-    int reserved = 2; // the effect and the status
-    int waited = order.waitMs() > 0 ? SLEEP_CHECKPOINTS : 0;
-    int charged = charges + (charges - 1) * SLEEP_CHECKPOINTS;
-    int settled = paid ? 3 : 2; // status, effect, status; or effect, status
-    return startAndEnd + reserved + waited + charged + settled;
+    int reservation = 2; // the effect and the status
+    int waiting = order.waitMs() > 0 ? SLEEP_CHECKPOINTS : 0;
+    int payment = charges + (charges - 1) * SLEEP_CHECKPOINTS;
+    // A paid order records PAID, the shipment and SHIPPED; any other, the release and CANCELLED.
+    int settlement = paid ? 3 : 2;
+    return startAndEnd + reservation + waiting + payment + settlement;
   }
 
   /** Returns the expected number of effective calls of {@code effect}. */

@@ -44,13 +44,13 @@ public record Order(
    * @throws IllegalArgumentException naming the field that is out of its range
    */
   public Order {
-    text("id", id);
-    text("customer", customer);
-    text("item", item);
-    range("quantity", quantity, 1, MAX_QUANTITY);
-    range("amountCents", amountCents, 1, MAX_AMOUNT_CENTS);
-    range("declines", declines, 0, MAX_DECLINES);
-    range("waitMs", waitMs, 0, MAX_WAIT_MS);
+    checkText("id", id);
+    checkText("customer", customer);
+    checkText("item", item);
+    checkRange("quantity", quantity, 1, MAX_QUANTITY);
+    checkRange("amountCents", amountCents, 1, MAX_AMOUNT_CENTS);
+    checkRange("declines", declines, 0, MAX_DECLINES);
+    checkRange("waitMs", waitMs, 0, MAX_WAIT_MS);
   }
 
   /** Applies the defaults of optional JSON fields. */
@@ -99,7 +99,7 @@ public record Order(
 
   // Deserialized JSON can contain null for a non-null field.
   @SuppressWarnings("ConstantValue")
-  private static void text(String field, @Nullable String value) {
+  private static void checkText(String field, @Nullable String value) {
     if (value == null || value.isBlank()) {
       throw new IllegalArgumentException(
           field + " must not be " + (value == null ? "missing" : "empty"));
@@ -111,7 +111,7 @@ public record Order(
     }
   }
 
-  private static void range(String field, long value, long from, long to) {
+  private static void checkRange(String field, long value, long from, long to) {
     if (value < from || value > to) {
       throw new IllegalArgumentException(
           field + " must be " + from + " to " + to + ", but is " + value);

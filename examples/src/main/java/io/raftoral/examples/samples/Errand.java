@@ -13,8 +13,8 @@ import java.util.List;
 
 /**
  * Exercises the operations that a node failure can affect: repeatable and at-most-once side
- * effects, checkpoints, timers and signals. The storm runs thousands of these, and compares their
- * results with the ledger.
+ * effects, checkpoints, timers and signals. The {@code raftoral storm} chaos test runs thousands of
+ * these, and compares their results with the side effects that the {@link Ledger} recorded.
  */
 public final class Errand {
   /** The name under which the workflow is registered. */

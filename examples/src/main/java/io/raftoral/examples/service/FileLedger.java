@@ -19,7 +19,10 @@ public final class FileLedger implements Ledger {
 
   private final Path path;
 
-  /** Not a channel, which an interrupt of one writer would close for all. */
+  /**
+   * A stream instead of a channel, because interrupting one writer would close a channel for all
+   * writers.
+   */
   private @Nullable FileOutputStream file;
 
   private boolean closed;
@@ -33,10 +36,10 @@ public final class FileLedger implements Ledger {
   public synchronized void record(ServiceCall call) throws IOException {
     byte[] line =
         (JsonMapper.shared().writeValueAsString(call) + "\n").getBytes(StandardCharsets.UTF_8);
-    opened().write(line);
+    ensureOpen().write(line);
   }
 
-  private FileOutputStream opened() throws IOException {
+  private FileOutputStream ensureOpen() throws IOException {
     if (closed) {
       throw new IOException("ledger " + path + " is closed");
     }

@@ -24,7 +24,7 @@ public final class HttpLedger implements Ledger {
   static final String CALL_HEADER = "Raftoral-Call";
 
   private static final int MAX_TRIES = 40;
-  private static final Duration BETWEEN_TRIES = Duration.ofMillis(250);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(250);
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
 
   private final URI url;
@@ -78,7 +78,7 @@ public final class HttpLedger implements Ledger {
       if (attempt == 1) {
         LOG.warn("{}: {}; retrying", url, problem);
       }
-      Thread.sleep(BETWEEN_TRIES);
+      Thread.sleep(RETRY_DELAY);
     }
     throw new IOException(url + ": " + problem + ", " + MAX_TRIES + " times");
   }

@@ -23,7 +23,7 @@ public final class LedgerServer implements AutoCloseable {
   private final HttpServer server;
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
   private final ConcurrentLinkedQueue<ServiceCall> calls = new ConcurrentLinkedQueue<>();
-  private final Set<String> known = ConcurrentHashMap.newKeySet();
+  private final Set<String> seenCallIds = ConcurrentHashMap.newKeySet();
 
   private LedgerServer(HttpServer server) {
     this.server = server;
@@ -43,7 +43,7 @@ public final class LedgerServer implements AutoCloseable {
   private void write(HttpExchange exchange) throws IOException {
     ServiceCall call = JsonMapper.shared().readValue(exchange.getRequestBody(), ServiceCall.class);
     String id = exchange.getRequestHeaders().getFirst(HttpLedger.CALL_HEADER);
-    if (id == null || known.add(id)) {
+    if (id == null || seenCallIds.add(id)) {
       calls.add(call);
     }
     exchange.sendResponseHeaders(204, -1);

@@ -61,13 +61,13 @@ class RawNodeExampleTest {
         Stream.of(1L, 2L, 3L)
             .map(id -> new MemoryNode(id, List.of(1L, 2L, 3L), network::add, line -> {}))
             .toList();
-    MemoryNode old = nodes.get(0);
+    MemoryNode oldLeader = nodes.get(0);
     MemoryNode successor = nodes.get(1);
-    old.raft.campaign();
+    oldLeader.raft.campaign();
     exchange(network, nodes);
 
-    CompletableFuture<Long> lost = old.propose("lost");
-    exchange(network, List.of(old));
+    CompletableFuture<Long> lost = oldLeader.propose("lost");
+    exchange(network, List.of(oldLeader));
     nodes.get(2).raft.forgetLeader(); // or it would refuse its vote for an election timeout
     successor.raft.campaign();
     exchange(network, nodes.subList(1, 3));

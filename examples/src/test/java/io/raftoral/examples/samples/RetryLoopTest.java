@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
 class RetryLoopTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @TempDir private Path directory;
   private final List<Integer> retries = new CopyOnWriteArrayList<>();
@@ -33,7 +33,7 @@ class RetryLoopTest {
           node.client()
               .start(answeringAfter(2), "weather", new RetryLoop.Request("http://api", 2, 5, 5));
 
-      assertThat(run.result(PATIENCE)).isEqualTo(new RetryLoop.Answer("sunny", 2));
+      assertThat(run.result(TIMEOUT)).isEqualTo(new RetryLoop.Answer("sunny", 2));
       assertThat(retries).containsExactly(0, 1, 2);
       assertThat(run.describe().variables())
           .containsEntry("retry_count", "2")
@@ -51,7 +51,7 @@ class RetryLoopTest {
               .start(
                   answeringAfter(100), "weather", new RetryLoop.Request("http://api", 100, 2, 1));
 
-      assertThat(run.result(PATIENCE)).isEqualTo(new RetryLoop.Answer(null, 3));
+      assertThat(run.result(TIMEOUT)).isEqualTo(new RetryLoop.Answer(null, 3));
       assertThat(retries).containsExactly(0, 1, 2);
     }
   }
@@ -62,11 +62,11 @@ class RetryLoopTest {
     RetryLoop.Request request = new RetryLoop.Request("http://api", 3, 5, 300);
     try (RaftoralNode node = start(type)) {
       node.client().start(type, "weather", request);
-      Awaitility.await().atMost(PATIENCE).until(() -> retries.size() == 2);
+      Awaitility.await().atMost(TIMEOUT).until(() -> retries.size() == 2);
       node.kill();
     }
     try (RaftoralNode node = start(type)) {
-      assertThat(node.client().handle("weather", RetryLoop.Answer.class).result(PATIENCE))
+      assertThat(node.client().handle("weather", RetryLoop.Answer.class).result(TIMEOUT))
           .isEqualTo(new RetryLoop.Answer("sunny", 3));
     }
 

@@ -30,7 +30,7 @@ public final class AnswerStream {
   private static final JsonMapper JSON = JsonMapper.shared();
 
   /** The polling interval, which is about how often a node replicates streamed text. */
-  private static final Duration PAUSE = Duration.ofMillis(100);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
   private final RaftoralClient client;
   private final String id;
@@ -45,7 +45,7 @@ public final class AnswerStream {
   /** The ID of the call being streamed; empty if there is none. */
   private String call = "";
 
-  private final StringBuilder heard = new StringBuilder();
+  private final StringBuilder emittedText = new StringBuilder();
   private boolean ended;
 
   private AnswerStream(RaftoralClient client, String id) {
@@ -82,9 +82,9 @@ public final class AnswerStream {
   private boolean next(Consumer<? super AnswerPart> action) {
     try {
       while (parts.isEmpty() && !ended) {
-        look();
+        poll();
         if (parts.isEmpty() && !ended) {
-          Thread.sleep(PAUSE);
+          Thread.sleep(POLL_INTERVAL);
         }
       }
     } catch (InterruptedException stopped) {
@@ -99,12 +99,12 @@ public final class AnswerStream {
     return true;
   }
 
-  private void look() {
+  private void poll() {
     RunDescription newest;
     try {
       newest = client.describe(id);
       if (run != 0 && run != newest.summary().run()) {
-        recorded(client.describe(id, run));
+        emitRecordedResponses(client.describe(id, run));
         lastPosition = 0;
       }
     } catch (RefusedException refused) {
@@ -114,12 +114,12 @@ public final class AnswerStream {
       throw refused;
     }
     run = newest.summary().run();
-    recorded(newest);
+    emitRecordedResponses(newest);
     ended = newest.summary().endedAt() != null;
-    for (RunActivity doing : newest.activities()) {
-      JsonNode part = doing.reported() == null ? null : read(doing.reported());
-      if (doing.branch().isEmpty()
-          && doing.name().equals(ModelCalls.EFFECT)
+    for (RunActivity activity : newest.activities()) {
+      JsonNode part = activity.reported() == null ? null : read(activity.reported());
+      if (activity.branch().isEmpty()
+          && activity.name().equals(ModelCalls.EFFECT)
           && part != null
           && part.has("call")) {
         onProgress(
@@ -130,17 +130,20 @@ public final class AnswerStream {
     }
   }
 
-  private void recorded(RunDescription of) {
-    for (RunDescription.Checkpoint each : of.journal()) {
+  private void emitRecordedResponses(RunDescription description) {
+    for (RunDescription.Checkpoint each : description.journal()) {
       if (each.position() > lastPosition
           && each.kind().equals("effect")
           && each.name().equals(ModelCalls.EFFECT)) {
         // Skip failures, which are not JSON. They are retried or thrown to the workflow.
         if (each.value().startsWith("{")) {
           JsonNode answer = read(each.value());
-          answered(answer == null ? whole(of.summary().run(), each.position()) : answer);
+          emitCompleteResponse(
+              answer == null
+                  ? fetchFullResponse(description.summary().run(), each.position())
+                  : answer);
         } else if (each.value().startsWith("\"")) {
-          answeredByReference(each.value());
+          emitReferencedResponse(each.value());
         }
         lastPosition = each.position();
       }
@@ -151,30 +154,30 @@ public final class AnswerStream {
    * Emits more of a streaming response. After a gap, the rest is emitted when the response is
    * recorded.
    */
-  private void onProgress(String now, int from, String text) {
-    begin(now);
-    int known = heard.length() - from;
-    if (known >= 0 && known < text.length()) {
-      say(text.substring(known));
+  private void onProgress(String callId, int from, String text) {
+    switchToCall(callId);
+    int alreadyEmitted = emittedText.length() - from;
+    if (alreadyEmitted >= 0 && alreadyEmitted < text.length()) {
+      emitText(text.substring(alreadyEmitted));
     }
   }
 
-  private void begin(String now) {
-    if (!now.equals(call)) {
-      if (!heard.isEmpty()) {
+  private void switchToCall(String callId) {
+    if (!callId.equals(call)) {
+      if (!emittedText.isEmpty()) {
         parts.add(AnswerPart.ANEW);
-        heard.setLength(0);
+        emittedText.setLength(0);
       }
-      call = now;
+      call = callId;
     }
   }
 
-  private void say(String text) {
-    heard.append(text);
+  private void emitText(String text) {
+    emittedText.append(text);
     parts.add(AnswerPart.text(text));
   }
 
-  private void answered(@Nullable JsonNode answer) {
+  private void emitCompleteResponse(@Nullable JsonNode answer) {
     if (answer == null || !answer.has("messages")) {
       return;
     }
@@ -184,22 +187,22 @@ public final class AnswerStream {
             .valueStream()
             .map(each -> each.path("text").asString(""))
             .collect(Collectors.joining());
-    if (!text.startsWith(heard.toString())) {
-      begin("");
+    if (!text.startsWith(emittedText.toString())) {
+      switchToCall("");
     }
-    if (text.length() > heard.length()) {
-      say(text.substring(heard.length()));
+    if (text.length() > emittedText.length()) {
+      emitText(text.substring(emittedText.length()));
     }
     if (!text.isEmpty()) {
       parts.add(AnswerPart.END);
     }
-    heard.setLength(0);
+    emittedText.setLength(0);
     call = "";
   }
 
   /** Fetches a response that is too long for a run description. */
-  private @Nullable JsonNode whole(long of, long position) {
-    try (Stream<HistoryEntry> journal = client.history(id, of)) {
+  private @Nullable JsonNode fetchFullResponse(long runNumber, long position) {
+    try (Stream<HistoryEntry> journal = client.history(id, runNumber)) {
       return journal
           .filter(each -> each.branch().isEmpty() && each.position() == position)
           .findFirst()
@@ -208,19 +211,25 @@ public final class AnswerStream {
     }
   }
 
-  /** A description shows an answer in the payload store as its quoted reference. */
-  private void answeredByReference(String shown) {
-    byte[] reference = shown.replace("\"", "").getBytes(StandardCharsets.UTF_8);
+  /**
+   * Emits a response that is in the payload store, for which a run description contains only a
+   * quoted reference.
+   */
+  private void emitReferencedResponse(String quotedReference) {
+    byte[] reference = quotedReference.replace("\"", "").getBytes(StandardCharsets.UTF_8);
     if (ValueReference.is(reference)) {
-      Envelopes envelopes = client instanceof ProtocolClient own ? own.envelopes() : Envelopes.NONE;
-      answered(JSON.readTree(envelopes.open("a model response of " + id, reference)));
+      Envelopes envelopes =
+          client instanceof ProtocolClient protocolClient
+              ? protocolClient.envelopes()
+              : Envelopes.NONE;
+      emitCompleteResponse(JSON.readTree(envelopes.open("a model response of " + id, reference)));
     }
   }
 
   private static @Nullable JsonNode read(String json) {
     try {
       return json.startsWith("{") ? JSON.readTree(json) : null;
-    } catch (JacksonException cut) {
+    } catch (JacksonException truncated) {
       return null;
     }
   }

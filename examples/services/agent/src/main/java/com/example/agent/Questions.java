@@ -23,8 +23,8 @@ import reactor.core.scheduler.Schedulers;
 /** Starts one run per question ID. A repeated request finds the existing run. */
 @RestController
 class Questions {
-  /** A request does not wait for a human decision. */
-  private static final Duration PATIENCE = Duration.ofSeconds(2);
+  /** How long a request waits for the result. It is short, because an approval can take days. */
+  private static final Duration RESULT_TIMEOUT = Duration.ofSeconds(2);
 
   private final RaftoralClient client;
 
@@ -35,7 +35,7 @@ class Questions {
   @PutMapping("/questions/{id}")
   String ask(
       @PathVariable String id, @RequestParam String customer, @RequestParam String question) {
-    return client.start(SupportAgent::run, id, customer, question).result(PATIENCE);
+    return client.start(SupportAgent::run, id, customer, question).result(RESULT_TIMEOUT);
   }
 
   /** Streams the agent's response as server-sent events. */

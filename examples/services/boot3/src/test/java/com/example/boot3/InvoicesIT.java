@@ -17,7 +17,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the service as a process, with Spring Boot's libraries and with older ones. */
+/**
+ * Runs the {@link Invoices} service as a process, with Spring Boot's libraries and with older ones.
+ */
 class InvoicesIT {
   private static final String NEEDS_JACKSON =
       "com.fasterxml.jackson.core:jackson-annotations 2.21 or newer is required";

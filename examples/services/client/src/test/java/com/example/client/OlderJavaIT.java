@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the service on JDK 21, against a node on the test's own JDK. Skipped if no JDK 21 is
- * installed.
+ * Runs the {@link Approvals} service on JDK 21, against a node on the test's own JDK. Skipped if no
+ * JDK 21 is installed.
  */
 class OlderJavaIT {
   private static final String LAUNCHER =
@@ -89,10 +89,10 @@ class OlderJavaIT {
 
   @Test
   void featuresThatNeedANewerJavaReportIt() throws Exception {
-    String end =
+    String messageSuffix =
         " needs Java 25 or newer, but this is Java 21, which supports only remote clients: RaftoralClient.connect(…)";
 
-    Run told =
+    Run result =
         run(
             "java",
             "-Dstdout.encoding=UTF-8",
@@ -100,17 +100,17 @@ class OlderJavaIT {
             "target/classes:target/test-classes:target/test-lib/*",
             "com.example.client.TooOld");
 
-    assertThat(told.text.lines())
+    assertThat(result.text.lines())
         .containsExactly(
-            "a node" + end,
-            "running Approval" + end,
-            "a simulated cluster" + end,
+            "a node" + messageSuffix,
+            "running Approval" + messageSuffix,
+            "a simulated cluster" + messageSuffix,
             "in a workflow: false");
   }
 
   @Test
   void startingANodeOnJava21ReportsTheRequiredVersion() throws Exception {
-    Run told =
+    Run result =
         run(
             "java",
             "-Dstdout.encoding=UTF-8",
@@ -122,8 +122,8 @@ class OlderJavaIT {
             "--raftoral.peers.n1=127.0.0.1:0",
             "--raftoral.data-dir=target/data");
 
-    assertThat(told.code).isOne();
-    assertThat(told.text)
+    assertThat(result.code).isOne();
+    assertThat(result.text)
         .contains("Raftoral: a node needs Java 25 or newer, but this is Java 21")
         .doesNotContain("\tat ");
   }
@@ -150,9 +150,9 @@ class OlderJavaIT {
   private record Run(int code, String text) {}
 
   private static Run run(String... command) throws IOException, InterruptedException {
-    List<String> whole = new ArrayList<>(List.of(LAUNCHER));
-    whole.addAll(List.of(command));
-    Process process = new ProcessBuilder(whole).redirectErrorStream(true).start();
+    List<String> fullCommand = new ArrayList<>(List.of(LAUNCHER));
+    fullCommand.addAll(List.of(command));
+    Process process = new ProcessBuilder(fullCommand).redirectErrorStream(true).start();
     String text =
         new String(
             process.getInputStream().readAllBytes(), java.nio.charset.StandardCharsets.UTF_8);

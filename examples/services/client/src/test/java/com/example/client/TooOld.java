@@ -10,13 +10,13 @@ final class TooOld {
   private TooOld() {}
 
   public static void main(String[] args) {
-    say(() -> Raftoral.node("n1"));
-    say(() -> WorkflowType.of(Approval.class));
-    say(() -> SimulatedCluster.of(3));
+    printError(() -> Raftoral.node("n1"));
+    printError(() -> WorkflowType.of(Approval.class));
+    printError(() -> SimulatedCluster.of(3));
     System.out.println("in a workflow: " + Workflow.isRunning());
   }
 
-  private static void say(Runnable attempt) {
+  private static void printError(Runnable attempt) {
     try {
       attempt.run();
       System.out.println("nothing was said");

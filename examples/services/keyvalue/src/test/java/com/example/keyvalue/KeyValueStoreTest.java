@@ -22,7 +22,7 @@ import net.jqwik.api.Tuple;
 import net.jqwik.api.lifecycle.PerProperty;
 import net.jqwik.api.lifecycle.PropertyExecutionResult;
 
-/** The store on three simulated servers, under crashes and partitions. */
+/** Tests the key-value store on three simulated servers, under crashes and partitions. */
 class KeyValueStoreTest {
   @Provide
   Arbitrary<List<ServerStep>> steps() {
@@ -33,7 +33,8 @@ class KeyValueStoreTest {
             Tuple.of(10, Combinators.combine(server, command).as(ServerStep::submit)),
             Tuple.of(4, Combinators.combine(server, text("a", "b")).as(ServerStep::read)),
             Tuple.of(1, Combinators.combine(server, time).as(ServerStep::crash)),
-            Tuple.of(1, Combinators.combine(server.set().ofMaxSize(2), time).as(ServerStep::partition)),
+            Tuple.of(
+                1, Combinators.combine(server.set().ofMaxSize(2), time).as(ServerStep::partition)),
             Tuple.of(1, time.map(ServerStep::advance)))
         .list()
         .ofMaxSize(60)
@@ -49,7 +50,10 @@ class KeyValueStoreTest {
     ServerSimulation.of(KeyValueStore::new).seed(seed).run(steps).assertLinearizable();
   }
 
-  /** A common bug: restore does not clear the map, so a follower that catches up from a snapshot keeps deleted keys. */
+  /**
+   * A common bug: restore does not clear the map, so a follower that catches up from a snapshot
+   * keeps deleted keys.
+   */
   static final class FaultyStore extends KeyValueStore {
     @Override
     public void restore(InputStream in) throws IOException {

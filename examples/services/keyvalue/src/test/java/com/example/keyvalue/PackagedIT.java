@@ -16,12 +16,15 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The program as a process, on its runtime class path. */
+/** Runs the key-value server as a process, on its runtime class path. */
 class PackagedIT {
   @Test
   void needsNeitherTheWorkflowEngineNorItsClient() throws IOException {
     try (Stream<Path> jars = Files.list(Path.of("target/lib"))) {
-      assertFalse(jars.anyMatch(jar -> jar.getFileName().toString().matches("raftoral-(workflow|client).*|jackson.*")));
+      assertFalse(
+          jars.anyMatch(
+              jar ->
+                  jar.getFileName().toString().matches("raftoral-(workflow|client).*|jackson.*")));
     }
   }
 
@@ -33,7 +36,9 @@ class PackagedIT {
   @Test
   void runsOnJava21() throws Exception {
     Path launcher = Path.of(System.getProperty("raftoral.root", "."), ".ci", "java-21");
-    assumeTrue(Files.isExecutable(launcher) && new ProcessBuilder(launcher.toString(), "java", "-version").start().waitFor() == 0);
+    assumeTrue(
+        Files.isExecutable(launcher)
+            && new ProcessBuilder(launcher.toString(), "java", "-version").start().waitFor() == 0);
     putRestartAndGet(List.of(launcher.toString(), "java"));
   }
 
@@ -51,8 +56,13 @@ class PackagedIT {
     List<String> command = new ArrayList<>(java);
     command.addAll(
         List.of(
-            "--enable-native-access=ALL-UNNAMED", "-cp", "target/classes:target/lib/*", Main.class.getName(), "n1",
-            "n1=127.0.0.1:" + port, data.toString()));
+            "--enable-native-access=ALL-UNNAMED",
+            "-cp",
+            "target/classes:target/lib/*",
+            Main.class.getName(),
+            "n1",
+            "n1=127.0.0.1:" + port,
+            data.toString()));
     Path log = Files.createTempFile(Path.of("target"), "server", ".log");
     Process process = new ProcessBuilder(command).redirectError(log.toFile()).start();
     try (OutputStream stdin = process.getOutputStream()) {

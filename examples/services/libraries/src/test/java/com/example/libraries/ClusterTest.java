@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs real nodes with the library versions that a host service supplies. */
 class ClusterTest {
   /** The fixtures of release 0.1.0; see {@code io.raftoral.compatibility} in the CLI's tests. */
-  private static final Path KEPT =
+  private static final Path FIXTURES =
       Path.of(System.getProperty("raftoral.root"), "cli/src/test/resources/compatibility/0.1.0");
 
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
@@ -110,7 +110,7 @@ class ClusterTest {
   void runsOfTheFirstReleaseFinishWithTheSameResults(@TempDir Path directory) throws Exception {
     try (URLClassLoader program =
         new URLClassLoader(
-            new URL[] {KEPT.resolve("program.jar").toUri().toURL()},
+            new URL[] {FIXTURES.resolve("program.jar").toUri().toURL()},
             ClusterTest.class.getClassLoader())) {
       NodeBuilder node =
           (NodeBuilder)
@@ -118,14 +118,14 @@ class ClusterTest {
                   .loadClass("shop.Shop")
                   .getMethod("node", String.class, String.class, String.class, Path.class)
                   .invoke(null, "n1", "127.0.0.1:0", "n1=127.0.0.1:0", directory);
-      node.restore(KEPT.resolve("state.backup"));
+      node.restore(FIXTURES.resolve("state.backup"));
       try (RaftoralNode started = node.start()) {
-        Object ends =
+        Object outcomes =
             program
                 .loadClass("shop.Fixture")
                 .getMethod("ends", RaftoralClient.class)
                 .invoke(null, started.client());
-        assertEquals(Files.readAllLines(KEPT.resolve("ends.txt")), ends);
+        assertEquals(Files.readAllLines(FIXTURES.resolve("ends.txt")), outcomes);
       }
     }
   }

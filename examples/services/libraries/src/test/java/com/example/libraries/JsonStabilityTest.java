@@ -18,23 +18,23 @@ import org.junit.jupiter.api.Test;
  * values, never to change existing ones.
  */
 class JsonStabilityTest {
-  private static final Path SPELLED = Path.of("src/test/resources/spelled.txt");
+  private static final Path EXPECTED_JSON = Path.of("src/test/resources/spelled.txt");
 
   @Test
   void everyReleaseOfJacksonWritesTheSameBytes() throws IOException {
     List<String> lines = new ArrayList<>();
     for (Values.Value each : Values.all()) {
-      lines.add(each.name() + " in format 1: " + spelled(Payloads.of(1), each));
-      lines.add(each.name() + " in format 2: " + spelled(Payloads.of(2), each));
-      lines.add(each.name() + " in requests: " + spelled(Payloads.ofRequests(), each));
+      lines.add(each.name() + " in format 1: " + serialize(Payloads.of(1), each));
+      lines.add(each.name() + " in format 2: " + serialize(Payloads.of(2), each));
+      lines.add(each.name() + " in requests: " + serialize(Payloads.ofRequests(), each));
     }
     if (System.getProperty("spelling", "").equals("write")) {
-      Files.write(SPELLED, lines);
+      Files.write(EXPECTED_JSON, lines);
     }
-    assertEquals(Files.readString(SPELLED), String.join("\n", lines) + "\n");
+    assertEquals(Files.readString(EXPECTED_JSON), String.join("\n", lines) + "\n");
   }
 
-  private static String spelled(Payloads payloads, Values.Value each) {
+  private static String serialize(Payloads payloads, Values.Value each) {
     try {
       return new String(
           payloads.encodeStable("value", each.type(), each.value()), StandardCharsets.UTF_8);

@@ -20,8 +20,8 @@ import java.util.jar.JarFile;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks linkage statically, so that untested code cannot fail in production with a {@link
- * NoSuchMethodError}.
+ * Checks that every library class and member that Raftoral's jars refer to exists on the class
+ * path, so that untested code cannot fail in production with a {@link NoSuchMethodError}.
  */
 class LinkTest {
   private static final Set<String> COMPILE_TIME_ONLY =
@@ -49,7 +49,7 @@ class LinkTest {
     assertEquals(Set.of(), missing);
   }
 
-  private static void check(PoolEntry entry, String user, Set<String> missing) {
+  private static void check(PoolEntry entry, String referencingClass, Set<String> missing) {
     String owner =
         entry instanceof MemberRefEntry member
             ? member.owner().asInternalName()
@@ -67,24 +67,24 @@ class LinkTest {
     try {
       Class<?> type =
           Class.forName(owner.replace('/', '.'), false, LinkTest.class.getClassLoader());
-      if (entry instanceof MemberRefEntry member && !has(type, member)) {
+      if (entry instanceof MemberRefEntry member && !hasMember(type, member)) {
         missing.add(
             owner
                 + "."
                 + member.name().stringValue()
                 + member.type().stringValue()
                 + " for "
-                + user);
+                + referencingClass);
       }
     } catch (ClassNotFoundException e) {
-      missing.add(owner + " for " + user);
+      missing.add(owner + " for " + referencingClass);
     }
   }
 
-  private static boolean has(Class<?> type, MemberRefEntry member) {
+  private static boolean hasMember(Class<?> type, MemberRefEntry member) {
     String name = member.name().stringValue();
     String descriptor = member.type().stringValue();
-    boolean here =
+    boolean isDeclared =
         member instanceof FieldRefEntry
             ? Arrays.stream(type.getDeclaredFields())
                 .anyMatch(
@@ -101,10 +101,10 @@ class LinkTest {
                             each.getName().equals(name)
                                 && descriptor(each.getReturnType(), each.getParameterTypes())
                                     .equals(descriptor));
-    return here
-        || type.getSuperclass() != null && has(type.getSuperclass(), member)
-        || type.isInterface() && type.getInterfaces().length == 0 && has(Object.class, member)
-        || Arrays.stream(type.getInterfaces()).anyMatch(each -> has(each, member));
+    return isDeclared
+        || type.getSuperclass() != null && hasMember(type.getSuperclass(), member)
+        || type.isInterface() && type.getInterfaces().length == 0 && hasMember(Object.class, member)
+        || Arrays.stream(type.getInterfaces()).anyMatch(each -> hasMember(each, member));
   }
 
   private static String descriptor(Class<?> returned, Class<?>[] parameters) {

@@ -15,7 +15,10 @@ import java.util.Arrays;
 import java.util.Objects;
 import org.rocksdb.RocksDB;
 
-/** Runs one node or server and prints its results: {@code Service DIRECTORY KIND ID...}. */
+/**
+ * Runs one node or server and prints its results: {@code Service DIRECTORY KIND ID...}. The kind is
+ * {@code server} for a Raft server, or else the log store type of a workflow node.
+ */
 public final class Service {
   private Service() {}
 
@@ -32,7 +35,10 @@ public final class Service {
     }
   }
 
-  /** Needs the module jdk.unsupported, because deserialization would run its code. */
+  /**
+   * An exception that can be restored only with the module jdk.unsupported, because deserialization
+   * would run its {@code readObject} method.
+   */
   static final class CustomDeclined extends Declined {
     CustomDeclined(String message) {
       super(message);

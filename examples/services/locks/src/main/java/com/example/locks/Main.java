@@ -42,8 +42,8 @@ public final class Main {
   }
 
   /**
-   * Retries with the same request ID: a second {@code acquire} would find the lock held, and never
-   * learn its token.
+   * Retries with the same request ID. With a new ID, a second {@code acquire} would find the lock
+   * held, and never learn its token.
    */
   private static String execute(RaftServer server, String line) {
     String requestId = UUID.randomUUID().toString();

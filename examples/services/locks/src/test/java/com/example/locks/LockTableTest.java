@@ -21,7 +21,7 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.RandomDistribution;
 import net.jqwik.api.Tuple;
 
-/** The lock table on its own, and on three simulated servers. */
+/** Tests the lock table on its own, and on three simulated servers. */
 class LockTableTest {
   private final LockTable table = new LockTable();
   private long sequence;

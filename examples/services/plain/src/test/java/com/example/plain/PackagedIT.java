@@ -32,22 +32,22 @@ class PackagedIT {
             "com.example.plain/com.example.plain.Main"));
   }
 
-  private String greeting(String... how) throws Exception {
+  private String greeting(String... launchOptions) throws Exception {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"));
-    command.addAll(List.of(how));
+    command.addAll(List.of(launchOptions));
     command.addAll(List.of(directory.resolve("data").toString(), "world"));
-    Path said = directory.resolve("said.txt");
-    Path complained = directory.resolve("complained.txt");
+    Path stdout = directory.resolve("said.txt");
+    Path stderr = directory.resolve("complained.txt");
     int code =
         new ProcessBuilder(command)
-            .redirectOutput(said.toFile())
-            .redirectError(complained.toFile())
+            .redirectOutput(stdout.toFile())
+            .redirectError(stderr.toFile())
             .start()
             .waitFor();
-    assertEquals(0, code, () -> read(complained));
-    return read(said).strip();
+    assertEquals(0, code, () -> read(stderr));
+    return read(stdout).strip();
   }
 
   private static String read(Path file) {

@@ -80,12 +80,12 @@ class ChartIT {
             .PUT(HttpRequest.BodyPublishers.noBody())
             .build(),
         HttpResponse.BodyHandlers.discarding());
-    await().atMost(Instance.PATIENCE).until(this::demand, tasks -> tasks == 1);
+    await().atMost(Instance.TIMEOUT).until(this::demand, tasks -> tasks == 1);
     assertThat(shop.send(http, "GET", "/orders/o-1").body()).isEqualTo("PAID");
 
     assertProbesPass(start("Deployment", "shop-workers-a"));
     assertThat(shop.send(http, "PUT", order).body()).endsWith(" L-o-1");
-    await().atMost(Instance.PATIENCE).until(this::demand, tasks -> tasks == 0);
+    await().atMost(Instance.TIMEOUT).until(this::demand, tasks -> tasks == 0);
     assertThat(directory.resolve("shop-0")).as("the volume").isNotEmptyDirectory();
   }
 
@@ -129,7 +129,7 @@ class ChartIT {
             value.replace(
                 "shop-" + i + "." + domain + ".orders.svc:7101", "127.0.0.1:" + nodePorts.get(i));
       }
-      assertThat(value).as("an address that is no node's").doesNotContain(":7101");
+      assertThat(value).as("every node address is mapped to a local port").doesNotContain(":7101");
       environment.put(
           variable.path("name").stringValue(),
           value.equals("/data") ? directory.resolve(pod).toString() : value);

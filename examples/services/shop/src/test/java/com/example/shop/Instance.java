@@ -24,7 +24,7 @@ import org.awaitility.core.TerminalFailureException;
 record Instance(int port, Process process, Path log) {
   private static final String JAVA =
       Path.of(System.getProperty("java.home"), "bin", "java").toString();
-  static final Duration PATIENCE = Duration.ofMinutes(2);
+  static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   /** Starts a JVM in {@code directory}, with its output redirected to {@code log}. */
   static Process java(Path directory, Path log, List<String> arguments) throws IOException {
@@ -85,9 +85,9 @@ record Instance(int port, Process process, Path log) {
   void awaitReady(HttpClient http) throws IOException {
     try {
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .failFast(() -> !process.isAlive())
-          .ignoreExceptionsInstanceOf(IOException.class) // It has not opened its port.
+          .ignoreExceptionsInstanceOf(IOException.class) // The port is not open yet.
           .until(() -> send(http, "GET", "/actuator/health/readiness").statusCode() == 200);
     } catch (ConditionTimeoutException | TerminalFailureException e) {
       throw new AssertionError("the service is not ready, and said: " + Files.readString(log), e);

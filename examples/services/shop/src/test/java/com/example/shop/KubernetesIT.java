@@ -30,7 +30,7 @@ class KubernetesIT {
     List<JsonNode> objects = objects();
     Map<String, JsonNode> templates = new LinkedHashMap<>();
     for (String kind : List.of("StatefulSet", "Deployment")) {
-      JsonNode pods = only(objects, kind);
+      JsonNode pods = singleOfKind(objects, kind);
       JsonNode labels = pods.at("/spec/template/metadata/labels");
       assertThat(labels.properties())
           .as(kind)
@@ -50,10 +50,12 @@ class KubernetesIT {
             .anyMatch(labels -> labels.properties().containsAll(selector.properties()));
       }
     }
-    JsonNode nodes = only(objects, "StatefulSet");
-    JsonNode scaled = only(objects, "HorizontalPodAutoscaler").at("/spec/scaleTargetRef");
-    assertThat(scaled.path("kind").stringValue()).isEqualTo("Deployment");
-    assertThat(scaled.path("name")).isEqualTo(only(objects, "Deployment").at("/metadata/name"));
+    JsonNode nodes = singleOfKind(objects, "StatefulSet");
+    JsonNode scaleTarget =
+        singleOfKind(objects, "HorizontalPodAutoscaler").at("/spec/scaleTargetRef");
+    assertThat(scaleTarget.path("kind").stringValue()).isEqualTo("Deployment");
+    assertThat(scaleTarget.path("name"))
+        .isEqualTo(singleOfKind(objects, "Deployment").at("/metadata/name"));
     assertThat(objects)
         .anyMatch(each -> each.at("/metadata/name").equals(nodes.at("/spec/serviceName")));
   }
@@ -61,33 +63,33 @@ class KubernetesIT {
   @Test
   void podsWithTheEnvironmentOfTheManifestFormAClusterAndAnswerItsProbes() throws Exception {
     List<JsonNode> objects = objects();
-    JsonNode pods = only(objects, "StatefulSet");
+    JsonNode pods = singleOfKind(objects, "StatefulSet");
     JsonNode container = pods.at("/spec/template/spec/containers/0");
     int count = pods.at("/spec/replicas").intValue();
     List<Integer> ports = Instance.freePorts(2 * count + 1);
     int majority = count / 2 + 1;
-    List<Instance> started = new ArrayList<>();
+    List<Instance> instances = new ArrayList<>();
     try (HttpClient http = HttpClient.newHttpClient()) {
       for (int i = 0; i < majority; i++) {
         Map<String, String> environment =
             environment(container.path("env"), "shop-" + i, ports.subList(count, 2 * count));
-        started.add(Instance.start(PackagedIT.JAR, directory, ports.get(i), environment));
+        instances.add(Instance.start(PackagedIT.JAR, directory, ports.get(i), environment));
       }
-      for (Instance pod : started) {
+      for (Instance pod : instances) {
         assertProbes(http, pod, container);
       }
-      assertThat(started.getLast().send(http, "PUT", "/orders/o-1?cents=4200").body())
+      assertThat(instances.getLast().send(http, "PUT", "/orders/o-1?cents=4200").body())
           .endsWith(" L-o-1");
 
-      JsonNode client = only(objects, "Deployment").at("/spec/template/spec/containers/0");
+      JsonNode client = singleOfKind(objects, "Deployment").at("/spec/template/spec/containers/0");
       Map<String, String> environment =
           environment(client.path("env"), "shop-0", ports.subList(count, 2 * count));
-      started.add(Instance.start(PackagedIT.JAR, directory, ports.getLast(), environment));
-      assertProbes(http, started.getLast(), client);
-      assertThat(started.getLast().send(http, "GET", "/orders/o-1").body()).isEqualTo("SHIPPED");
+      instances.add(Instance.start(PackagedIT.JAR, directory, ports.getLast(), environment));
+      assertProbes(http, instances.getLast(), client);
+      assertThat(instances.getLast().send(http, "GET", "/orders/o-1").body()).isEqualTo("SHIPPED");
       assertThat(directory.resolve("shop-0")).as("the volume").isNotEmptyDirectory();
     } finally {
-      for (Instance pod : started) {
+      for (Instance pod : instances) {
         pod.stop();
       }
     }
@@ -102,7 +104,7 @@ class KubernetesIT {
     }
   }
 
-  private static JsonNode only(List<JsonNode> objects, String kind) {
+  private static JsonNode singleOfKind(List<JsonNode> objects, String kind) {
     List<JsonNode> found =
         objects.stream().filter(each -> each.path("kind").stringValue().equals(kind)).toList();
     assertThat(found).as(kind).hasSize(1);
@@ -125,9 +127,9 @@ class KubernetesIT {
   private Map<String, String> environment(JsonNode declared, String pod, List<Integer> ports) {
     Map<String, String> environment = new LinkedHashMap<>();
     for (JsonNode variable : declared) {
-      boolean name =
+      boolean isPodName =
           variable.at("/valueFrom/fieldRef/fieldPath").stringValue("").equals("metadata.name");
-      String value = name ? pod : variable.path("value").stringValue();
+      String value = isPodName ? pod : variable.path("value").stringValue();
       for (int i = 0; i < ports.size(); i++) {
         value = value.replace("shop-" + i + ".shop-nodes:7101", "127.0.0.1:" + ports.get(i));
       }

@@ -34,10 +34,10 @@ class RollingRestartIT {
   @TempDir private Path directory;
 
   private final AtomicReferenceArray<Instance> instances = new AtomicReferenceArray<>(INSTANCES);
-  private final AtomicBoolean over = new AtomicBoolean();
-  private final Queue<Long> millis = new ConcurrentLinkedQueue<>();
+  private final AtomicBoolean finished = new AtomicBoolean();
+  private final Queue<Long> latenciesMs = new ConcurrentLinkedQueue<>();
 
-  /** A missing label would mean that a restart interrupted an at-most-once side effect. */
+  /** A missing shipping label would mean that a restart interrupted an at-most-once side effect. */
   @Test
   void everyOrderOfARollingRestartIsPaidAndShipped() throws Exception {
     List<Integer> ports = Instance.freePorts(2 * INSTANCES);
@@ -49,27 +49,27 @@ class RollingRestartIT {
       for (int i = 0; i < INSTANCES; i++) {
         instances.get(i).awaitReady(http);
       }
-      List<Future<Integer>> ordered = new ArrayList<>();
+      List<Future<Integer>> orderCounts = new ArrayList<>();
       for (int i = 0; i < CUSTOMERS; i++) {
         int customer = i;
-        ordered.add(customers.submit(() -> order(http, customer)));
+        orderCounts.add(customers.submit(() -> order(http, customer)));
       }
       for (int i = 0; i < INSTANCES; i++) {
         instances.get(i).stop();
         instances.set(i, start(i, ports));
         instances.get(i).awaitReady(http);
       }
-      over.set(true);
+      finished.set(true);
       int orders = 0;
-      for (Future<Integer> each : ordered) {
+      for (Future<Integer> each : orderCounts) {
         orders += each.get();
       }
       System.out.printf(
           "%d orders, the slowest took %d ms%n",
-          orders, millis.stream().mapToLong(Long::longValue).max().orElse(0));
+          orders, latenciesMs.stream().mapToLong(Long::longValue).max().orElse(0));
       assertThat(orders).isGreaterThan(CUSTOMERS);
     } finally {
-      over.set(true);
+      finished.set(true);
       for (int i = 0; i < INSTANCES; i++) {
         if (instances.get(i) != null) {
           instances.get(i).stop();
@@ -91,23 +91,23 @@ class RollingRestartIT {
   private int order(HttpClient http, int customer) {
     AtomicInteger instance = new AtomicInteger(customer);
     int orders = 0;
-    for (; !over.get(); orders++) {
+    for (; !finished.get(); orders++) {
       String id = customer + "-" + orders;
-      long begun = System.nanoTime();
+      long startNanos = System.nanoTime();
       HttpResponse<String> answer =
           await()
-              .atMost(Instance.PATIENCE)
+              .atMost(Instance.TIMEOUT)
               .pollInSameThread()
               .pollDelay(Duration.ZERO)
               .pollInterval(Duration.ofMillis(10))
-              .ignoreExceptionsInstanceOf(IOException.class) // It restarts.
+              .ignoreExceptionsInstanceOf(IOException.class) // The instance is restarting.
               .until(
                   () ->
                       instances
                           .get(instance.getAndIncrement() % INSTANCES)
                           .send(http, "PUT", "/orders/" + id + "?cents=1"),
                   response -> response.statusCode() != 503);
-      millis.add((System.nanoTime() - begun) / 1_000_000);
+      latenciesMs.add((System.nanoTime() - startNanos) / 1_000_000);
       assertThat(answer.body()).endsWith(" L-" + id);
     }
     return orders;

@@ -14,6 +14,7 @@ import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3AsyncClient;
 
+/** Checks that the AWS SDK of a host service still works with Raftoral on the class path. */
 class AwsTest {
   /** Every setting is explicit, so that the SDK consults neither files nor a metadata service. */
   @Test

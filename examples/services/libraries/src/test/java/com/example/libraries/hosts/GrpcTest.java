@@ -10,6 +10,7 @@ import io.grpc.protobuf.services.HealthStatusManager;
 import java.net.InetSocketAddress;
 import org.junit.jupiter.api.Test;
 
+/** Checks that gRPC in a host service still works with Raftoral on the class path. */
 class GrpcTest {
   @Test
   void theHostsServerAndClientStillWork() throws Exception {

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.RocksDB;
 
+/** Checks that a host service can run Kafka Streams and a node, which both use RocksDB. */
 class KafkaStreamsTest {
   /** The test driver needs no broker, but uses real RocksDB stores. */
   @Test

@@ -6,6 +6,10 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import io.micronaut.json.JsonMapper;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Checks that Micronaut's JSON mapper works with the jackson-annotations version that Raftoral
+ * needs.
+ */
 class MicronautTest {
   record Order(@JsonProperty("order_id") int id) {}
 

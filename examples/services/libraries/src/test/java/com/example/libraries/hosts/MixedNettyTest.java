@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/** Checks the error that a service gets if its Netty modules have incompatible versions. */
 class MixedNettyTest {
   @Test
   void theConsoleRefusesToStartAndNamesTheFix(@TempDir Path directory) {

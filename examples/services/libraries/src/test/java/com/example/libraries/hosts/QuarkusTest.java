@@ -10,6 +10,7 @@ import java.net.URI;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/** Checks that Vert.x, the HTTP server of Quarkus, still works with Raftoral on the class path. */
 class QuarkusTest {
   @Test
   void theHostsHttpServerStillWorks() throws Exception {

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs a service as a process, with one jar replaced or on a minimal JDK. */
+/** Runs {@link Service} as a process, with another version of one library or on a minimal JDK. */
 class RuntimesTest {
   private static final Path JDK = Path.of(System.getProperty("java.home"));
 
@@ -41,7 +41,9 @@ class RuntimesTest {
     assertContains(run(JDK, "protobuf-java-4.28.2", "server", "x"), "snapshot of x");
   }
 
-  /** As when a service adds Kafka Streams, and later removes it. */
+  /**
+   * The RocksDB version changes like this when a service adds Kafka Streams, and later removes it.
+   */
   @ParameterizedTest
   @ValueSource(strings = {"SEGMENTS", "ROCKSDB"})
   void dataSurvivesARocksDbDowngradeAndUpgrade(String logStore) throws Exception {
@@ -58,7 +60,7 @@ class RuntimesTest {
   @Test
   void aMinimalImageKeepsExceptionFieldsOrBlocksTheRun() throws Exception {
     Path image = directory.resolve("image");
-    String linked =
+    String jlinkOutput =
         output(
             List.of(
                 JDK.resolve("bin/jlink").toString(),
@@ -67,7 +69,7 @@ class RuntimesTest {
                 "java.logging,java.xml,jdk.management",
                 "--output",
                 image.toString()));
-    assertTrue(Files.isDirectory(image), linked);
+    assertTrue(Files.isDirectory(image), jlinkOutput);
 
     assertContains(
         run(image, null, "SEGMENTS", "a", "custom"),
