@@ -48,16 +48,17 @@ public record Budgets(Prices prices, Budget run, @Nullable TenantBudget tenant) 
     }
   }
 
-  private void check(String who, String setting, Budget budget, Spent spent, boolean usageMissing) {
-    String property = "raftoral.ai.budget." + setting;
+  private void check(
+      String subject, String scope, Budget budget, Spent spent, boolean usageMissing) {
+    String property = "raftoral.ai.budget." + scope;
     boolean costUnknown = budget.cost() != null && !spent.unpriced().isEmpty();
     String recovery =
-        setting.equals("run")
+        scope.equals("run")
             ? ", then restart the run from a position before that call"
             : ". The tenant stays blocked until the period ends or the limit is removed";
     if (usageMissing && (costUnknown || budget.tokens() > 0)) {
       throw new BudgetExceededException(
-          who
+          subject
               + " received a model response without token usage, so "
               + property
               + " cannot be enforced. Make the provider report usage (for"
@@ -68,7 +69,7 @@ public record Budgets(Prices prices, Budget run, @Nullable TenantBudget tenant) 
     }
     if (costUnknown) {
       throw new BudgetExceededException(
-          who
+          subject
               + " has a cost budget and called model "
               + spent.unpriced()
               + ", whose price is not known. Set raftoral.ai.prices for it, or remove "
@@ -76,16 +77,16 @@ public record Budgets(Prices prices, Budget run, @Nullable TenantBudget tenant) 
               + ".cost"
               + recovery);
     }
-    String usedUp = budget.usedUp(spent);
-    if (usedUp != null) {
+    String exhaustedLimit = budget.usedUp(spent);
+    if (exhaustedLimit != null) {
       String currency = prices.currency().isEmpty() ? "" : " " + prices.currency();
       throw new BudgetExceededException(
           String.format(
               Locale.ROOT,
               "%s has exhausted its model budget (%s): it used %d calls, %d tokens and %s%s. Raise %s and restart the run, which"
                   + " resumes from this call, or catch this exception in workflow code and finish without the model",
-              who,
-              usedUp,
+              subject,
+              exhaustedLimit,
               spent.calls(),
               spent.tokens(),
               spent.cost().toPlainString(),
@@ -95,7 +96,7 @@ public record Budgets(Prices prices, Budget run, @Nullable TenantBudget tenant) 
   }
 
   /** Prices a response, and charges it to the run and its tenant. */
-  ModelAnswer paid(EffectContext effect, ModelAnswer answer) {
+  ModelAnswer charge(EffectContext effect, ModelAnswer answer) {
     ModelAnswer priced = answer.at(prices.of(answer));
     Spent.of(priced).countIn(effect.counts());
     if (!answer.tokens().reported()) {
@@ -113,27 +114,27 @@ public record Budgets(Prices prices, Budget run, @Nullable TenantBudget tenant) 
 
   /**
    * Charges a response without usage as the tenant's average call, so that one such response does
-   * not block all of its runs for the rest of the period. Without an average or a price, the
-   * response stays unpriced.
+   * not block all of the tenant's runs for the rest of the period. Without an average or a price,
+   * the response stays unpriced.
    */
   private Spent estimate(TenantBudget budget, String name, ModelAnswer answer) {
-    Spent unknown = Spent.of(answer);
-    Spent before;
+    Spent unestimatedUsage = Spent.of(answer);
+    Spent usageSoFar;
     try {
-      before = budget.spent(name);
+      usageSoFar = budget.spent(name);
     } catch (RaftoralException unavailable) {
-      return unknown;
+      return unestimatedUsage;
     }
-    if (before.tokens() == 0) {
-      return unknown;
+    if (usageSoFar.tokens() == 0) {
+      return unestimatedUsage;
     }
-    Spent average = before.averageCall();
+    Spent average = usageSoFar.averageCall();
     boolean estimateCost =
         answer.cost() == null
             && prices.priceOf(answer.model()) != null
             && average.cost().signum() > 0;
     return estimateCost
         ? average
-        : new Spent(1, average.tokens(), unknown.cost(), unknown.unpriced());
+        : new Spent(1, average.tokens(), unestimatedUsage.cost(), unestimatedUsage.unpriced());
   }
 }

@@ -26,13 +26,13 @@ record DirectoryMediaStore(Path directory) implements MediaStore {
   public void put(String name, byte[] bytes) throws IOException {
     Path file = file(name);
     checkDirectory();
-    Path part = directory.resolve(name + "." + UUID.randomUUID() + ".part");
+    Path temporaryFile = directory.resolve(name + "." + UUID.randomUUID() + ".part");
     try {
-      Files.write(part, bytes, StandardOpenOption.CREATE_NEW);
-      sync(part, StandardOpenOption.WRITE);
-      Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
+      Files.write(temporaryFile, bytes, StandardOpenOption.CREATE_NEW);
+      sync(temporaryFile, StandardOpenOption.WRITE);
+      Files.move(temporaryFile, file, StandardCopyOption.ATOMIC_MOVE);
     } finally {
-      Files.deleteIfExists(part);
+      Files.deleteIfExists(temporaryFile);
     }
     if (SYNCS_DIRECTORIES) {
       sync(directory, StandardOpenOption.READ);

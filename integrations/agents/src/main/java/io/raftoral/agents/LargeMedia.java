@@ -61,9 +61,9 @@ public final class LargeMedia {
   private static final int SMALL_CHARS = 512;
 
   /** The number of write attempts. A failed write would lose a response that has been paid for. */
-  private static final int PUTS = 3;
+  private static final int MAX_PUT_ATTEMPTS = 3;
 
-  private static final Duration PUT_PAUSE = Duration.ofMillis(200);
+  private static final Duration PUT_RETRY_DELAY = Duration.ofMillis(200);
 
   private static final String BYTES = "raftoral-media:bytes:";
   private static final String TEXT = "raftoral-media:text:";
@@ -76,10 +76,10 @@ public final class LargeMedia {
   private final @Nullable MediaStore store;
 
   /**
-   * Read only by side effects, whose outcomes are recorded, so nodes with different limits cannot
-   * diverge.
+   * The largest JSON size that stays in the journal. It is read only by side effects, whose
+   * outcomes are recorded, so nodes with different limits cannot diverge.
    */
-  private final int fittingBytes;
+  private final int maxInlineBytes;
 
   /** Locates the strings in a value that may be large enough to move to the store. */
   @FunctionalInterface
@@ -102,7 +102,7 @@ public final class LargeMedia {
   private LargeMedia(@Nullable MediaStore store, int maxPayloadBytes) {
     this.store = store;
     // Leaves room for differences between writers of JSON.
-    fittingBytes = maxPayloadBytes - maxPayloadBytes / 20;
+    maxInlineBytes = maxPayloadBytes - maxPayloadBytes / 20;
   }
 
   /** Returns an instance that keeps large content in the given store. */
@@ -232,34 +232,39 @@ public final class LargeMedia {
    * references. Strings are replaced only if necessary, longest first, because workflow code may
    * read them.
    *
-   * @param what names the outcome in errors
+   * @param description names the outcome in errors
    */
-  <T> T fitted(String what, T said, Places<T> places) throws InterruptedException {
-    T outcome = places.change(said, LargeMedia::escaped);
+  <T> T fitToJournal(String description, T rawOutcome, Places<T> places)
+      throws InterruptedException {
+    T outcome = places.change(rawOutcome, LargeMedia::escaped);
     for (int attempt = 1; store != null; attempt++) {
       try {
-        T brief =
+        T withReferences =
             places.change(
                 outcome,
                 text ->
-                    isLarge(text) && (text.startsWith("data:") || decoded(text) != null)
+                    isLarge(text) && (text.startsWith("data:") || decodeBase64(text) != null)
                         ? put(Content.of(text))
                         : text);
-        for (int chars = LARGE_CHARS; chars >= SMALL_CHARS && !fits(brief); chars /= 2) {
-          int longest = chars;
-          brief =
-              places.change(brief, text -> text.length() > longest ? put(Content.of(text)) : text);
+        for (int chars = LARGE_CHARS; chars >= SMALL_CHARS && !fits(withReferences); chars /= 2) {
+          int maxChars = chars;
+          withReferences =
+              places.change(
+                  withReferences, text -> text.length() > maxChars ? put(Content.of(text)) : text);
         }
-        return brief;
+        return withReferences;
       } catch (RuntimeException failed) {
         if (fits(outcome)) {
           LOG.warn(
-              "{} stays in the journal because it could not be written to {}", what, store, failed);
+              "{} stays in the journal because it could not be written to {}",
+              description,
+              store,
+              failed);
           break;
         }
-        if (attempt == PUTS || failed instanceof MediaException) {
+        if (attempt == MAX_PUT_ATTEMPTS || failed instanceof MediaException) {
           throw new MediaException(
-              what
+              description
                   + " is too large for the journal, and "
                   + store
                   + " could not store it ("
@@ -268,7 +273,7 @@ public final class LargeMedia {
                   + " the run, which repeats this call",
               failed);
         }
-        Thread.sleep(PUT_PAUSE);
+        Thread.sleep(PUT_RETRY_DELAY);
       }
     }
     return outcome;
@@ -278,7 +283,7 @@ public final class LargeMedia {
    * Replaces the large content of a workflow value with references. Only the value determines
    * whether a side effect is recorded, so a store can be added while runs are open.
    */
-  <T> T kept(T value, Places<T> places, RetryPolicy retry, Duration timeout) {
+  <T> T moveToStore(T value, Places<T> places, RetryPolicy retry, Duration timeout) {
     List<String> large = new ArrayList<>();
     places.change(
         value,
@@ -288,25 +293,28 @@ public final class LargeMedia {
           }
           return text;
         });
-    boolean isKept = !large.isEmpty() && areKept(large, retry, timeout);
-    return isKept
+    boolean isStored = !large.isEmpty() && storeInSideEffect(large, retry, timeout);
+    return isStored
         ? places.change(value, text -> isLarge(text) ? Content.of(text).reference() : text)
         : value;
   }
 
-  private boolean areKept(List<String> texts, RetryPolicy retry, Duration timeout) {
+  private boolean storeInSideEffect(List<String> texts, RetryPolicy retry, Duration timeout) {
     try {
       return Workflow.context()
           .<Boolean>sideEffect(
               EFFECT,
               Boolean.class,
-              effect -> putAll(texts, effect.attempt() >= Math.min(PUTS, retry.maxAttempts())))
+              effect ->
+                  putAll(
+                      texts, effect.attempt() >= Math.min(MAX_PUT_ATTEMPTS, retry.maxAttempts())))
           .withRetry(retry)
           .withTimeout(timeout)
           .call();
     } catch (SideEffectFailedException failed) {
-      // The size is unknown, and workflow code must not read its node's limit. The next run's input
-      // is checked anyway.
+      // After a timeout, keep the content inline. Workflow code cannot check that it fits, because
+      // the size limit may differ between nodes. The engine checks the size of the next run's input
+      // anyway.
       if (failed.is(TimeoutException.class)) {
         return false;
       }
@@ -359,11 +367,11 @@ public final class LargeMedia {
     return reference;
   }
 
-  private MediaStore store(String done) {
+  private MediaStore store(String verb) {
     if (store == null) {
       throw new MediaException(
           "a media object cannot be "
-              + done
+              + verb
               + " without a MediaStore: configure the same store on all nodes, as a bean, with raftoral.ai.media.directory, or with"
               + " ModelCalls.withMedia",
           null);
@@ -371,7 +379,7 @@ public final class LargeMedia {
     if (ModelCalls.areRecorded()) {
       throw new IllegalStateException(
           "a media object would be "
-              + done
+              + verb
               + " on every node: do it in a @SideEffect method, or outside of the workflow");
     }
     return store;
@@ -388,7 +396,7 @@ public final class LargeMedia {
     }
 
     static Content of(String text) {
-      byte[] decoded = decoded(text);
+      byte[] decoded = decodeBase64(text);
       return decoded == null
           ? new Content(TEXT, unescaped(text).getBytes(StandardCharsets.UTF_8))
           : new Content(BYTES, decoded);
@@ -400,7 +408,7 @@ public final class LargeMedia {
   }
 
   /** Decodes a string that is canonical Base64, or returns null. */
-  private static byte @Nullable [] decoded(String text) {
+  private static byte @Nullable [] decodeBase64(String text) {
     try {
       byte[] bytes = Base64.getDecoder().decode(text);
       return Base64.getEncoder().encodeToString(bytes).equals(text) ? bytes : null;
@@ -414,7 +422,7 @@ public final class LargeMedia {
   }
 
   private boolean fits(Object value) {
-    return JsonMapper.shared().writeValueAsBytes(value).length <= fittingBytes;
+    return JsonMapper.shared().writeValueAsBytes(value).length <= maxInlineBytes;
   }
 
   private static String name(String reference) {

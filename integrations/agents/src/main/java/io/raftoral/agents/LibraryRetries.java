@@ -40,10 +40,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class LibraryRetries {
   /** The field names of the retry count in LangChain4j's providers. */
-  private static final Set<String> COUNTS = Set.of("maxRetries", "maximumRetries");
+  private static final Set<String> RETRY_COUNT_FIELDS = Set.of("maxRetries", "maximumRetries");
 
   /** The clients that OpenAI and Anthropic publish. */
-  private static final List<String> CLIENTS =
+  private static final List<String> VENDOR_CLIENT_PACKAGES =
       List.of("com.openai.client.", "com.anthropic.client.");
 
   /** The maximum depth of the search for nested models. */
@@ -58,16 +58,16 @@ public final class LibraryRetries {
   private final String advice;
 
   /**
-   * The copies of each model by timeout, because every run requests the same few. Empty if the
-   * model needs no copy.
+   * Caches the copies of each model by timeout, because every run requests the same few copies. An
+   * entry is empty if the model needs no copy.
    */
   private final Map<Object, Map<Duration, Optional<Object>>> copies =
       Collections.synchronizedMap(new WeakHashMap<>());
 
   /** Models of the application in which no retries were found. */
-  private final Set<Identity> checked = ConcurrentHashMap.newKeySet();
+  private final Set<Identity> checkedModels = ConcurrentHashMap.newKeySet();
 
-  private final ReferenceQueue<Object> collected = new ReferenceQueue<>();
+  private final ReferenceQueue<Object> referenceQueue = new ReferenceQueue<>();
 
   /**
    * A weak key that does not call a model's {@code hashCode}, which may read state that other
@@ -76,8 +76,8 @@ public final class LibraryRetries {
   private static final class Identity extends WeakReference<Object> {
     private final int hash;
 
-    Identity(Object model, ReferenceQueue<Object> collected) {
-      super(model, collected);
+    Identity(Object model, ReferenceQueue<Object> referenceQueue) {
+      super(model, referenceQueue);
       hash = System.identityHashCode(model);
     }
 
@@ -143,20 +143,20 @@ public final class LibraryRetries {
       Map<Duration, Optional<Object>> byTimeout =
           copies.computeIfAbsent(model, any -> new ConcurrentHashMap<>());
       if (!byTimeout.containsKey(timeout)) {
-        Map<Field, Object> changes = changes(model);
+        Map<Field, Object> changes = retryChanges(model);
         changes.putAll(clientChanges(model, timeout));
         byTimeout.put(
             timeout,
             changes.isEmpty() ? Optional.empty() : Optional.of(FieldCopies.copy(model, changes)));
       }
       return byTimeout.getOrDefault(timeout, Optional.empty()).map(kind::cast).orElse(model);
-    } catch (ReflectiveOperationException closed) {
+    } catch (ReflectiveOperationException inaccessible) {
       throw new ConfigurationException(
           "the retries of model "
               + model.getClass().getName()
               + " cannot be switched off for workflows: "
               + advice,
-          closed);
+          inaccessible);
     }
   }
 
@@ -165,13 +165,15 @@ public final class LibraryRetries {
   }
 
   private void checkOnce(Object model, Duration timeout) throws ReflectiveOperationException {
-    for (Reference<?> gone = collected.poll(); gone != null; gone = collected.poll()) {
-      checked.remove(gone);
+    for (Reference<?> staleKey = referenceQueue.poll();
+        staleKey != null;
+        staleKey = referenceQueue.poll()) {
+      checkedModels.remove(staleKey);
     }
-    Identity identity = new Identity(model, collected);
-    if (!checked.contains(identity)) {
+    Identity identity = new Identity(model, referenceQueue);
+    if (!checkedModels.contains(identity)) {
       check(model, model, timeout, 0);
-      checked.add(identity);
+      checkedModels.add(identity);
     }
   }
 
@@ -187,7 +189,9 @@ public final class LibraryRetries {
           case Map<?, ?> all -> leadingModels(all.values());
           case Object[] all -> Arrays.asList(all);
           default ->
-              isModel(value) ? partsWithoutRetries(outer, target.apply(value), timeout) : List.of();
+              isModel(value)
+                  ? checkModelAndListFields(outer, target.apply(value), timeout)
+                  : List.of();
         };
     for (Object each : inner) {
       check(outer, each, timeout, depth + 1);
@@ -198,7 +202,10 @@ public final class LibraryRetries {
     return models.stream().anyMatch(kind -> kind.isInstance(value));
   }
 
-  /** Stops at the first value that is no model: collections of other things may be large. */
+  /**
+   * Returns the models at the start of a collection. The search stops at the first other value,
+   * because such collections may be large.
+   */
   private List<@Nullable Object> leadingModels(Collection<?> values) {
     List<@Nullable Object> found = new ArrayList<>();
     try {
@@ -209,17 +216,17 @@ public final class LibraryRetries {
         found.add(each);
       }
     } catch (RuntimeException changed) {
-      // The collection is private to the model, whose lock is unknown here. Failing would end the
-      // run on this replica alone.
+      // Another thread modified the model's private collection, and this class cannot know which
+      // lock guards it. Failing would end the run on this replica alone.
       LOG.debug(
           "a collection within a model has changed while it was searched for retries", changed);
     }
     return found;
   }
 
-  private List<@Nullable Object> partsWithoutRetries(Object outer, Object model, Duration timeout)
-      throws ReflectiveOperationException {
-    if (!changes(model).isEmpty()) {
+  private List<@Nullable Object> checkModelAndListFields(
+      Object outer, Object model, Duration timeout) throws ReflectiveOperationException {
+    if (!retryChanges(model).isEmpty()) {
       throw new ConfigurationException(
           "model "
               + outer.getClass().getName()
@@ -254,21 +261,21 @@ public final class LibraryRetries {
   }
 
   /** Returns a model's retry fields, with values that disable retries. */
-  private Map<Field, Object> changes(Object model) throws ReflectiveOperationException {
+  private Map<Field, Object> retryChanges(Object model) throws ReflectiveOperationException {
     Map<Field, Object> changes = new LinkedHashMap<>();
     for (Field field : fields(model.getClass())) {
       Object value = isOfLibrary(field.getDeclaringClass()) ? open(field).get(model) : null;
       if (value instanceof Integer count) {
-        if (count > 0 && COUNTS.contains(field.getName())) {
+        if (count > 0 && RETRY_COUNT_FIELDS.contains(field.getName())) {
           changes.put(field, 0);
         }
       } else if (value != null) {
-        Object without =
-            CLIENTS.stream().anyMatch(field.getType().getName()::startsWith)
-                ? client(field.getType(), value)
+        Object withoutRetries =
+            VENDOR_CLIENT_PACKAGES.stream().anyMatch(field.getType().getName()::startsWith)
+                ? clientWithoutRetries(field.getType(), value)
                 : setting.apply(value);
-        if (!without.equals(value)) {
-          changes.put(field, without);
+        if (!withoutRetries.equals(value)) {
+          changes.put(field, withoutRetries);
         }
       }
     }
@@ -298,8 +305,11 @@ public final class LibraryRetries {
     return changes;
   }
 
-  /** Creates a view of a vendor's client with other options. */
-  private static Object client(Class<?> type, Object client) throws ReflectiveOperationException {
+  /**
+   * Returns a view of a vendor's client with retries disabled, or the client itself if it has none.
+   */
+  private static Object clientWithoutRetries(Class<?> type, Object client)
+      throws ReflectiveOperationException {
     List<Object> builders = new ArrayList<>();
     Method withOptions = type.getMethod("withOptions", Consumer.class);
     withOptions.invoke(client, (Consumer<Object>) builders::add);
@@ -313,13 +323,13 @@ public final class LibraryRetries {
             options -> {
               try {
                 maxRetries.invoke(options, 0);
-              } catch (ReflectiveOperationException closed) {
-                throw new IllegalStateException(closed);
+              } catch (ReflectiveOperationException inaccessible) {
+                throw new IllegalStateException(inaccessible);
               }
             });
   }
 
-  private static Object call(Object on, String method) throws ReflectiveOperationException {
-    return on.getClass().getMethod(method).invoke(on);
+  private static Object call(Object receiver, String method) throws ReflectiveOperationException {
+    return receiver.getClass().getMethod(method).invoke(receiver);
   }
 }

@@ -36,9 +36,11 @@ import org.jspecify.annotations.Nullable;
  * is read back as its string form.
  */
 public final class LibraryValues {
-  private static final String MARK = "$";
+  private static final String TYPE_TAG_PREFIX = "$";
 
-  /** Stops at cyclic objects. No provider nests this deeply. */
+  /**
+   * The nesting limit, which ends the recursion on cyclic objects. No provider nests this deeply.
+   */
   private static final int MAX_DEPTH = 16;
 
   private static final int MAX_REFERENCE_BYTES = 128;
@@ -55,10 +57,10 @@ public final class LibraryValues {
   }
 
   /** Thrown for an unsupported object, which is then recorded as its string form. */
-  private static final class NoValueException extends Exception {
+  private static final class UnsupportedValueException extends Exception {
     private static final long serialVersionUID = 1L;
 
-    NoValueException(Object value) {
+    UnsupportedValueException(Object value) {
       super(value.getClass().getName(), null, false, false);
     }
   }
@@ -72,7 +74,7 @@ public final class LibraryValues {
 
   /** Converts an object to its JSON-compatible form. */
   public @Nullable Object write(@Nullable Object value) {
-    return describe(value, 0);
+    return encodeOrStringify(value, 0);
   }
 
   /**
@@ -85,64 +87,66 @@ public final class LibraryValues {
 
   private boolean isExact(@Nullable Object value, int depth) {
     try {
-      plain(value, depth);
+      encode(value, depth);
       Collection<?> parts =
           switch (value) {
             case Optional<?> optional -> optional.stream().toList();
             case Collection<?> all -> all;
             case Map<?, ?> map ->
                 Stream.concat(map.keySet().stream(), map.values().stream()).toList();
-            case Record named -> components(named).values();
+            case Record source -> components(source).values();
             case null, default -> List.of();
           };
       return parts.stream().allMatch(each -> isExact(each, depth + 1));
-    } catch (NoValueException inexact) {
+    } catch (UnsupportedValueException inexact) {
       return false;
     }
   }
 
-  private @Nullable Object describe(@Nullable Object value, int depth) {
+  private @Nullable Object encodeOrStringify(@Nullable Object value, int depth) {
     try {
-      return plain(value, depth);
-    } catch (NoValueException described) {
-      return depth > MAX_DEPTH ? described.getMessage() : String.valueOf(value);
+      return encode(value, depth);
+    } catch (UnsupportedValueException unsupported) {
+      return depth > MAX_DEPTH ? unsupported.getMessage() : String.valueOf(value);
     }
   }
 
-  private @Nullable Object plain(@Nullable Object value, int depth) throws NoValueException {
+  private @Nullable Object encode(@Nullable Object value, int depth)
+      throws UnsupportedValueException {
     if (depth > MAX_DEPTH && value != null) {
-      throw new NoValueException(value);
+      throw new UnsupportedValueException(value);
     }
     return switch (value) {
       case null -> null;
       case String text -> text;
-      case Boolean truth -> truth;
+      case Boolean flag -> flag;
       case Integer number -> number;
-      case Long number -> marked("long", number.toString());
-      case Double number -> marked("double", number.toString());
-      case Float number -> marked("float", number.toString());
-      case Short number -> marked("short", number.toString());
-      case Byte number -> marked("byte", number.toString());
-      case Character character -> marked("char", character.toString());
-      case BigDecimal number -> marked("decimal", number.toString());
-      case BigInteger number -> marked("integer", number.toString());
+      case Long number -> withTypeTag("long", number.toString());
+      case Double number -> withTypeTag("double", number.toString());
+      case Float number -> withTypeTag("float", number.toString());
+      case Short number -> withTypeTag("short", number.toString());
+      case Byte number -> withTypeTag("byte", number.toString());
+      case Character character -> withTypeTag("char", character.toString());
+      case BigDecimal number -> withTypeTag("decimal", number.toString());
+      case BigInteger number -> withTypeTag("integer", number.toString());
       case byte[] bytes ->
-          marked(
+          withTypeTag(
               "bytes",
               Objects.requireNonNullElseGet(
                   reference(bytes), () -> Base64.getEncoder().encodeToString(bytes)));
-      case Instant time -> marked("instant", time.toString());
-      case Duration time -> marked("duration", time.toString());
-      case URI uri -> marked("uri", uri.toString());
-      case UUID uuid -> marked("uuid", uuid.toString());
-      case Optional<?> optional -> marked("optional", all(optional.stream().toList(), depth));
-      case Set<?> set -> marked("set", all(set, depth));
-      case Collection<?> list -> all(list, depth);
+      case Instant time -> withTypeTag("instant", time.toString());
+      case Duration time -> withTypeTag("duration", time.toString());
+      case URI uri -> withTypeTag("uri", uri.toString());
+      case UUID uuid -> withTypeTag("uuid", uuid.toString());
+      case Optional<?> optional ->
+          withTypeTag("optional", encodeElements(optional.stream().toList(), depth));
+      case Set<?> set -> withTypeTag("set", encodeElements(set, depth));
+      case Collection<?> list -> encodeElements(list, depth);
       case Map<?, ?> map -> map(map, depth);
       case Enum<?> constant ->
-          marked("enum", List.of(constant.getDeclaringClass().getName(), constant.name()));
-      case Record named -> record(named, depth);
-      default -> throw new NoValueException(value);
+          withTypeTag("enum", List.of(constant.getDeclaringClass().getName(), constant.name()));
+      case Record source -> record(source, depth);
+      default -> throw new UnsupportedValueException(value);
     };
   }
 
@@ -156,53 +160,58 @@ public final class LibraryValues {
     return LargeMedia.isReferenceToBytes(ascii) ? ascii : null;
   }
 
-  private static Map<String, @Nullable Object> marked(String kind, Object value) {
-    Map<String, @Nullable Object> marked = new LinkedHashMap<>();
-    marked.put(MARK + kind, value);
-    return marked;
+  private static Map<String, @Nullable Object> withTypeTag(String kind, Object value) {
+    Map<String, @Nullable Object> taggedValue = new LinkedHashMap<>();
+    taggedValue.put(TYPE_TAG_PREFIX + kind, value);
+    return taggedValue;
   }
 
-  private List<@Nullable Object> all(Collection<?> values, int depth) {
+  private List<@Nullable Object> encodeElements(Collection<?> values, int depth) {
     List<@Nullable Object> plain = new ArrayList<>();
-    values.forEach(each -> plain.add(describe(each, depth + 1)));
+    values.forEach(each -> plain.add(encodeOrStringify(each, depth + 1)));
     return plain;
   }
 
   private Map<String, @Nullable Object> map(Map<?, ?> map, int depth) {
     if (map.keySet().stream()
-        .allMatch(key -> key instanceof String text && !text.startsWith(MARK))) {
+        .allMatch(key -> key instanceof String text && !text.startsWith(TYPE_TAG_PREFIX))) {
       Map<String, @Nullable Object> plain = new LinkedHashMap<>();
-      map.forEach((key, value) -> plain.put(String.valueOf(key), describe(value, depth + 1)));
+      map.forEach(
+          (key, value) -> plain.put(String.valueOf(key), encodeOrStringify(value, depth + 1)));
       return plain;
     }
     List<List<@Nullable Object>> entries = new ArrayList<>();
     map.forEach(
         (key, value) ->
-            entries.add(Arrays.asList(describe(key, depth + 1), describe(value, depth + 1))));
-    return marked("map", entries);
+            entries.add(
+                Arrays.asList(
+                    encodeOrStringify(key, depth + 1), encodeOrStringify(value, depth + 1))));
+    return withTypeTag("map", entries);
   }
 
   /**
    * Converts a record only if all components are supported, because it cannot be rebuilt from their
    * string forms.
    */
-  private Map<String, @Nullable Object> record(Record value, int depth) throws NoValueException {
+  private Map<String, @Nullable Object> record(Record value, int depth)
+      throws UnsupportedValueException {
     Map<String, @Nullable Object> components = components(value);
     for (Map.Entry<String, @Nullable Object> each : components.entrySet()) {
-      each.setValue(plain(each.getValue(), depth + 1));
+      each.setValue(encode(each.getValue(), depth + 1));
     }
-    return marked("record", List.of(value.getClass().getName(), components));
+    return withTypeTag("record", List.of(value.getClass().getName(), components));
   }
 
-  private static Map<String, @Nullable Object> components(Record value) throws NoValueException {
+  private static Map<String, @Nullable Object> components(Record value)
+      throws UnsupportedValueException {
     Map<String, @Nullable Object> components = new LinkedHashMap<>();
     try {
       for (RecordComponent each : value.getClass().getRecordComponents()) {
         each.getAccessor().setAccessible(true);
         components.put(each.getName(), each.getAccessor().invoke(value));
       }
-    } catch (ReflectiveOperationException | RuntimeException closed) {
-      throw new NoValueException(value);
+    } catch (ReflectiveOperationException | RuntimeException inaccessible) {
+      throw new UnsupportedValueException(value);
     }
     return components;
   }
@@ -227,10 +236,11 @@ public final class LibraryValues {
    */
   public @Nullable Object read(@Nullable Object plain) {
     return switch (plain) {
-      case List<?> list -> each(list);
-      case Map<?, ?> map when isMarked(map) -> {
+      case List<?> list -> decodeElements(list);
+      case Map<?, ?> map when hasTypeTag(map) -> {
         Map.Entry<?, ?> only = map.entrySet().iterator().next();
-        yield unmarked(String.valueOf(only.getKey()).substring(MARK.length()), only.getValue());
+        yield decodeTagged(
+            String.valueOf(only.getKey()).substring(TYPE_TAG_PREFIX.length()), only.getValue());
       }
       case Map<?, ?> map -> {
         Map<Object, @Nullable Object> values = new LinkedHashMap<>();
@@ -241,17 +251,18 @@ public final class LibraryValues {
     };
   }
 
-  private static boolean isMarked(Map<?, ?> map) {
-    return map.size() == 1 && String.valueOf(map.keySet().iterator().next()).startsWith(MARK);
+  private static boolean hasTypeTag(Map<?, ?> map) {
+    return map.size() == 1
+        && String.valueOf(map.keySet().iterator().next()).startsWith(TYPE_TAG_PREFIX);
   }
 
-  private List<@Nullable Object> each(Object list) {
+  private List<@Nullable Object> decodeElements(Object list) {
     List<@Nullable Object> values = new ArrayList<>();
     ((List<?>) list).forEach(each -> values.add(read(each)));
     return values;
   }
 
-  private Object unmarked(String kind, Object value) {
+  private Object decodeTagged(String kind, Object value) {
     String text = String.valueOf(value);
     return switch (kind) {
       case "long" -> Long.valueOf(text);
@@ -271,8 +282,8 @@ public final class LibraryValues {
       case "duration" -> Duration.parse(text);
       case "uri" -> URI.create(text);
       case "uuid" -> UUID.fromString(text);
-      case "optional" -> each(value).stream().findFirst();
-      case "set" -> new LinkedHashSet<>(each(value));
+      case "optional" -> decodeElements(value).stream().findFirst();
+      case "set" -> new LinkedHashSet<>(decodeElements(value));
       case "map" -> {
         Map<@Nullable Object, @Nullable Object> map = new LinkedHashMap<>();
         ((List<?>) value)
@@ -289,50 +300,50 @@ public final class LibraryValues {
     };
   }
 
-  private Object constant(List<?> named) {
-    String type = String.valueOf(named.getFirst());
-    Object[] constants = found(type).getEnumConstants();
+  private Object constant(List<?> source) {
+    String type = String.valueOf(source.getFirst());
+    Object[] constants = loadRecordOrEnum(type).getEnumConstants();
     for (Object each : constants == null ? new Object[0] : constants) {
-      if (each instanceof Enum<?> constant && constant.name().equals(named.getLast())) {
+      if (each instanceof Enum<?> constant && constant.name().equals(source.getLast())) {
         return constant;
       }
     }
-    throw gone(type + "." + named.getLast(), null);
+    throw incompatibleType(type + "." + source.getLast(), null);
   }
 
-  private Object record(List<?> named) {
-    String type = String.valueOf(named.getFirst());
-    Map<?, ?> components = (Map<?, ?>) named.getLast();
-    RecordComponent[] declared = found(type).getRecordComponents();
+  private Object record(List<?> source) {
+    String type = String.valueOf(source.getFirst());
+    Map<?, ?> components = (Map<?, ?>) source.getLast();
+    RecordComponent[] declared = loadRecordOrEnum(type).getRecordComponents();
     if (declared == null || declared.length != components.size()) {
-      throw gone(type, null);
+      throw incompatibleType(type, null);
     }
     try {
       Constructor<?> constructor =
-          found(type)
+          loadRecordOrEnum(type)
               .getDeclaredConstructor(
                   Arrays.stream(declared).map(RecordComponent::getType).toArray(Class<?>[]::new));
       constructor.setAccessible(true);
       return constructor.newInstance(
           Arrays.stream(declared).map(each -> read(components.get(each.getName()))).toArray());
     } catch (ReflectiveOperationException | IllegalArgumentException changed) {
-      throw gone(type, changed);
+      throw incompatibleType(type, changed);
     }
   }
 
-  private Class<?> found(String type) {
+  private Class<?> loadRecordOrEnum(String type) {
     try {
-      Class<?> found = Class.forName(type, false, loader);
-      if (found.isRecord() || found.isEnum()) {
-        return found;
+      Class<?> loadedClass = Class.forName(type, false, loader);
+      if (loadedClass.isRecord() || loadedClass.isEnum()) {
+        return loadedClass;
       }
-      throw gone(type, null);
-    } catch (ClassNotFoundException lacks) {
-      throw gone(type, lacks);
+      throw incompatibleType(type, null);
+    } catch (ClassNotFoundException notFound) {
+      throw incompatibleType(type, notFound);
     }
   }
 
-  private static IllegalStateException gone(String what, @Nullable Throwable cause) {
+  private static IllegalStateException incompatibleType(String what, @Nullable Throwable cause) {
     return new IllegalStateException(
         "a recorded response contains a "
             + what

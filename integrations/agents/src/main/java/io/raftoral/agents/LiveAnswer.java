@@ -10,16 +10,21 @@ import java.util.function.Consumer;
  * holds only the tail of a long response.
  */
 final class LiveAnswer implements Consumer<String> {
-  /** In JSON a character has up to three bytes, and descriptions show 4 KiB of a report. */
+  /**
+   * The maximum length of the reported text. A character takes up to three bytes in JSON, and
+   * {@code RaftoralClient.describe} returns only 4 KiB of a progress report.
+   */
   static final int MAX_CHARS = 1_200;
 
   private final EffectProgress progress;
 
-  /** Unique per execution, so that readers detect a repeated call. */
+  /**
+   * The ID of this model call. It is unique per execution, so that readers detect a repeated call.
+   */
   private final String call = UUID.randomUUID().toString();
 
   // Guarded by this.
-  private final StringBuilder end = new StringBuilder();
+  private final StringBuilder tail = new StringBuilder();
   private long from;
 
   /**
@@ -35,19 +40,20 @@ final class LiveAnswer implements Consumer<String> {
   }
 
   @Override
-  public synchronized void accept(String more) {
-    if (more.isEmpty()) {
+  public synchronized void accept(String chunk) {
+    if (chunk.isEmpty()) {
       return;
     }
-    end.append(more);
-    int gone = end.length() - MAX_CHARS;
-    if (gone > 0) {
-      gone += Character.isLowSurrogate(end.charAt(gone)) ? 1 : 0;
-      end.delete(0, gone);
-      from += gone;
+    tail.append(chunk);
+    int excessChars = tail.length() - MAX_CHARS;
+    if (excessChars > 0) {
+      excessChars += Character.isLowSurrogate(tail.charAt(excessChars)) ? 1 : 0;
+      tail.delete(0, excessChars);
+      from += excessChars;
     }
     // Hold back an incomplete surrogate pair.
-    int whole = end.length() - (Character.isHighSurrogate(end.charAt(end.length() - 1)) ? 1 : 0);
-    progress.report(new Part(call, from, end.substring(0, whole)));
+    int completeLength =
+        tail.length() - (Character.isHighSurrogate(tail.charAt(tail.length() - 1)) ? 1 : 0);
+    progress.report(new Part(call, from, tail.substring(0, completeLength)));
   }
 }

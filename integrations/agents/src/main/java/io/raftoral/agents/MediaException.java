@@ -13,10 +13,10 @@ public final class MediaException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   /**
-   * The message fragment that distinguishes an oversized outcome from the same exception thrown by
-   * the body.
+   * Appears in the message of a {@link LimitExceededException} if a side effect's outcome was too
+   * large to record, but not if the side effect's own code threw that exception.
    */
-  private static final String NOT_KEPT = "the effect was carried out";
+  private static final String OVERSIZED_OUTCOME_MARKER = "the effect was carried out";
 
   MediaException(String message, @Nullable Throwable cause) {
     super(message, cause);
@@ -27,14 +27,14 @@ public final class MediaException extends RuntimeException {
    * large or that the media store failed. Otherwise does nothing.
    */
   public static void throwIfCauseOf(@Nullable Throwable failed) {
-    if (failed instanceof MediaException lost) {
-      throw lost;
+    if (failed instanceof MediaException mediaFailure) {
+      throw mediaFailure;
     }
     if (failed instanceof SideEffectFailedException effect && effect.is(MediaException.class)) {
       throw new MediaException(effect.failureMessage(), effect);
     }
     if (failed instanceof LimitExceededException
-        && String.valueOf(failed.getMessage()).contains(NOT_KEPT)) {
+        && String.valueOf(failed.getMessage()).contains(OVERSIZED_OUTCOME_MARKER)) {
       // The wording is fixed: workflow code may store this message, and replays must reproduce it.
       throw new MediaException(
           failed.getMessage()

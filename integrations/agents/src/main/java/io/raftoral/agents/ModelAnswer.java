@@ -47,8 +47,9 @@ public record ModelAnswer(
   }
 
   /**
-   * See {@link LargeMedia.Places}. The response metadata is never sent again, but may contain a
-   * copy of the media.
+   * Returns a copy with a function applied to each string that may be large; see {@link
+   * LargeMedia.Places}. This includes the response metadata, which is never sent to the provider
+   * again but may contain a copy of the media.
    */
   ModelAnswer change(UnaryOperator<String> change) {
     return new ModelAnswer(

@@ -58,7 +58,7 @@ public record ModelCalls(
    * non-retryable exceptions.
    */
   public ModelCalls {
-    List<String> hopeless =
+    List<String> permanentFailures =
         List.of(
             ModelRefusedException.class.getName(),
             BudgetExceededException.class.getName(),
@@ -68,14 +68,16 @@ public record ModelCalls(
             retry.maxAttempts(),
             retry.initialBackoff(),
             retry.maxBackoff(),
-            Stream.concat(retry.nonRetryable().stream(), hopeless.stream()).distinct().toList(),
+            Stream.concat(retry.nonRetryable().stream(), permanentFailures.stream())
+                .distinct()
+                .toList(),
             retry.notExecuted(),
             retry.jitter());
   }
 
   /** Creates settings without budgets, a listener or a media store. */
   public ModelCalls(RetryPolicy retry, Duration timeout) {
-    this(retry, timeout, Budgets.NONE, nobody -> {}, LargeMedia.NONE);
+    this(retry, timeout, Budgets.NONE, ignored -> {}, LargeMedia.NONE);
   }
 
   /** Returns a copy with the given prices and budgets. */
@@ -106,7 +108,7 @@ public record ModelCalls(
    * workflow code. If there is any large content, a side effect stores it.
    */
   public <T> T keep(T messages, LargeMedia.Places<T> places) {
-    return media.kept(messages, places, retry, timeout);
+    return media.moveToStore(messages, places, retry, timeout);
   }
 
   /**
@@ -186,7 +188,7 @@ public record ModelCalls(
               attempt -> attempt(attempt, () -> call.call(new LiveAnswer(attempt.progress()))))
           .withRetry(retry)
           .withTimeout(timeout)
-          .withRecordedInput(ModelInput.brief(news))
+          .withRecordedInput(ModelInput.truncateToFit(news))
           .call();
     } catch (SideEffectFailedException | LimitExceededException failed) {
       MediaException.throwIfCauseOf(failed);
@@ -198,29 +200,29 @@ public record ModelCalls(
     budgets.check(effect);
     ModelAnswer answer;
     try {
-      answer = answered(effect, call.call());
+      answer = chargeAndNotify(effect, call.call());
     } catch (UnusableAnswerException unusable) {
       if (unusable.answer().tokens().reported()) {
-        answered(effect, unusable.answer());
+        chargeAndNotify(effect, unusable.answer());
       }
       throw unusable.retryable() ? unusable : new ModelRefusedException(unusable);
     } catch (Exception failed) {
-      throw ProviderFailure.of(failed).told(failed);
+      throw ProviderFailure.of(failed).toEngineException(failed);
     }
-    return media.fitted(
+    return media.fitToJournal(
         "the response of model " + answer.model() + " to workflow " + effect.workflowId(),
         answer,
         ModelAnswer::change);
   }
 
-  private ModelAnswer answered(EffectContext effect, ModelAnswer answer) {
-    ModelAnswer paid = budgets.paid(effect, answer);
+  private ModelAnswer chargeAndNotify(EffectContext effect, ModelAnswer answer) {
+    ModelAnswer pricedAnswer = budgets.charge(effect, answer);
     try {
-      listener.accept(paid);
+      listener.accept(pricedAnswer);
     } catch (RuntimeException failed) {
       LOG.warn("a response of model {} was not counted", answer.model(), failed);
     }
-    return paid;
+    return pricedAnswer;
   }
 
   /**
@@ -234,6 +236,6 @@ public record ModelCalls(
    */
   public Consumer<ModelAnswer> askIn(EffectContext effect) {
     budgets.check(effect);
-    return answer -> answered(effect, answer);
+    return answer -> chargeAndNotify(effect, answer);
   }
 }

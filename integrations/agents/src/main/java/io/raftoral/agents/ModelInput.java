@@ -18,7 +18,10 @@ import tools.jackson.databind.json.JsonMapper;
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record ModelInput(String role, String text, @Nullable String tool, @Nullable String id) {
-  /** The journal truncates a side effect's input at 4 KiB, which would leave invalid JSON. */
+  /**
+   * The size limit for the recorded messages. The journal truncates a side effect's input at 4 KiB,
+   * which would leave invalid JSON.
+   */
   static final int MAX_BYTES = 4_000;
 
   /** Only this many of the newest messages are recorded. */
@@ -37,17 +40,18 @@ public record ModelInput(String role, String text, @Nullable String tool, @Nulla
   }
 
   /** Truncates the longest messages until all fit into the journal. */
-  static List<ModelInput> brief(List<ModelInput> news) {
-    List<ModelInput> newest = news.subList(Math.max(0, news.size() - MAX_MESSAGES), news.size());
+  static List<ModelInput> truncateToFit(List<ModelInput> newMessages) {
+    List<ModelInput> newest =
+        newMessages.subList(Math.max(0, newMessages.size() - MAX_MESSAGES), newMessages.size());
     ToIntFunction<List<ModelInput>> bytes = messages -> JSON.writeValueAsBytes(messages).length;
-    List<ModelInput> brief = newest;
+    List<ModelInput> truncated = newest;
     for (int chars = MAX_BYTES;
-        bytes.applyAsInt(brief) > MAX_BYTES && chars > 0;
+        bytes.applyAsInt(truncated) > MAX_BYTES && chars > 0;
         chars = chars * 3 / 4) {
-      int most = chars;
-      brief = newest.stream().map(each -> each.cut(most)).toList();
+      int maxChars = chars;
+      truncated = newest.stream().map(each -> each.cut(maxChars)).toList();
     }
-    return brief;
+    return truncated;
   }
 
   private ModelInput cut(int chars) {

@@ -23,7 +23,10 @@ public record Prices(String currency, Map<String, Price> models) {
 
   private static final BigDecimal MILLION = BigDecimal.valueOf(1_000_000);
 
-  /** Billionths are enough for any currency, and for a single token. */
+  /**
+   * The number of decimal places in a cost. Billionths are enough for any currency, and for a
+   * single token.
+   */
   static final int DIGITS = 9;
 
   /**
@@ -56,10 +59,10 @@ public record Prices(String currency, Map<String, Price> models) {
     }
 
     private BigDecimal of(Tokens tokens) {
-      BigDecimal fresh =
+      BigDecimal uncachedTokens =
           BigDecimal.valueOf(
               Math.max(0, tokens.input() - tokens.cacheRead() - tokens.cacheWritten()));
-      return fresh
+      return uncachedTokens
           .multiply(input)
           .add(BigDecimal.valueOf(tokens.billedOutput()).multiply(output))
           .add(

@@ -32,7 +32,7 @@ record ProviderFailure(int status, @Nullable Duration delay) {
    * Matches a delay that appears only in the message: "Please try again in 1m2.5s", {@code
    * "retryDelay": "34s"}.
    */
-  private static final Pattern IN_TEXT =
+  private static final Pattern DELAY_IN_TEXT =
       Pattern.compile(
           "(?i)(?:try again in|retryDelay\"?\\s*[:=])\\s*\"?(?:(\\d+)h)?(?:(\\d+)m(?!s))?(?:(\\d+(?:\\.\\d+)?)(ms|s))?");
 
@@ -42,24 +42,27 @@ record ProviderFailure(int status, @Nullable Duration delay) {
    */
   private static final Pattern STATUS_IN_TEXT = Pattern.compile("(?:HTTP )?([45]\\d\\d) - ");
 
-  /** Looks through an exception and its causes, but not into those of a media store. */
+  /**
+   * Extracts the status and delay from an exception and its causes. The search stops at a media
+   * store failure, whose HTTP status is not the model provider's.
+   */
   static ProviderFailure of(Throwable thrown) {
     int status = 0;
-    Duration inHeaders = null;
+    Duration headerDelay = null;
     Duration inText = null;
     Throwable each = thrown;
     for (int i = 0;
         i < MAX_CAUSES && each != null && !(each instanceof LargeMedia.StoreFailedException);
         i++, each = each.getCause()) {
       status = status == 0 ? status(each) : status;
-      inHeaders = inHeaders == null ? inHeaders(each) : inHeaders;
+      headerDelay = headerDelay == null ? delayFromHeaders(each) : headerDelay;
       inText = inText == null ? inText(String.valueOf(each.getMessage())) : inText;
     }
-    return new ProviderFailure(status, inHeaders == null ? inText : inHeaders);
+    return new ProviderFailure(status, headerDelay == null ? inText : headerDelay);
   }
 
   /** Returns the exception that tells the engine whether and when to retry. */
-  Exception told(Exception thrown) {
+  Exception toEngineException(Exception thrown) {
     if (status >= 400 && status < 500 && !RETRYABLE.contains(status)) {
       return new ModelRefusedException(status, thrown);
     }
@@ -80,7 +83,7 @@ record ProviderFailure(int status, @Nullable Duration delay) {
     return inText.lookingAt() ? Integer.parseInt(inText.group(1)) : 0;
   }
 
-  private static @Nullable Duration inHeaders(Throwable thrown) {
+  private static @Nullable Duration delayFromHeaders(Throwable thrown) {
     for (String name : List.of("headers", "getResponseHeaders", "getHeaders")) {
       Object headers = call(thrown, name);
       if (headers != null) {
@@ -110,18 +113,19 @@ record ProviderFailure(int status, @Nullable Duration delay) {
     }
     try {
       return Duration.ofMillis((long) (Double.parseDouble(text.strip()) * (isMs ? 1 : 1_000)));
-    } catch (NumberFormatException isDate) {
+    } catch (NumberFormatException notANumber) {
       try {
         return Duration.between(
             Instant.now(), DateTimeFormatter.RFC_1123_DATE_TIME.parse(text.strip(), Instant::from));
-      } catch (DateTimeException neither) {
+      } catch (DateTimeException notADate) {
         return null;
       }
     }
   }
 
+  /** Returns the retry delay that an error message requests, or null if it has none. */
   static @Nullable Duration inText(String text) {
-    Matcher found = IN_TEXT.matcher(text);
+    Matcher found = DELAY_IN_TEXT.matcher(text);
     if (!found.find()) {
       return null;
     }
@@ -138,8 +142,8 @@ record ProviderFailure(int status, @Nullable Duration delay) {
   }
 
   /** Calls a public method by name, or returns null if there is none. */
-  private static @Nullable Object call(Object on, String name, Object... arguments) {
-    for (Method method : on.getClass().getMethods()) {
+  private static @Nullable Object call(Object target, String name, Object... arguments) {
+    for (Method method : target.getClass().getMethods()) {
       if (method.getName().equals(name)
           && method.getParameterCount() == arguments.length
           && (arguments.length == 0
@@ -147,8 +151,8 @@ record ProviderFailure(int status, @Nullable Duration delay) {
               || method.getParameterTypes()[0] == Object.class)) {
         try {
           method.setAccessible(true);
-          return method.invoke(on, arguments);
-        } catch (ReflectiveOperationException | RuntimeException closed) {
+          return method.invoke(target, arguments);
+        } catch (ReflectiveOperationException | RuntimeException inaccessible) {
           return null;
         }
       }

@@ -42,15 +42,15 @@ public record TenantBudget(
                 TenantBudget.ADD,
                 Spent.class,
                 Spent.class,
-                more -> {
-                  spent.set(spent.get().plus(more));
+                usage -> {
+                  spent.set(spent.get().plus(usage));
                   return spent.get();
                 });
-            boolean isLong =
+            boolean reachedCallLimit =
                 context.await(
                     () -> spent.get().calls() - account.before().calls() >= TenantBudget.MAX_CALLS,
                     account.until());
-            return isLong
+            return reachedCallLimit
                 ? context.continueAsNew(new Account(spent.get(), account.until()))
                 : spent.get();
           });
@@ -61,7 +61,10 @@ public record TenantBudget(
   /** The number of calls per run before continue-as-new, which bounds the journal. */
   private static final long MAX_CALLS = 5_000;
 
-  /** Allows late reports from nodes whose clocks are behind. */
+  /**
+   * How long the workflow stays open after the period ends, to accept late reports from nodes whose
+   * clocks are behind.
+   */
   private static final Duration GRACE = Duration.ofHours(1);
 
   private static final Logger LOG = LoggerFactory.getLogger(TenantBudget.class);
@@ -95,7 +98,7 @@ public record TenantBudget(
     return effect.headers().get(header);
   }
 
-  private String account(String tenant, LocalDate today) {
+  private String accountWorkflowId(String tenant, LocalDate today) {
     return "spending of " + tenant + " since " + period.begin(today);
   }
 
@@ -105,7 +108,10 @@ public record TenantBudget(
 
   Spent spent(String tenant) {
     try {
-      return client.get().handle(account(tenant, today()), Spent.class).query(SPENT, Spent.class);
+      return client
+          .get()
+          .handle(accountWorkflowId(tenant, today()), Spent.class)
+          .query(SPENT, Spent.class);
     } catch (RefusedException refused) {
       if (refused.code() == RefusedException.Code.UNKNOWN_WORKFLOW) {
         return Spent.NOTHING;
@@ -118,13 +124,13 @@ public record TenantBudget(
    * Adds usage on a best-effort basis: a failure here must not lose a response that has been paid
    * for.
    */
-  void add(String tenant, Spent more) {
+  void add(String tenant, Spent usage) {
     LocalDate today = today();
-    String id = account(tenant, today);
+    String id = accountWorkflowId(tenant, today);
     try {
       Spent sum;
       try {
-        sum = client.get().handle(id, Spent.class).update(ADD, Spent.class, more);
+        sum = client.get().handle(id, Spent.class).update(ADD, Spent.class, usage);
       } catch (RefusedException refused) {
         if (refused.code() != RefusedException.Code.UNKNOWN_WORKFLOW) {
           throw refused;
@@ -134,12 +140,12 @@ public record TenantBudget(
             client
                 .get()
                 .start(SPENDING, id, new Account(Spent.NOTHING, until))
-                .update(ADD, Spent.class, more);
+                .update(ADD, Spent.class, usage);
       }
       LOG.debug("tenant {} has spent {}", tenant, sum);
     } catch (RaftoralException failed) {
       LOG.warn(
-          "tenant {} has spent {}, which could not be added to its account", tenant, more, failed);
+          "tenant {} has spent {}, which could not be added to its account", tenant, usage, failed);
     }
   }
 }

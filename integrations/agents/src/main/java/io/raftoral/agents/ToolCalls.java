@@ -47,7 +47,7 @@ public record ToolCalls(Set<String> repeatable) {
               "tool " + tool,
               Object.class,
               attempt ->
-                  media.fitted(
+                  media.fitToJournal(
                       "the result of tool " + tool + " of workflow " + attempt.workflowId(),
                       unwrapped(call),
                       LargeMedia::inPlain))
@@ -85,7 +85,8 @@ public record ToolCalls(Set<String> repeatable) {
    */
   public static void throwIfNotForModel(@Nullable Throwable failed) {
     MediaException.throwIfCauseOf(failed);
-    // A @SideEffect method throws what its body has thrown.
+    // A @SideEffect method rethrows its original exception, without a SideEffectFailedException
+    // around it.
     if (failed instanceof BudgetExceededException exceeded) {
       throw exceeded;
     }

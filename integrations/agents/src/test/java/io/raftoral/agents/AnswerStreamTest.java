@@ -45,7 +45,8 @@ class AnswerStreamTest {
           String.class,
           String.class,
           (context, question) -> {
-            String first = CALLS.askAloud(List.of(), this::say).messages().getFirst().text();
+            String first =
+                CALLS.askAloud(List.of(), this::streamAnswer).messages().getFirst().text();
             return first
                 + CALLS
                     .ask(List.of(), () -> answer(" Anything else?"))
@@ -61,12 +62,12 @@ class AnswerStreamTest {
           1,
           Integer.class,
           Integer.class,
-          (context, left) -> {
-            if (left == 0) {
+          (context, remainingCalls) -> {
+            if (remainingCalls == 0) {
               return 0;
             }
-            var _ = CALLS.ask(List.of(), () -> answer(left + "x".repeat(700_000)));
-            return context.continueAsNew(left - 1);
+            var _ = CALLS.ask(List.of(), () -> answer(remainingCalls + "x".repeat(700_000)));
+            return context.continueAsNew(remainingCalls - 1);
           });
 
   private static ModelAnswer answer(String text) {
@@ -78,10 +79,10 @@ class AnswerStreamTest {
         Map.of());
   }
 
-  private ModelAnswer say(Consumer<String> said) throws InterruptedException {
-    said.accept("You have ");
+  private ModelAnswer streamAnswer(Consumer<String> chunkConsumer) throws InterruptedException {
+    chunkConsumer.accept("You have ");
     nextChunk.acquire();
-    said.accept("two ");
+    chunkConsumer.accept("two ");
     nextChunk.acquire();
     return answer("You have two orders.");
   }
@@ -105,7 +106,7 @@ class AnswerStreamTest {
         parts = AnswerStream.of(client, "a").iterator();
         assertThat(parts.next()).isEqualTo(AnswerPart.text("You have "));
       }
-      try (RaftoralNode again = node(directory)) {
+      try (RaftoralNode restartedNode = node(directory)) {
         assertThat(parts.next()).isEqualTo(AnswerPart.ANEW);
         assertThat(parts.next()).isEqualTo(AnswerPart.text("You have "));
         nextChunk.release();
@@ -118,16 +119,18 @@ class AnswerStreamTest {
                 AnswerPart.END,
                 AnswerPart.text(" Anything else?"),
                 AnswerPart.END);
-        assertThat(again.client().handle("a", String.class).result())
+        assertThat(restartedNode.client().handle("a", String.class).result())
             .isEqualTo("You have two orders. Anything else?");
-        assertThat(AnswerStream.of(client, "a")).as("for who comes late").hasSize(4);
-        Iterator<AnswerPart> counted = AnswerStream.of(client, "c").iterator();
+        assertThat(AnswerStream.of(client, "a"))
+            .as("parts for a subscriber that joins after the run has ended")
+            .hasSize(4);
+        Iterator<AnswerPart> counterParts = AnswerStream.of(client, "c").iterator();
         client.start(counter, "c", 1);
-        assertThat(counted.next().text())
-            .as("an answer that is too long for a description")
+        assertThat(counterParts.next().text())
+            .as("an answer that is too long for describe() to return in full")
             .startsWith("1")
             .hasSize(700_001);
-        assertThat(counted).toIterable().containsExactly(AnswerPart.END);
+        assertThat(counterParts).toIterable().containsExactly(AnswerPart.END);
         assertThatThrownBy(() -> AnswerStream.of(client, "nobody").toList())
             .isInstanceOf(RefusedException.class);
       }

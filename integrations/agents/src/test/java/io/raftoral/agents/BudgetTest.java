@@ -33,7 +33,7 @@ class BudgetTest {
               "m", new Price(BigDecimal.TEN, BigDecimal.TEN, null, null),
               "m-small", new Price(BigDecimal.ONE, BigDecimal.TWO, new BigDecimal("0.1"), null)));
 
-  private final AtomicInteger asked = new AtomicInteger();
+  private final AtomicInteger modelCallCount = new AtomicInteger();
   private volatile Budget budget = Budget.UNLIMITED;
   private volatile Prices prices = PRICES;
   private volatile BigDecimal cost = BigDecimal.ZERO;
@@ -47,7 +47,7 @@ class BudgetTest {
           (context, task) -> {
             for (int i = 1; i <= QUESTIONS; i++) {
               try {
-                var _ = calls().ask(List.of(), this::say);
+                var _ = calls().ask(List.of(), this::callModel);
               } catch (SideEffectFailedException failed) {
                 if (task.equals("careful") && failed.is(BudgetExceededException.class)) {
                   return "stopped before question " + i;
@@ -67,7 +67,7 @@ class BudgetTest {
           String.class,
           (context, question) -> {
             try {
-              var _ = calls().ask(List.of(), this::say);
+              var _ = calls().ask(List.of(), this::callModel);
             } catch (SideEffectFailedException failed) {
               return failed.is(BudgetExceededException.class)
                   ? "stopped before question " + question
@@ -84,13 +84,16 @@ class BudgetTest {
           String.class,
           String.class,
           (context, input) -> {
-            String asked =
-                context.<String>sideEffect("questions", String.class, effect -> inEffect()).call();
+            String batchResult =
+                context
+                    .<String>sideEffect(
+                        "questions", String.class, effect -> callUntilBudgetIsExhausted())
+                    .call();
             try {
-              var _ = calls().ask(List.of(), this::say);
-              return asked + ", and one more";
+              var _ = calls().ask(List.of(), this::callModel);
+              return batchResult + ", and one more";
             } catch (SideEffectFailedException failed) {
-              return asked + ", and none more";
+              return batchResult + ", and none more";
             }
           });
 
@@ -109,18 +112,18 @@ class BudgetTest {
         .withListener(answer -> cost = cost.add(Spent.of(answer).cost()));
   }
 
-  private String inEffect() {
+  private String callUntilBudgetIsExhausted() {
     for (int i = 1; ; i++) {
       try {
-        calls().askIn(Workflow.effect()).accept(say());
+        calls().askIn(Workflow.effect()).accept(callModel());
       } catch (BudgetExceededException exceeded) {
         return "stopped before question " + i;
       }
     }
   }
 
-  private ModelAnswer say() {
-    asked.incrementAndGet();
+  private ModelAnswer callModel() {
+    modelCallCount.incrementAndGet();
     return new ModelAnswer(
         "m-small-2027-01-31", "", new Tokens(1_000, 100, 1_100, 400, 0), List.of(), Map.of());
   }
@@ -133,11 +136,13 @@ class BudgetTest {
         .hasMessageContaining(
             "workflow a has exhausted its model budget (3 of 3 calls): it used 3 calls, 3300 tokens and 0.00252 EUR")
         .hasMessageContaining("Raise raftoral.ai.budget.run and restart the run");
-    assertThat(asked).hasValue(3);
+    assertThat(modelCallCount).hasValue(3);
     budget = new Budget(0, 0, new BigDecimal("1"));
     cluster.client().restart("a", cluster.client().restartPoint("a"));
     assertThat(cluster.client().handle("a", String.class).result()).isEqualTo("done");
-    assertThat(asked).as("answers that are recorded are not asked for again").hasValue(QUESTIONS);
+    assertThat(modelCallCount)
+        .as("answers that are recorded are not asked for again")
+        .hasValue(QUESTIONS);
   }
 
   @Test
@@ -164,8 +169,8 @@ class BudgetTest {
     budget = new Budget(0, 4_400, null);
     assertThat(cluster.start(batch, "b", "").result())
         .isEqualTo("stopped before question 5, and none more");
-    assertThat(asked).hasValue(4);
-    assertThat(cost).as("what the listener has heard of").isEqualByComparingTo("0.00336");
+    assertThat(modelCallCount).hasValue(4);
+    assertThat(cost).as("total cost reported to the listener").isEqualByComparingTo("0.00336");
   }
 
   @Test
@@ -191,14 +196,14 @@ class BudgetTest {
       cluster.restartAll();
     }
     assertThat(cluster.describe("acme").previous())
-        .as("the run that it continues, since journals are not endless")
+        .as("previous run number: the workflow continues as new to bound its journal")
         .isPositive();
     assertThat(run.result()).isEqualTo(new Spent(8_000, 40, new BigDecimal("0.4"), ""));
   }
 
   @Test
   void theLongestMatchingModelNameDeterminesThePrice() {
-    assertThat(PRICES.of(say())).isEqualTo(new Cost(new BigDecimal("0.00084"), "EUR"));
+    assertThat(PRICES.of(callModel())).isEqualTo(new Cost(new BigDecimal("0.00084"), "EUR"));
     assertThat(
             PRICES.of(
                 new ModelAnswer("m2", "", new Tokens(1_000_000, 0, 0, 0, 0), List.of(), Map.of())))

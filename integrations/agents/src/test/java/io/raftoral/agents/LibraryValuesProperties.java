@@ -51,22 +51,23 @@ class LibraryValuesProperties {
 
   @Property(tries = 300, seed = "37")
   void valuesSurviveARoundTrip(@ForAll("maps") Map<String, Object> values) {
-    assertThat(shown(throughTheJournal(values))).isEqualTo(shown(values));
+    assertThat(format(throughTheJournal(values))).isEqualTo(format(values));
   }
 
   /** Formats a value with the classes of its elements and the contents of byte arrays. */
-  private static String shown(@Nullable Object value) {
+  private static String format(@Nullable Object value) {
     return switch (value) {
       case null -> "null";
       case byte[] bytes -> "bytes" + Arrays.toString(bytes);
-      case List<?> list -> list.stream().map(LibraryValuesProperties::shown).toList().toString();
-      case Set<?> set -> "set" + set.stream().map(LibraryValuesProperties::shown).sorted().toList();
+      case List<?> list -> list.stream().map(LibraryValuesProperties::format).toList().toString();
+      case Set<?> set ->
+          "set" + set.stream().map(LibraryValuesProperties::format).sorted().toList();
       case Map<?, ?> map ->
           map.entrySet().stream()
-              .map(each -> shown(each.getKey()) + "=" + shown(each.getValue()))
+              .map(each -> format(each.getKey()) + "=" + format(each.getValue()))
               .sorted()
               .collect(Collectors.joining(", ", "{", "}"));
-      case Thought thought -> "thought " + thought.text + thought.signature + shown(thought.parts);
+      case Thought thought -> "thought " + thought.text + thought.signature + format(thought.parts);
       default -> value.getClass().getSimpleName() + " " + value;
     };
   }

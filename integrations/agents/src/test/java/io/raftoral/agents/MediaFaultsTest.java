@@ -45,7 +45,7 @@ class MediaFaultsTest {
   private final AtomicInteger failingGets = new AtomicInteger();
   private final AtomicInteger refusedGets = new AtomicInteger();
   private final AtomicInteger reads = new AtomicInteger();
-  private final AtomicInteger paid = new AtomicInteger();
+  private final AtomicInteger modelCallCount = new AtomicInteger();
 
   private final ModelCalls calls =
       ModelCalls.DEFAULT.withMedia(
@@ -101,12 +101,12 @@ class MediaFaultsTest {
   final SimulatedCluster cluster =
       SimulatedCluster.of(3)
           .register(painter, keeper)
-          .reset(() -> paid.set(0))
+          .reset(() -> modelCallCount.set(0))
           .effectsMayBlock()
           .build();
 
   private ModelAnswer answer(String text) {
-    paid.incrementAndGet();
+    modelCallCount.incrementAndGet();
     return new ModelAnswer(
         "m",
         "",
@@ -123,7 +123,7 @@ class MediaFaultsTest {
   void aReferenceSurvivesACrashAtEachStep() {
     cluster
         .everyStepOf(painter, "p", TOO_LARGE)
-        .withCheck(run -> assertThat(paid.get()).isBetween(2, 3))
+        .withCheck(run -> assertThat(modelCallCount.get()).isBetween(2, 3))
         .survives(Disaster.LEADER_CRASH);
     assertThat(stored).hasSize(1);
   }
@@ -139,14 +139,14 @@ class MediaFaultsTest {
     failingPuts.set(1);
     failingGets.set(5);
     assertThat(cluster.start(painter, "p", TOO_LARGE).result()).isEqualTo("1200000");
-    assertThat(paid).hasValue(2);
+    assertThat(modelCallCount).hasValue(2);
   }
 
   @Test
   void mediaThatCannotBeStoredStayInTheJournalIfTheyFit() {
     failingPuts.set(Integer.MAX_VALUE);
     assertThat(cluster.start(painter, "p", 500_000).result()).isEqualTo("500000");
-    assertThat(paid).hasValue(2);
+    assertThat(modelCallCount).hasValue(2);
   }
 
   @Test
@@ -154,7 +154,7 @@ class MediaFaultsTest {
     failingPuts.set(Integer.MAX_VALUE);
     assertThatThrownBy(cluster.start(painter, "p", TOO_LARGE)::result)
         .hasMessageContainingAll("the response of model m to workflow p", "no space left");
-    assertThat(paid).hasValue(1);
+    assertThat(modelCallCount).hasValue(1);
   }
 
   @ParameterizedTest
@@ -173,7 +173,7 @@ class MediaFaultsTest {
     stored.putAll(backup);
     cluster.client().restart("p", cluster.client().restartPoint("p"));
     assertThat(cluster.client().handle("p", String.class).result()).isEqualTo("1200000");
-    assertThat(paid).hasValue(2);
+    assertThat(modelCallCount).hasValue(2);
   }
 
   @Test
@@ -194,7 +194,7 @@ class MediaFaultsTest {
   }
 
   @Test
-  void aStoreErrorIsRetriedAndNotMistakenForAProviderError() {
+  void aMediaStoreHttpErrorIsRetriedAndNotTreatedAsAModelProviderError() {
     refusedGets.set(2);
     assertThat(cluster.start(painter, "p", TOO_LARGE).result()).isEqualTo("1200000");
   }
@@ -222,14 +222,14 @@ class MediaFaultsTest {
 
   @Test
   void chatMemoryContinuesWhenTheStoreHangs() {
-    MediaStore silent =
+    MediaStore hangingStore =
         new MediaStore() {
           @Override
           public void put(String name, byte[] bytes) throws IOException {
             try {
               new CountDownLatch(1).await();
-            } catch (InterruptedException overdue) {
-              throw new IOException(overdue);
+            } catch (InterruptedException interrupted) {
+              throw new IOException(interrupted);
             }
           }
 
@@ -239,7 +239,7 @@ class MediaFaultsTest {
           }
         };
     ModelCalls withShortTimeout =
-        new ModelCalls(RetryPolicy.NONE, Duration.ofMillis(50)).withMedia(silent);
+        new ModelCalls(RetryPolicy.NONE, Duration.ofMillis(50)).withMedia(hangingStore);
     WorkflowType<Integer, Integer> type =
         WorkflowType.of(
             "keeper",
@@ -250,8 +250,8 @@ class MediaFaultsTest {
                 withShortTimeout
                     .keep(".".repeat(chars), (text, change) -> change.apply(text))
                     .length());
-    try (VirtualCluster own = SimulatedCluster.of(1).register(type).open()) {
-      assertThat(own.start(type, "k", 70_000).result()).isEqualTo(70_000);
+    try (VirtualCluster singleNode = SimulatedCluster.of(1).register(type).open()) {
+      assertThat(singleNode.start(type, "k", 70_000).result()).isEqualTo(70_000);
     }
   }
 }

@@ -19,6 +19,7 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+/** Tests when model calls and tool calls are repeated after node crashes and provider errors. */
 class ModelCallsTest {
   private final List<String> calls = Collections.synchronizedList(new ArrayList<>());
   private Supplier<RuntimeException> fault = () -> new IllegalStateException("nothing is scripted");
@@ -34,20 +35,22 @@ class ModelCallsTest {
             try {
               String first =
                   ModelCalls.DEFAULT
-                      .ask(List.of(ModelInput.of("user", question)), () -> say("first"))
+                      .ask(List.of(ModelInput.of("user", question)), () -> callModel("first"))
                       .messages()
                       .getFirst()
                       .text();
-              String found =
+              String toolResult =
                   (String)
                       new ToolCalls(Set.of("read"))
                           .call(question, "{}", LargeMedia.NONE, () -> tool(question));
               return first
                   + " "
-                  + found
+                  + toolResult
                   + " "
                   + ModelCalls.DEFAULT
-                      .ask(List.of(ModelInput.ofTool(question, "1", found)), () -> say("second"))
+                      .ask(
+                          List.of(ModelInput.ofTool(question, "1", toolResult)),
+                          () -> callModel("second"))
                       .model();
             } catch (OutcomeUnknownException unknown) {
               return "a person looks at it";
@@ -60,7 +63,7 @@ class ModelCallsTest {
   final SimulatedCluster cluster =
       SimulatedCluster.of(3).register(agent).reset(calls::clear).build();
 
-  private ModelAnswer say(String text) {
+  private ModelAnswer callModel(String text) {
     calls.add(text);
     if (faults-- > 0) {
       throw fault.get();

@@ -21,31 +21,31 @@ class ModelInputTest {
 
   @Test
   void anOversizedInputIsTruncatedInItsLongestParts() {
-    List<ModelInput> brief =
-        ModelInput.brief(
+    List<ModelInput> truncated =
+        ModelInput.truncateToFit(
             List.of(ModelInput.of("system", TEXTS[1]), ModelInput.of("user", "my orders?")));
-    assertThat(brief.get(0).text()).hasSizeGreaterThan(2_000).endsWith("…");
-    assertThat(brief.get(1).text()).isEqualTo("my orders?");
+    assertThat(truncated.get(0).text()).hasSizeGreaterThan(2_000).endsWith("…");
+    assertThat(truncated.get(1).text()).isEqualTo("my orders?");
   }
 
   @Test
   void theRecordedInputAlwaysFitsTheLimit() {
     Random random = new Random(7);
     for (int i = 0; i < 300; i++) {
-      List<ModelInput> news = new ArrayList<>();
+      List<ModelInput> messages = new ArrayList<>();
       for (int n = random.nextInt(60); n > 0; n--) {
         String text = TEXTS[random.nextInt(TEXTS.length)];
-        news.add(
+        messages.add(
             random.nextBoolean()
                 ? ModelInput.of("user", text)
                 : ModelInput.ofTool(text, text, text));
       }
       byte[] json =
           JsonMapper.shared()
-              .writeValueAsString(ModelInput.brief(news))
+              .writeValueAsString(ModelInput.truncateToFit(messages))
               .getBytes(StandardCharsets.UTF_8);
       assertThat(json.length)
-          .as(String.valueOf(news.size()))
+          .as(String.valueOf(messages.size()))
           .isLessThanOrEqualTo(ModelInput.MAX_BYTES);
     }
   }

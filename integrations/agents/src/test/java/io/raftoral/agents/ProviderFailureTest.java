@@ -78,13 +78,13 @@ class ProviderFailureTest {
   @Test
   void onlyTransientErrorsAreRetried() {
     IOException reset = new IOException("connection reset");
-    assertThat(ProviderFailure.of(reset).told(reset)).isSameAs(reset);
+    assertThat(ProviderFailure.of(reset).toEngineException(reset)).isSameAs(reset);
     Refusal wrongKey = new Refusal(401, Map.of());
-    assertThat(ProviderFailure.of(wrongKey).told(wrongKey))
+    assertThat(ProviderFailure.of(wrongKey).toEngineException(wrongKey))
         .isInstanceOf(ModelRefusedException.class)
         .hasMessageContaining("401");
     Refusal busy = new Refusal(429, Map.of("retry-after", List.of("999999999")));
-    assertThat(ProviderFailure.of(busy).told(busy))
+    assertThat(ProviderFailure.of(busy).toEngineException(busy))
         .isInstanceOfSatisfying(
             RetryLaterException.class,
             later -> assertThat(later.delay()).isEqualTo(ProviderFailure.MAX_DELAY));

@@ -44,7 +44,9 @@ class ScriptedProviderTest {
     }
   }
 
-  /** Anthropic has the same requirement, so that the model can resume its reasoning. */
+  /**
+   * The real Anthropic API has the same requirement, so that the model can resume its reasoning.
+   */
   @Test
   void aToolResultMustIncludeTheReasoningThatPrecededItsCall() throws Exception {
     try (ScriptedProvider provider =
@@ -52,18 +54,24 @@ class ScriptedProviderTest {
                 tool("orders", "{}").withThinking("she has orders"), text("two"));
         HttpClient client = HttpClient.newHttpClient()) {
       HttpResponse<String> first = ask(client, provider, "/messages", FIRST);
-      JsonNode said = JsonMapper.shared().readTree(first.body()).get("content");
-      assertThat(said.valueStream().map(part -> part.get("type").asString()))
+      JsonNode responseContent = JsonMapper.shared().readTree(first.body()).get("content");
+      assertThat(responseContent.valueStream().map(part -> part.get("type").asString()))
           .containsExactly("thinking", "tool_use");
       String next =
           "{\"messages\": [{\"role\": \"user\", \"content\": \"hi\"}, {\"role\": \"assistant\", \"content\": %s},"
               + " {\"role\": \"user\", \"content\": [{\"type\": \"tool_result\", \"content\": \"2\"}]}]}";
-      assertThat(ask(client, provider, "/messages", next.formatted(said)).body())
+      assertThat(ask(client, provider, "/messages", next.formatted(responseContent)).body())
           .contains("end_turn", "two");
-      assertThat(ask(client, provider, "/messages", next.formatted("[" + said.get(1) + "]")).body())
+      assertThat(
+              ask(client, provider, "/messages", next.formatted("[" + responseContent.get(1) + "]"))
+                  .body())
           .contains("tool orders lacks the thinking");
       assertThat(
-              ask(client, provider, "/messages", next.formatted(said).replace("she", "he"))
+              ask(
+                      client,
+                      provider,
+                      "/messages",
+                      next.formatted(responseContent).replace("she", "he"))
                   .statusCode())
           .isEqualTo(400);
       assertThat(provider.requests())

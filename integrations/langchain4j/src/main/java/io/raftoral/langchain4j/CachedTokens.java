@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
  * @param isApart whether the input token count excludes them
  */
 record CachedTokens(long read, long written, boolean isApart) {
-  /** The accessor of Anthropic and Bedrock. */
-  private static final List<String> READ = List.of("cacheReadInputTokens");
+  /** The method name that the Anthropic and Bedrock usage classes use for cache reads. */
+  private static final List<String> READ_ACCESSORS = List.of("cacheReadInputTokens");
 
-  private static final List<String> WRITTEN =
+  private static final List<String> WRITE_ACCESSORS =
       List.of("cacheCreationInputTokens", "cacheWriteInputTokens");
 
   static CachedTokens of(TokenUsage usage) {
@@ -26,21 +26,25 @@ record CachedTokens(long read, long written, boolean isApart) {
     }
     Object details = call(usage, "inputTokensDetails");
     return details == null
-        ? new CachedTokens(number(usage, READ), number(usage, WRITTEN), true)
+        ? new CachedTokens(number(usage, READ_ACCESSORS), number(usage, WRITE_ACCESSORS), true)
         : new CachedTokens(
             number(details, List.of("cachedTokens")),
             number(details, List.of("cacheWriteTokens")),
             false);
   }
 
+  /**
+   * Combines these counts with a call's reported usage, so that the input count includes cached
+   * tokens.
+   */
   ModelAnswer.Tokens with(long input, long output, long total) {
     return new ModelAnswer.Tokens(
         isApart ? input + read + written : input, output, total, read, written);
   }
 
-  private static long number(Object on, List<String> names) {
+  private static long number(Object target, List<String> names) {
     return names.stream()
-        .map(name -> call(on, name))
+        .map(name -> call(target, name))
         .filter(Number.class::isInstance)
         .findFirst()
         .map(found -> ((Number) found).longValue())
@@ -48,10 +52,10 @@ record CachedTokens(long read, long written, boolean isApart) {
   }
 
   /** Calls a public method by name, or returns null if there is none. */
-  private static @Nullable Object call(Object on, String name) {
+  private static @Nullable Object call(Object target, String name) {
     try {
-      Method method = on.getClass().getMethod(name);
-      return method.invoke(on);
+      Method method = target.getClass().getMethod(name);
+      return method.invoke(target);
     } catch (ReflectiveOperationException none) {
       return null;
     }

@@ -25,13 +25,14 @@ import org.jspecify.annotations.Nullable;
  * are passed through. It is a dynamic proxy, because the library's interfaces keep gaining methods.
  */
 final class CountedModel implements InvocationHandler {
-  private static final Set<String> ASKING = Set.of("chat", "doChat", "chatAsync", "doChatAsync");
+  private static final Set<String> CHAT_METHODS =
+      Set.of("chat", "doChat", "chatAsync", "doChatAsync");
 
-  private final Object plain;
+  private final Object delegate;
   private final ModelCalls calls;
 
-  private CountedModel(Object plain, ModelCalls calls) {
-    this.plain = plain;
+  private CountedModel(Object delegate, ModelCalls calls) {
+    this.delegate = delegate;
     this.calls = calls;
   }
 
@@ -43,7 +44,7 @@ final class CountedModel implements InvocationHandler {
   static <M> M plain(Class<M> kind, M model) {
     return Proxy.isProxyClass(model.getClass())
             && Proxy.getInvocationHandler(model) instanceof CountedModel counted
-        ? kind.cast(counted.plain)
+        ? kind.cast(counted.delegate)
         : model;
   }
 
@@ -60,44 +61,45 @@ final class CountedModel implements InvocationHandler {
       return proxy.getClass().isInstance(arguments[0])
           && equals(Proxy.getInvocationHandler(arguments[0]));
     }
-    if (!ASKING.contains(method.getName()) || arguments == null) {
-      return call(plain, method, arguments);
+    if (!CHAT_METHODS.contains(method.getName()) || arguments == null) {
+      return call(delegate, method, arguments);
     }
     if (ModelCalls.areRecorded()) {
       throw new IllegalStateException(
           "workflow code called a model that is metered but not recorded, so every node would repeat the call: use DurableServices.model");
     }
     if (!Workflow.isEffect() || ModelCalls.areCountedByCaller()) {
-      return call(plain, method, arguments);
+      return call(delegate, method, arguments);
     }
     if (!(arguments[0] instanceof ChatRequest)) {
       // Convenience methods return no usage, but call back into this proxy with a full request.
       return InvocationHandler.invokeDefault(proxy, method, arguments);
     }
-    return counted(method, arguments.clone(), calls.askIn(Workflow.effect()));
+    return invokeAndCount(method, arguments.clone(), calls.askIn(Workflow.effect()));
   }
 
-  private @Nullable Object counted(
-      Method method, Object[] arguments, Consumer<ModelAnswer> counts) {
+  private @Nullable Object invokeAndCount(
+      Method method, Object[] arguments, Consumer<ModelAnswer> usageRecorder) {
     String requestedModel = requestedModel((ChatRequest) arguments[0]);
-    Consumer<@Nullable Object> answered =
+    Consumer<@Nullable Object> responseObserver =
         value -> {
           if ((value instanceof CompleteResponse event ? event.chatResponse() : value)
               instanceof ChatResponse response) {
-            counts.accept(RecordedModel.write(response, requestedModel));
+            usageRecorder.accept(RecordedModel.write(response, requestedModel));
           }
         };
     if (arguments[arguments.length - 1] instanceof StreamingChatResponseHandler handler) {
       arguments[arguments.length - 1] =
-          observing(StreamingChatResponseHandler.class, handler, answered);
+          observing(StreamingChatResponseHandler.class, handler, responseObserver);
     }
-    Object result = ModelCalls.countedByCaller(() -> call(plain, method, arguments));
-    answered.accept(result);
+    Object result = ModelCalls.countedByCaller(() -> call(delegate, method, arguments));
+    responseObserver.accept(result);
     return switch (result) {
-      case CompletableFuture<?> later ->
-          later.whenComplete((response, failed) -> answered.accept(response));
+      case CompletableFuture<?> future ->
+          future.whenComplete((response, failed) -> responseObserver.accept(response));
       case Flow.Publisher<?> events ->
-          (Flow.Publisher<Object>) subscriber -> events.subscribe(observing(subscriber, answered));
+          (Flow.Publisher<Object>)
+              subscriber -> events.subscribe(observing(subscriber, responseObserver));
       case null, default -> result;
     };
   }
@@ -106,39 +108,41 @@ final class CountedModel implements InvocationHandler {
     if (request.modelName() != null) {
       return request.modelName();
     }
-    return (plain instanceof ChatModel chat
+    return (delegate instanceof ChatModel chat
             ? chat.defaultRequestParameters()
-            : ((StreamingChatModel) plain).defaultRequestParameters())
+            : ((StreamingChatModel) delegate).defaultRequestParameters())
         .modelName();
   }
 
   @SuppressWarnings("unchecked") // the wrapper has the same element type
   private static Flow.Subscriber<Object> observing(
-      Flow.Subscriber<Object> subscriber, Consumer<@Nullable Object> answered) {
-    return observing(Flow.Subscriber.class, subscriber, answered);
+      Flow.Subscriber<Object> subscriber, Consumer<@Nullable Object> responseObserver) {
+    return observing(Flow.Subscriber.class, subscriber, responseObserver);
   }
 
   /** Wraps a listener to observe its events. */
-  private static <T> T observing(Class<T> kind, T listener, Consumer<@Nullable Object> answered) {
+  private static <T> T observing(
+      Class<T> kind, T listener, Consumer<@Nullable Object> responseObserver) {
     return proxy(
         kind,
-        (any, told, parts) -> {
-          answered.accept(parts == null ? null : parts[0]);
-          return call(listener, told, parts);
+        (any, callback, callbackArguments) -> {
+          responseObserver.accept(callbackArguments == null ? null : callbackArguments[0]);
+          return call(listener, callback, callbackArguments);
         });
   }
 
-  private static @Nullable Object call(Object on, Method method, Object @Nullable [] arguments) {
+  private static @Nullable Object call(
+      Object target, Method method, Object @Nullable [] arguments) {
     try {
-      return method.invoke(on, arguments);
+      return method.invoke(target, arguments);
     } catch (InvocationTargetException failed) {
       switch (failed.getCause()) {
         case RuntimeException unchecked -> throw unchecked;
         case Error error -> throw error;
         case null, default -> throw new UndeclaredThrowableException(failed.getCause());
       }
-    } catch (IllegalAccessException closed) {
-      throw new IllegalStateException(closed);
+    } catch (IllegalAccessException inaccessible) {
+      throw new IllegalStateException(inaccessible);
     }
   }
 }

@@ -60,8 +60,8 @@ public record DurableServices(ModelCalls models, ToolCalls tools) {
             .toolArgumentsErrorHandler(ToolArgumentsErrorHandler.sendExceptionMessageToLlm())
             .toolExecutionErrorHandler(
                 (error, context) -> {
-                  if (context.rawError() instanceof ServiceTool.ElsewhereException left) {
-                    throw left;
+                  if (context.rawError() instanceof ServiceTool.ElsewhereException wrongThread) {
+                    throw wrongThread;
                   }
                   ToolCalls.throwIfNotForModel(context.rawError());
                   ToolCalls.throwIfNotForModel(error);
@@ -75,7 +75,7 @@ public record DurableServices(ModelCalls models, ToolCalls tools) {
                                 : error.getMessage());
                   };
                 });
-    List<AiServiceTool> all = found(objects);
+    List<AiServiceTool> all = adaptTools(objects);
     return all.isEmpty() ? builder : builder.tools(all);
   }
 
@@ -88,11 +88,11 @@ public record DurableServices(ModelCalls models, ToolCalls tools) {
    */
   public Map<ToolSpecification, ToolExecutor> tools(Object... objects) {
     Map<ToolSpecification, ToolExecutor> all = new LinkedHashMap<>();
-    found(objects).forEach(each -> all.put(each.toolSpecification(), each.toolExecutor()));
+    adaptTools(objects).forEach(each -> all.put(each.toolSpecification(), each.toolExecutor()));
     return all;
   }
 
-  private List<AiServiceTool> found(Object... objects) {
+  private List<AiServiceTool> adaptTools(Object... objects) {
     List<AiServiceTool> all = new ArrayList<>();
     for (Object each : objects) {
       for (AiServiceTool tool : ToolService.findTools(each)) {

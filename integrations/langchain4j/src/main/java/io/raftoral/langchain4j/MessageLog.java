@@ -46,8 +46,8 @@ public record MessageLog(List<Entry> entries) {
         messages.stream()
             .map(
                 each ->
-                    each instanceof AiMessage said
-                        ? new Entry(RecordedModel.write(said, null), null)
+                    each instanceof AiMessage aiMessage
+                        ? new Entry(RecordedModel.write(aiMessage, null), null)
                         : new Entry(null, MessageMedia.plain(each)))
             .toList());
   }

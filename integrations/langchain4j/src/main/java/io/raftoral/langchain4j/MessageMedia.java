@@ -26,23 +26,26 @@ final class MessageMedia {
 
   private MessageMedia() {}
 
-  /** See {@link LargeMedia.Places}. User-written text is never treated as a reference. */
+  /**
+   * Returns the messages with a function applied to each string that may be large; see {@link
+   * LargeMedia.Places}. User-written text is never treated as a reference.
+   */
   static List<ChatMessage> change(List<ChatMessage> messages, UnaryOperator<String> change) {
     return messages.stream().map(each -> changeOne(each, change)).toList();
   }
 
   private static ChatMessage changeOne(ChatMessage message, UnaryOperator<String> change) {
     return switch (message) {
-      case AiMessage said -> {
-        ModelAnswer.Message before = RecordedModel.write(said, null);
+      case AiMessage aiMessage -> {
+        ModelAnswer.Message before = RecordedModel.write(aiMessage, null);
         ModelAnswer.Message after = before.change(change);
         yield after.equals(before) ? message : RecordedModel.read(after);
       }
       case UserMessage user when !user.hasSingleText() -> {
-        Set<String> written = texts(user.contents());
-        yield changePlain(message, text -> written.contains(text) ? text : change.apply(text));
+        Set<String> userTexts = texts(user.contents());
+        yield changeAsJson(message, text -> userTexts.contains(text) ? text : change.apply(text));
       }
-      case ToolExecutionResultMessage result -> changePlain(result, change);
+      case ToolExecutionResultMessage result -> changeAsJson(result, change);
       default -> message;
     };
   }
@@ -54,7 +57,7 @@ final class MessageMedia {
         .collect(Collectors.toSet());
   }
 
-  private static ChatMessage changePlain(ChatMessage message, UnaryOperator<String> change) {
+  private static ChatMessage changeAsJson(ChatMessage message, UnaryOperator<String> change) {
     Object before = plain(message);
     Object after = LargeMedia.inPlain(before, change);
     return after.equals(before) ? message : message(after);
@@ -70,7 +73,10 @@ final class MessageMedia {
     return ChatMessageDeserializer.messageFromJson(JSON.writeValueAsString(plain));
   }
 
-  /** Replaces the images in a response's attributes with maps, because they are not records. */
+  /**
+   * Replaces the images in a response's attributes with maps, because {@code Image} is not a record
+   * and would be stored only as its string form.
+   */
   static Map<String, Object> withPlainImages(Map<String, Object> attributes) {
     return changeImages(attributes, each -> each instanceof Image image ? parts(image) : each);
   }

@@ -56,13 +56,13 @@ final class RecordedModel implements ChatModel {
   private final ChatModel model;
 
   /** A copy of the model without built-in retries. */
-  private final ChatModel once;
+  private final ChatModel modelWithoutRetries;
 
   private final ModelCalls calls;
 
-  RecordedModel(ChatModel model, ChatModel once, ModelCalls calls) {
+  RecordedModel(ChatModel model, ChatModel modelWithoutRetries, ModelCalls calls) {
     this.model = model;
-    this.once = once;
+    this.modelWithoutRetries = modelWithoutRetries;
     this.calls = calls;
   }
 
@@ -75,29 +75,31 @@ final class RecordedModel implements ChatModel {
   public ChatResponse doChat(ChatRequest request) {
     if (ModelCalls.areRecorded()) {
       ServiceTool.check(request.toolSpecifications());
-      return read(calls.askAloud(newMessages(request), said -> ask(restored(request), said)));
+      return read(
+          calls.askAloud(
+              newMessages(request), chunkConsumer -> ask(resolveMedia(request), chunkConsumer)));
     }
     if (Workflow.isEffect()) {
-      return CountedModel.of(ChatModel.class, model, calls).chat(restored(request));
+      return CountedModel.of(ChatModel.class, model, calls).chat(resolveMedia(request));
     }
     throw new ServiceTool.ElsewhereException("the model");
   }
 
   /** Resolves a request's media references before it is sent. */
-  private ChatRequest restored(ChatRequest request) {
+  private ChatRequest resolveMedia(ChatRequest request) {
     return ChatRequest.builder()
         .messages(MessageMedia.change(request.messages(), calls.media()::restored))
         .parameters(request.parameters())
         .build();
   }
 
-  private ModelAnswer ask(ChatRequest request, Consumer<String> said) throws Exception {
+  private ModelAnswer ask(ChatRequest request, Consumer<String> chunkConsumer) throws Exception {
     ChatResponse response =
-        once instanceof StreamingModelAdapter spoken
-            ? spoken.chat(request, said)
-            : ModelCalls.countedByCaller(() -> once.chat(request));
+        modelWithoutRetries instanceof StreamingModelAdapter streamingModel
+            ? streamingModel.chat(request, chunkConsumer)
+            : ModelCalls.countedByCaller(() -> modelWithoutRetries.chat(request));
     return UnusableAnswerException.requireComplete(
-        write(response, request.modelName()), once instanceof StreamingModelAdapter);
+        write(response, request.modelName()), modelWithoutRetries instanceof StreamingModelAdapter);
   }
 
   /** Returns the messages since the model's last response, for display. */
@@ -105,7 +107,7 @@ final class RecordedModel implements ChatModel {
     List<ModelInput> newMessages = new ArrayList<>();
     for (ChatMessage each : request.messages()) {
       switch (each) {
-        case AiMessage said -> newMessages.clear();
+        case AiMessage aiMessage -> newMessages.clear();
         case SystemMessage system -> newMessages.add(ModelInput.of("system", system.text()));
         case UserMessage user -> newMessages.add(ModelInput.of("user", text(user.contents())));
         case ToolExecutionResultMessage tool ->
@@ -142,18 +144,18 @@ final class RecordedModel implements ChatModel {
     return model.supportedCapabilities();
   }
 
-  static ModelAnswer.Message write(AiMessage said, @Nullable FinishReason finish) {
+  static ModelAnswer.Message write(AiMessage aiMessage, @Nullable FinishReason finish) {
     return new ModelAnswer.Message(
-        said.text(),
-        said.toolExecutionRequests().stream()
+        aiMessage.text(),
+        aiMessage.toolExecutionRequests().stream()
             .map(
                 each ->
                     new ModelAnswer.ToolRequest(
                         text(each.id()), "function", each.name(), text(each.arguments())))
             .toList(),
         finish == null ? null : finish.name(),
-        VALUES.writeAll(MessageMedia.withPlainImages(said.attributes())),
-        said.thinking() == null ? Map.of() : Map.of(THINKING, said.thinking()));
+        VALUES.writeAll(MessageMedia.withPlainImages(aiMessage.attributes())),
+        aiMessage.thinking() == null ? Map.of() : Map.of(THINKING, aiMessage.thinking()));
   }
 
   /** Converts a response. If it does not name its model, the requested model is used. */

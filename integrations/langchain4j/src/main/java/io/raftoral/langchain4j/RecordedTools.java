@@ -45,7 +45,7 @@ final class RecordedTools implements ToolProvider {
     }
     Offer offer =
         Workflow.context()
-            .<Offer>sideEffect(EFFECT, Offer.class, attempt -> offer(request))
+            .<Offer>sideEffect(EFFECT, Offer.class, attempt -> listTools(request))
             .withRetry(durable.models().retry())
             .withTimeout(durable.models().timeout())
             .call();
@@ -62,12 +62,12 @@ final class RecordedTools implements ToolProvider {
     return tools.build();
   }
 
-  private Offer offer(ToolProviderRequest request) {
-    ToolProviderResult found = provider.provideTools(request);
+  private Offer listTools(ToolProviderRequest request) {
+    ToolProviderResult providedTools = provider.provideTools(request);
     return new Offer(
-        found == null
+        providedTools == null
             ? List.of()
-            : found.aiServiceTools().stream()
+            : providedTools.aiServiceTools().stream()
                 .map(each -> new Offered(each.toolSpecification().toJson(), each.returnBehavior()))
                 .toList());
   }
@@ -77,28 +77,31 @@ final class RecordedTools implements ToolProvider {
     return provider.isDynamic();
   }
 
-  /** Finds a tool within its side effect, on whichever node that runs. */
+  /**
+   * Looks up a tool in the provider at call time, inside the tool's side effect. That may be on a
+   * different node than the one that listed the tools.
+   */
   private final class Lookup implements ToolExecutor {
-    private final ToolProviderRequest offered;
+    private final ToolProviderRequest providerRequest;
 
-    Lookup(ToolProviderRequest offered) {
-      this.offered = offered;
+    Lookup(ToolProviderRequest providerRequest) {
+      this.providerRequest = providerRequest;
     }
 
     @Override
     public String execute(ToolExecutionRequest request, Object memoryId) {
-      return found(request.name()).execute(request, memoryId);
+      return findExecutor(request.name()).execute(request, memoryId);
     }
 
     @Override
     public ToolExecutionResult executeWithContext(
         ToolExecutionRequest request, InvocationContext context) {
-      return found(request.name()).executeWithContext(request, context);
+      return findExecutor(request.name()).executeWithContext(request, context);
     }
 
-    private ToolExecutor found(String name) {
-      ToolProviderResult present = provider.provideTools(offered);
-      return (present == null ? List.<AiServiceTool>of() : present.aiServiceTools())
+    private ToolExecutor findExecutor(String name) {
+      ToolProviderResult currentTools = provider.provideTools(providerRequest);
+      return (currentTools == null ? List.<AiServiceTool>of() : currentTools.aiServiceTools())
           .stream()
               .filter(each -> each.name().equals(name))
               .findFirst()

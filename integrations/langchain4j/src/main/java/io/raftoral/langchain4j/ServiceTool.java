@@ -20,8 +20,9 @@ import io.raftoral.workflow.weave.WovenClass;
 import java.util.List;
 
 /**
- * A tool as a workflow calls it. Methods of the workflow class are workflow code: they may wait,
- * and call side effects. All others are side effects themselves.
+ * Adapts a LangChain4j tool for calls from a workflow. A tool that is a method of the workflow
+ * class runs as workflow code, so it may wait and call side effects. Any other tool runs as a side
+ * effect.
  */
 final class ServiceTool implements ToolExecutor {
   private static final String MARK = "raftoral";
@@ -34,6 +35,7 @@ final class ServiceTool implements ToolExecutor {
     this.tool = tool;
     this.durable = durable;
     Class<?> type = object.getClass();
+    // A workflow class is instrumented either in place ("woven") or as a generated copy ("twin").
     isWorkflowCode = type.isAnnotationPresent(WovenClass.class) || Twin.original(type) != type;
   }
 
@@ -43,8 +45,8 @@ final class ServiceTool implements ToolExecutor {
   }
 
   /** Rejects unmarked tools, which would run on every node. */
-  static void check(List<ToolSpecification> offered) {
-    for (ToolSpecification each : offered) {
+  static void check(List<ToolSpecification> specifications) {
+    for (ToolSpecification each : specifications) {
       if (!Boolean.TRUE.equals(each.metadata().get(MARK))) {
         throw new IllegalStateException(
             "tool "
@@ -55,7 +57,7 @@ final class ServiceTool implements ToolExecutor {
     }
   }
 
-  /** Thrown if a tool is called outside the workflow's thread. */
+  /** Thrown if a tool, tool provider or model is called outside the workflow's thread. */
   static final class ElsewhereException extends IllegalStateException {
     private static final long serialVersionUID = 1L;
 

@@ -24,32 +24,32 @@ final class StreamingModelAdapter implements ChatModel {
   }
 
   /** Calls the model, and passes each chunk of text to the consumer. */
-  ChatResponse chat(ChatRequest request, Consumer<String> said) throws Exception {
-    CompletableFuture<ChatResponse> whole = new CompletableFuture<>();
+  ChatResponse chat(ChatRequest request, Consumer<String> chunkConsumer) throws Exception {
+    CompletableFuture<ChatResponse> fullResponse = new CompletableFuture<>();
     StreamingChatResponseHandler handler =
         new StreamingChatResponseHandler() {
           @Override
           public void onPartialResponse(String text) {
-            said.accept(text);
+            chunkConsumer.accept(text);
           }
 
           @Override
           public void onCompleteResponse(ChatResponse response) {
-            whole.complete(response);
+            fullResponse.complete(response);
           }
 
           @Override
           public void onError(Throwable failed) {
-            whole.completeExceptionally(failed);
+            fullResponse.completeExceptionally(failed);
           }
         };
     ModelCalls.countedByCaller(
         () -> {
           model.chat(request, handler);
-          return whole;
+          return fullResponse;
         });
     try {
-      return whole.get();
+      return fullResponse.get();
     } catch (ExecutionException failed) {
       throw failed.getCause() instanceof Exception cause ? cause : failed;
     }
@@ -59,7 +59,7 @@ final class StreamingModelAdapter implements ChatModel {
   @Override
   public ChatResponse doChat(ChatRequest request) {
     try {
-      ChatResponse response = chat(request, nobody -> {});
+      ChatResponse response = chat(request, ignored -> {});
       UnusableAnswerException.requireComplete(
           RecordedModel.write(response, request.modelName()), true);
       return response;

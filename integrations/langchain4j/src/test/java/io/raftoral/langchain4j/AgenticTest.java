@@ -58,7 +58,11 @@ class AgenticTest {
     }
   }
 
-  /** The ways in which the test composes agents. */
+  /**
+   * The ways in which the test composes agents. {@code HERE} uses the parallel builder on the
+   * workflow's thread, and {@code ELSEWHERE} on the library's threads. {@code CARELESS} is a
+   * sequence whose tools are not wrapped by {@link DurableServices}.
+   */
   enum Order {
     SEQUENCE,
     LOOP,
@@ -140,11 +144,11 @@ class AgenticTest {
           0,
           request -> {
             String asked = request.lastMessage();
-            ScriptedReply found =
+            ScriptedReply researchReply =
                 asked.startsWith("research")
                     ? tool("search", "{\"topic\": \"tea\"}")
                     : text("tea is old");
-            return asked.startsWith("write") ? text("Once upon a time") : found;
+            return asked.startsWith("write") ? text("Once upon a time") : researchReply;
           });
   private final ChatModel model =
       OpenAiChatModel.builder()
@@ -203,14 +207,14 @@ class AgenticTest {
     "CARELESS, tool search would run on every node",
     "ELSEWHERE, which is not a workflow thread"
   })
-  void callsThatWouldRunOnEveryNodeAreRejected(Order order, String why) {
-    try (var careless =
+  void callsThatWouldRunOnEveryNodeAreRejected(Order order, String expectedMessage) {
+    try (var rejectingCluster =
         SimulatedCluster.of(3)
             .register(Newsroom.class, model, library, order)
             .effectsMayBlock()
             .open()) {
-      var run = careless.start(Newsroom::run, "n", "tea");
-      assertThatThrownBy(run::result).hasStackTraceContaining(why);
+      var run = rejectingCluster.start(Newsroom::run, "n", "tea");
+      assertThatThrownBy(run::result).hasStackTraceContaining(expectedMessage);
     }
     assertThat(library.searches).hasValue(0);
   }

@@ -56,6 +56,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+/** Tests LangChain4j AI services that run in a workflow through {@link DurableServices}. */
 class AiServiceTest {
   /** The interface that LangChain4j implements. */
   interface Assistant {
@@ -155,12 +156,12 @@ class AiServiceTest {
                   ? text("begun anew")
                   : script[Math.min(request.turn(), script.length - 1)]);
   private final Shop shop = new Shop();
-  private final AtomicInteger observed = new AtomicInteger();
+  private final AtomicInteger listenerResponses = new AtomicInteger();
   private final ChatModelListener listener =
       new ChatModelListener() {
         @Override
         public void onResponse(ChatModelResponseContext answered) {
-          observed.incrementAndGet();
+          listenerResponses.incrementAndGet();
         }
       };
 
@@ -286,8 +287,8 @@ class AiServiceTest {
     script = new ScriptedReply[] {text("at last").after(error(429), error(503))};
     assertThat(cluster.start(SupportAgent::run, "s", "hello").result()).isEqualTo("at last");
     assertThat(provider.requests()).hasSize(3);
-    assertThat(observed)
-        .as("answers that the model's listener has heard of, on three nodes")
+    assertThat(listenerResponses)
+        .as("responses passed to the model's listener, summed over all three nodes")
         .hasValue(1);
   }
 
@@ -346,7 +347,7 @@ class AiServiceTest {
   @Test
   void cachedTokensAreCounted() {
     AiMessage aiMessage = AiMessage.from("two");
-    TokenUsage within =
+    TokenUsage openAiUsage =
         OpenAiTokenUsage.builder()
             .inputTokenCount(150)
             .inputTokensDetails(
@@ -356,7 +357,7 @@ class AiServiceTest {
             .build();
     ModelAnswer openAi =
         RecordedModel.write(
-            ChatResponse.builder().aiMessage(aiMessage).tokenUsage(within).build(), null);
+            ChatResponse.builder().aiMessage(aiMessage).tokenUsage(openAiUsage).build(), null);
     assertThat(openAi.tokens()).isEqualTo(new ModelAnswer.Tokens(150, 5, 155, 100, 0));
     assertThat(RecordedModel.read(openAi).tokenUsage()).isEqualTo(new TokenUsage(150, 5, 155));
     ModelAnswer anthropic =

@@ -196,7 +196,7 @@ class CountedToolsTest {
     assertThatThrownBy(cluster.client().handle("w", String.class)::result)
         .hasMessageContaining("tool translate failed: " + BudgetExceededException.class.getName());
     assertThat(provider.requests())
-        .as("the first answer, and twice the two calls of the tool")
+        .as("one request by the agent, and two by each of the tool's two executions")
         .hasSize(5);
   }
 }

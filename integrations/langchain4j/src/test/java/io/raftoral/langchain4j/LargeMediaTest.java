@@ -152,12 +152,12 @@ class LargeMediaTest {
     @Override
     public ChatResponse doChat(ChatRequest request) {
       requests.add(request);
-      AiMessage said =
+      AiMessage aiMessage =
           AiMessage.builder()
               .text("a cat")
               .attributes(Map.of(AiMessage.GENERATED_IMAGES_KEY, List.of(LARGE, SMALL), "n", 5L))
               .build();
-      return ChatResponse.builder().aiMessage(said).build();
+      return ChatResponse.builder().aiMessage(aiMessage).build();
     }
   }
 

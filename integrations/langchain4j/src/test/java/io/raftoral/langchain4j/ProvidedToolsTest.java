@@ -159,19 +159,19 @@ class ProvidedToolsTest {
     DurableServices withShortTimeout =
         new DurableServices(
             new ModelCalls(RetryPolicy.NONE, Duration.ofSeconds(1)), ToolCalls.AT_MOST_ONCE);
-    ToolProvider silent =
+    ToolProvider hangingProvider =
         request -> {
           try {
             return new CompletableFuture<ToolProviderResult>().get();
-          } catch (InterruptedException | ExecutionException overdue) {
-            throw new IllegalStateException(overdue);
+          } catch (InterruptedException | ExecutionException interrupted) {
+            throw new IllegalStateException(interrupted);
           }
         };
-    try (VirtualCluster own =
+    try (VirtualCluster singleNode =
         SimulatedCluster.of(1)
-            .register(Waiter.class, withShortTimeout, new ChatModel() {}, silent)
+            .register(Waiter.class, withShortTimeout, new ChatModel() {}, hangingProvider)
             .open()) {
-      assertThatThrownBy(own.start(Waiter::run, "w", "write")::result)
+      assertThatThrownBy(singleNode.start(Waiter::run, "w", "write")::result)
           .hasMessageContaining("effect tools failed: " + TimeoutException.class.getName());
     }
   }

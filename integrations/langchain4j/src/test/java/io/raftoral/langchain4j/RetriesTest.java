@@ -159,8 +159,11 @@ class RetriesTest {
     assertThat(provider.requests()).hasSize(ATTEMPTS);
   }
 
+  /**
+   * Disabling retries copies the model, and a copy would not share the subclass's mutable fields.
+   */
   @Test
-  void aSubclassIsRefusedSinceACopyWouldNotShareItsFields() {
+  void aChatModelSubclassWithBuiltInRetriesIsRejected() {
     assertThatThrownBy(() -> DURABLE.model(new OpenAiChatModel(openAi()) {}))
         .hasMessageContaining("maxRetries(0)");
   }

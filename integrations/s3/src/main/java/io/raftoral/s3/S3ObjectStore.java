@@ -97,7 +97,10 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
         });
   }
 
-  /** Allocates the content once. The SDK's own transformer needs three times as much. */
+  /**
+   * Reads a response body into a single array. The SDK's own response transformer needs three times
+   * as much memory.
+   */
   private static byte[] read(GetObjectResponse response, InputStream body) throws IOException {
     if (response.contentLength() == null) {
       return body.readAllBytes();
@@ -139,7 +142,10 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
                     delete.bucket(bucket).key(root + name).overrideConfiguration(timeout(0))));
   }
 
-  /** Socket timeouts do not end a write to a server that has stopped reading. */
+  /**
+   * Returns a timeout for the whole call, because socket timeouts do not end a write to a server
+   * that has stopped reading.
+   */
   private AwsRequestOverrideConfiguration timeout(long uploadBytes) {
     return AwsRequestOverrideConfiguration.builder()
         .apiCallTimeout(clientTimeout.orElse(TIMEOUT.plusSeconds(uploadBytes >> 20)))

@@ -37,11 +37,11 @@ record ExportDatabase(String url) {
     List<String> rows = new ArrayList<>();
     try (Connection connection = source().getConnection();
         Statement statement = connection.createStatement()) {
-      ResultSet found = statement.execute(sql) ? statement.getResultSet() : null;
-      while (found != null && found.next()) {
+      ResultSet resultSet = statement.execute(sql) ? statement.getResultSet() : null;
+      while (resultSet != null && resultSet.next()) {
         StringJoiner row = new StringJoiner("|");
-        for (int column = 1; column <= found.getMetaData().getColumnCount(); column++) {
-          row.add(found.getString(column));
+        for (int column = 1; column <= resultSet.getMetaData().getColumnCount(); column++) {
+          row.add(resultSet.getString(column));
         }
         rows.add(row.toString());
       }
@@ -66,9 +66,9 @@ record ExportDatabase(String url) {
             connection.prepareStatement(
                 "SELECT history FROM raftoral_runs WHERE workflow_id = ? LIMIT 1")) {
       select.setString(1, workflowId);
-      ResultSet found = select.executeQuery();
-      assertThat(found.next()).isTrue();
-      return Files.write(file, found.getBytes(1));
+      ResultSet resultSet = select.executeQuery();
+      assertThat(resultSet.next()).isTrue();
+      return Files.write(file, resultSet.getBytes(1));
     }
   }
 }

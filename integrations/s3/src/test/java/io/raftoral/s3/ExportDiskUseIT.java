@@ -16,7 +16,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Five minutes of continuous load, with one minute of retention and export to PostgreSQL. */
+/**
+ * Tests that disk usage levels off during five minutes of continuous load, with one minute of
+ * retention and export to PostgreSQL.
+ */
 class ExportDiskUseIT {
   private static final int RUNS_PER_SECOND = 25;
   private static final int VALUE_BYTES = 100_000;

@@ -35,8 +35,9 @@ import tools.jackson.core.JsonToken;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Kills leaders, PostgreSQL and the S3 server under load. Retention is one second, so only the
- * watermarks keep runs from being lost.
+ * Tests that every finished run is exported while leaders, PostgreSQL and the S3 server are killed
+ * under load. Retention is one second, so only each exporter's watermark (its recorded export
+ * position) keeps a run from being deleted before it is exported.
  */
 class ExportStormIT {
   private static final int ROUNDS = Integer.getInteger("raftoral.export.rounds", 4);
@@ -50,7 +51,7 @@ class ExportStormIT {
       FreePorts.find(3).stream().map(port -> "127.0.0.1:" + port).toList();
   private final Process[] nodes = new Process[3];
   private final AtomicInteger orders = new AtomicInteger();
-  private volatile boolean loading = true;
+  private volatile boolean generatingLoad = true;
 
   @Test
   @Timeout(1_800)
@@ -66,27 +67,30 @@ class ExportStormIT {
       FutureTask<Boolean> load = new FutureTask<>(() -> startOrders(client), true);
       Thread.ofPlatform().daemon().start(load);
       for (int round = 0; round < ROUNDS; round++) {
-        disturb(round, client, postgres, s3);
+        injectFaults(round, client, postgres, s3);
       }
-      loading = false;
+      generatingLoad = false;
       load.get();
       eventually(() -> assertThat(client.stream(RunFilter.ALL).count()).isZero());
       assertThat(nodes).allMatch(Process::isAlive);
 
-      // Run numbers have no gaps, so a last run tells how many there were.
+      // Run numbers have no gaps, so the number of one final run is the total number of runs.
       client.start(ExportStormNode.ORDER, "last", 1);
       eventually(() -> assertThat(client.stream(RunFilter.ALL).count()).isZero());
       verify(new ExportDatabase(postgres.url()), bucket);
     } finally {
-      loading = false;
+      generatingLoad = false;
       Stream.of(nodes)
           .filter(Objects::nonNull)
           .forEach(node -> node.destroyForcibly().onExit().join());
     }
   }
 
-  /** Kills the leader, together with both destinations, either one or none. */
-  private void disturb(int round, RaftoralClient client, DatabaseServer postgres, SeaweedFs s3)
+  /**
+   * Kills and restarts the leader. Depending on the round, PostgreSQL, the S3 server, both or
+   * neither are down at the same time.
+   */
+  private void injectFaults(int round, RaftoralClient client, DatabaseServer postgres, SeaweedFs s3)
       throws IOException {
     awaitOrders(30);
     eventually(
@@ -176,15 +180,15 @@ class ExportStormIT {
   }
 
   private void startOrders(RaftoralClient client) {
-    while (loading) {
+    while (generatingLoad) {
       eventually(() -> client.start(ExportStormNode.ORDER, "order-" + orders, orders.get()));
       orders.incrementAndGet();
     }
   }
 
   private void awaitOrders(int more) {
-    int wanted = orders.get() + more;
-    await().atMost(MAX_WAIT).until(() -> orders.get() >= wanted);
+    int targetCount = orders.get() + more;
+    await().atMost(MAX_WAIT).until(() -> orders.get() >= targetCount);
   }
 
   private static void eventually(Runnable action) {

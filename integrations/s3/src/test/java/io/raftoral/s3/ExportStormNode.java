@@ -52,7 +52,7 @@ final class ExportStormNode {
         .register(ORDER)
         .register(DOCUMENT)
         .start();
-    // Ends with the test's process, which holds the other end.
+    // Standard input closes when the test's process exits, which ends this process too.
     System.in.transferTo(OutputStream.nullOutputStream());
     Runtime.getRuntime().halt(0);
   }

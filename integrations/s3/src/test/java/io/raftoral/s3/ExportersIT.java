@@ -100,7 +100,7 @@ class ExportersIT {
       }
       database.awaitRuns(4);
       for (int i = 0; i < inputs.size(); i++) {
-        // Waits for both exporters.
+        // Deleting a run waits until every exporter has exported it.
         assertThat(node.client().delete("o" + i)).isTrue();
       }
     }

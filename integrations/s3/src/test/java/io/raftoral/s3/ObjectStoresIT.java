@@ -15,7 +15,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Both object stores keep the same contract. */
+/**
+ * Tests that the S3 store and the directory store both satisfy the {@link ObjectStore} contract.
+ */
 class ObjectStoresIT {
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path directory;

@@ -114,7 +114,8 @@ final class SeaweedFs implements AutoCloseable {
   }
 
   /**
-   * Everything is explicit, since the SDK's defaults would contact an instance metadata service.
+   * Creates a client with an explicit region and credentials, since the SDK's defaults would
+   * contact an instance metadata service.
    */
   static S3Client client(URI endpoint, String secretKey) {
     return S3Client.builder()

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class BodyConnection implements InvocationHandler {
   /** Statements that begin or end a transaction; a savepoint may be rolled back to. */
-  private static final Pattern ENDS =
+  private static final Pattern TRANSACTION_CONTROL =
       Pattern.compile(
           "\\s*(commit|rollback(?!\\s+(\\w+\\s+)?to\\b)|abort|end|begin|start\\s+transaction)\\b.*",
           Pattern.CASE_INSENSITIVE | Pattern.DOTALL);
@@ -27,17 +27,18 @@ final class BodyConnection implements InvocationHandler {
   private final Connection connection;
 
   /**
-   * Whether the body is that of a step, whose own statements fix the isolation level and detect a
-   * rollback.
+   * Whether the body belongs to a transactional step ({@code Transactions.once}). A step also
+   * writes its own row in the transaction, so the body cannot raise the isolation level, and that
+   * write detects a rollback without help from this proxy.
    */
-  private final boolean step;
+  private final boolean isStep;
 
   /** The last error with which the database rolled the transaction back, such as a deadlock. */
-  private @Nullable SQLException rollback;
+  private @Nullable SQLException rollbackCause;
 
-  private BodyConnection(Connection connection, boolean step) {
+  private BodyConnection(Connection connection, boolean isStep) {
     this.connection = connection;
-    this.step = step;
+    this.isStep = isStep;
   }
 
   /** The connection for the body of {@code once}. */
@@ -55,12 +56,12 @@ final class BodyConnection implements InvocationHandler {
     T result = body.run(handler.proxy());
     Dialects.checkNotAborted(connection);
     // PostgreSQL can recover at a savepoint. Other databases silently begin a new transaction.
-    if (handler.rollback != null && !Dialects.isPostgres(connection)) {
+    if (handler.rollbackCause != null && !Dialects.isPostgres(connection)) {
       throw new SQLException(
           "the database rolled the transaction back after an error that the body caught, so nothing was committed: "
-              + handler.rollback.getMessage(),
-          handler.rollback.getSQLState(),
-          handler.rollback);
+              + handler.rollbackCause.getMessage(),
+          handler.rollbackCause.getSQLState(),
+          handler.rollbackCause);
     }
     return result;
   }
@@ -96,7 +97,7 @@ final class BodyConnection implements InvocationHandler {
         requireIsolation((Integer) Objects.requireNonNull(Objects.requireNonNull(arguments)[0]));
         return null;
       }
-      case "prepareStatement", "prepareCall" -> check(arguments);
+      case "prepareStatement", "prepareCall" -> rejectTransactionControl(arguments);
       case "equals" -> {
         return arguments != null && proxy == arguments[0];
       }
@@ -104,20 +105,20 @@ final class BodyConnection implements InvocationHandler {
     }
     Object result = call(connection, method, arguments);
     return result instanceof Statement statement
-            && (!step || method.getName().equals("createStatement"))
-        ? checked(statement, method.getReturnType())
+            && (!isStep || method.getName().equals("createStatement"))
+        ? wrapStatement(statement, method.getReturnType())
         : result;
   }
 
   /**
-   * Within a transaction, drivers would apply the level to later transactions only, or commit
-   * first.
+   * Handles the body's call to {@code setTransactionIsolation} without forwarding it. Within a
+   * transaction, drivers would apply the level to later transactions only, or commit first.
    */
   private void requireIsolation(int level) throws SQLException {
     if (level <= connection.getTransactionIsolation()) {
       return;
     }
-    if (step || !(Dialects.isPostgres(connection) || Dialects.isMySql(connection))) {
+    if (isStep || !(Dialects.isPostgres(connection) || Dialects.isMySql(connection))) {
       throw new SQLException(
           "the body cannot raise the isolation level of its transaction to "
               + Dialects.isolationName(level)
@@ -137,7 +138,7 @@ final class BodyConnection implements InvocationHandler {
 
   /** Wraps a statement to check its SQL text and to observe rollbacks. */
   @SuppressWarnings("ReferenceEquality") // the proxy has no other identity
-  private Object checked(Statement statement, Class<?> type) {
+  private Object wrapStatement(Statement statement, Class<?> type) {
     return Proxy.newProxyInstance(
         BodyConnection.class.getClassLoader(),
         new Class<?>[] {type},
@@ -146,24 +147,25 @@ final class BodyConnection implements InvocationHandler {
             return proxy == arguments[0];
           }
           if (type == Statement.class) {
-            check(arguments);
+            rejectTransactionControl(arguments);
           }
           try {
             return call(statement, method, arguments);
           } catch (SQLException failed) {
             if (SqlFailures.isRollback(failed)) {
-              rollback = failed;
+              rollbackCause = failed;
             }
             throw failed;
           }
         });
   }
 
-  private static void check(@Nullable Object @Nullable [] arguments) throws SQLException {
+  private static void rejectTransactionControl(@Nullable Object @Nullable [] arguments)
+      throws SQLException {
     if (arguments != null
         && arguments.length > 0
         && arguments[0] instanceof String text
-        && ENDS.matcher(text).matches()) {
+        && TRANSACTION_CONTROL.matcher(text).matches()) {
       throw refused("\"" + text.strip() + "\"");
     }
   }

@@ -1,7 +1,7 @@
 package io.raftoral.transactions;
 
 /**
- * The cluster that outbox rows belong to.
+ * Identifies the cluster that rows of the transactional outbox ({@link StartTable}) belong to.
  *
  * @param name empty if unknown
  * @param id distinguishes clusters with the same name; empty if unknown

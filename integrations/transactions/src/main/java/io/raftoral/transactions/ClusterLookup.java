@@ -5,7 +5,10 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** Asks a dispatcher's cluster for its name and ID until both are known. A new cluster has no ID before its first election. */
+/**
+ * Asks the cluster of a {@link StartDispatcher} for its name and ID until both are known. A new
+ * cluster has no ID before its first election.
+ */
 final class ClusterLookup implements Runnable {
   private static final long FIRST_BACKOFF_MS = 20;
   private static final long MAX_BACKOFF_MS = 10_000;
@@ -21,7 +24,7 @@ final class ClusterLookup implements Runnable {
     cluster = outbox.configured();
   }
 
-  /** What is known so far. */
+  /** Returns the cluster's identity, whose name and ID are empty until they are known. */
   ClusterIdentity cluster() {
     return cluster;
   }
@@ -32,7 +35,7 @@ final class ClusterLookup implements Runnable {
     for (long backoffMs = FIRST_BACKOFF_MS; ; backoffMs = Math.min(MAX_BACKOFF_MS, 2 * backoffMs)) {
       try {
         cluster = outbox.bind(client.clusterStatus(false));
-        outbox.bell().ring();
+        outbox.dispatchSignal().signal();
       } catch (RuntimeException failed) {
         Transactions.LOG.debug("the cluster did not report its name and ID; retrying", failed);
       }
@@ -48,10 +51,15 @@ final class ClusterLookup implements Runnable {
     }
   }
 
-  /** Waits for the first response unless the name is configured, and warns if the name is still unknown. */
+  /**
+   * Waits for the first response unless the name is configured, and warns if the name is still
+   * unknown.
+   */
   void awaitName(Duration timeout) {
     try {
-      if (outbox.configured().name().isEmpty() && (!firstAttempt.await(timeout.toMillis(), TimeUnit.MILLISECONDS) || cluster.name().isEmpty())) {
+      if (outbox.configured().name().isEmpty()
+          && (!firstAttempt.await(timeout.toMillis(), TimeUnit.MILLISECONDS)
+              || cluster.name().isEmpty())) {
         Transactions.LOG.warn(
             "the cluster has not reported its name yet. Until it does, any cluster that shares raftoral_starts may take this process's"
                 + " workflow starts; Transactions.withCluster(…) prevents that");

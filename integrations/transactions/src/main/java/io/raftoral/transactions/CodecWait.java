@@ -6,9 +6,10 @@ import java.time.Duration;
 import java.util.function.Supplier;
 
 /**
- * Waits out codec outages for one step, outside of any transaction, so that an outage holds no
- * locks or connections. As in the engine, the wait has no limit of its own: the side effect's
- * timeout, a cancellation or a failover ends it by interrupting the thread.
+ * Makes a transactional step wait while the value codec, which encrypts stored values, is
+ * unavailable. It waits outside of any transaction, so that an outage holds no locks or
+ * connections. As in the engine, the wait has no limit of its own: the side effect's timeout, a
+ * cancellation or a failover ends it by interrupting the thread.
  */
 final class CodecWait {
   private static final Duration UNLIMITED = Duration.ofDays(36_500);
@@ -36,7 +37,7 @@ final class CodecWait {
     return false;
   }
 
-  /** Returns when the codec encrypts; true if it had to wait for that. */
+  /** Blocks until the codec can encrypt a test value. Returns true if the first attempt failed. */
   boolean awaitEncryption() {
     int[] tries = {0};
     retry(
@@ -56,7 +57,7 @@ final class CodecWait {
   }
 
   private <T> T retry(Supplier<T> work) {
-    RetryWindow patience = new RetryWindow(UNLIMITED);
+    RetryWindow retries = new RetryWindow(UNLIMITED);
     for (boolean first = true; ; first = false) {
       try {
         return work.get();
@@ -69,7 +70,7 @@ final class CodecWait {
           Transactions.LOG.warn(
               "the transaction of {} waits for the value codec: {}", step, failure.getMessage());
         }
-        if (!patience.pause()) {
+        if (!retries.pause()) {
           throw failure;
         }
       }

@@ -24,11 +24,11 @@ final class CommitResolution {
   }
 
   /** Rolls back the probing transaction and carries its result. */
-  private static final class Probed extends RuntimeException {
+  private static final class ProbeResult extends RuntimeException {
     private static final long serialVersionUID = 1L;
     private final boolean keyWasFree;
 
-    Probed(boolean keyWasFree) {
+    ProbeResult(boolean keyWasFree) {
       super("", null, false, false);
       this.keyWasFree = keyWasFree;
     }
@@ -65,10 +65,10 @@ final class CommitResolution {
     try {
       return scope.<Boolean, RuntimeException>inTransaction(
           connection -> {
-            throw new Probed(StepTable.claim(connection, key));
+            throw new ProbeResult(StepTable.claim(connection, key));
           });
-    } catch (Probed probed) {
-      return probed.keyWasFree;
+    } catch (ProbeResult probe) {
+      return probe.keyWasFree;
     }
   }
 }

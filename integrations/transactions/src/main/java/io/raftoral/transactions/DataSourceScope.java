@@ -8,7 +8,7 @@ import java.util.List;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
-/** Transactions of plain JDBC, each on a connection of its own. */
+/** A {@link TransactionScope} for plain JDBC, which runs each transaction on its own connection. */
 final class DataSourceScope implements TransactionScope {
   /** Keeps the connection's own isolation level. */
   static final int AS_CONFIGURED = -1;
@@ -17,10 +17,10 @@ final class DataSourceScope implements TransactionScope {
   private final int isolation;
 
   @SuppressWarnings("ThreadLocalUsage") // a thread may be in a transaction of each database
-  private final ThreadLocal<@Nullable Open> open = new ThreadLocal<>();
+  private final ThreadLocal<@Nullable OpenTransaction> currentTransaction = new ThreadLocal<>();
 
   /** A transaction that a thread is in. */
-  private record Open(Connection connection, List<Runnable> afterCommit) {}
+  private record OpenTransaction(Connection connection, List<Runnable> afterCommit) {}
 
   /** Creates a scope with a {@link Connection} isolation level, or {@link #AS_CONFIGURED}. */
   DataSourceScope(DataSource dataSource, int isolation) {
@@ -31,38 +31,42 @@ final class DataSourceScope implements TransactionScope {
   @Override
   public <T extends @Nullable Object, E extends Exception> T inTransaction(
       TransactionBody<T, E> body) throws SQLException, E {
-    if (open.get() != null) {
+    if (currentTransaction.get() != null) {
       throw new IllegalStateException(
           "this thread is already in a transaction, and nested transactions are not supported: end the current one first");
     }
     Connection connection = dataSource.getConnection();
-    Open transaction = new Open(connection, new ArrayList<>());
+    OpenTransaction transaction = new OpenTransaction(connection, new ArrayList<>());
     T result;
-    Settings before = null;
+    Settings originalSettings = null;
     try {
       // Behind PgBouncer, a session setting would miss this transaction and reach those of other
       // clients.
-      boolean local = isolation != AS_CONFIGURED && Dialects.isPostgres(connection);
-      before = Settings.replace(connection, local ? AS_CONFIGURED : isolation);
-      if (local) {
+      boolean setPerTransaction = isolation != AS_CONFIGURED && Dialects.isPostgres(connection);
+      originalSettings =
+          Settings.replace(connection, setPerTransaction ? AS_CONFIGURED : isolation);
+      if (setPerTransaction) {
         Dialects.setLocalIsolation(connection, isolation);
       }
-      open.set(transaction);
+      currentTransaction.set(transaction);
       result = body.run(connection);
       connection.commit();
     } catch (Throwable failed) {
-      open.remove();
+      currentTransaction.remove();
       rollBack(connection, failed);
-      giveBack(connection, before);
+      release(connection, originalSettings);
       throw failed;
     }
-    open.remove();
-    giveBack(connection, before);
+    currentTransaction.remove();
+    release(connection, originalSettings);
     transaction.afterCommit().forEach(Runnable::run);
     return result;
   }
 
-  /** A connection that cannot roll back must not get back to its pool with half a transaction. */
+  /**
+   * Rolls back. If that fails, aborts the connection so that it does not return to its pool with an
+   * unfinished transaction.
+   */
   private static void rollBack(Connection connection, Throwable failed) {
     try {
       connection.rollback();
@@ -70,17 +74,17 @@ final class DataSourceScope implements TransactionScope {
       failed.addSuppressed(broken);
       try {
         connection.abort(Runnable::run);
-      } catch (SQLException gone) {
-        failed.addSuppressed(gone);
+      } catch (SQLException abortFailure) {
+        failed.addSuppressed(abortFailure);
       }
     }
   }
 
   /** Resets and closes a connection. A failure here does not affect the transaction's outcome. */
-  private static void giveBack(Connection connection, @Nullable Settings before) {
+  private static void release(Connection connection, @Nullable Settings originalSettings) {
     try (connection) {
-      if (before != null) {
-        before.restore(connection);
+      if (originalSettings != null) {
+        originalSettings.restore(connection);
       }
     } catch (SQLException broken) {
       Transactions.LOG.debug("a connection broke after its transaction had ended", broken);
@@ -102,8 +106,8 @@ final class DataSourceScope implements TransactionScope {
     transaction().afterCommit().add(action);
   }
 
-  private Open transaction() {
-    Open current = open.get();
+  private OpenTransaction transaction() {
+    OpenTransaction current = currentTransaction.get();
     if (current == null) {
       throw new IllegalStateException(
           "thread "
@@ -116,18 +120,20 @@ final class DataSourceScope implements TransactionScope {
 
   /** A connection's original settings, which are restored before it returns to the pool. */
   private record Settings(boolean autoCommit, int isolation) {
-    static Settings replace(Connection connection, int wanted) throws SQLException {
-      Settings before =
+    static Settings replace(Connection connection, int requestedIsolation) throws SQLException {
+      Settings originalSettings =
           new Settings(
               connection.getAutoCommit(),
-              wanted == AS_CONFIGURED ? AS_CONFIGURED : connection.getTransactionIsolation());
-      if (wanted != before.isolation) {
-        connection.setTransactionIsolation(wanted);
+              requestedIsolation == AS_CONFIGURED
+                  ? AS_CONFIGURED
+                  : connection.getTransactionIsolation());
+      if (requestedIsolation != originalSettings.isolation) {
+        connection.setTransactionIsolation(requestedIsolation);
       }
-      if (before.autoCommit) {
+      if (originalSettings.autoCommit) {
         connection.setAutoCommit(false);
       }
-      return before;
+      return originalSettings;
     }
 
     void restore(Connection connection) throws SQLException {

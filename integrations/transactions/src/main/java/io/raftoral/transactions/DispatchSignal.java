@@ -1,28 +1,29 @@
 package io.raftoral.transactions;
 
-/** Wakes dispatchers when there may be new starts. */
+/** Wakes each {@link StartDispatcher} when the outbox table may have new workflow starts. */
 final class DispatchSignal {
-  private long rings;
+  private long signalCount;
 
-  synchronized void ring() {
-    rings++;
+  synchronized void signal() {
+    signalCount++;
     notifyAll();
   }
 
-  synchronized long rings() {
-    return rings;
+  synchronized long signalCount() {
+    return signalCount;
   }
 
   /**
-   * Waits until the ring count exceeds {@code seen} or the timeout expires, and returns the count.
+   * Waits until the signal count exceeds {@code lastSeenCount} or the timeout expires, and returns
+   * the count.
    */
-  synchronized long await(long seen, long millis) throws InterruptedException {
+  synchronized long await(long lastSeenCount, long millis) throws InterruptedException {
     long endNanos = System.nanoTime() + millis * 1_000_000;
-    for (long leftMs = millis;
-        rings == seen && leftMs > 0;
-        leftMs = (endNanos - System.nanoTime() + 999_999) / 1_000_000) {
-      wait(leftMs);
+    for (long remainingMs = millis;
+        signalCount == lastSeenCount && remainingMs > 0;
+        remainingMs = (endNanos - System.nanoTime() + 999_999) / 1_000_000) {
+      wait(remainingMs);
     }
-    return rings;
+    return signalCount;
   }
 }

@@ -8,20 +8,20 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects a second transactional step in one side effect execution, which would reuse the key and
- * get the first step's result. Executions are compared by identity, because a repeated execution
- * equals the original.
+ * Detects a second transactional step in one side effect execution, which would reuse the operation
+ * key and get the first step's result. Executions are compared by identity, because the {@link
+ * EffectContext} of a repeated execution equals that of the original.
  */
 final class EffectUses {
   private static final Map<Use, Boolean> USES = new ConcurrentHashMap<>();
-  private static final ReferenceQueue<EffectContext> GONE = new ReferenceQueue<>();
+  private static final ReferenceQueue<EffectContext> STALE_KEYS = new ReferenceQueue<>();
 
   private EffectUses() {}
 
   /** Records a step. Returns false if this execution already has one in the same database. */
   static boolean isFirst(EffectContext effect, Object database) {
-    for (Object gone = GONE.poll(); gone != null; gone = GONE.poll()) {
-      USES.remove(gone);
+    for (Object staleKey = STALE_KEYS.poll(); staleKey != null; staleKey = STALE_KEYS.poll()) {
+      USES.remove(staleKey);
     }
     return USES.putIfAbsent(new Use(effect, database), true) == null;
   }
@@ -31,7 +31,7 @@ final class EffectUses {
     private final int hash;
 
     Use(EffectContext effect, Object database) {
-      super(effect, GONE);
+      super(effect, STALE_KEYS);
       this.database = database;
       hash = 31 * System.identityHashCode(effect) + System.identityHashCode(database);
     }
@@ -42,11 +42,11 @@ final class EffectUses {
       if (this == other) {
         return true;
       }
-      EffectContext mine = get();
-      return mine != null
+      EffectContext execution = get();
+      return execution != null
           && other instanceof Use that
           && that.database == database
-          && that.refersTo(mine);
+          && that.refersTo(execution);
     }
 
     @Override

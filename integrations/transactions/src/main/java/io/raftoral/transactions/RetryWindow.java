@@ -8,11 +8,11 @@ final class RetryWindow {
   private static final long FIRST_PAUSE_MS = 4;
   private static final long LONGEST_PAUSE_MS = 1_000;
 
-  private final long endNanos;
+  private final long deadlineNanos;
   private long pauseMs = FIRST_PAUSE_MS;
 
-  RetryWindow(Duration longest) {
-    endNanos = System.nanoTime() + longest.toNanos();
+  RetryWindow(Duration timeout) {
+    deadlineNanos = System.nanoTime() + timeout.toNanos();
   }
 
   /**
@@ -20,13 +20,13 @@ final class RetryWindow {
    * keeps two deadlocked transactions from colliding again.
    */
   boolean pause() {
-    long leftMs = (endNanos - System.nanoTime()) / 1_000_000;
-    if (leftMs <= 0 || Thread.currentThread().isInterrupted()) {
+    long remainingMs = (deadlineNanos - System.nanoTime()) / 1_000_000;
+    if (remainingMs <= 0 || Thread.currentThread().isInterrupted()) {
       return false;
     }
     try {
       Thread.sleep(
-          Math.min(leftMs, ThreadLocalRandom.current().nextLong(pauseMs / 2, pauseMs + 1)));
+          Math.min(remainingMs, ThreadLocalRandom.current().nextLong(pauseMs / 2, pauseMs + 1)));
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
       return false;

@@ -46,17 +46,17 @@ final class SqlFailures {
   private SqlFailures() {}
 
   /** Whether the same transaction may succeed if it is run again. */
-  static boolean mayPass(Throwable failure) {
-    @Nullable Throwable at = failure;
-    for (int depth = 0; at != null && depth < MAX_DEPTH; depth++, at = at.getCause()) {
-      if (at instanceof SQLException sql && mayPass(sql)) {
+  static boolean isTransient(Throwable failure) {
+    @Nullable Throwable cause = failure;
+    for (int depth = 0; cause != null && depth < MAX_DEPTH; depth++, cause = cause.getCause()) {
+      if (cause instanceof SQLException sql && isTransient(sql)) {
         return true;
       }
     }
     return false;
   }
 
-  private static boolean mayPass(SQLException sql) {
+  private static boolean isTransient(SQLException sql) {
     String state = String.valueOf(sql.getSQLState());
     return sql instanceof SQLTransientException && !isUnclassifiedServerError(sql)
         || sql instanceof SQLRecoverableException

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StartDispatcher implements AutoCloseable {
   /** The number of starts per transaction. All are sent again if its connection is lost. */
-  private static final int BATCH = 20;
+  private static final int BATCH_SIZE = 20;
 
   /** The polling interval after activity. It grows while the outbox is idle. */
   private static final long SHORTEST_PAUSE_MS = 5;
@@ -33,26 +33,29 @@ public final class StartDispatcher implements AutoCloseable {
   private static final long LONGEST_PAUSE_MS = 1_000;
 
   /**
-   * How long nodes may take to register a type that none of them knows, or to declare a queue, as
-   * in an upgrade.
+   * How long a start with an unknown workflow type or queue is retried, because a rolling upgrade
+   * may still add them.
    */
-  private static final Duration UPGRADE_PATIENCE = Duration.ofMinutes(10);
+  private static final Duration UPGRADE_GRACE_PERIOD = Duration.ofMinutes(10);
 
-  private static final Duration LONGEST_POSTPONEMENT = Duration.ofMinutes(1);
-  private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(10);
+  private static final Duration MAX_RETRY_DELAY = Duration.ofMinutes(1);
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
   private static final long COUNT_EVERY_NANOS = 5_000_000_000L;
 
-  /** Longer than a node waits for the status of an unresponsive member. */
+  /**
+   * How long to wait for the cluster's name. It is longer than a node waits for the status of an
+   * unresponsive member.
+   */
   private static final Duration NAME_TIMEOUT = Duration.ofSeconds(5);
 
   /** How long another cluster's start may be overdue before it is reported. */
-  private static final Duration NEGLECTED_AFTER = Duration.ofMinutes(10);
+  private static final Duration OVERDUE_WARNING_AGE = Duration.ofMinutes(10);
 
   private final DataSourceScope scope;
   private final RaftoralClient client;
   private final StartOutbox outbox;
   private final ClusterLookup lookup;
-  private final DispatchSignal bell;
+  private final DispatchSignal dispatchSignal;
   private final Thread thread = new Thread(this::run, "raftoral-starts");
   private final ExecutorService senders = Executors.newVirtualThreadPerTaskExecutor();
 
@@ -61,17 +64,17 @@ public final class StartDispatcher implements AutoCloseable {
 
   // Confined to the dispatcher's thread.
   private boolean warnedOfMigration;
-  private List<ClusterIdentity> neglected = List.of();
+  private List<ClusterIdentity> reportedOverdueClusters = List.of();
 
   /** The outcome of sending a start. {@code problem} is null if the cluster accepted it. */
-  private record Answer(StartTable.Row row, @Nullable String problem, boolean permanent) {}
+  private record SendResult(StartTable.Row row, @Nullable String problem, boolean permanent) {}
 
   StartDispatcher(DataSource database, RaftoralClient client, StartOutbox outbox) {
-    // At a higher level, the gap locks of MySQL and MariaDB would block inserts.
+    // At a higher isolation level, the gap locks of MySQL and MariaDB would block inserts.
     scope = new DataSourceScope(database, Connection.TRANSACTION_READ_COMMITTED);
     this.client = client;
     this.outbox = outbox;
-    bell = outbox.bell();
+    dispatchSignal = outbox.dispatchSignal();
     lookup = new ClusterLookup(client, outbox);
     senders.execute(lookup);
     lookup.awaitName(NAME_TIMEOUT);
@@ -92,15 +95,15 @@ public final class StartDispatcher implements AutoCloseable {
     long countedNanos = System.nanoTime() - COUNT_EVERY_NANOS;
     boolean failing = false;
     while (!closed) {
-      long seen = bell.rings();
+      long signalCount = dispatchSignal.signalCount();
       try {
-        boolean more = scope.inTransaction(this::dispatch);
+        boolean mayHaveMore = scope.inTransaction(this::dispatch);
         if (System.nanoTime() - countedNanos >= COUNT_EVERY_NANOS) {
           counts = scope.inTransaction(this::inspect);
           countedNanos = System.nanoTime();
         }
         failing = false;
-        if (more) {
+        if (mayHaveMore) {
           continue;
         }
       } catch (SQLException | RuntimeException failed) {
@@ -114,7 +117,7 @@ public final class StartDispatcher implements AutoCloseable {
       }
       try {
         pauseMs =
-            bell.await(seen, pauseMs) == seen
+            dispatchSignal.await(signalCount, pauseMs) == signalCount
                 ? Math.min(LONGEST_PAUSE_MS, 2 * pauseMs)
                 : SHORTEST_PAUSE_MS;
       } catch (InterruptedException stopped) {
@@ -129,74 +132,76 @@ public final class StartDispatcher implements AutoCloseable {
    */
   private StartCounts inspect(Connection connection) throws SQLException {
     ClusterIdentity cluster = lookup.cluster();
-    StartOutbox.Filter own = outbox.visible(connection, cluster);
+    StartOutbox.Filter ownRows = outbox.visible(connection, cluster);
     if (outbox.isMigrated(connection)) {
-      List<ClusterIdentity> found = StartTable.neglectedClusters(connection, own, NEGLECTED_AFTER);
-      if (!found.isEmpty() && !found.equals(neglected)) {
+      List<ClusterIdentity> overdueClusters =
+          StartTable.neglectedClusters(connection, ownRows, OVERDUE_WARNING_AGE);
+      if (!overdueClusters.isEmpty() && !overdueClusters.equals(reportedOverdueClusters)) {
         Transactions.LOG.warn(
             "raftoral_starts has overdue workflow starts for {}, which this dispatcher for {} does not take. If that cluster was renamed"
                 + " or replaced, update cluster_name and cluster_id in those rows",
-            found,
+            overdueClusters,
             cluster);
       }
-      neglected = found;
+      reportedOverdueClusters = overdueClusters;
     } else if (!warnedOfMigration) {
       warnedOfMigration = true;
       Transactions.LOG.warn(
           "raftoral_starts has no cluster columns, so any cluster that shares the table may take any workflow start: run migration 2 of"
               + " raftoral-transactions, such as postgresql-2.sql");
     }
-    return StartTable.count(connection, own);
+    return StartTable.count(connection, ownRows);
   }
 
   /** Sends starts that are due; returns whether there may be more. */
   private boolean dispatch(Connection connection) throws SQLException {
     List<StartTable.Row> rows =
-        StartTable.due(connection, outbox.dispatchable(connection, lookup.cluster()), BATCH);
-    List<Future<Answer>> sent = new ArrayList<>();
+        StartTable.due(connection, outbox.dispatchable(connection, lookup.cluster()), BATCH_SIZE);
+    List<Future<SendResult>> sent = new ArrayList<>();
     for (StartTable.Row each : rows) {
       sent.add(senders.submit(() -> send(each)));
     }
     List<StartTable.Row> started = new ArrayList<>();
-    for (Future<Answer> each : sent) {
-      Answer answer = answer(each);
-      if (answer.problem() == null) {
-        started.add(answer.row());
-      } else if (answer.permanent()) {
+    for (Future<SendResult> each : sent) {
+      SendResult result = awaitResult(each);
+      if (result.problem() == null) {
+        started.add(result.row());
+      } else if (result.permanent()) {
         Transactions.LOG.warn(
             "workflow \"{}\" was started in a transaction, but the cluster rejected it: {}",
-            answer.row().workflowId(),
-            answer.problem());
-        StartTable.fail(connection, answer.row(), answer.problem());
+            result.row().workflowId(),
+            result.problem());
+        StartTable.fail(connection, result.row(), result.problem());
       } else {
-        StartTable.postpone(connection, answer.row(), answer.problem(), pause(answer.row()));
+        StartTable.postpone(connection, result.row(), result.problem(), retryDelay(result.row()));
       }
     }
     if (!started.isEmpty()) {
       StartTable.delete(connection, started);
     }
-    return rows.size() == BATCH;
+    return rows.size() == BATCH_SIZE;
   }
 
-  private Answer send(StartTable.Row row) {
+  private SendResult send(StartTable.Row row) {
     try {
       client.start(row.type(), row.workflowId(), row.input(), row.options());
-      return new Answer(row, null, false);
+      return new SendResult(row, null, false);
     } catch (RefusedException refused) {
       // For a start, UNKNOWN_WORKFLOW means that its queue does not exist.
       boolean isMissing =
           refused.code() == RefusedException.Code.UNKNOWN_TYPE
               || refused.code() == RefusedException.Code.UNKNOWN_WORKFLOW;
-      boolean mayCome = isMissing && age(row).compareTo(UPGRADE_PATIENCE) < 0;
-      // A missing role is no fault of the row, which is sent once the access file is corrected.
+      boolean mayBeDeployedSoon = isMissing && age(row).compareTo(UPGRADE_GRACE_PERIOD) < 0;
+      // An access denial is not permanent: the start succeeds once the access file is corrected.
       boolean denied = Caller.isDenial(String.valueOf(refused.getMessage()));
-      return new Answer(row, refused.getMessage(), !refused.retryable() && !mayCome && !denied);
+      return new SendResult(
+          row, refused.getMessage(), !refused.retryable() && !mayBeDeployedSoon && !denied);
     } catch (RuntimeException failed) {
-      return new Answer(row, String.valueOf(failed), false);
+      return new SendResult(row, String.valueOf(failed), false);
     }
   }
 
-  private static Answer answer(Future<Answer> sent) {
+  private static SendResult awaitResult(Future<SendResult> sent) {
     try {
       return sent.get();
     } catch (ExecutionException failed) {
@@ -212,9 +217,9 @@ public final class StartDispatcher implements AutoCloseable {
   }
 
   /** Returns the retry delay, which is based on half of the row's age. */
-  private static Duration pause(StartTable.Row row) {
+  private static Duration retryDelay(StartTable.Row row) {
     Duration half = age(row).dividedBy(2).plusMillis(SHORTEST_PAUSE_MS);
-    return half.compareTo(LONGEST_POSTPONEMENT) < 0 ? half : LONGEST_POSTPONEMENT;
+    return half.compareTo(MAX_RETRY_DELAY) < 0 ? half : MAX_RETRY_DELAY;
   }
 
   /**
@@ -227,7 +232,7 @@ public final class StartDispatcher implements AutoCloseable {
     thread.interrupt();
     senders.shutdownNow();
     try {
-      thread.join(CLOSE_PATIENCE);
+      thread.join(CLOSE_TIMEOUT);
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
     }

@@ -7,8 +7,9 @@ import java.sql.SQLException;
 import java.util.List;
 
 /**
- * The state that the writers and dispatchers of one {@link Transactions} object share: the cluster
- * that new starts belong to, and whether the table can record it. See decision 0038.
+ * The transactional outbox state that the writers and dispatchers of one {@link Transactions}
+ * object share: the cluster that new workflow starts belong to, and whether {@code raftoral_starts}
+ * has the columns to record that cluster. See decision 0038.
  */
 final class StartOutbox {
   /** A SQL condition on {@code raftoral_starts} with its parameters. */
@@ -23,8 +24,8 @@ final class StartOutbox {
     }
   }
 
-  private final DispatchSignal bell = new DispatchSignal();
-  private final Runnable wakeUp = bell::ring;
+  private final DispatchSignal dispatchSignal = new DispatchSignal();
+  private final Runnable wakeUp = dispatchSignal::signal;
   private final ClusterIdentity configured;
   private volatile ClusterIdentity cluster;
   private volatile boolean migrated;
@@ -35,19 +36,21 @@ final class StartOutbox {
   }
 
   /** Wakes dispatchers after a commit. */
-  DispatchSignal bell() {
-    return bell;
+  DispatchSignal dispatchSignal() {
+    return dispatchSignal;
   }
 
   /**
-   * Rings the bell. Always the same object, so that a scope can run it once for a transaction with
-   * many starts.
+   * Returns an action that wakes the dispatchers. It is always the same object, so that a {@link
+   * TransactionScope} can run it once for a transaction with many starts.
    */
   Runnable wakeUp() {
     return wakeUp;
   }
 
-  /** What is known about the cluster without asking it. */
+  /**
+   * Returns the identity that {@link Transactions#withCluster} has set, which is otherwise unknown.
+   */
   ClusterIdentity configured() {
     return configured;
   }
@@ -62,17 +65,17 @@ final class StartOutbox {
    * configured name takes precedence.
    */
   synchronized ClusterIdentity bind(ClusterStatus status) {
-    ClusterIdentity found =
+    ClusterIdentity reportedCluster =
         new ClusterIdentity(
             configured.name().isEmpty() ? status.cluster() : configured.name(), status.clusterId());
-    if (!cluster.name().isEmpty() && !cluster.name().equals(found.name())) {
+    if (!cluster.name().isEmpty() && !cluster.name().equals(reportedCluster.name())) {
       Transactions.LOG.warn(
           "new workflow starts now go to cluster {} instead of {}: use a separate Transactions.withCluster(…) for each cluster",
-          found.name(),
+          reportedCluster.name(),
           cluster.name());
     }
-    cluster = found;
-    return found;
+    cluster = reportedCluster;
+    return reportedCluster;
   }
 
   /**

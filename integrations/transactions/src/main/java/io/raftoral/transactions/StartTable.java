@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The outbox table of workflow starts. Times are in milliseconds, on the nodes' clocks. */
 final class StartTable {
-  private static final int MOST_FAILED = 1_000;
-  private static final int MOST_PROBLEM = 4_000;
+  private static final int MAX_FAILED_ROWS = 1_000;
+  private static final int MAX_PROBLEM_CHARS = 4_000;
   private static final int MAX_NEGLECTED = 10;
 
   /** The due time of permanently failed starts. */
@@ -32,18 +32,18 @@ final class StartTable {
   /**
    * A start that is due.
    *
-   * @param kept its serialized options, null for the default
+   * @param storedOptions its serialized options, null for the default
    */
   record Row(
       String id,
       String workflowId,
       String type,
       String input,
-      @Nullable String kept,
+      @Nullable String storedOptions,
       long createdMs) {
     /** Parses the options lazily, so that a row from a newer release cannot block the others. */
     StartOptions options() {
-      return StartTable.options(kept, id);
+      return StartTable.options(storedOptions, id);
     }
   }
 
@@ -78,7 +78,10 @@ final class StartTable {
                   .encode("the value of signal " + signal.name(), Object.class, signal.value()));
     }
 
-    /** The options of a start that may be sent more than once. */
+    /**
+     * Rebuilds the options. A start may be sent more than once, so it gets a request ID unless its
+     * workflow ID is enough to deduplicate it.
+     */
     StartOptions options(String requestId) {
       StartOptions options =
           new StartOptions(
@@ -111,12 +114,12 @@ final class StartTable {
       Envelopes envelopes)
       throws SQLException {
     ClusterIdentity cluster = outbox.cluster();
-    boolean scoped = !cluster.name().isEmpty() && outbox.isMigrated(connection);
+    boolean recordsCluster = !cluster.name().isEmpty() && outbox.isMigrated(connection);
     long nowMs = System.currentTimeMillis();
     try (PreparedStatement insert =
         connection.prepareStatement(
             "INSERT INTO raftoral_starts (id, workflow_id, workflow_type, input, options, created_ms, due_ms"
-                + (scoped
+                + (recordsCluster
                     ? ", cluster_name, cluster_id) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)"
                     : ") VALUES (?, ?, ?, ?, ?, ?, ?)"))) {
       insert.setString(1, UUID.randomUUID().toString());
@@ -126,7 +129,7 @@ final class StartTable {
       insert.setString(5, options.equals(StartOptions.DEFAULT) ? null : json(options, envelopes));
       insert.setLong(6, nowMs);
       insert.setLong(7, nowMs);
-      if (scoped) {
+      if (recordsCluster) {
         insert.setString(8, cluster.name());
         insert.setString(9, cluster.id().isEmpty() ? null : cluster.id());
       }
@@ -141,28 +144,28 @@ final class StartTable {
   }
 
   /** Locks starts that are due and that nobody else has locked. */
-  static List<Row> due(Connection connection, StartOutbox.Filter filter, int most)
+  static List<Row> due(Connection connection, StartOutbox.Filter filter, int limit)
       throws SQLException {
     try (PreparedStatement select =
         connection.prepareStatement(
             "SELECT id, workflow_id, workflow_type, input, options, created_ms FROM raftoral_starts WHERE due_ms <= ? AND "
                 + filter.sql()
                 + " ORDER BY due_ms LIMIT "
-                + most
+                + limit
                 + " FOR UPDATE SKIP LOCKED")) {
       select.setLong(1, System.currentTimeMillis());
       filter.bind(select, 2);
       List<Row> rows = new ArrayList<>();
-      try (ResultSet found = select.executeQuery()) {
-        while (found.next()) {
+      try (ResultSet resultSet = select.executeQuery()) {
+        while (resultSet.next()) {
           rows.add(
               new Row(
-                  found.getString(1),
-                  found.getString(2),
-                  found.getString(3),
-                  found.getString(4),
-                  found.getString(5),
-                  found.getLong(6)));
+                  resultSet.getString(1),
+                  resultSet.getString(2),
+                  resultSet.getString(3),
+                  resultSet.getString(4),
+                  resultSet.getString(5),
+                  resultSet.getLong(6)));
         }
       }
       return rows;
@@ -173,10 +176,10 @@ final class StartTable {
     if (json == null) {
       return StartOptions.DEFAULT;
     }
-    Object kept =
+    Object storedOptions =
         Payloads.ofRequests()
             .decode("options of a start", KeptOptions.class, json.getBytes(StandardCharsets.UTF_8));
-    return ((KeptOptions) Objects.requireNonNull(kept)).options(id);
+    return ((KeptOptions) Objects.requireNonNull(storedOptions)).options(id);
   }
 
   /** Deletes the starts that the cluster has accepted. */
@@ -211,7 +214,8 @@ final class StartTable {
       update.setLong(1, dueMs);
       update.setObject(2, failedMs, java.sql.Types.BIGINT);
       update.setString(
-          3, problem.substring(0, Math.min(MOST_PROBLEM, problem.length())).replace('\0', ' '));
+          3,
+          problem.substring(0, Math.min(MAX_PROBLEM_CHARS, problem.length())).replace('\0', ' '));
       update.setString(4, row.id());
       update.executeUpdate();
     }
@@ -224,16 +228,16 @@ final class StartTable {
                 "SELECT workflow_id, workflow_type, problem, failed_ms FROM raftoral_starts WHERE failed_ms IS NOT NULL AND "
                     + filter.sql()
                     + " ORDER BY failed_ms DESC LIMIT "
-                    + MOST_FAILED);
-        ResultSet found = query(select, filter)) {
+                    + MAX_FAILED_ROWS);
+        ResultSet resultSet = query(select, filter)) {
       List<FailedStart> failed = new ArrayList<>();
-      while (found.next()) {
+      while (resultSet.next()) {
         failed.add(
             new FailedStart(
-                found.getString(1),
-                found.getString(2),
-                found.getString(3),
-                Instant.ofEpochMilli(found.getLong(4))));
+                resultSet.getString(1),
+                resultSet.getString(2),
+                resultSet.getString(3),
+                Instant.ofEpochMilli(resultSet.getLong(4))));
       }
       return failed;
     }
@@ -255,25 +259,25 @@ final class StartTable {
   }
 
   /**
-   * The clusters with starts outside of {@code own} that have been due for at least {@code
+   * The clusters with starts outside of {@code ownRows} that have been due for at least {@code
    * overdue}: nobody dispatches for them.
    */
   static List<ClusterIdentity> neglectedClusters(
-      Connection connection, StartOutbox.Filter own, Duration overdue) throws SQLException {
+      Connection connection, StartOutbox.Filter ownRows, Duration overdue) throws SQLException {
     try (PreparedStatement select =
         connection.prepareStatement(
             "SELECT DISTINCT cluster_name, cluster_id FROM raftoral_starts WHERE due_ms < ? AND NOT ("
-                + own.sql()
+                + ownRows.sql()
                 + ") ORDER BY cluster_name, cluster_id LIMIT "
                 + MAX_NEGLECTED)) {
       select.setLong(1, System.currentTimeMillis() - overdue.toMillis());
-      own.bind(select, 2);
+      ownRows.bind(select, 2);
       List<ClusterIdentity> clusters = new ArrayList<>();
-      try (ResultSet found = select.executeQuery()) {
-        while (found.next()) {
+      try (ResultSet resultSet = select.executeQuery()) {
+        while (resultSet.next()) {
           clusters.add(
               new ClusterIdentity(
-                  found.getString(1), Objects.requireNonNullElse(found.getString(2), "")));
+                  resultSet.getString(1), Objects.requireNonNullElse(resultSet.getString(2), "")));
         }
       }
       return clusters;
@@ -291,11 +295,12 @@ final class StartTable {
             connection.prepareStatement(
                 "SELECT count(*), count(failed_ms), min(CASE WHEN failed_ms IS NULL THEN created_ms END) FROM raftoral_starts WHERE "
                     + filter.sql());
-        ResultSet found = query(select, filter)) {
-      found.next();
-      long failed = found.getLong(2);
-      long waiting = found.getLong(1) - failed;
-      long ageMs = waiting == 0 ? 0 : Math.max(0, System.currentTimeMillis() - found.getLong(3));
+        ResultSet resultSet = query(select, filter)) {
+      resultSet.next();
+      long failed = resultSet.getLong(2);
+      long waiting = resultSet.getLong(1) - failed;
+      long ageMs =
+          waiting == 0 ? 0 : Math.max(0, System.currentTimeMillis() - resultSet.getLong(3));
       return new StartCounts(waiting, failed, Duration.ofMillis(ageMs));
     }
   }

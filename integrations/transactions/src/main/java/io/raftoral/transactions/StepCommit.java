@@ -4,28 +4,38 @@ import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.base.CommitGuard;
 import java.time.Duration;
 
-/** The commit phase of one transaction of a step. The workflow waits from {@link #begin} to {@link #close}, even if it is cancelled. */
+/**
+ * Tracks the commit phase of a transactional step ({@code Transactions.once}). The workflow waits
+ * from {@link #begin} to {@link #close}, even if it is cancelled, so that it does not continue
+ * while the commit is in flight.
+ */
 final class StepCommit implements AutoCloseable {
   private final CommitGuard guard;
   private final String name;
-  private final Duration grace;
+  private final Duration gracePeriod;
   private boolean begun;
   private boolean committed;
 
-  StepCommit(EffectContext effect, String name, Duration grace) {
-    guard = effect.progress() instanceof CommitGuard engine ? engine : CommitGuard.NONE;
+  StepCommit(EffectContext effect, String name, Duration gracePeriod) {
+    guard = effect.progress() instanceof CommitGuard engineGuard ? engineGuard : CommitGuard.NONE;
     this.name = name;
-    this.grace = grace;
+    this.gracePeriod = gracePeriod;
   }
 
-  /** Enters the commit phase, or throws to roll back if the side effect was cancelled or has timed out. */
+  /**
+   * Enters the commit phase, or throws to roll back if the side effect was cancelled or has timed
+   * out.
+   */
   void begin() {
-    boolean awaited = guard.beginCommit(grace);
-    // Checked second: the guard defers every later interrupt.
-    if (!awaited || Thread.currentThread().isInterrupted()) {
+    boolean mayCommit = guard.beginCommit(gracePeriod);
+    // Check for an interrupt only after beginCommit, because the guard defers all later interrupts.
+    if (!mayCommit || Thread.currentThread().isInterrupted()) {
       guard.endCommit(false);
       throw new TransactionFailedException(
-          "the transaction of " + name + " was rolled back, because the side effect was interrupted before the commit", null);
+          "the transaction of "
+              + name
+              + " was rolled back, because the side effect was interrupted before the commit",
+          null);
     }
     begun = true;
   }

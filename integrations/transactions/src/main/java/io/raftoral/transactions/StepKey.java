@@ -8,8 +8,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The key of a step's row: the operation key {@code CLUSTER-ID/WORKFLOW/RUN/POSITION},
- * percent-encoded as ASCII so that keys stay distinct in every database.
+ * The primary key of a transactional step's row in {@link StepTable}: the operation key {@code
+ * CLUSTER-ID/WORKFLOW/RUN/POSITION}, percent-encoded as ASCII so that keys stay distinct in every
+ * database.
  */
 final class StepKey {
   /**

@@ -17,12 +17,12 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes the steps of runs that finished before the oldest restorable backup, which can never be
- * repeated. If the cluster has deleted a run, its end time is taken to be the first purge that did
- * not find it.
+ * Deletes the {@link StepTable} rows of runs that finished before the oldest restorable backup,
+ * because their steps can never be repeated. If the cluster has deleted a run, its end time is
+ * taken to be the time of the first purge that did not find it.
  */
 final class StepPurge {
-  private static final int PAGE = 1_000;
+  private static final int PAGE_SIZE = 1_000;
 
   /** How long a partitioned node may still attempt a step of a finished run. */
   private static final Duration LATE_STEP_GRACE = Duration.ofHours(1);
@@ -30,15 +30,15 @@ final class StepPurge {
   private final TransactionScope scope;
   private final RaftoralClient client;
   private final ClusterIdentity cluster;
-  private final long beforeMs;
+  private final long cutoffMs;
 
   /**
    * Caches the end time of each run; null for open runs. Not every database sorts a run's steps
    * together.
    */
-  private final Map<StepKey.Run, @Nullable Long> ends = new HashMap<>();
+  private final Map<StepKey.Run, @Nullable Long> endTimesByRun = new HashMap<>();
 
-  private record Old(String key, @Nullable Long runEndedMs) {}
+  private record Candidate(String key, @Nullable Long runEndedMs) {}
 
   StepPurge(TransactionScope scope, RaftoralClient client, Instant oldestBackup) {
     this.scope = scope;
@@ -50,7 +50,7 @@ final class StepPurge {
           "cluster {} did not report its ID, so its steps are not purged: upgrade all nodes to 0.4.0 or newer",
           cluster.name());
     }
-    beforeMs =
+    cutoffMs =
         Math.min(
             oldestBackup.toEpochMilli(), System.currentTimeMillis() - LATE_STEP_GRACE.toMillis());
   }
@@ -61,46 +61,47 @@ final class StepPurge {
     String last = "";
     while (true) {
       String from = last;
-      List<Old> page = scope.inTransaction(connection -> page(connection, from));
-      List<String> over = new ArrayList<>();
-      Map<String, Long> ended = new HashMap<>();
-      for (Old each : page) {
-        Long endMs = each.runEndedMs() == null ? end(each.key()) : each.runEndedMs();
-        if (endMs != null && endMs < beforeMs) {
-          // The stored end time may stem from another cluster's purge. In release 0.3.0 that also
-          // marked open runs of a namesake.
-          if (end(each.key()) != null) {
-            over.add(each.key());
+      List<Candidate> page = scope.inTransaction(connection -> page(connection, from));
+      List<String> keysToDelete = new ArrayList<>();
+      Map<String, Long> endTimesToStore = new HashMap<>();
+      for (Candidate each : page) {
+        Long endMs = each.runEndedMs() == null ? runEndMs(each.key()) : each.runEndedMs();
+        if (endMs != null && endMs < cutoffMs) {
+          // Confirm with the cluster: another cluster's purge may have stored the end time, and in
+          // release 0.3.0 a purge also marked the open runs of other clusters with the same name as
+          // ended.
+          if (runEndMs(each.key()) != null) {
+            keysToDelete.add(each.key());
           }
         } else if (endMs != null && each.runEndedMs() == null) {
-          ended.put(each.key(), endMs);
+          endTimesToStore.put(each.key(), endMs);
         }
       }
       scope.<@Nullable Void, RuntimeException>inTransaction(
-          connection -> apply(connection, over, ended));
-      deleted += over.size();
-      if (page.size() < PAGE) {
+          connection -> apply(connection, keysToDelete, endTimesToStore));
+      deleted += keysToDelete.size();
+      if (page.size() < PAGE_SIZE) {
         return deleted;
       }
       last = page.getLast().key();
-      ends.clear();
+      endTimesByRun.clear();
     }
   }
 
-  private List<Old> page(Connection connection, String from) throws SQLException {
+  private List<Candidate> page(Connection connection, String from) throws SQLException {
     try (PreparedStatement select =
         connection.prepareStatement(
             "SELECT operation_key, run_ended_ms FROM raftoral_steps WHERE operation_key > ? AND recorded_ms < ?"
                 + " ORDER BY operation_key LIMIT "
-                + PAGE)) {
+                + PAGE_SIZE)) {
       select.setString(1, from);
-      select.setLong(2, beforeMs);
-      List<Old> page = new ArrayList<>();
-      try (ResultSet found = select.executeQuery()) {
-        while (found.next()) {
-          String key = found.getString(1);
-          long endedMs = found.getLong(2);
-          page.add(new Old(key, found.wasNull() ? null : endedMs));
+      select.setLong(2, cutoffMs);
+      List<Candidate> page = new ArrayList<>();
+      try (ResultSet resultSet = select.executeQuery()) {
+        while (resultSet.next()) {
+          String key = resultSet.getString(1);
+          long endedMs = resultSet.getLong(2);
+          page.add(new Candidate(key, resultSet.wasNull() ? null : endedMs));
         }
       }
       return page;
@@ -108,21 +109,21 @@ final class StepPurge {
   }
 
   /** When the run of a step ended; null if it is open, or another cluster's. */
-  private @Nullable Long end(String key) {
+  private @Nullable Long runEndMs(String key) {
     StepKey.Run run = StepKey.run(key);
     if (run == null || !run.isOf(cluster)) {
       return null;
     }
-    if (!ends.containsKey(run)) {
-      ends.put(run, end(run));
+    if (!endTimesByRun.containsKey(run)) {
+      endTimesByRun.put(run, runEndMs(run));
     }
-    return ends.get(run);
+    return endTimesByRun.get(run);
   }
 
-  private @Nullable Long end(StepKey.Run run) {
+  private @Nullable Long runEndMs(StepKey.Run run) {
     try {
-      Instant ended = client.describe(run.workflowId(), run.number()).summary().endedAt();
-      return ended == null ? null : ended.toEpochMilli();
+      Instant endedAt = client.describe(run.workflowId(), run.number()).summary().endedAt();
+      return endedAt == null ? null : endedAt.toEpochMilli();
     } catch (RefusedException refused) {
       if (refused.code() == RefusedException.Code.UNKNOWN_WORKFLOW) {
         return System.currentTimeMillis();
@@ -132,22 +133,23 @@ final class StepPurge {
   }
 
   private static @Nullable Void apply(
-      Connection connection, List<String> over, Map<String, Long> ended) throws SQLException {
-    if (!over.isEmpty()) {
+      Connection connection, List<String> keysToDelete, Map<String, Long> endTimesToStore)
+      throws SQLException {
+    if (!keysToDelete.isEmpty()) {
       try (PreparedStatement delete =
           connection.prepareStatement("DELETE FROM raftoral_steps WHERE operation_key = ?")) {
-        for (String each : over) {
+        for (String each : keysToDelete) {
           delete.setString(1, each);
           delete.addBatch();
         }
         delete.executeBatch();
       }
     }
-    if (!ended.isEmpty()) {
+    if (!endTimesToStore.isEmpty()) {
       try (PreparedStatement update =
           connection.prepareStatement(
               "UPDATE raftoral_steps SET run_ended_ms = ? WHERE operation_key = ?")) {
-        for (Map.Entry<String, Long> each : ended.entrySet()) {
+        for (Map.Entry<String, Long> each : endTimesToStore.entrySet()) {
           update.setLong(1, Objects.requireNonNull(each.getValue()));
           update.setString(2, each.getKey());
           update.addBatch();

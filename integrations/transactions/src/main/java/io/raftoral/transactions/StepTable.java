@@ -7,9 +7,10 @@ import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The table of committed steps. A step first inserts its key, so a concurrent attempt blocks until
- * that transaction ends and then finds its row. The outcome is written in the same transaction,
- * after the body.
+ * Accesses {@code raftoral_steps}, the table of committed transactional steps ({@code
+ * Transactions.once}). A step first inserts its key, so a concurrent attempt blocks until that
+ * transaction ends and then finds its row. The outcome is written in the same transaction, after
+ * the body.
  */
 final class StepTable {
   /**
@@ -79,8 +80,8 @@ final class StepTable {
     try (PreparedStatement select =
         connection.prepareStatement("SELECT outcome FROM raftoral_steps WHERE operation_key = ?")) {
       select.setString(1, key);
-      try (ResultSet found = select.executeQuery()) {
-        return found.next() ? new Step(found.getString(1)) : null;
+      try (ResultSet resultSet = select.executeQuery()) {
+        return resultSet.next() ? new Step(resultSet.getString(1)) : null;
       }
     }
   }

@@ -12,12 +12,15 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.Locale;
 
-/** The migrations, one for each database. */
+/**
+ * Creates and upgrades this module's tables by running the SQL migration files for the connected
+ * database.
+ */
 final class Tables {
   private Tables() {}
 
   /** How long to wait for another node that is creating the tables. */
-  private static final Duration OTHERS_TIME = Duration.ofSeconds(10);
+  private static final Duration CONCURRENT_CREATION_TIMEOUT = Duration.ofSeconds(10);
 
   /**
    * Applies the migrations that are missing; another node may do the same at the same time.
@@ -51,9 +54,9 @@ final class Tables {
       try (Statement create = connection.createStatement()) {
         create.execute(statement);
       } catch (SQLException failed) {
-        RetryWindow patience = new RetryWindow(OTHERS_TIME);
+        RetryWindow retries = new RetryWindow(CONCURRENT_CREATION_TIMEOUT);
         while (!exist(connection)) {
-          if (!patience.pause()) {
+          if (!retries.pause()) {
             throw failed;
           }
         }
@@ -68,8 +71,8 @@ final class Tables {
    */
   static boolean hasClusterColumns(Connection connection) throws SQLException {
     try (Statement query = connection.createStatement();
-        ResultSet none = query.executeQuery("SELECT * FROM raftoral_starts WHERE 1 = 0")) {
-      ResultSetMetaData columns = none.getMetaData();
+        ResultSet emptyResult = query.executeQuery("SELECT * FROM raftoral_starts WHERE 1 = 0")) {
+      ResultSetMetaData columns = emptyResult.getMetaData();
       for (int i = 1; i <= columns.getColumnCount(); i++) {
         if (columns.getColumnName(i).equalsIgnoreCase("cluster_id")) {
           return true;

@@ -58,14 +58,14 @@ public final class Transactions extends WorkflowStarts {
   private static final int MAX_CLUSTER_NAME = 256;
 
   /**
-   * The least time for which a cancellation or timeout waits for a commit, even with little
-   * patience for retries.
+   * The least time for which a cancellation or timeout waits for a commit, even if the retry
+   * timeout is shorter.
    */
   private static final Duration MIN_COMMIT_GRACE = DEFAULT_PATIENCE;
 
   private final DataSource database;
   private final TransactionScope scope;
-  private final Duration patience;
+  private final Duration retryTimeout;
   private final int maxPayloadBytes;
   private final Envelopes envelopes;
   private final StartOutbox outbox;
@@ -73,14 +73,14 @@ public final class Transactions extends WorkflowStarts {
   private Transactions(
       DataSource database,
       TransactionScope scope,
-      Duration patience,
+      Duration retryTimeout,
       int maxPayloadBytes,
       StartOutbox outbox,
       Envelopes envelopes) {
     this.outbox = outbox;
     this.database = database;
     this.scope = scope;
-    this.patience = patience;
+    this.retryTimeout = retryTimeout;
     this.maxPayloadBytes = maxPayloadBytes;
     this.envelopes = envelopes;
   }
@@ -115,7 +115,7 @@ public final class Transactions extends WorkflowStarts {
    */
   public Transactions withIsolation(int level) {
     return new Transactions(
-        database, scope.withIsolation(level), patience, maxPayloadBytes, outbox, envelopes);
+        database, scope.withIsolation(level), retryTimeout, maxPayloadBytes, outbox, envelopes);
   }
 
   /**
@@ -137,7 +137,7 @@ public final class Transactions extends WorkflowStarts {
     return new Transactions(
         database,
         scope,
-        patience,
+        retryTimeout,
         maxPayloadBytes,
         new StartOutbox(new ClusterIdentity(name, "")),
         envelopes);
@@ -159,7 +159,7 @@ public final class Transactions extends WorkflowStarts {
    * value as for {@code NodeBuilder.maxPayloadBytes}.
    */
   public Transactions withMaxPayloadBytes(int changed) {
-    return new Transactions(database, scope, patience, changed, outbox, envelopes);
+    return new Transactions(database, scope, retryTimeout, changed, outbox, envelopes);
   }
 
   /**
@@ -168,7 +168,7 @@ public final class Transactions extends WorkflowStarts {
    */
   public Transactions withValueCodec(ValueCodec codec) {
     return new Transactions(
-        database, scope, patience, maxPayloadBytes, outbox, Envelopes.of(codec));
+        database, scope, retryTimeout, maxPayloadBytes, outbox, Envelopes.of(codec));
   }
 
   /**
@@ -240,42 +240,43 @@ public final class Transactions extends WorkflowStarts {
     String key = StepKey.of(effect.operationKey());
     CodecWait codec = new CodecWait(envelopes, name);
     codec.awaitEncryption();
-    RetryWindow again = new RetryWindow(patience);
-    // A framework may flush writes at commit, so its transaction cannot be committed here.
-    boolean claims = effect.mayHaveBegun() || !(scope instanceof DataSourceScope);
+    RetryWindow retries = new RetryWindow(retryTimeout);
+    // Only a first execution on plain JDBC may insert its key last, in one request with the COMMIT.
+    // A framework may still flush writes at commit, so it must do the commit itself.
+    boolean nextInsertsKeyFirst = effect.mayHaveBegun() || !(scope instanceof DataSourceScope);
     while (true) {
-      boolean claiming = claims;
-      claims = true;
+      boolean insertsKeyFirst = nextInsertsKeyFirst;
+      nextInsertsKeyFirst = true;
       try {
-        return attempt(effect, claiming, key, name, type, body);
+        return attempt(effect, insertsKeyFirst, key, name, type, body);
       } catch (CommitResolution.InDoubt unknown) {
         throw new TransactionFailedException(
             "the transaction of "
                 + name
                 + " may have committed: its commit failed, and the database did not confirm the outcome within "
-                + patience
+                + retryTimeout
                 + "; the effect's next attempt resolves it: "
                 + unknown.getMessage(),
             unknown.getCause());
-      } catch (KnownKey known) {
-        StepTable.Step step = find(key, name, again);
+      } catch (KeyAlreadyCommitted duplicate) {
+        StepTable.Step step = find(key, name, retries);
         if (step != null) {
-          return recorded(step, name, type);
+          return recordedOutcome(step, name, type);
         }
-      } catch (KeyInUse waited) {
+      } catch (KeyInUse keyInUse) {
         // Waiting for another node's transaction is not a failure, so restart the retry deadline.
-        again = new RetryWindow(patience);
-        if (!again.pause()) {
-          throw explained("the transaction of " + name, waited.timeout);
+        retries = new RetryWindow(retryTimeout);
+        if (!retries.pause()) {
+          throw transactionFailure("the transaction of " + name, keyInUse.timeout);
         }
       } catch (SQLException failed) {
-        if (isFinal(failed, again) && (claiming || !isRecorded(key))) {
-          throw explained("the transaction of " + name, failed);
+        if (shouldGiveUp(failed, retries) && (insertsKeyFirst || !isRecorded(key))) {
+          throw transactionFailure("the transaction of " + name, failed);
         }
       } catch (Exception failed) {
         if (CodecWait.isEncryptionFailure(failed) && codec.awaitEncryption()) {
-          again = new RetryWindow(patience);
-        } else if (isFinal(failed, again) && (claiming || !isRecorded(key))) {
+          retries = new RetryWindow(retryTimeout);
+        } else if (shouldGiveUp(failed, retries) && (insertsKeyFirst || !isRecorded(key))) {
           throw failed;
         }
       }
@@ -285,7 +286,7 @@ public final class Transactions extends WorkflowStarts {
   /** Runs one transaction of a step, and resolves its commit if that throws. */
   private <T extends @Nullable Object, E extends Exception> T attempt(
       EffectContext effect,
-      boolean claiming,
+      boolean insertsKeyFirst,
       String key,
       String name,
       Type type,
@@ -293,24 +294,26 @@ public final class Transactions extends WorkflowStarts {
       throws SQLException, E {
     try (StepCommit commit =
         new StepCommit(
-            effect, name, patience.compareTo(MIN_COMMIT_GRACE) > 0 ? patience : MIN_COMMIT_GRACE)) {
+            effect,
+            name,
+            retryTimeout.compareTo(MIN_COMMIT_GRACE) > 0 ? retryTimeout : MIN_COMMIT_GRACE)) {
       try {
         T outcome =
             scope.inTransaction(
                 connection ->
-                    claiming || !Dialects.isPostgres(connection)
-                        ? claimed(connection, commit, key, name, type, body)
-                        : unclaimed(connection, commit, key, name, type, body));
+                    insertsKeyFirst || !Dialects.isPostgres(connection)
+                        ? runInsertingKeyFirst(connection, commit, key, name, type, body)
+                        : runInsertingKeyLast(connection, commit, key, name, type, body));
         commit.succeeded();
         return outcome;
       } catch (Exception failed) {
         StepTable.Step step =
-            commit.hasBegun() ? CommitResolution.resolve(scope, key, patience) : null;
+            commit.hasBegun() ? CommitResolution.resolve(scope, key, retryTimeout) : null;
         if (step == null) {
           throw failed;
         }
         commit.succeeded();
-        if (!(failed instanceof KnownKey)) {
+        if (!(failed instanceof KeyAlreadyCommitted)) {
           // An exception's message may quote values, which stay out of the log when they are
           // encrypted.
           LOG.warn(
@@ -319,13 +322,17 @@ public final class Transactions extends WorkflowStarts {
               failed.getClass().getName(),
               envelopes.equals(Envelopes.NONE) ? failed : null);
         }
-        return recorded(step, name, type);
+        return recordedOutcome(step, name, type);
       }
     }
   }
 
-  private boolean isFinal(Exception failed, RetryWindow again) {
-    return !mayPass(failed) || !again.pause();
+  /**
+   * Returns true if the failure cannot be retried. Otherwise waits for the backoff and returns
+   * false.
+   */
+  private boolean shouldGiveUp(Exception failed, RetryWindow retries) {
+    return !isTransient(failed) || !retries.pause();
   }
 
   /**
@@ -343,7 +350,7 @@ public final class Transactions extends WorkflowStarts {
   /**
    * Runs a step's first execution. Inserting the key last saves two round trips and a row version.
    */
-  private <T extends @Nullable Object, E extends Exception> T unclaimed(
+  private <T extends @Nullable Object, E extends Exception> T runInsertingKeyLast(
       Connection connection,
       StepCommit commit,
       String key,
@@ -355,13 +362,13 @@ public final class Transactions extends WorkflowStarts {
     String sealed = envelopes.seal(json("the outcome of " + name, type, outcome));
     commit.begin();
     if (!StepTable.commit(connection, key, sealed)) {
-      throw new KnownKey();
+      throw new KeyAlreadyCommitted();
     }
     return outcome;
   }
 
   /** Inserts the step's key first, which blocks while another transaction holds it. */
-  private <T extends @Nullable Object, E extends Exception> T claimed(
+  private <T extends @Nullable Object, E extends Exception> T runInsertingKeyFirst(
       Connection connection,
       StepCommit commit,
       String key,
@@ -371,7 +378,7 @@ public final class Transactions extends WorkflowStarts {
       throws SQLException, E {
     try {
       if (!StepTable.claim(connection, key)) {
-        throw new KnownKey();
+        throw new KeyAlreadyCommitted();
       }
     } catch (SQLException refused) {
       if (SqlFailures.isTimeout(refused)) {
@@ -393,10 +400,10 @@ public final class Transactions extends WorkflowStarts {
   }
 
   private String json(String what, Type type, @Nullable Object value) {
-    return checked(what, Payloads.text(Payloads.ofRequests().encode(what, type, value)));
+    return checkSize(what, Payloads.text(Payloads.ofRequests().encode(what, type, value)));
   }
 
-  private String checked(String what, String json) {
+  private String checkSize(String what, String json) {
     int bytes =
         json.length() > maxPayloadBytes
             ? json.length()
@@ -414,13 +421,13 @@ public final class Transactions extends WorkflowStarts {
   }
 
   /** The step that has committed with a key; null if the row is gone by now. */
-  private StepTable.@Nullable Step find(String key, String name, RetryWindow again) {
+  private StepTable.@Nullable Step find(String key, String name, RetryWindow retries) {
     while (true) {
       try {
         return scope.inTransaction(connection -> StepTable.find(connection, key));
       } catch (SQLException | RuntimeException failed) {
-        if (!mayPass(failed) || !again.pause()) {
-          throw explained("the transaction of " + name, failed);
+        if (!isTransient(failed) || !retries.pause()) {
+          throw transactionFailure("the transaction of " + name, failed);
         }
       }
     }
@@ -431,7 +438,8 @@ public final class Transactions extends WorkflowStarts {
     "NullAway",
     "TypeParameterUnusedInFormals"
   }) // the result was recorded with this type
-  private <T extends @Nullable Object> T recorded(StepTable.Step step, String name, Type type) {
+  private <T extends @Nullable Object> T recordedOutcome(
+      StepTable.Step step, String name, Type type) {
     String outcome = step.outcome();
     if (outcome == null) {
       throw new IllegalStateException(
@@ -450,13 +458,13 @@ public final class Transactions extends WorkflowStarts {
                     .decrypt(what, outcome.getBytes(StandardCharsets.UTF_8)));
   }
 
-  private boolean mayPass(Exception failure) {
-    return SqlFailures.mayPass(failure)
+  private boolean isTransient(Exception failure) {
+    return SqlFailures.isTransient(failure)
         || scope.mayPass(failure)
         || CodecWait.isEncryptionFailure(failure);
   }
 
-  private static TransactionFailedException explained(String what, Exception failed) {
+  private static TransactionFailedException transactionFailure(String what, Exception failed) {
     String advice =
         SqlFailures.isMissingTable(failed)
             ? "; if a table raftoral_… is missing, run the migration of the artifact raftoral-transactions, or call createTables()"
@@ -479,7 +487,7 @@ public final class Transactions extends WorkflowStarts {
     try {
       return scope.inTransaction(connection -> BodyConnection.runChecked(connection, body));
     } catch (SQLException failed) {
-      throw explained("a transaction", failed);
+      throw transactionFailure("a transaction", failed);
     }
   }
 
@@ -512,7 +520,7 @@ public final class Transactions extends WorkflowStarts {
     return new WorkflowStarts() {
       @Override
       void record(String type, String id, String input, StartOptions options) {
-        checked("the input of workflow \"" + id + "\"", input);
+        checkSize("the input of workflow \"" + id + "\"", input);
         try {
           if (connection.getAutoCommit()) {
             throw new IllegalStateException(
@@ -523,16 +531,16 @@ public final class Transactions extends WorkflowStarts {
           StartTable.insert(
               connection, outbox, type, id, envelopes.seal(input), options, envelopes);
         } catch (SQLException failed) {
-          throw explained("the start of workflow \"" + id + "\"", failed);
+          throw transactionFailure("the start of workflow \"" + id + "\"", failed);
         }
-        outbox.bell().ring();
+        outbox.dispatchSignal().signal();
       }
     };
   }
 
   @Override
   void record(String type, String id, String input, StartOptions options) {
-    checked("the input of workflow \"" + id + "\"", input);
+    checkSize("the input of workflow \"" + id + "\"", input);
     try {
       scope.<@Nullable Void, RuntimeException>join(
           connection -> {
@@ -541,7 +549,7 @@ public final class Transactions extends WorkflowStarts {
             return null;
           });
     } catch (SQLException failed) {
-      throw explained("the start of workflow \"" + id + "\"", failed);
+      throw transactionFailure("the start of workflow \"" + id + "\"", failed);
     }
     scope.afterCommit(outbox.wakeUp());
   }
@@ -573,14 +581,14 @@ public final class Transactions extends WorkflowStarts {
    * after fixing the cause of the rejection.
    */
   public int retryFailedStarts(String workflowId) {
-    int found =
+    int retriedCount =
         query(
             "failed starts",
             connection ->
                 StartTable.retry(
                     connection, outbox.visible(connection, outbox.cluster()), workflowId));
-    outbox.bell().ring();
-    return found;
+    outbox.dispatchSignal().signal();
+    return retriedCount;
   }
 
   /**
@@ -601,7 +609,7 @@ public final class Transactions extends WorkflowStarts {
               new DataSourceScope(database, DataSourceScope.AS_CONFIGURED), client, oldestBackup)
           .run();
     } catch (SQLException failed) {
-      throw explained("the purge of steps", failed);
+      throw transactionFailure("the purge of steps", failed);
     }
   }
 
@@ -609,15 +617,15 @@ public final class Transactions extends WorkflowStarts {
     try {
       return new DataSourceScope(database, DataSourceScope.AS_CONFIGURED).inTransaction(body);
     } catch (SQLException failed) {
-      throw explained(what, failed);
+      throw transactionFailure(what, failed);
     }
   }
 
   /** Rolls back after a duplicate key, which aborts the transaction in some databases. */
-  private static final class KnownKey extends RuntimeException {
+  private static final class KeyAlreadyCommitted extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    KnownKey() {
+    KeyAlreadyCommitted() {
       super("", null, false, false);
     }
   }

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public abstract class WorkflowStarts {
   private static final int MAX_ID_BYTES = 256;
 
-  /** Only transactions start workflows this way. */
+  /** Prevents subclasses outside this package. */
   WorkflowStarts() {}
 
   /** Makes a start part of the transaction. */
@@ -33,11 +33,11 @@ public abstract class WorkflowStarts {
 
   /** Returns a view that starts runs with the given options. */
   public WorkflowStarts with(StartOptions options) {
-    WorkflowStarts all = this;
+    WorkflowStarts delegate = this;
     return new WorkflowStarts() {
       @Override
       void record(String type, String id, String input, StartOptions defaults) {
-        all.record(type, id, input, options);
+        delegate.record(type, id, input, options);
       }
     };
   }
@@ -131,7 +131,7 @@ public abstract class WorkflowStarts {
   }
 
   private void startBy(Serializable entry, String id, @Nullable Object... input) {
-    AnnotatedClasses.PlainStart start = Classes.FOUND.plain(entry, input);
+    AnnotatedClasses.PlainStart start = Classes.INSTANCE.plain(entry, input);
     start(start.type().name(), id, json(id, start.type().inputType(), start.input()));
   }
 
@@ -142,7 +142,7 @@ public abstract class WorkflowStarts {
 
   /** Lazily loads the service that resolves references to entry methods. */
   private static final class Classes {
-    static final AnnotatedClasses FOUND =
+    static final AnnotatedClasses INSTANCE =
         ServiceLoader.load(AnnotatedClasses.class, AnnotatedClasses.class.getClassLoader())
             .findFirst()
             .or(() -> ServiceLoader.load(AnnotatedClasses.class).findFirst())

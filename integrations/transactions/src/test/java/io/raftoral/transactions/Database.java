@@ -22,9 +22,9 @@ record Database(DataSource source) {
   long number(String query) {
     try (Connection connection = source.getConnection();
         Statement statement = connection.createStatement();
-        ResultSet found = statement.executeQuery(query)) {
-      found.next();
-      return found.getLong(1);
+        ResultSet resultSet = statement.executeQuery(query)) {
+      resultSet.next();
+      return resultSet.getLong(1);
     } catch (SQLException failed) {
       throw new AssertionError(failed);
     }
@@ -38,9 +38,9 @@ record Database(DataSource source) {
 
   static long read(Connection connection, String sql) throws SQLException {
     try (Statement statement = connection.createStatement();
-        ResultSet found = statement.executeQuery(sql)) {
-      found.next();
-      return found.getLong(1);
+        ResultSet resultSet = statement.executeQuery(sql)) {
+      resultSet.next();
+      return resultSet.getLong(1);
     }
   }
 }

@@ -37,15 +37,15 @@ class EncryptedRowsTest {
             String.class,
             String.class,
             (context, name) -> {
-              String heard = context.receive("word", String.class);
-              String first =
+              String signalValue = context.receive("word", String.class);
+              String stepResult =
                   context
                       .sideEffect(
                           "step",
                           String.class,
                           effect -> transactions.once(String.class, connection -> "one " + name))
                       .call();
-              return heard + first;
+              return signalValue + stepResult;
             });
     transactions.<@Nullable Void, RuntimeException>inTransaction(
         connection -> {

@@ -22,23 +22,23 @@ final class FaultySource implements DataSource {
     ANSWER_LOST
   }
 
-  private final DataSource real;
+  private final DataSource delegate;
   private final Runnable beforeConnection;
-  private final AtomicReference<Fault> next = new AtomicReference<>(Fault.NONE);
-  private final AtomicInteger dead = new AtomicInteger();
+  private final AtomicReference<Fault> nextCommitFault = new AtomicReference<>(Fault.NONE);
+  private final AtomicInteger deadConnectionCount = new AtomicInteger();
 
-  FaultySource(DataSource real) {
-    this(real, () -> {});
+  FaultySource(DataSource delegate) {
+    this(delegate, () -> {});
   }
 
   /** Creates a source that runs {@code beforeConnection} whenever a connection is requested. */
-  FaultySource(DataSource real, Runnable beforeConnection) {
-    this.real = real;
+  FaultySource(DataSource delegate, Runnable beforeConnection) {
+    this.delegate = delegate;
     this.beforeConnection = beforeConnection;
   }
 
   void atNextCommit(Fault fault) {
-    next.set(fault);
+    nextCommitFault.set(fault);
   }
 
   /**
@@ -46,28 +46,28 @@ final class FaultySource implements DataSource {
    * database restart.
    */
   void nextAreDead(int count) {
-    dead.set(count);
+    deadConnectionCount.set(count);
   }
 
   @Override
   public Connection getConnection() throws SQLException {
     beforeConnection.run();
-    Connection connection = real.getConnection();
-    boolean isDead = dead.getAndUpdate(left -> Math.max(0, left - 1)) > 0;
+    Connection connection = delegate.getConnection();
+    boolean isDead = deadConnectionCount.getAndUpdate(remaining -> Math.max(0, remaining - 1)) > 0;
     return (Connection)
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
             new Class<?>[] {Connection.class},
             (proxy, method, arguments) -> {
               if (isDead && method.getName().equals("prepareStatement")) {
-                throw lost(connection, "before it was used");
+                throw breakConnection(connection, "before it was used");
               }
               if (method.getName().equals("commit")) {
-                switch (next.getAndSet(Fault.NONE)) {
-                  case REQUEST_LOST -> throw lost(connection, "before the commit");
+                switch (nextCommitFault.getAndSet(Fault.NONE)) {
+                  case REQUEST_LOST -> throw breakConnection(connection, "before the commit");
                   case ANSWER_LOST -> {
                     connection.commit();
-                    throw lost(connection, "after the commit");
+                    throw breakConnection(connection, "after the commit");
                   }
                   case NONE -> {}
                 }
@@ -80,7 +80,8 @@ final class FaultySource implements DataSource {
             });
   }
 
-  private static SQLException lost(Connection connection, String when) throws SQLException {
+  private static SQLException breakConnection(Connection connection, String when)
+      throws SQLException {
     connection.rollback();
     connection.close();
     return new SQLNonTransientConnectionException("connection reset " + when, "08006");
@@ -93,22 +94,22 @@ final class FaultySource implements DataSource {
 
   @Override
   public PrintWriter getLogWriter() throws SQLException {
-    return real.getLogWriter();
+    return delegate.getLogWriter();
   }
 
   @Override
   public void setLogWriter(PrintWriter writer) throws SQLException {
-    real.setLogWriter(writer);
+    delegate.setLogWriter(writer);
   }
 
   @Override
   public void setLoginTimeout(int seconds) throws SQLException {
-    real.setLoginTimeout(seconds);
+    delegate.setLoginTimeout(seconds);
   }
 
   @Override
   public int getLoginTimeout() throws SQLException {
-    return real.getLoginTimeout();
+    return delegate.getLoginTimeout();
   }
 
   @Override
@@ -118,11 +119,11 @@ final class FaultySource implements DataSource {
 
   @Override
   public <T> T unwrap(Class<T> type) throws SQLException {
-    return real.unwrap(type);
+    return delegate.unwrap(type);
   }
 
   @Override
   public boolean isWrapperFor(Class<?> type) throws SQLException {
-    return real.isWrapperFor(type);
+    return delegate.isWrapperFor(type);
   }
 }

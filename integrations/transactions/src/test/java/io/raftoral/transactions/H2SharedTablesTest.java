@@ -20,7 +20,10 @@ class H2SharedTablesTest extends SharedTablesContract {
     return "h2";
   }
 
-  /** Migration tools keep checksums of these files, and the contract uses them as the schema of release 0.3.0. */
+  /**
+   * Migration tools keep checksums of these files, and {@link SharedTablesContract} uses them as
+   * the schema of release 0.3.0.
+   */
   @ParameterizedTest
   @CsvSource({
     "h2.sql, f8807f4507d02b4e76b5af965be6782a24606385feb530b334e3ef862dcb1f40",
@@ -28,7 +31,9 @@ class H2SharedTablesTest extends SharedTablesContract {
     "postgresql.sql, f23f60a7c8dea53c7d766015a1c973a5af0285a5c5700582db768368f5033f14"
   })
   void releasedMigrationsNeverChange(String file, String sha256) throws Exception {
-    byte[] digest = MessageDigest.getInstance("SHA-256").digest(Release030.migration(file).getBytes(StandardCharsets.UTF_8));
+    byte[] digest =
+        MessageDigest.getInstance("SHA-256")
+            .digest(Release030.migration(file).getBytes(StandardCharsets.UTF_8));
     assertThat(HexFormat.of().formatHex(digest)).isEqualTo(sha256);
   }
 }

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests the guarantees of transactional steps on every database. */
+/** Tests the guarantees of transactional steps ({@code Transactions.once}) on every database. */
 @Timeout(120)
 abstract class OnceContract {
   record Receipt(String order, int cents) {}
@@ -48,7 +48,7 @@ abstract class OnceContract {
 
   private static final AtomicInteger KEYS = new AtomicInteger();
 
-  private final AtomicInteger bodies = new AtomicInteger();
+  private final AtomicInteger bodyExecutions = new AtomicInteger();
   private ExecutorService threads;
   private Database database;
   private FaultySource source;
@@ -60,7 +60,7 @@ abstract class OnceContract {
   @BeforeEach
   void createTables() {
     threads = Executors.newCachedThreadPool();
-    bodies.set(0);
+    bodyExecutions.set(0);
     source = new FaultySource(source());
     database = new Database(source());
     transactions = Transactions.of(source);
@@ -115,7 +115,7 @@ abstract class OnceContract {
   }
 
   private Receipt pay(Connection connection) throws SQLException {
-    int body = bodies.incrementAndGet();
+    int body = bodyExecutions.incrementAndGet();
     Database.update(connection, "INSERT INTO payments VALUES ('o-1', 500)");
     return new Receipt("o-1 of body " + body, 500);
   }
@@ -130,7 +130,7 @@ abstract class OnceContract {
     assertThat(book(key)).isEqualTo(new Receipt("o-1 of body 1", 500));
     assertThat(book(key)).isEqualTo(new Receipt("o-1 of body 1", 500));
     assertThat(payments()).isEqualTo(1);
-    assertThat(bodies).hasValue(1);
+    assertThat(bodyExecutions).hasValue(1);
     assertThat(book(newKey())).isEqualTo(new Receipt("o-1 of body 2", 500));
   }
 
@@ -148,14 +148,14 @@ abstract class OnceContract {
 
   @Test
   void outcomesMayBeNullOrLarge() {
-    String none = newKey();
+    String nullOutcomeKey = newKey();
     assertThat(
             transactions.<@Nullable Void, RuntimeException>step(
-                effect(none), Void.class, connection -> null))
+                effect(nullOutcomeKey), Void.class, connection -> null))
         .isNull();
     assertThat(
             transactions.<@Nullable Void, RuntimeException>step(
-                effect(none), Void.class, connection -> fail()))
+                effect(nullOutcomeKey), Void.class, connection -> fail()))
         .isNull();
     String key = newKey();
     String text = "päckchen 📦 \u0000 ".repeat(40_000);
@@ -208,7 +208,7 @@ abstract class OnceContract {
   }
 
   @Test
-  void aSecondCallInOneEffectIsRefused() {
+  void aSecondTransactionalStepInOneSideEffectIsRejected() {
     EffectContext effect = effect(newKey());
     transactions.step(effect, Receipt.class, this::pay);
     assertThatThrownBy(() -> transactions.step(effect, Receipt.class, this::pay))
@@ -222,14 +222,14 @@ abstract class OnceContract {
     assertThatThrownBy(() -> transactions.once(Receipt.class, this::pay))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("no side effect runs on thread");
-    assertThat(bodies).hasValue(0);
+    assertThat(bodyExecutions).hasValue(0);
   }
 
   @Test
   void oneOfTwoConcurrentExecutionsWaits() throws Exception {
     String key = newKey();
-    CountDownLatch inside = new CountDownLatch(1);
-    CountDownLatch asked = new CountDownLatch(1);
+    CountDownLatch firstBodyEntered = new CountDownLatch(1);
+    CountDownLatch secondStarted = new CountDownLatch(1);
     Future<Receipt> first =
         threads.submit(
             () ->
@@ -237,15 +237,15 @@ abstract class OnceContract {
                     effect(key),
                     Receipt.class,
                     connection -> {
-                      inside.countDown();
-                      asked.await(60, TimeUnit.SECONDS);
+                      firstBodyEntered.countDown();
+                      secondStarted.await(60, TimeUnit.SECONDS);
                       return pay(connection);
                     }));
-    inside.await(60, TimeUnit.SECONDS);
+    firstBodyEntered.await(60, TimeUnit.SECONDS);
     Future<Receipt> second =
         threads.submit(
             () -> {
-              asked.countDown();
+              secondStarted.countDown();
               return book(key);
             });
     assertThat(second.get()).isEqualTo(first.get());
@@ -256,10 +256,11 @@ abstract class OnceContract {
    * Checks that a step waits for another node's execution of it, despite short database timeouts
    * and a short retry period.
    */
-  final void waitsForAnotherNodeBeyondTimeouts(DataSource limited) throws Exception {
+  final void waitsForAnotherNodeBeyondTimeouts(DataSource sourceWithShortTimeouts)
+      throws Exception {
     String key = newKey();
-    CountDownLatch inside = new CountDownLatch(1);
-    CountDownLatch askedOften = new CountDownLatch(5);
+    CountDownLatch firstBodyEntered = new CountDownLatch(1);
+    CountDownLatch connectionRequests = new CountDownLatch(5);
     Future<Receipt> first =
         threads.submit(
             () ->
@@ -267,15 +268,16 @@ abstract class OnceContract {
                     effect(key),
                     Receipt.class,
                     connection -> {
-                      inside.countDown();
-                      askedOften.await(60, TimeUnit.SECONDS);
+                      firstBodyEntered.countDown();
+                      connectionRequests.await(60, TimeUnit.SECONDS);
                       return pay(connection);
                     }));
-    inside.await(60, TimeUnit.SECONDS);
-    Transactions brief =
-        Transactions.of(new FaultySource(limited, askedOften::countDown))
+    firstBodyEntered.await(60, TimeUnit.SECONDS);
+    Transactions withShortRetryTimeout =
+        Transactions.of(new FaultySource(sourceWithShortTimeouts, connectionRequests::countDown))
             .withPatience(Duration.ofMillis(100));
-    assertThat(brief.step(effect(key), Receipt.class, this::pay)).isEqualTo(first.get());
+    assertThat(withShortRetryTimeout.step(effect(key), Receipt.class, this::pay))
+        .isEqualTo(first.get());
     assertThat(payments()).isEqualTo(1);
   }
 
@@ -300,17 +302,17 @@ abstract class OnceContract {
                       })));
     }
     int failures = 0;
-    Set<Receipt> found = new HashSet<>();
+    Set<Receipt> distinctReceipts = new HashSet<>();
     for (Future<Receipt> each : receipts) {
       try {
-        found.add(each.get());
+        distinctReceipts.add(each.get());
       } catch (ExecutionException failed) {
         assertThat(failed).hasRootCauseMessage("the first one fails");
         failures++;
       }
     }
     assertThat(failures).isEqualTo(1);
-    assertThat(found).hasSize(1);
+    assertThat(distinctReceipts).hasSize(1);
     assertThat(payments()).isEqualTo(1);
   }
 
@@ -318,7 +320,7 @@ abstract class OnceContract {
   void aCommitWhoseResponseIsLostCountsAsCommitted() {
     source.atNextCommit(FaultySource.Fault.ANSWER_LOST);
     assertThat(book(newKey())).isEqualTo(new Receipt("o-1 of body 1", 500));
-    assertThat(bodies).hasValue(1);
+    assertThat(bodyExecutions).hasValue(1);
     assertThat(payments()).isEqualTo(1);
   }
 
@@ -393,7 +395,7 @@ abstract class OnceContract {
 
   @Test
   void aTransactionWhoseBodyCatchesADeadlockFails() throws Exception {
-    CyclicBarrier bothHaveOne = new CyclicBarrier(2);
+    CyclicBarrier bothHoldFirstLock = new CyclicBarrier(2);
     List<Future<Receipt>> both = new ArrayList<>();
     for (List<String> names : List.of(List.of("ann", "bob"), List.of("bob", "ann"))) {
       TransactionBody<Receipt, Exception> body =
@@ -402,7 +404,7 @@ abstract class OnceContract {
             Database.update(
                 connection,
                 "UPDATE accounts SET cents = 0 WHERE name = '" + names.getFirst() + "'");
-            bothHaveOne.await(60, TimeUnit.SECONDS);
+            bothHoldFirstLock.await(60, TimeUnit.SECONDS);
             try (PreparedStatement second =
                 connection.prepareStatement("UPDATE accounts SET cents = 0 WHERE name = ?")) {
               second.setString(1, names.getLast());
@@ -438,8 +440,8 @@ abstract class OnceContract {
   @Test
   void retriesAgainstAnUnavailableDatabaseAreBounded() {
     source.nextAreDead(Integer.MAX_VALUE);
-    Transactions brief = transactions.withPatience(Duration.ofMillis(50));
-    assertThatThrownBy(() -> brief.step(effect(newKey()), Receipt.class, this::pay))
+    Transactions withShortRetryTimeout = transactions.withPatience(Duration.ofMillis(50));
+    assertThatThrownBy(() -> withShortRetryTimeout.step(effect(newKey()), Receipt.class, this::pay))
         .isInstanceOf(TransactionFailedException.class)
         .hasMessageContaining("connection reset before it was used");
   }
@@ -461,16 +463,18 @@ abstract class OnceContract {
 
   @Test
   void deadlocksAreRetried() throws Exception {
-    CyclicBarrier bothHaveOne = new CyclicBarrier(2);
-    Future<Integer> there = threads.submit(transfer("ann", "bob", bothHaveOne));
-    Future<Integer> back = threads.submit(transfer("bob", "ann", bothHaveOne));
-    assertThat(there.get() + back.get()).as("runs of both").isGreaterThan(2);
+    CyclicBarrier bothHoldFirstLock = new CyclicBarrier(2);
+    Future<Integer> annToBob = threads.submit(transfer("ann", "bob", bothHoldFirstLock));
+    Future<Integer> bobToAnn = threads.submit(transfer("bob", "ann", bothHoldFirstLock));
+    assertThat(annToBob.get() + bobToAnn.get())
+        .as("total executions of both transfers")
+        .isGreaterThan(2);
     assertThat(database.number("SELECT sum(cents) FROM accounts WHERE cents = 1000"))
         .isEqualTo(2000);
     assertThat(payments()).isEqualTo(2);
   }
 
-  private Callable<Integer> transfer(String from, String to, CyclicBarrier bothHaveOne) {
+  private Callable<Integer> transfer(String from, String to, CyclicBarrier bothHoldFirstLock) {
     AtomicInteger runs = new AtomicInteger();
     return () ->
         transactions.<Integer, Exception>step(
@@ -481,7 +485,7 @@ abstract class OnceContract {
               Database.update(
                   connection, "UPDATE accounts SET cents = cents - 10 WHERE name = '" + from + "'");
               if (run == 1) {
-                bothHaveOne.await(60, TimeUnit.SECONDS);
+                bothHoldFirstLock.await(60, TimeUnit.SECONDS);
               }
               Database.update(
                   connection, "UPDATE accounts SET cents = cents + 10 WHERE name = '" + to + "'");
@@ -493,7 +497,7 @@ abstract class OnceContract {
   @Test
   void serializationFailuresAreRetried() throws Exception {
     Transactions strict = transactions.withIsolation(Connection.TRANSACTION_SERIALIZABLE);
-    CyclicBarrier haveRead = new CyclicBarrier(4);
+    CyclicBarrier allHaveRead = new CyclicBarrier(4);
     List<Future<Integer>> steps = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
       AtomicInteger runs = new AtomicInteger();
@@ -508,7 +512,7 @@ abstract class OnceContract {
                             Database.read(
                                 connection, "SELECT cents FROM accounts WHERE name = 'ann'");
                         if (runs.incrementAndGet() == 1) {
-                          haveRead.await(60, TimeUnit.SECONDS);
+                          allHaveRead.await(60, TimeUnit.SECONDS);
                         }
                         Database.update(
                             connection,
@@ -625,8 +629,8 @@ abstract class OnceContract {
 
   @Test
   void outcomesThatCannotBeRecordedRollBack() {
-    Transactions small = transactions.withMaxPayloadBytes(20);
-    assertThatThrownBy(() -> small.step(effect(newKey()), Receipt.class, this::pay))
+    Transactions withSmallLimit = transactions.withMaxPayloadBytes(20);
+    assertThatThrownBy(() -> withSmallLimit.step(effect(newKey()), Receipt.class, this::pay))
         .isInstanceOf(LimitExceededException.class)
         .hasMessageContaining("nothing was committed");
     assertThatThrownBy(
@@ -644,10 +648,10 @@ abstract class OnceContract {
 
   @Test
   void connectionsAreReturnedWithTheirOriginalSettings() throws SQLException {
-    try (Connection only = source().getConnection()) {
+    try (Connection pooledConnection = source().getConnection()) {
       List<Integer> levels = new ArrayList<>();
-      int before = only.getTransactionIsolation();
-      DataSource pool = new OneConnection(only);
+      int before = pooledConnection.getTransactionIsolation();
+      DataSource pool = new OneConnection(pooledConnection);
       Transactions strict =
           Transactions.of(pool).withIsolation(Connection.TRANSACTION_SERIALIZABLE);
       strict.<@Nullable Void, RuntimeException>step(
@@ -659,11 +663,11 @@ abstract class OnceContract {
             return null;
           });
       assertThat(levels).containsExactly(Connection.TRANSACTION_SERIALIZABLE);
-      assertThat(only.getTransactionIsolation()).isEqualTo(before);
-      assertThat(only.getAutoCommit()).isTrue();
-      only.setAutoCommit(false);
+      assertThat(pooledConnection.getTransactionIsolation()).isEqualTo(before);
+      assertThat(pooledConnection.getAutoCommit()).isTrue();
+      pooledConnection.setAutoCommit(false);
       Transactions.of(pool).step(effect(newKey()), Receipt.class, this::pay);
-      assertThat(only.getAutoCommit()).isFalse();
+      assertThat(pooledConnection.getAutoCommit()).isFalse();
       assertThat(payments()).isEqualTo(1);
     }
   }

@@ -11,11 +11,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests the same guarantees for a known first execution, which skips the lookup of a recorded
- * outcome.
+ * Runs the {@link OnceContract} tests on PostgreSQL for steps that the engine knows to be executing
+ * for the first time. Such a step runs its body first, and inserts its key together with the
+ * commit.
  */
 class PostgresFirstExecutionTest extends PostgresOnceTest {
-  private final Set<String> begun = ConcurrentHashMap.newKeySet();
+  private final Set<String> begunKeys = ConcurrentHashMap.newKeySet();
   private Transactions transactions;
 
   @BeforeEach
@@ -25,7 +26,7 @@ class PostgresFirstExecutionTest extends PostgresOnceTest {
 
   @Override
   boolean mayHaveBegun(String operationKey) {
-    return !begun.add(operationKey);
+    return !begunKeys.add(operationKey);
   }
 
   private String book(String key, String order) {
@@ -51,7 +52,9 @@ class PostgresFirstExecutionTest extends PostgresOnceTest {
     String key = "shop/restored/1/" + System.nanoTime();
     assertThat(book(key, "eve")).isEqualTo("eve");
     assertThat(book(key, "joe")).as("the body runs, and is rolled back").isEqualTo("eve");
-    assertThat(book(key, "eve")).as("the body fails at its own row").isEqualTo("eve");
+    assertThat(book(key, "eve"))
+        .as("the body fails on the row that its first execution inserted")
+        .isEqualTo("eve");
     assertThat(new Database(source()).number("SELECT count(*) FROM accounts")).isEqualTo(3);
   }
 

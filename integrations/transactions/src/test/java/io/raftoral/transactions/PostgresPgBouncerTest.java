@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * In transaction mode, PgBouncer shares sessions between clients, so nothing may be set on a
- * session.
+ * Tests transactions through PgBouncer. In transaction mode, PgBouncer shares sessions between
+ * clients, so nothing may be set on a session.
  */
 @Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -68,11 +68,11 @@ class PostgresPgBouncerTest {
 
   /** Holds all server sessions at once, and checks that none has a setting of its own. */
   private void assertNoSessionState() throws SQLException {
-    List<Connection> held = new ArrayList<>();
+    List<Connection> heldConnections = new ArrayList<>();
     try {
       for (int i = 0; i < SESSIONS; i++) {
         Connection connection = pool.getConnection();
-        held.add(connection);
+        heldConnections.add(connection);
         connection.setAutoCommit(false);
         assertThat(
                 Database.read(
@@ -83,7 +83,7 @@ class PostgresPgBouncerTest {
             .isEqualTo(Connection.TRANSACTION_REPEATABLE_READ);
       }
     } finally {
-      for (Connection each : held) {
+      for (Connection each : heldConnections) {
         each.close();
       }
     }
@@ -92,7 +92,7 @@ class PostgresPgBouncerTest {
   @Test
   void serializableStepsLoseNoIncrement() throws Exception {
     database.execute("CREATE TABLE counter (n int)", "INSERT INTO counter VALUES (0)");
-    Transactions strict = transactions.withIsolation(Connection.TRANSACTION_SERIALIZABLE);
+    Transactions serializable = transactions.withIsolation(Connection.TRANSACTION_SERIALIZABLE);
     List<Future<Integer>> levels = new ArrayList<>();
     try (ExecutorService threads = Executors.newFixedThreadPool(8)) {
       for (int i = 0; i < 100; i++) {
@@ -100,7 +100,7 @@ class PostgresPgBouncerTest {
         levels.add(
             threads.submit(
                 () ->
-                    strict.<Integer, RuntimeException>step(
+                    serializable.<Integer, RuntimeException>step(
                         effect,
                         Integer.class,
                         connection -> {

@@ -27,8 +27,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * A workflow does not overtake the commit of its step. A deferred trigger makes each commit take
- * two seconds.
+ * Tests that a workflow waits for the in-flight commit of a transactional step, even after a
+ * cancellation or timeout. A deferred trigger makes each commit take two seconds.
  */
 @Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -45,8 +45,8 @@ class PostgresSlowCommitTest {
   private final CompletableFuture<String> stubbornStepEnded = new CompletableFuture<>();
 
   /**
-   * Books, and when cancelled returns the number of bookings that a compensation finds. The input
-   * selects the variant.
+   * Inserts a booking, and when cancelled returns the number of bookings that a compensation finds.
+   * The input selects the variant.
    */
   private final WorkflowType<String, Long> saga =
       WorkflowType.of(
@@ -111,7 +111,7 @@ class PostgresSlowCommitTest {
     return context.sideEffect(
         "book",
         String.class,
-        effect -> id.equals("stubborn") ? bookStubbornly() : book(id, () -> {}));
+        effect -> id.equals("stubborn") ? bookIgnoringInterrupts() : book(id, () -> {}));
   }
 
   private String book(String id, Runnable beforeReturn) {
@@ -125,7 +125,7 @@ class PostgresSlowCommitTest {
   }
 
   /** Ignores the interrupt, and returns from the body only when the test allows it. */
-  private String bookStubbornly() {
+  private String bookIgnoringInterrupts() {
     try {
       stubbornStepEnded.complete(
           book(

@@ -11,18 +11,23 @@ import java.sql.SQLException;
 import java.util.Objects;
 import java.util.UUID;
 
-/** The outbox statements of release 0.3.0, verbatim. Do not update them: they stand for processes that have not been upgraded. */
+/**
+ * The outbox statements of release 0.3.0, verbatim. Do not update them: they stand for processes
+ * that have not been upgraded.
+ */
 final class Release030 {
   private Release030() {}
 
   /** A migration file of the artifact. */
   static String migration(String file) throws IOException {
-    try (InputStream stream = Objects.requireNonNull(Transactions.class.getResourceAsStream(file))) {
+    try (InputStream stream =
+        Objects.requireNonNull(Transactions.class.getResourceAsStream(file))) {
       return new String(stream.readAllBytes(), StandardCharsets.UTF_8).replace("\r\n", "\n");
     }
   }
 
-  static void start(Connection connection, String type, String workflowId, String input) throws SQLException {
+  static void start(Connection connection, String type, String workflowId, String input)
+      throws SQLException {
     try (PreparedStatement insert =
         connection.prepareStatement(
             "INSERT INTO raftoral_starts (id, workflow_id, workflow_type, input, options, created_ms, due_ms) VALUES (?, ?, ?, ?, ?, ?, ?)")) {
@@ -44,12 +49,13 @@ final class Release030 {
             connection.prepareStatement(
                 "SELECT id, workflow_id, workflow_type, input, options, created_ms FROM raftoral_starts WHERE due_ms <= ?"
                     + " ORDER BY due_ms LIMIT 20 FOR UPDATE SKIP LOCKED");
-        PreparedStatement delete = connection.prepareStatement("DELETE FROM raftoral_starts WHERE id = ?")) {
+        PreparedStatement delete =
+            connection.prepareStatement("DELETE FROM raftoral_starts WHERE id = ?")) {
       select.setLong(1, System.currentTimeMillis());
-      try (ResultSet found = select.executeQuery()) {
-        while (found.next()) {
-          client.start(found.getString(3), found.getString(2), found.getString(4));
-          delete.setString(1, found.getString(1));
+      try (ResultSet resultSet = select.executeQuery()) {
+        while (resultSet.next()) {
+          client.start(resultSet.getString(3), resultSet.getString(2), resultSet.getString(4));
+          delete.setString(1, resultSet.getString(1));
           delete.addBatch();
           sent++;
         }

@@ -5,7 +5,7 @@ import io.raftoral.transport.testing.DatabaseServer;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
 
-/** Shared tables on a real server. */
+/** Runs the {@link SharedTablesContract} tests on a real database server. */
 abstract class ServerSharedTablesContract extends SharedTablesContract {
   private final DatabaseServer server;
   private final HikariDataSource pool;

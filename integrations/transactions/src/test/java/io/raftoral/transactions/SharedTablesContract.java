@@ -27,20 +27,34 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tables that several clusters or releases share. Each test begins with the tables of release 0.3.0. */
+/**
+ * Tests the step and outbox tables when several clusters or releases share them. Each test begins
+ * with the tables of release 0.3.0.
+ */
 @Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class SharedTablesContract {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  private final WorkflowType<Integer, Integer> echo = WorkflowType.of("echo", 1, Integer.class, Integer.class, (context, number) -> number);
+  private final WorkflowType<Integer, Integer> echo =
+      WorkflowType.of("echo", 1, Integer.class, Integer.class, (context, number) -> number);
   private final WorkflowType<Integer, Integer> step =
-      WorkflowType.of("step", 1, Integer.class, Integer.class, (context, number) ->
-          context.sideEffect("step", Integer.class, effect -> Transactions.of(source()).once(Integer.class, connection -> number)).call());
+      WorkflowType.of(
+          "step",
+          1,
+          Integer.class,
+          Integer.class,
+          (context, number) ->
+              context
+                  .sideEffect(
+                      "step",
+                      Integer.class,
+                      effect -> Transactions.of(source()).once(Integer.class, connection -> number))
+                  .call());
 
   private final List<RaftoralNode> nodes = new ArrayList<>();
   private RaftoralClient shop;
-  private RaftoralClient namesake;
+  private RaftoralClient otherShop;
   private RaftoralClient billing;
   private Database database;
 
@@ -52,14 +66,21 @@ abstract class SharedTablesContract {
   @BeforeAll
   void startClusters(@TempDir Path directory) {
     shop = startCluster("shop", directory.resolve("shop"));
-    namesake = startCluster("shop", directory.resolve("namesake"));
+    otherShop = startCluster("shop", directory.resolve("namesake"));
     billing = startCluster("billing", directory.resolve("billing"));
   }
 
   private RaftoralClient startCluster(String name, Path directory) {
     RaftoralNode node =
-        Raftoral.node("n1").cluster(name).listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(directory)
-            .electionTimeout(Duration.ofMillis(100)).register(echo).register(step).start();
+        Raftoral.node("n1")
+            .cluster(name)
+            .listen("127.0.0.1:0")
+            .peers("n1=127.0.0.1:0")
+            .dataDir(directory)
+            .electionTimeout(Duration.ofMillis(100))
+            .register(echo)
+            .register(step)
+            .start();
     nodes.add(node);
     await().atMost(TIMEOUT).until(() -> !node.client().clusterStatus(false).clusterId().isEmpty());
     return node.client();
@@ -82,7 +103,8 @@ abstract class SharedTablesContract {
   }
 
   private void migrate(String suffix) throws IOException {
-    database.execute(Release030.migration(dialect() + suffix + ".sql").strip().split(";\\s*(\\n|$)"));
+    database.execute(
+        Release030.migration(dialect() + suffix + ".sql").strip().split(";\\s*(\\n|$)"));
   }
 
   private void start(Transactions transactions, String id) {
@@ -100,11 +122,16 @@ abstract class SharedTablesContract {
   }
 
   private void awaitRows(int count) {
-    await().atMost(TIMEOUT).until(() -> database.number("SELECT count(*) FROM raftoral_starts") == count);
+    await()
+        .atMost(TIMEOUT)
+        .until(() -> database.number("SELECT count(*) FROM raftoral_starts") == count);
   }
 
   private static List<String> ids(RaftoralClient client, String prefix) {
-    return client.stream(RunFilter.ALL).map(run -> run.workflowId()).filter(id -> id.startsWith(prefix)).toList();
+    return client.stream(RunFilter.ALL)
+        .map(run -> run.workflowId())
+        .filter(id -> id.startsWith(prefix))
+        .toList();
   }
 
   @ParameterizedTest
@@ -112,7 +139,7 @@ abstract class SharedTablesContract {
   void aDispatcherLeavesTheStartsOfAnotherCluster(boolean sameName) throws IOException {
     migrate("-2");
     String prefix = "scoped-" + sameName + "-";
-    RaftoralClient other = sameName ? namesake : billing;
+    RaftoralClient other = sameName ? otherShop : billing;
     Transactions ours = Transactions.of(source());
     Transactions theirs = Transactions.of(source());
     ours.dispatch(shop).close();
@@ -141,7 +168,8 @@ abstract class SharedTablesContract {
       await().atMost(TIMEOUT).until(() -> writer.failedStarts().size() == 1);
     }
     start(Transactions.of(source()).withCluster("billing"), "marker");
-    database.execute("UPDATE raftoral_starts SET due_ms = due_ms + 3600000 WHERE workflow_id = 'marker'");
+    database.execute(
+        "UPDATE raftoral_starts SET due_ms = due_ms + 3600000 WHERE workflow_id = 'marker'");
     try (StartDispatcher dispatcher = theirs.dispatch(billing)) {
       await().atMost(TIMEOUT).until(() -> dispatcher.counts().waiting() == 1);
       assertThat(dispatcher.counts().failed()).isZero();
@@ -158,21 +186,27 @@ abstract class SharedTablesContract {
     startAsOldRelease("unscoped");
     database.execute("UPDATE raftoral_starts SET due_ms = 1");
     try (Connection connection = source().getConnection()) {
-      StartOutbox.Filter own = new StartOutbox(ClusterIdentity.UNKNOWN).visible(connection, new ClusterIdentity("shop", "1f"));
-      assertThat(StartTable.neglectedClusters(connection, own, Duration.ofMinutes(10))).containsExactly(new ClusterIdentity("shpo", ""));
+      StartOutbox.Filter ownRows =
+          new StartOutbox(ClusterIdentity.UNKNOWN)
+              .visible(connection, new ClusterIdentity("shop", "1f"));
+      assertThat(StartTable.neglectedClusters(connection, ownRows, Duration.ofMinutes(10)))
+          .containsExactly(new ClusterIdentity("shpo", ""));
     }
   }
 
   @Test
   void thePurgeKeepsTheStepsOfAClusterWithTheSameName() {
     shop.start(step, "purge-ours", 1).result();
-    namesake.start(step, "purge-theirs", 1).result();
+    otherShop.start(step, "purge-theirs", 1).result();
     database.execute("UPDATE raftoral_steps SET recorded_ms = 1");
     Transactions transactions = Transactions.of(source());
     transactions.purgeSteps(shop, Instant.now());
     database.execute("UPDATE raftoral_steps SET run_ended_ms = 1 WHERE run_ended_ms IS NOT NULL");
     assertThat(transactions.purgeSteps(shop, Instant.now())).isEqualTo(1);
-    assertThat(database.number("SELECT count(*) FROM raftoral_steps WHERE operation_key LIKE '%/purge-theirs/%'")).isEqualTo(1);
+    assertThat(
+            database.number(
+                "SELECT count(*) FROM raftoral_steps WHERE operation_key LIKE '%/purge-theirs/%'"))
+        .isEqualTo(1);
   }
 
   @Test
@@ -195,20 +229,29 @@ abstract class SharedTablesContract {
       awaitRows(0);
     }
     start(current, "rolling-new-after");
-    assertThat(database.number("SELECT count(*) FROM raftoral_starts WHERE cluster_name = 'shop'")).as("without a restart").isEqualTo(1);
-    assertThat(current.<Integer, RuntimeException>inTransaction(connection -> Release030.dispatch(connection, shop))).isEqualTo(1);
+    assertThat(database.number("SELECT count(*) FROM raftoral_starts WHERE cluster_name = 'shop'"))
+        .as("starts record their cluster after the migration, without a restart")
+        .isEqualTo(1);
+    assertThat(
+            current.<Integer, RuntimeException>inTransaction(
+                connection -> Release030.dispatch(connection, shop)))
+        .isEqualTo(1);
     assertThat(ids(shop, "rolling-")).hasSize(4);
   }
 
   @Test
   void createTablesUpgradesOldTablesAndKeepsTheirRows() throws SQLException {
     Transactions transactions = Transactions.of(source());
-    database.execute("INSERT INTO raftoral_steps (operation_key, outcome, recorded_ms) VALUES ('shop-1f/kept/1/1', '7', 1)");
+    database.execute(
+        "INSERT INTO raftoral_steps (operation_key, outcome, recorded_ms) VALUES ('shop-1f/kept/1/1', '7', 1)");
     startAsOldRelease("upgraded");
     transactions.createTables();
     transactions.createTables();
-    assertThat(database.number("SELECT count(*) FROM raftoral_starts WHERE cluster_name IS NULL")).isEqualTo(1);
-    assertThat(transactions.<Integer, RuntimeException>step(OnceContract.effect("shop-1f/kept/1/1", true), Integer.class, connection -> 0))
+    assertThat(database.number("SELECT count(*) FROM raftoral_starts WHERE cluster_name IS NULL"))
+        .isEqualTo(1);
+    assertThat(
+            transactions.<Integer, RuntimeException>step(
+                OnceContract.effect("shop-1f/kept/1/1", true), Integer.class, connection -> 0))
         .isEqualTo(7);
     try (StartDispatcher _ = transactions.dispatch(shop)) {
       awaitRows(0);
@@ -219,11 +262,11 @@ abstract class SharedTablesContract {
   @Test
   void createTablesWorksWithAutoCommitOff() throws SQLException {
     dropTables();
-    try (Connection only = source().getConnection()) {
-      only.setAutoCommit(false);
-      Transactions.of(new OneConnection(only)).createTables();
-      assertThat(only.getAutoCommit()).isFalse();
-      only.rollback();
+    try (Connection pooledConnection = source().getConnection()) {
+      pooledConnection.setAutoCommit(false);
+      Transactions.of(new OneConnection(pooledConnection)).createTables();
+      assertThat(pooledConnection.getAutoCommit()).isFalse();
+      pooledConnection.rollback();
     }
     assertThat(database.number("SELECT count(cluster_id) FROM raftoral_starts")).isZero();
   }

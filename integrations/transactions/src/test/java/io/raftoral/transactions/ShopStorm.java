@@ -35,14 +35,17 @@ import org.jspecify.annotations.Nullable;
  */
 final class ShopStorm implements AutoCloseable {
   private static final int NODES = 3;
-  private static final int KILL_EVERY = 5;
-  private static final int CUT_EVERY = 7;
-  private static final int RESTART_EVERY = 20;
+  private static final int KILL_INTERVAL_SECONDS = 5;
+  private static final int DISCONNECT_INTERVAL_SECONDS = 7;
+  private static final int RESTART_INTERVAL_SECONDS = 20;
   private static final int CUSTOMERS = 8;
 
   /**
    * Totals from the database and the cluster after all orders have finished.
    *
+   * @param twice the number of duplicate payments and parcels
+   * @param wanted the expected value of the two sums below, in cents: each order counts once for
+   *     its payment and once for its parcel
    * @param tills the sum of the running-total rows, which payments and parcels update
    * @param receipts the sum of the workflows' results
    */
@@ -68,7 +71,7 @@ final class ShopStorm implements AutoCloseable {
   private final List<String> addresses =
       Stream.generate(() -> "127.0.0.1:" + FreePorts.next()).limit(NODES).toList();
   private final Process[] nodes = new Process[NODES];
-  private final AtomicInteger taken = new AtomicInteger();
+  private final AtomicInteger storedOrders = new AtomicInteger();
 
   private ShopStorm(int orders) throws IOException {
     this.orders = orders;
@@ -77,16 +80,16 @@ final class ShopStorm implements AutoCloseable {
 
   public static void main(String[] arguments) throws Exception {
     long startedNanos = System.nanoTime();
-    Books books =
+    Books totals =
         run(arguments.length == 0 ? 10_000 : Integer.parseInt(arguments[0]), System.out::println);
     System.out.println(
-        books + " after " + (System.nanoTime() - startedNanos) / 1_000_000_000 + " s");
+        totals + " after " + (System.nanoTime() - startedNanos) / 1_000_000_000 + " s");
     System.exit(0);
   }
 
   /** Receives progress messages. */
   interface ProgressLog {
-    void tell(String line);
+    void report(String line);
   }
 
   static Books run(int orders, ProgressLog progressLog) throws Exception {
@@ -101,8 +104,8 @@ final class ShopStorm implements AutoCloseable {
                     .filter(number -> number % CUSTOMERS == first)
                     .forEach(storm::order));
       }
-      progressLog.tell(storm.harm(progressLog).toString());
-      return storm.books();
+      progressLog.report(storm.injectFaults(progressLog).toString());
+      return storm.readTotals();
     }
   }
 
@@ -160,11 +163,11 @@ final class ShopStorm implements AutoCloseable {
       try {
         transactions.<@Nullable Void, RuntimeException>inTransaction(
             connection -> store(connection, number));
-        taken.incrementAndGet();
+        storedOrders.incrementAndGet();
         return;
-      } catch (RuntimeException again) {
-        if (!SqlFailures.mayPass(again)) {
-          throw again;
+      } catch (RuntimeException failure) {
+        if (!SqlFailures.isTransient(failure)) {
+          throw failure;
         }
       }
     }
@@ -182,7 +185,8 @@ final class ShopStorm implements AutoCloseable {
   }
 
   /** Injects faults until all orders have finished. */
-  private FaultCounts harm(ProgressLog progressLog) throws IOException, InterruptedException {
+  private FaultCounts injectFaults(ProgressLog progressLog)
+      throws IOException, InterruptedException {
     int killed = 0;
     int cut = 0;
     int restarted = 0;
@@ -192,7 +196,7 @@ final class ShopStorm implements AutoCloseable {
       Thread.sleep(1_000);
       // Require progress between kills. On a busy machine, nodes could otherwise restart too slowly
       // to form a quorum.
-      if (second - lastKill >= KILL_EVERY
+      if (second - lastKill >= KILL_INTERVAL_SECONDS
           && count("payments") + count("parcels") > doneAtLastKill) {
         int victim = killed++ % NODES;
         nodes[victim].destroyForcibly().waitFor();
@@ -200,17 +204,17 @@ final class ShopStorm implements AutoCloseable {
         lastKill = second;
         doneAtLastKill = count("payments") + count("parcels");
       }
-      if (second % CUT_EVERY == 0) {
-        cut += cutAll();
+      if (second % DISCONNECT_INTERVAL_SECONDS == 0) {
+        cut += terminateAllConnections();
       }
-      if (second % RESTART_EVERY == 0) {
+      if (second % RESTART_INTERVAL_SECONDS == 0) {
         restarted++;
         server.kill();
         server.start();
-        progressLog.tell(
+        progressLog.report(
             second
                 + " s: "
-                + taken
+                + storedOrders
                 + " orders taken, "
                 + count("payments")
                 + " paid, "
@@ -221,7 +225,7 @@ final class ShopStorm implements AutoCloseable {
     return new FaultCounts(killed, cut, restarted);
   }
 
-  private int cutAll() {
+  private int terminateAllConnections() {
     try (Connection connection = pool.getConnection();
         Statement statement = connection.createStatement();
         var each =
@@ -232,21 +236,21 @@ final class ShopStorm implements AutoCloseable {
         cut++;
       }
       return cut;
-    } catch (SQLException away) {
+    } catch (SQLException unavailable) {
       return 0;
     }
   }
 
   private long count(String table) {
-    return ask("SELECT count(*) FROM " + table);
+    return queryWithRetries("SELECT count(*) FROM " + table);
   }
 
-  private long ask(String query) {
+  private long queryWithRetries(String query) {
     while (true) {
       try (Connection connection = pool.getConnection()) {
         return Database.read(connection, query);
       } catch (SQLException failed) {
-        if (!SqlFailures.mayPass(failed)) {
+        if (!SqlFailures.isTransient(failed)) {
           throw new AssertionError(failed);
         }
       }
@@ -257,7 +261,7 @@ final class ShopStorm implements AutoCloseable {
     return count("parcels") >= orders && count("raftoral_starts") == 0;
   }
 
-  private Books books() throws InterruptedException, ExecutionException {
+  private Books readTotals() throws InterruptedException, ExecutionException {
     try (RaftoralClient client = RaftoralClient.connect(addresses, Duration.ofMinutes(2));
         ExecutorService readers = Executors.newFixedThreadPool(16)) {
       List<Future<Integer>> results = new ArrayList<>();
@@ -275,11 +279,11 @@ final class ShopStorm implements AutoCloseable {
           count("orders"),
           count("payments"),
           count("parcels"),
-          ask("SELECT 2 * count(*) FROM payments")
-              - ask("SELECT count(DISTINCT number) FROM payments")
-              - ask("SELECT count(DISTINCT number) FROM parcels"),
-          ask("SELECT 2 * sum(cents) FROM orders"),
-          ask("SELECT sum(cents) FROM tills"),
+          queryWithRetries("SELECT 2 * count(*) FROM payments")
+              - queryWithRetries("SELECT count(DISTINCT number) FROM payments")
+              - queryWithRetries("SELECT count(DISTINCT number) FROM parcels"),
+          queryWithRetries("SELECT 2 * sum(cents) FROM orders"),
+          queryWithRetries("SELECT sum(cents) FROM tills"),
           receipts,
           runs.size(),
           transactions.failedStarts().size());

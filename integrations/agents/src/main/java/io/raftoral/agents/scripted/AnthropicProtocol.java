@@ -23,7 +23,7 @@ final class AnthropicProtocol {
   /** Thinking signatures by tool call ID. */
   private final Map<String, String> signatures = new ConcurrentHashMap<>();
 
-  /** What is wrong with a request; null if nothing is. */
+  /** Returns the reason for rejecting a request, or null if the request is valid. */
   @Nullable String refusal(ScriptedRequest request) {
     for (JsonNode message : request.body().path("messages")) {
       String signature = "";

@@ -43,7 +43,7 @@ public final class ScriptedProvider implements AutoCloseable {
   private final List<ScriptedRequest> requests = new CopyOnWriteArrayList<>();
 
   /** The number of identical requests, by conversation. */
-  private final Map<String, Integer> asked = new ConcurrentHashMap<>();
+  private final Map<String, Integer> requestCounts = new ConcurrentHashMap<>();
 
   private final AnthropicProtocol anthropic = new AnthropicProtocol();
 
@@ -97,7 +97,7 @@ public final class ScriptedProvider implements AutoCloseable {
   /** Clears the recorded requests, and resets the scripted faults so that they occur again. */
   public void reset() {
     requests.clear();
-    asked.clear();
+    requestCounts.clear();
   }
 
   @Override
@@ -123,12 +123,13 @@ public final class ScriptedProvider implements AutoCloseable {
       }
       requests.add(request);
       ScriptedReply reply = script.apply(request);
-      int before = asked.merge(request.body().path("messages").toString(), 1, Integer::sum) - 1;
-      if (before < reply.faults().size()) {
-        reply = reply.faults().get(before);
+      int earlierAttempts =
+          requestCounts.merge(request.body().path("messages").toString(), 1, Integer::sum) - 1;
+      if (earlierAttempts < reply.faults().size()) {
+        reply = reply.faults().get(earlierAttempts);
       }
-      boolean aloud = reply.status() == 200 && request.body().path("stream").asBoolean(false);
-      if (aloud) {
+      boolean streaming = reply.status() == 200 && request.body().path("stream").asBoolean(false);
+      if (streaming) {
         streamEvents(
             exchange,
             isAnthropic

@@ -64,9 +64,9 @@ final class AnswerParts {
     if (Boolean.TRUE.equals(part.getMetadata().get("done")) && finish.getFinishReason() == null) {
       finish = ChatGenerationMetadata.builder().finishReason("stop").build();
     }
-    Usage counted = part.getMetadata().getUsage();
-    if (counted.getPromptTokens() > 0 && counted.getCompletionTokens() > 0) {
-      usage = counted;
+    Usage chunkUsage = part.getMetadata().getUsage();
+    if (chunkUsage.getPromptTokens() > 0 && chunkUsage.getCompletionTokens() > 0) {
+      usage = chunkUsage;
     }
   }
 
@@ -102,25 +102,25 @@ final class AnswerParts {
   ChatResponse whole() {
     parts.tryEmitComplete().orThrow();
     ChatResponse answer = Objects.requireNonNull(joined.get());
-    AssistantMessage said = answer.getResults().getFirst().getOutput();
-    Map<String, Object> properties = new LinkedHashMap<>(said.getMetadata());
+    AssistantMessage joinedMessage = answer.getResults().getFirst().getOutput();
+    Map<String, Object> properties = new LinkedHashMap<>(joinedMessage.getMetadata());
     if (!thinking.isEmpty()) {
       properties.put(THINKING, thinking.toString());
     }
     AssistantMessage withMedia =
         AssistantMessage.builder()
-            .content(said.getText())
+            .content(joinedMessage.getText())
             .properties(properties)
-            .toolCalls(said.getToolCalls())
+            .toolCalls(joinedMessage.getToolCalls())
             .media(media)
             .build();
-    ChatResponseMetadata known = answer.getMetadata();
+    ChatResponseMetadata metadata = answer.getMetadata();
     return new ChatResponse(
         List.of(new Generation(MessageSubclasses.join(withMedia, subclassChunks), finish)),
         ChatResponseMetadata.builder()
-            .id(known.getId())
-            .model(known.getModel())
-            .usage(usage == null ? known.getUsage() : usage)
+            .id(metadata.getId())
+            .model(metadata.getModel())
+            .usage(usage == null ? metadata.getUsage() : usage)
             .build());
   }
 }

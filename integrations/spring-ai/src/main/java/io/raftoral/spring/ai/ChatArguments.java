@@ -20,7 +20,7 @@ final class ChatArguments implements WorkflowArgumentCustomizer {
 
   @Override
   public Object customize(Class<?> workflow, Class<?> parameter, Object bean) {
-    Object fit =
+    Object argument =
         switch (bean) {
           case ChatClient.Builder builder -> durable.builder(builder);
           case ChatClient client -> durable.builder(client.mutate()).build();
@@ -30,7 +30,7 @@ final class ChatArguments implements WorkflowArgumentCustomizer {
               DurableChat.tools(tools);
           default -> bean;
         };
-    if (!parameter.isInstance(fit)) {
+    if (!parameter.isInstance(argument)) {
       throw new ConfigurationException(
           "workflow class "
               + workflow.getName()
@@ -39,6 +39,6 @@ final class ChatArguments implements WorkflowArgumentCustomizer {
               + ", which would call its provider on every node: inject"
               + " a ChatClient.Builder, ChatClient, ChatModel or ChatMemory, with a @Qualifier if there are several");
     }
-    return fit;
+    return argument;
   }
 }

@@ -22,17 +22,17 @@ final class DurableModel implements ChatModel {
     return model;
   }
 
-  private Prompt restored(Prompt prompt) {
+  private Prompt resolveMedia(Prompt prompt) {
     return RecordedResponses.restored(prompt, calls.media());
   }
 
   /** Returns a prompt whose options name the model that is called, for pricing. */
   private Prompt withModelName(Prompt prompt) {
-    boolean named = prompt.getOptions() != null && prompt.getOptions().getModel() != null;
-    return named ? prompt : new Prompt(prompt.getInstructions(), model.getOptions());
+    boolean hasModelName = prompt.getOptions() != null && prompt.getOptions().getModel() != null;
+    return hasModelName ? prompt : new Prompt(prompt.getInstructions(), model.getOptions());
   }
 
-  private static boolean counts() {
+  private static boolean shouldCountUsage() {
     return Workflow.isEffect() && !ModelCalls.areCountedByCaller();
   }
 
@@ -44,10 +44,10 @@ final class DurableModel implements ChatModel {
               ModelStep.newMessages(prompt),
               () ->
                   RecordedResponses.writeComplete(
-                      model.call(restored(prompt)), withModelName(prompt), false)));
+                      model.call(resolveMedia(prompt)), withModelName(prompt), false)));
     }
-    return counts()
-        ? ModelStep.counted(calls, withModelName(prompt), () -> model.call(restored(prompt)))
+    return shouldCountUsage()
+        ? ModelStep.counted(calls, withModelName(prompt), () -> model.call(resolveMedia(prompt)))
         : model.plain().call(prompt);
   }
 
@@ -60,15 +60,16 @@ final class DurableModel implements ChatModel {
                 RecordedResponses.read(
                     calls.askAloud(
                         ModelStep.newMessages(prompt),
-                        said ->
+                        chunkConsumer ->
                             RecordedResponses.writeComplete(
-                                ModelStep.whole(model.stream(restored(prompt)), said),
+                                ModelStep.awaitFullResponse(
+                                    model.stream(resolveMedia(prompt)), chunkConsumer),
                                 withModelName(prompt),
                                 true))));
           }
-          return counts()
+          return shouldCountUsage()
               ? ModelStep.countedStream(
-                  calls, withModelName(prompt), model.stream(restored(prompt)))
+                  calls, withModelName(prompt), model.stream(resolveMedia(prompt)))
               : model.plain().stream(prompt);
         });
   }

@@ -28,27 +28,32 @@ import org.springframework.beans.factory.config.BeanPostProcessor;
  * ObservationRegistry}.
  */
 final class ForeignCalls implements ObservationHandler<Observation.Context> {
-  /** How many observations may lie between a client's and its model's: one for each advisor. */
+  /**
+   * The maximum number of parent observations to search. Each advisor adds one between the chat
+   * client's observation and the model's.
+   */
   private static final int MAX_PARENTS = 256;
 
   /** Resolved lazily, because post-processors are created before other beans. */
   private final Supplier<ModelCalls> calls;
 
-  /** The calls in flight. */
-  private final Set<Counting> open = ConcurrentHashMap.newKeySet();
+  private final Set<TrackedCall> callsInFlight = ConcurrentHashMap.newKeySet();
 
   /** A call that is counted once, by the first callback that sees its response. */
-  private static final class Counting {
+  private static final class TrackedCall {
     private final EffectContext effect;
     private final ChatModelObservationContext call;
-    private final Consumer<ModelAnswer> counts;
+    private final Consumer<ModelAnswer> usageRecorder;
     private final ReentrantLock lock = new ReentrantLock();
     private boolean isCounted;
 
-    Counting(EffectContext effect, ChatModelObservationContext call, Consumer<ModelAnswer> counts) {
+    TrackedCall(
+        EffectContext effect,
+        ChatModelObservationContext call,
+        Consumer<ModelAnswer> usageRecorder) {
       this.effect = effect;
       this.call = call;
-      this.counts = counts;
+      this.usageRecorder = usageRecorder;
     }
 
     void count() {
@@ -57,7 +62,7 @@ final class ForeignCalls implements ObservationHandler<Observation.Context> {
         ChatResponse response = call.getResponse();
         if (!isCounted && response != null) {
           isCounted = true;
-          counts.accept(RecordedResponses.write(response, call.getRequest()));
+          usageRecorder.accept(RecordedResponses.write(response, call.getRequest()));
         }
       } finally {
         lock.unlock();
@@ -97,9 +102,9 @@ final class ForeignCalls implements ObservationHandler<Observation.Context> {
       return;
     }
     if (context instanceof ChatModelObservationContext call) {
-      Counting counting = new Counting(effect, call, calls.get().askIn(effect));
-      context.put(Counting.class, counting);
-      open.add(counting);
+      TrackedCall trackedCall = new TrackedCall(effect, call, calls.get().askIn(effect));
+      context.put(TrackedCall.class, trackedCall);
+      callsInFlight.add(trackedCall);
     } else {
       context.put(EffectContext.class, effect);
     }
@@ -127,10 +132,10 @@ final class ForeignCalls implements ObservationHandler<Observation.Context> {
 
   @Override
   public void onStop(Observation.Context context) {
-    Counting counting = context.get(Counting.class);
-    if (counting != null) {
-      counting.count();
-      open.remove(counting);
+    TrackedCall trackedCall = context.get(TrackedCall.class);
+    if (trackedCall != null) {
+      trackedCall.count();
+      callsInFlight.remove(trackedCall);
     }
   }
 
@@ -146,9 +151,10 @@ final class ForeignCalls implements ObservationHandler<Observation.Context> {
         try {
           return attempt.call();
         } finally {
-          List<Counting> own = open.stream().filter(each -> each.effect.equals(effect)).toList();
-          own.forEach(Counting::count);
-          own.forEach(open::remove);
+          List<TrackedCall> callsOfEffect =
+              callsInFlight.stream().filter(each -> each.effect.equals(effect)).toList();
+          callsOfEffect.forEach(TrackedCall::count);
+          callsOfEffect.forEach(callsInFlight::remove);
         }
       }
     };

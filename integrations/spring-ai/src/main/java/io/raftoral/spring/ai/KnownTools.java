@@ -10,7 +10,7 @@ import org.springframework.ai.tool.ToolCallbackProvider;
  */
 final class KnownTools implements ToolCallbackProvider {
   private final ToolCallbackProvider provider;
-  private volatile ToolCallback @Nullable [] last;
+  private volatile ToolCallback @Nullable [] lastKnownTools;
 
   KnownTools(ToolCallbackProvider provider) {
     this.provider = provider;
@@ -19,15 +19,15 @@ final class KnownTools implements ToolCallbackProvider {
   @Override
   public ToolCallback[] getToolCallbacks() {
     try {
-      ToolCallback[] found = provider.getToolCallbacks();
-      last = found;
-      return found.clone();
-    } catch (RuntimeException unanswered) {
-      ToolCallback[] known = last;
-      if (known == null) {
-        throw unanswered;
+      ToolCallback[] tools = provider.getToolCallbacks();
+      lastKnownTools = tools;
+      return tools.clone();
+    } catch (RuntimeException unavailable) {
+      ToolCallback[] cachedTools = lastKnownTools;
+      if (cachedTools == null) {
+        throw unavailable;
       }
-      return known.clone();
+      return cachedTools.clone();
     }
   }
 }

@@ -32,14 +32,17 @@ import reactor.core.publisher.Flux;
  * workflow code, which every node executes.
  */
 final class ModelStep implements CallAdvisor, StreamAdvisor {
-  /** Leaves room for advisors that are to be a part of the side effect. */
+  /**
+   * Places this advisor just before those with order {@link DurableChat#RECORDED}, which therefore
+   * run inside the side effect.
+   */
   static final int ORDER = DurableChat.RECORDED - 1;
 
   /**
    * The context key for a streamed request's original chain, because copies made for blocking calls
    * cannot stream.
    */
-  static final String ALOUD = "raftoral.aloud";
+  static final String STREAM_CHAIN_KEY = "raftoral.aloud";
 
   private final ModelCalls calls;
 
@@ -54,35 +57,39 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
       if (!Workflow.isEffect()) {
         return chain.nextCall(request);
       }
-      Consumer<ModelAnswer> counts = calls.askIn(Workflow.effect());
-      ChatClientResponse response = chain.nextCall(restored(request));
-      counts.accept(RecordedResponses.write(answered(response), request.prompt()));
+      Consumer<ModelAnswer> usageRecorder = calls.askIn(Workflow.effect());
+      ChatClientResponse response = chain.nextCall(resolveMedia(request));
+      usageRecorder.accept(RecordedResponses.write(requireResponse(response), request.prompt()));
       return response;
     }
     Prompt prompt = request.prompt();
-    Set<String> offered = WorkflowTool.offered(prompt.getOptions());
-    // A chain is used up by a call, and there may be several attempts.
+    Set<String> offeredTools = WorkflowTool.offered(prompt.getOptions());
+    // A call consumes its advisor chain, so each attempt needs its own copy.
     ModelCalls.StreamedCall call =
-        request.context().get(ALOUD) instanceof StreamAdvisorChain streaming
-            ? said ->
+        request.context().get(STREAM_CHAIN_KEY) instanceof StreamAdvisorChain streaming
+            ? chunkConsumer ->
                 RecordedResponses.writeComplete(
-                    whole(
+                    awaitFullResponse(
                         responses(
-                            streaming.copy((StreamAdvisor) this).nextStream(restored(request))),
-                        said),
+                            streaming.copy((StreamAdvisor) this).nextStream(resolveMedia(request))),
+                        chunkConsumer),
                     prompt,
                     true)
-            : said ->
+            : chunkConsumer ->
                 RecordedResponses.writeComplete(
-                    answered(chain.copy(this).nextCall(restored(request))), prompt, false);
+                    requireResponse(chain.copy(this).nextCall(resolveMedia(request))),
+                    prompt,
+                    false);
     ChatResponse response = RecordedResponses.read(calls.askAloud(newMessages(prompt), call));
     for (Generation each : response.getResults()) {
-      each.getOutput().getToolCalls().forEach(wanted -> WorkflowTool.check(wanted.name(), offered));
+      each.getOutput()
+          .getToolCalls()
+          .forEach(toolCall -> WorkflowTool.check(toolCall.name(), offeredTools));
     }
     return ChatClientResponse.builder().chatResponse(response).context(request.context()).build();
   }
 
-  private ChatClientRequest restored(ChatClientRequest request) {
+  private ChatClientRequest resolveMedia(ChatClientRequest request) {
     return request
         .mutate()
         .prompt(RecordedResponses.restored(request.prompt(), calls.media()))
@@ -94,18 +101,18 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
   }
 
   /** Blocks until a streamed response is complete. */
-  static ChatResponse whole(Flux<ChatResponse> parts, Consumer<String> said) {
-    AnswerParts all = new AnswerParts();
+  static ChatResponse awaitFullResponse(Flux<ChatResponse> parts, Consumer<String> chunkConsumer) {
+    AnswerParts aggregator = new AnswerParts();
     parts
         .doOnNext(
             part -> {
-              all.add(part);
+              aggregator.add(part);
               if (part.getResult() != null && part.getResult().getOutput().getText() != null) {
-                said.accept(part.getResult().getOutput().getText());
+                chunkConsumer.accept(part.getResult().getOutput().getText());
               }
             })
         .blockLast();
-    return all.whole();
+    return aggregator.whole();
   }
 
   @Override
@@ -115,54 +122,56 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
     if (!Workflow.isEffect()) {
       return chain.nextStream(request);
     }
-    Consumer<ModelAnswer> counts = calls.askIn(Workflow.effect());
-    return counting(
-        chain.nextStream(restored(request)),
+    Consumer<ModelAnswer> usageRecorder = calls.askIn(Workflow.effect());
+    return countOnCompletion(
+        chain.nextStream(resolveMedia(request)),
         ChatClientResponse::chatResponse,
         request.prompt(),
-        counts);
+        usageRecorder);
   }
 
   /** Calls the model inside an application's side effect, and counts the usage. */
   static ChatResponse counted(ModelCalls calls, Prompt prompt, Supplier<ChatResponse> call) {
-    Consumer<ModelAnswer> counts = calls.askIn(Workflow.effect());
+    Consumer<ModelAnswer> usageRecorder = calls.askIn(Workflow.effect());
     ChatResponse response = call.get();
-    counts.accept(RecordedResponses.write(response, prompt));
+    usageRecorder.accept(RecordedResponses.write(response, prompt));
     return response;
   }
 
   /** Like {@link #counted}, for a streamed response. */
   static Flux<ChatResponse> countedStream(
       ModelCalls calls, Prompt prompt, Flux<ChatResponse> parts) {
-    return counting(parts, part -> part, prompt, calls.askIn(Workflow.effect()));
+    return countOnCompletion(parts, part -> part, prompt, calls.askIn(Workflow.effect()));
   }
 
-  private static <T> Flux<T> counting(
+  private static <T> Flux<T> countOnCompletion(
       Flux<T> parts,
       Function<T, @Nullable ChatResponse> response,
       Prompt prompt,
-      Consumer<ModelAnswer> counts) {
+      Consumer<ModelAnswer> usageRecorder) {
     return Flux.defer(
         () -> {
-          AnswerParts all = new AnswerParts();
+          AnswerParts aggregator = new AnswerParts();
           return parts
-              .doOnNext(part -> all.add(response.apply(part)))
+              .doOnNext(part -> aggregator.add(response.apply(part)))
               .doOnComplete(
-                  () -> countStreamed(RecordedResponses.write(all.whole(), prompt), counts));
+                  () ->
+                      countStreamed(
+                          RecordedResponses.write(aggregator.whole(), prompt), usageRecorder));
         });
   }
 
   /** Fails a truncated stream, which counts against the budgets only if it reported its usage. */
-  private static void countStreamed(ModelAnswer answer, Consumer<ModelAnswer> counts) {
+  private static void countStreamed(ModelAnswer answer, Consumer<ModelAnswer> usageRecorder) {
     if (answer.tokens().equals(ModelAnswer.Tokens.NONE)) {
-      counts.accept(UnusableAnswerException.requireComplete(answer, true));
+      usageRecorder.accept(UnusableAnswerException.requireComplete(answer, true));
     } else {
-      counts.accept(answer);
+      usageRecorder.accept(answer);
       UnusableAnswerException.requireComplete(answer, true);
     }
   }
 
-  private static ChatResponse answered(ChatClientResponse response) {
+  private static ChatResponse requireResponse(ChatClientResponse response) {
     ChatResponse answer = response.chatResponse();
     if (answer == null) {
       throw new IllegalStateException("the model returned no response");

@@ -33,7 +33,7 @@ final class ProviderModel implements ChatModel {
           "org.springframework.ai.",
           List.of(ChatModel.class),
           value ->
-              value instanceof RetryTemplate template && repeats(template)
+              value instanceof RetryTemplate template && hasRetries(template)
                   ? new RetryTemplate(RetryPolicy.withMaxRetries(0))
                   : value,
           model -> Objects.requireNonNullElse(AopProxyUtils.getSingletonTarget(model), model),
@@ -41,13 +41,13 @@ final class ProviderModel implements ChatModel {
               + " maxRetries(0) or a RetryTemplate without retries");
 
   private final ChatModel plain;
-  private final ChatModel once;
+  private final ChatModel modelWithoutRetries;
   private final Duration timeout;
 
   private ProviderModel(ChatModel plain, Duration timeout) {
     this.plain = plain;
     this.timeout = timeout;
-    once = RETRIES.off(ChatModel.class, plain, timeout);
+    modelWithoutRetries = RETRIES.off(ChatModel.class, plain, timeout);
   }
 
   static ProviderModel of(ChatModel model, Duration timeout) {
@@ -80,7 +80,7 @@ final class ProviderModel implements ChatModel {
     }
   }
 
-  private static boolean repeats(RetryTemplate template) {
+  private static boolean hasRetries(RetryTemplate template) {
     return template.getRetryPolicy().getBackOff().start().nextBackOff() != BackOffExecution.STOP;
   }
 
@@ -90,8 +90,8 @@ final class ProviderModel implements ChatModel {
   }
 
   /**
-   * The options of OpenAI and Anthropic carry a request timeout, 60 seconds by default, which
-   * overrides that of their client.
+   * Sets a prompt's request timeout to the attempt timeout. The options of OpenAI and Anthropic
+   * carry a request timeout, 60 seconds by default, which overrides that of their client.
    */
   private Prompt withAttemptTimeout(Prompt prompt) {
     ChatOptions options = prompt.getOptions() == null ? plain.getOptions() : prompt.getOptions();
@@ -113,10 +113,10 @@ final class ProviderModel implements ChatModel {
         () ->
             ModelCalls.areRepeatedByCaller()
                 ? plain.call(prompt)
-                : once.call(withAttemptTimeout(prompt)));
+                : modelWithoutRetries.call(withAttemptTimeout(prompt)));
   }
 
-  /** A stream's request begins with the subscription. */
+  /** Chooses the model at subscription time, because that is when a stream sends its request. */
   @Override
   public Flux<ChatResponse> stream(Prompt prompt) {
     return Flux.from(
@@ -125,7 +125,7 @@ final class ProviderModel implements ChatModel {
                 () -> {
                   (ModelCalls.areRepeatedByCaller()
                           ? plain.stream(prompt)
-                          : once.stream(withAttemptTimeout(prompt)))
+                          : modelWithoutRetries.stream(withAttemptTimeout(prompt)))
                       .subscribe(subscriber);
                   return subscriber;
                 }));

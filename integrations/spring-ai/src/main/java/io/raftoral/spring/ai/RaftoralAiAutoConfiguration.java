@@ -72,12 +72,12 @@ public final class RaftoralAiAutoConfiguration {
             List.of(),
             JITTER);
     RaftoralAiProperties.TenantSettings tenant = properties.budget().tenant();
-    TenantBudget ofTenant =
+    TenantBudget tenantBudget =
         tenant.limit().equals(Budget.UNLIMITED)
             ? null
             : new TenantBudget(tenant.limit(), tenant.period(), tenant.header(), client::getObject);
     Budgets budgets =
-        new Budgets(properties.knownPrices(), properties.budget().run().limit(), ofTenant);
+        new Budgets(properties.knownPrices(), properties.budget().run().limit(), tenantBudget);
     ModelCalls calls =
         new ModelCalls(retry, properties.timeout())
             .withBudgets(budgets)
@@ -105,7 +105,7 @@ public final class RaftoralAiAutoConfiguration {
     return durable.models().media();
   }
 
-  /** Adds up what tenants spend. */
+  /** Registers the workflow that accumulates each tenant's model usage. */
   @Bean
   @Conditional(TenantsHaveBudgets.class)
   WorkflowType<TenantBudget.Account, Spent> raftoralSpending() {
@@ -122,7 +122,7 @@ public final class RaftoralAiAutoConfiguration {
     }
   }
 
-  /** For applications with meters. */
+  /** Adds the cost metric if Micrometer is on the class path. */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(MeterRegistry.class)
   static class Meters {
@@ -133,8 +133,8 @@ public final class RaftoralAiAutoConfiguration {
   }
 
   /**
-   * A fallback registry, without which models do not report their calls. It is created too late to
-   * enable tracing.
+   * A fallback registry, without which models do not report their calls. It does not enable
+   * workflow tracing, because that auto-configuration has already run.
    */
   @Bean
   @ConditionalOnMissingBean

@@ -45,7 +45,8 @@ record RaftoralAiProperties(
     @DefaultValue Map<String, String> prices,
     @DefaultValue BudgetSettings budget,
     @DefaultValue MediaSettings media) {
-  private static final Set<String> PRICED = Set.of("input", "output", "cacheread", "cachewrite");
+  private static final Set<String> PRICE_KINDS =
+      Set.of("input", "output", "cacheread", "cachewrite");
 
   /**
    * Storage for large media.
@@ -103,8 +104,8 @@ record RaftoralAiProperties(
     prices.forEach(
         (name, price) -> {
           int dot = name.lastIndexOf('.');
-          String what = name.substring(dot + 1).replace("-", "").toLowerCase(Locale.ROOT);
-          if (dot < 1 || !PRICED.contains(what)) {
+          String priceKind = name.substring(dot + 1).replace("-", "").toLowerCase(Locale.ROOT);
+          if (dot < 1 || !PRICE_KINDS.contains(priceKind)) {
             throw new ConfigurationException(
                 "raftoral.ai.prices."
                     + name
@@ -113,7 +114,7 @@ record RaftoralAiProperties(
           try {
             models
                 .computeIfAbsent(name.substring(0, dot), any -> new HashMap<>())
-                .put(what, new BigDecimal(price.strip()));
+                .put(priceKind, new BigDecimal(price.strip()));
           } catch (NumberFormatException noNumber) {
             throw new ConfigurationException(
                 "raftoral.ai.prices."
@@ -132,15 +133,16 @@ record RaftoralAiProperties(
                     Map.Entry::getKey, each -> price(each.getKey(), each.getValue()))));
   }
 
-  private static Prices.Price price(String model, Map<String, BigDecimal> of) {
-    BigDecimal input = of.get("input");
-    BigDecimal output = of.get("output");
+  private static Prices.Price price(String model, Map<String, BigDecimal> pricesByKind) {
+    BigDecimal input = pricesByKind.get("input");
+    BigDecimal output = pricesByKind.get("output");
     if (input == null || output == null) {
       throw new ConfigurationException(
           "raftoral.ai.prices."
               + model
               + " needs both input and output, as prices per million tokens");
     }
-    return new Prices.Price(input, output, of.get("cacheread"), of.get("cachewrite"));
+    return new Prices.Price(
+        input, output, pricesByKind.get("cacheread"), pricesByKind.get("cachewrite"));
   }
 }

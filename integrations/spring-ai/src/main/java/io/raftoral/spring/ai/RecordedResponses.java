@@ -40,7 +40,7 @@ import org.springframework.util.StringUtils;
 @AllowNondeterminism(reason = "the class loader finds the same classes on every node")
 final class RecordedResponses {
   /** A metadata key that messages add automatically. */
-  private static final String OWN_TYPE = AbstractMessage.MESSAGE_TYPE;
+  private static final String MESSAGE_TYPE_KEY = AbstractMessage.MESSAGE_TYPE;
 
   private static final String MEDIA = "media";
   private static final String FILTERS = "contentFilters";
@@ -79,30 +79,35 @@ final class RecordedResponses {
    * used.
    */
   static ModelAnswer write(ChatResponse response, Prompt prompt) {
-    String requested = prompt.getOptions() == null ? null : prompt.getOptions().getModel();
+    String requestedModel = prompt.getOptions() == null ? null : prompt.getOptions().getModel();
     ChatResponseMetadata metadata = response.getMetadata();
-    Map<String, @Nullable Object> more = new LinkedHashMap<>();
-    metadata.entrySet().forEach(each -> more.put(each.getKey(), VALUES.write(each.getValue())));
+    Map<String, @Nullable Object> extraMetadata = new LinkedHashMap<>();
+    metadata
+        .entrySet()
+        .forEach(each -> extraMetadata.put(each.getKey(), VALUES.write(each.getValue())));
     return new ModelAnswer(
         StringUtils.hasText(metadata.getModel())
             ? metadata.getModel()
-            : Objects.requireNonNullElse(requested, ""),
+            : Objects.requireNonNullElse(requestedModel, ""),
         metadata.getId(),
         tokens(metadata.getUsage()),
         response.getResults().stream().map(RecordedResponses::message).toList(),
-        more);
+        extraMetadata);
   }
 
-  /** Anthropic and Bedrock do not include cache reads and writes in the prompt tokens. */
+  /**
+   * Converts token usage so that the input count includes cached tokens. Anthropic and Bedrock do
+   * not include cache reads and writes in the prompt tokens.
+   */
   private static ModelAnswer.Tokens tokens(Usage usage) {
-    Object counted = usage.getNativeUsage();
-    String usageClass = counted == null ? "" : counted.getClass().getName();
-    boolean apart =
+    Object nativeUsage = usage.getNativeUsage();
+    String usageClass = nativeUsage == null ? "" : nativeUsage.getClass().getName();
+    boolean excludesCachedTokens =
         usageClass.startsWith("com.anthropic.") || usageClass.startsWith("software.amazon.awssdk.");
     long cached =
         number(usage.getCacheReadInputTokens()) + number(usage.getCacheWriteInputTokens());
     return new ModelAnswer.Tokens(
-        number(usage.getPromptTokens()) + (apart ? cached : 0),
+        number(usage.getPromptTokens()) + (excludesCachedTokens ? cached : 0),
         number(usage.getCompletionTokens()),
         number(usage.getTotalTokens()),
         number(usage.getCacheReadInputTokens()),
@@ -115,45 +120,49 @@ final class RecordedResponses {
 
   private static Map<String, @Nullable Object> metadata(Message message) {
     Map<String, Object> metadata = new LinkedHashMap<>(message.getMetadata());
-    metadata.remove(OWN_TYPE);
+    metadata.remove(MESSAGE_TYPE_KEY);
     return VALUES.writeAll(metadata);
   }
 
   private static ModelAnswer.Message message(Generation generation) {
-    AssistantMessage said = generation.getOutput();
-    ChatGenerationMetadata known = generation.getMetadata();
+    AssistantMessage assistantMessage = generation.getOutput();
+    ChatGenerationMetadata generationMetadata = generation.getMetadata();
     Map<String, @Nullable Object> details = new LinkedHashMap<>();
-    known.entrySet().forEach(each -> details.put(each.getKey(), VALUES.write(each.getValue())));
-    if (!known.getContentFilters().isEmpty()) {
-      details.put(FILTERS, VALUES.write(List.copyOf(known.getContentFilters())));
+    generationMetadata
+        .entrySet()
+        .forEach(each -> details.put(each.getKey(), VALUES.write(each.getValue())));
+    if (!generationMetadata.getContentFilters().isEmpty()) {
+      details.put(FILTERS, VALUES.write(List.copyOf(generationMetadata.getContentFilters())));
     }
-    if (!said.getMedia().isEmpty()) {
+    if (!assistantMessage.getMedia().isEmpty()) {
       details.put(
-          MEDIA, VALUES.write(said.getMedia().stream().map(RecordedResponses::media).toList()));
+          MEDIA,
+          VALUES.write(
+              assistantMessage.getMedia().stream().map(RecordedResponses::media).toList()));
     }
-    Map<String, Object> subclass = MessageSubclasses.write(said);
+    Map<String, Object> subclass = MessageSubclasses.write(assistantMessage);
     if (subclass != null) {
       details.put(SUBCLASS, subclass);
     }
     return new ModelAnswer.Message(
-        said.getText(),
-        said.getToolCalls().stream()
+        assistantMessage.getText(),
+        assistantMessage.getToolCalls().stream()
             .map(
                 each ->
                     new ModelAnswer.ToolRequest(
                         each.id(), each.type(), each.name(), each.arguments()))
             .toList(),
-        known.getFinishReason(),
-        metadata(said),
+        generationMetadata.getFinishReason(),
+        metadata(assistantMessage),
         details);
   }
 
-  /** Any message, for a {@link Transcript}. */
+  /** Converts a message of any role to a {@link Transcript} entry. */
   static Transcript.Entry entry(Message message) {
     String role = message.getMessageType().getValue();
     return switch (message) {
-      case AssistantMessage said ->
-          new Transcript.Entry(role, message(new Generation(said)), List.of());
+      case AssistantMessage assistantMessage ->
+          new Transcript.Entry(role, message(new Generation(assistantMessage)), List.of());
       case ToolResponseMessage tools ->
           new Transcript.Entry(
               role,
@@ -163,7 +172,9 @@ final class RecordedResponses {
                   .toList());
       default -> {
         List<Media> media =
-            message instanceof MediaContent with ? List.copyOf(with.getMedia()) : List.of();
+            message instanceof MediaContent mediaContent
+                ? List.copyOf(mediaContent.getMedia())
+                : List.of();
         Map<String, @Nullable Object> details =
             media.isEmpty()
                 ? Map.of()
@@ -192,7 +203,10 @@ final class RecordedResponses {
     return LargeMedia.isReferenceToBytes(text) ? text.getBytes(StandardCharsets.US_ASCII) : text;
   }
 
-  /** See {@link LargeMedia.Places}. User-written text is never treated as a reference. */
+  /**
+   * Returns the message with a function applied to each string that may be large; see {@link
+   * LargeMedia.Places}. User-written text is never treated as a reference.
+   */
   static Message change(Message message, UnaryOperator<String> change) {
     Transcript.Entry before = entry(message);
     boolean isAnswer = message instanceof AssistantMessage;
@@ -248,12 +262,12 @@ final class RecordedResponses {
     if (details.remove(MEDIA) instanceof List<?> all) {
       all.forEach(each -> media.add(media((Map<?, ?>) each)));
     }
-    ChatGenerationMetadata.Builder known =
+    ChatGenerationMetadata.Builder generationMetadata =
         ChatGenerationMetadata.builder().finishReason(message.finish());
     if (details.remove(FILTERS) instanceof List<?> filters) {
-      filters.forEach(each -> known.contentFilter(String.valueOf(each)));
+      filters.forEach(each -> generationMetadata.contentFilter(String.valueOf(each)));
     }
-    AssistantMessage said =
+    AssistantMessage assistantMessage =
         AssistantMessage.builder()
             .content(message.text())
             .properties(VALUES.readAll(message.metadata()))
@@ -267,8 +281,10 @@ final class RecordedResponses {
             .media(media)
             .build();
     return new Generation(
-        subclass instanceof Map<?, ?> state ? MessageSubclasses.read(said, state) : said,
-        known.metadata(details).build());
+        subclass instanceof Map<?, ?> state
+            ? MessageSubclasses.read(assistantMessage, state)
+            : assistantMessage,
+        generationMetadata.metadata(details).build());
   }
 
   /** The opposite of {@link #entry}. */

@@ -20,22 +20,28 @@ import org.springframework.ai.chat.messages.Message;
  * recorded responses. Outside workflows it delegates to the application's memory.
  */
 final class RunChatMemory implements ChatMemory {
-  private final ChatMemory outside;
-  private final Supplier<? extends ChatMemory> fresh;
+  private final ChatMemory applicationMemory;
+  private final Supplier<? extends ChatMemory> memoryFactory;
   private final ModelCalls calls;
 
-  /** Keyed by the workflow context, which is distinct for each incarnation of a run. */
+  /**
+   * The memory of each run. The key is the workflow context, which is new for every replay, so a
+   * replay starts with an empty memory.
+   */
   private final Map<WorkflowContext, ChatMemory> runs =
       Collections.synchronizedMap(new WeakHashMap<>());
 
   /**
    * Wraps the application's memory.
    *
-   * @param fresh makes an empty one for each run
+   * @param memoryFactory creates an empty memory for each run
    */
-  RunChatMemory(ChatMemory outside, Supplier<? extends ChatMemory> fresh, ModelCalls calls) {
-    this.outside = outside;
-    this.fresh = fresh;
+  RunChatMemory(
+      ChatMemory applicationMemory,
+      Supplier<? extends ChatMemory> memoryFactory,
+      ModelCalls calls) {
+    this.applicationMemory = applicationMemory;
+    this.memoryFactory = memoryFactory;
     this.calls = calls;
   }
 
@@ -64,25 +70,29 @@ final class RunChatMemory implements ChatMemory {
     }
   }
 
-  private ChatMemory present() {
+  private ChatMemory currentMemory() {
     return ModelCalls.areRecorded()
-        ? runs.computeIfAbsent(Workflow.context(), any -> fresh.get())
-        : outside;
+        ? runs.computeIfAbsent(Workflow.context(), any -> memoryFactory.get())
+        : applicationMemory;
   }
 
   @Override
   public void add(String conversation, List<Message> messages) {
-    present()
+    currentMemory()
         .add(
             conversation,
-            ModelCalls.areRecorded() ? calls.keep(messages, RunChatMemory::besideTexts) : messages);
+            ModelCalls.areRecorded()
+                ? calls.keep(messages, RunChatMemory::changeAllExceptText)
+                : messages);
   }
 
   /**
-   * Large media are remembered by reference, so that the messages fit into the input of the next
-   * run.
+   * Applies a function to the potentially large content of messages, except their text. The caller
+   * uses it to replace large media with references, so that the messages fit into the input of the
+   * next run.
    */
-  private static List<Message> besideTexts(List<Message> messages, UnaryOperator<String> change) {
+  private static List<Message> changeAllExceptText(
+      List<Message> messages, UnaryOperator<String> change) {
     return messages.stream()
         .map(
             each ->
@@ -93,11 +103,11 @@ final class RunChatMemory implements ChatMemory {
 
   @Override
   public List<Message> get(String conversation) {
-    return present().get(conversation);
+    return currentMemory().get(conversation);
   }
 
   @Override
   public void clear(String conversation) {
-    present().clear(conversation);
+    currentMemory().clear(conversation);
   }
 }

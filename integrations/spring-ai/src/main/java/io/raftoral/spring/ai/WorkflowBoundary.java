@@ -24,7 +24,7 @@ import reactor.core.publisher.Flux;
  */
 final class WorkflowBoundary implements CallAdvisor, StreamAdvisor {
   /** Marks requests from workflow code, which must stay on the workflow's thread. */
-  private static final String OF_WORKFLOW = "raftoral.workflow";
+  private static final String WORKFLOW_ID_KEY = "raftoral.workflow";
 
   /** Marks clients that were made for workflows. */
   static final String OWNED = "raftoral.owned";
@@ -46,16 +46,17 @@ final class WorkflowBoundary implements CallAdvisor, StreamAdvisor {
       return chain.nextCall(request);
     }
     chain.getCallAdvisors().forEach(WorkflowBoundary::check);
-    ChatClientRequest.Builder own = withTools(request).mutate().context(OF_WORKFLOW, Workflow.id());
+    ChatClientRequest.Builder workflowRequest =
+        withTools(request).mutate().context(WORKFLOW_ID_KEY, Workflow.id());
     if (durable.aloud() && chain instanceof StreamAdvisorChain) {
-      own.context(ModelStep.ALOUD, chain);
+      workflowRequest.context(ModelStep.STREAM_CHAIN_KEY, chain);
     }
-    return chain.nextCall(own.build());
+    return chain.nextCall(workflowRequest.build());
   }
 
   /**
-   * Workflow code receives the response as one element, once it is recorded. Clients can stream it
-   * earlier.
+   * Workflow code receives the response as one element, once it is recorded. Raftoral clients can
+   * follow it earlier with {@code AnswerStream}.
    */
   @Override
   public Flux<ChatClientResponse> adviseStream(
@@ -64,10 +65,11 @@ final class WorkflowBoundary implements CallAdvisor, StreamAdvisor {
       checkOwner(request);
       return chain.nextStream(request);
     }
-    return chain instanceof CallAdvisorChain calling
+    return chain instanceof CallAdvisorChain callChain
         ? Flux.just(
             adviseCall(
-                request.mutate().context(ModelStep.ALOUD, chain).build(), calling.copy(this)))
+                request.mutate().context(ModelStep.STREAM_CHAIN_KEY, chain).build(),
+                callChain.copy(this)))
         : Flux.error(
             new IllegalStateException(
                 "this advisor chain supports only streaming, which workflow code cannot use: use call()"));
@@ -80,7 +82,7 @@ final class WorkflowBoundary implements CallAdvisor, StreamAdvisor {
         || tools.getToolCallbacks().isEmpty()) {
       return request;
     }
-    ToolCallingChatOptions fit =
+    ToolCallingChatOptions adaptedOptions =
         tools
             .mutate()
             .toolCallbacks(
@@ -88,23 +90,26 @@ final class WorkflowBoundary implements CallAdvisor, StreamAdvisor {
                     .map(each -> WorkflowTool.of(each, durable))
                     .toList())
             .build();
-    return request.mutate().prompt(request.prompt().mutate().chatOptions(fit).build()).build();
+    return request
+        .mutate()
+        .prompt(request.prompt().mutate().chatOptions(adaptedOptions).build())
+        .build();
   }
 
   /** Rejects the use of a workflow's client outside the workflow's thread. */
   private static void checkOwner(ChatClientRequest request) {
     if (request.context().containsKey(OWNED) && !Workflow.isEffect()) {
-      throw elsewhere("the ChatClient of a workflow");
+      throw wrongThreadError("the ChatClient of a workflow");
     }
   }
 
   static void checkThread(ChatClientRequest request, String what) {
-    if (request.context().get(OF_WORKFLOW) instanceof String id && !Workflow.isEffect()) {
-      throw elsewhere(what + " of workflow " + id);
+    if (request.context().get(WORKFLOW_ID_KEY) instanceof String id && !Workflow.isEffect()) {
+      throw wrongThreadError(what + " of workflow " + id);
     }
   }
 
-  static IllegalStateException elsewhere(String what) {
+  static IllegalStateException wrongThreadError(String what) {
     return new IllegalStateException(
         what
             + " was called on thread "
@@ -146,12 +151,12 @@ final class WorkflowBoundary implements CallAdvisor, StreamAdvisor {
     }
   }
 
-  private static Object value(Field field, Object of) {
+  private static Object value(Field field, Object target) {
     try {
       field.setAccessible(true);
-      return field.get(of);
-    } catch (IllegalAccessException | RuntimeException closed) {
-      return of;
+      return field.get(target);
+    } catch (IllegalAccessException | RuntimeException inaccessible) {
+      return target;
     }
   }
 

@@ -27,8 +27,9 @@ import org.springframework.ai.tool.method.MethodToolCallback;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * A tool as a workflow calls it. Methods of the workflow class are workflow code: they may wait,
- * and call side effects. All others are side effects themselves.
+ * Adapts a Spring AI tool for calls from a workflow. A tool that is a method of the workflow class
+ * runs as workflow code, so it may wait and call side effects. Any other tool runs as a side
+ * effect.
  */
 final class WorkflowTool implements ToolCallback {
   private final ToolCallback tool;
@@ -69,21 +70,24 @@ final class WorkflowTool implements ToolCallback {
   }
 
   /**
-   * Spring AI would look for other tools among the application's beans, and call them on every
-   * node.
+   * Rejects a call to a tool that the model was not offered. Spring AI would look for that tool
+   * among the application's beans, and call it on every node.
    */
-  static void check(String wanted, Set<String> offered) {
-    if (!offered.contains(wanted)) {
+  static void check(String requestedTool, Set<String> offered) {
+    if (!offered.contains(requestedTool)) {
       // The wording is fixed: workflow code may store this message, and replays must reproduce it.
       throw new IllegalStateException(
           "the model wants tool "
-              + wanted
+              + requestedTool
               + " to be called, which it was not offered; it was offered "
               + offered);
     }
   }
 
-  /** Whether a tool is a method of the workflow's own object, or of one that belongs to it. */
+  /**
+   * Whether a tool's class is instrumented as workflow code, either in place ("woven") or as a
+   * generated copy ("twin").
+   */
   private static boolean isWoven(MethodToolCallback method) {
     Object object = field(method, "toolObject");
     return object != null
@@ -124,16 +128,18 @@ final class WorkflowTool implements ToolCallback {
   public String call(String input, @Nullable ToolContext context) {
     String name = getToolDefinition().name();
     if (!ModelCalls.areRecorded()) {
-      throw WorkflowBoundary.elsewhere("tool " + name);
+      throw WorkflowBoundary.wrongThreadError("tool " + name);
     }
-    return isWorkflowCode ? here(input, context) : elsewhere(name, input, context);
+    return isWorkflowCode
+        ? callAsWorkflowCode(input, context)
+        : callAsSideEffect(name, input, context);
   }
 
   /**
    * Calls the tool as workflow code. Spring AI passes a tool's exceptions to the model, so errors
    * that end the run must bypass it.
    */
-  private String here(String input, @Nullable ToolContext context) {
+  private String callAsWorkflowCode(String input, @Nullable ToolContext context) {
     try {
       return forModel(tool.call(input, context));
     } catch (ToolExecutionException failed) {
@@ -144,7 +150,9 @@ final class WorkflowTool implements ToolCallback {
         case OutcomeUnknownException unknown -> throw unknown;
         case null, default -> {
           String message = String.valueOf(failed.getMessage());
-          throw LargeMedia.escaped(message).equals(message) ? failed : told(message, failed);
+          throw LargeMedia.escaped(message).equals(message)
+              ? failed
+              : failureForModel(message, failed);
         }
       }
     }
@@ -162,7 +170,7 @@ final class WorkflowTool implements ToolCallback {
     return stored == null ? LargeMedia.escaped(result) : stored.reference();
   }
 
-  private String elsewhere(String name, String input, @Nullable ToolContext context) {
+  private String callAsSideEffect(String name, String input, @Nullable ToolContext context) {
     try {
       return (String)
           durable
@@ -174,19 +182,19 @@ final class WorkflowTool implements ToolCallback {
                   () -> Objects.requireNonNullElse(tool.call(input, context), ""));
     } catch (SideEffectFailedException failed) {
       ToolCalls.throwIfNotForModel(failed);
-      // As Spring AI does with the tool itself: unchecked exceptions are for the model, and others
-      // for the caller.
+      // Follow Spring AI's own rule: a tool's unchecked exceptions are passed to the model, and all
+      // others are thrown to the caller.
       if (failed.is(ToolExecutionException.class)
           && failed.getCause() instanceof RecordedException recorded
           && recorded.getCause() instanceof RecordedException thrown
           && !thrown.isA(RuntimeException.class)) {
         throw failed;
       }
-      throw told(failed.failureMessage(), failed);
+      throw failureForModel(failed.failureMessage(), failed);
     }
   }
 
-  private ToolExecutionException told(String message, Throwable cause) {
+  private ToolExecutionException failureForModel(String message, Throwable cause) {
     return new ToolExecutionException(
         getToolDefinition(), new ToolFailedException(LargeMedia.escaped(message), cause));
   }

@@ -30,20 +30,20 @@ import org.springframework.ai.document.Document;
 import org.springframework.ai.rag.advisor.RetrievalAugmentationAdvisor;
 
 /**
- * The table in {@code docs/agents.md}: which advisors of Spring AI work in workflows, need a
- * setting, or are refused.
+ * Verifies the table in {@code docs/agents.md}: which advisors of Spring AI work in workflows, need
+ * a setting, or are refused.
  */
 class AdvisorsTest {
   /** Creates an advisor from the workflow's chat memory. */
   @FunctionalInterface
-  interface Kind extends Function<ChatMemory, Advisor> {}
+  interface AdvisorFactory extends Function<ChatMemory, Advisor> {}
 
   /** A workflow that asks the model one question. */
   @DistributedWorkflow
   public static class Agent {
     private final ChatClient chat;
 
-    public Agent(ChatClient.Builder chat, ChatMemory memory, Kind kind) {
+    public Agent(ChatClient.Builder chat, ChatMemory memory, AdvisorFactory kind) {
       this.chat = chat.defaultAdvisors(kind.apply(memory)).build();
     }
 
@@ -58,7 +58,7 @@ class AdvisorsTest {
 
   private static final AgentRulesTest.Library LIBRARY = new AgentRulesTest.Library();
 
-  private static Arguments advisor(String name, Kind kind, int calls, String outcome) {
+  private static Arguments advisor(String name, AdvisorFactory kind, int calls, String outcome) {
     return arguments(name, kind, calls, outcome);
   }
 
@@ -130,7 +130,8 @@ class AdvisorsTest {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("advisors")
-  void eachAdvisorWorksOrIsRejectedAsDocumented(String name, Kind kind, int calls, String outcome) {
+  void eachAdvisorWorksOrIsRejectedAsDocumented(
+      String name, AdvisorFactory kind, int calls, String outcome) {
     try (ScriptedProvider provider = ScriptedProvider.start(text("hello"));
         VirtualCluster cluster =
             SimulatedCluster.of(3)

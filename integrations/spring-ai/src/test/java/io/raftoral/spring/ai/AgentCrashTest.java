@@ -22,8 +22,8 @@ import org.springframework.ai.chat.client.ChatClient;
 import org.springframework.ai.chat.model.ChatModel;
 
 /**
- * An agent that calls a model fourteen times and five tools, and whose node dies at each of its
- * steps.
+ * Crashes the leader at each step of an agent that calls a model fourteen times, with tool calls in
+ * between.
  */
 class AgentCrashTest {
   private static final int CALLS = 14;

@@ -269,12 +269,13 @@ class AgentRulesTest {
 
   @Test
   void toolsThatWouldRunOnEveryNodeAreRefused() {
-    SimulatedRun<String> added =
+    SimulatedRun<String> runWithAddedTool =
         start("added tool", tool("write", "{\"to\": \"ada\"}"), text("sent"));
-    assertThatThrownBy(added::result).hasMessageContaining("an advisor has added tool write");
+    assertThatThrownBy(runWithAddedTool::result)
+        .hasMessageContaining("an advisor has added tool write");
     script = new ScriptedReply[] {tool("write", "{\"to\": \"ada\"}")};
-    SimulatedRun<String> invented = cluster.start(Agent::run, "b", ASK);
-    assertThatThrownBy(invented::result)
+    SimulatedRun<String> runWithUnofferedTool = cluster.start(Agent::run, "b", ASK);
+    assertThatThrownBy(runWithUnofferedTool::result)
         .hasMessageContaining("the model wants tool write to be called, which it was not offered");
     assertThat(clerk.calls).hasValue(0);
   }
@@ -392,7 +393,8 @@ class AgentRulesTest {
     assertThat(library.searches).hasValue(1);
     assertThat(provider.requests())
         .singleElement()
-        .satisfies(asked -> assertThat(asked.lastMessage()).contains("returns take 30 days"));
+        .satisfies(
+            sentRequest -> assertThat(sentRequest.lastMessage()).contains("returns take 30 days"));
   }
 
   @Test

@@ -85,7 +85,7 @@ class ChangedLibraryTest {
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining("workflow s was started with different code than is deployed")
         .hasMessageContaining("effect model");
-    assertThat(provider.requests()).as("asked by the code before").hasSize(2);
+    assertThat(provider.requests()).as("only the requests made before the deployment").hasSize(2);
   }
 
   /** A workflow with a tool that reads the clock outside a side effect. */

@@ -170,7 +170,7 @@ class LargeMediaTest {
     @Override
     public ChatResponse call(Prompt prompt) {
       prompts.add(prompt);
-      AssistantMessage said =
+      AssistantMessage response =
           AssistantMessage.builder()
               .content("a cat")
               .media(List.of(png(IMAGE)))
@@ -178,7 +178,8 @@ class LargeMediaTest {
               .build();
       return new ChatResponse(
           List.of(
-              new Generation(said, ChatGenerationMetadata.builder().finishReason("STOP").build())));
+              new Generation(
+                  response, ChatGenerationMetadata.builder().finishReason("STOP").build())));
     }
 
     @Override
@@ -208,11 +209,11 @@ class LargeMediaTest {
     provider.close();
   }
 
-  private DurableChat withStore(boolean aloud) {
+  private DurableChat withStore(boolean streaming) {
     return new DurableChat(
         ModelCalls.DEFAULT.withMedia(MediaStore.directory(directory)),
         ToolCalls.AT_MOST_ONCE,
-        aloud);
+        streaming);
   }
 
   private LargeMedia media() {
@@ -239,10 +240,13 @@ class LargeMediaTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void anImageAndItsSignatureAreSentBackToTheModelInTheNextRun(boolean aloud) {
+  void anImageAndItsSignatureAreSentBackToTheModelInTheNextRun(boolean streaming) {
     Transcript talk =
         talk(
-            withStore(aloud), painter, Talk.Question.of("paint a cat"), Talk.Question.of("in red"));
+            withStore(streaming),
+            painter,
+            Talk.Question.of("paint a cat"),
+            Talk.Question.of("in red"));
     assertThat(painter.prompts).hasSize(2);
     AssistantMessage before = (AssistantMessage) painter.prompts.getLast().getInstructions().get(1);
     assertThat(before.getMedia().getFirst().getDataAsByteArray()).isEqualTo(IMAGE);
@@ -331,11 +335,11 @@ class LargeMediaTest {
   @ValueSource(strings = {"echo", "note", "ownNote", "complaint", "ownComplaint"})
   void modelAndToolOutputIsNeverResolvedAsAReference(String question) {
     archive.note = media().put("a secret").reference();
-    Talk.Question asked = Talk.Question.of(question);
+    Talk.Question firstQuestion = Talk.Question.of(question);
     Talk.Question[] questions =
         question.equals("echo")
-            ? new Talk.Question[] {asked, Talk.Question.of("thanks")}
-            : new Talk.Question[] {asked};
+            ? new Talk.Question[] {firstQuestion, Talk.Question.of("thanks")}
+            : new Talk.Question[] {firstQuestion};
     for (DurableChat each : List.of(withStore(false), DurableChat.DEFAULT)) {
       talk(each, SupportAgentTest.model(provider), questions);
       assertThat(provider.requests().getLast().body().toString())

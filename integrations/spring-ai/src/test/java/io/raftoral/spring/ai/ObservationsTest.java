@@ -63,8 +63,9 @@ class ObservationsTest {
           .build();
 
   private ObservationRegistry registry() {
-    ObservationRegistry made = ObservationRegistry.create();
-    made.observationConfig()
+    ObservationRegistry newRegistry = ObservationRegistry.create();
+    newRegistry
+        .observationConfig()
         .observationPredicate(new WorkflowObservations())
         .observationHandler(
             new ObservationHandler<>() {
@@ -81,7 +82,7 @@ class ObservationsTest {
                 return true;
               }
             });
-    return made;
+    return newRegistry;
   }
 
   @AfterEach
@@ -96,7 +97,7 @@ class ObservationsTest {
     cluster.restartAll();
     assertThat(run.result()).isEqualTo("done");
     assertThat(provider.requests()).hasSize(3);
-    // The advisor is the one that asks the model.
+    // The only observed advisor is the last in the chain, which calls the model.
     assertThat(observed).containsExactly(CALL, ADVISOR, CALL, ADVISOR, CALL, ADVISOR);
   }
 

@@ -25,7 +25,7 @@ import org.springframework.ai.chat.client.ChatClient;
 class ReasoningFailoverTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void reasoningAndSignaturesSurviveAFullClusterCrash(boolean aloud) {
+  void reasoningAndSignaturesSurviveAFullClusterCrash(boolean streaming) {
     try (ScriptedProvider provider =
         ScriptedProvider.start(
             tool("orders", "{\"customer\": \"ada\"}").withThinking("I need her orders"),
@@ -42,7 +42,7 @@ class ReasoningFailoverTest {
               .build();
       ChatClient.Builder clients =
           ChatClient.builder(AnthropicChatModel.builder().options(options).build());
-      DurableChat durable = new DurableChat(ModelCalls.DEFAULT, ToolCalls.AT_MOST_ONCE, aloud);
+      DurableChat durable = new DurableChat(ModelCalls.DEFAULT, ToolCalls.AT_MOST_ONCE, streaming);
       try (VirtualCluster cluster =
           SimulatedCluster.of(3)
               .register(SupportAgent.class, durable.clients(clients), new Shop())
@@ -55,7 +55,7 @@ class ReasoningFailoverTest {
         assertThat(run.result()).isEqualTo("done");
         assertThat(provider.requests())
             .hasSize(3)
-            .allMatch(asked -> asked.body().path("stream").asBoolean(false) == aloud);
+            .allMatch(request -> request.body().path("stream").asBoolean(false) == streaming);
       }
     }
   }

@@ -58,7 +58,8 @@ class RecordedResponsesTest {
                 .build());
     assertThat(
             RecordedResponses.write(
-                    ModelStep.whole(Flux.just(first, last), said -> {}), new Prompt(""))
+                    ModelStep.awaitFullResponse(Flux.just(first, last), chunk -> {}),
+                    new Prompt(""))
                 .tokens())
         .isEqualTo(new ModelAnswer.Tokens(150, 5, 155, 100, 0));
   }
@@ -67,18 +68,18 @@ class RecordedResponsesTest {
   void responsesOfAllKindsSurviveARoundTrip() {
     Random random = new Random(37);
     for (int i = 0; i < 300; i++) {
-      ChatResponse response = any(random);
-      ChatResponse read = throughTheJournal(response);
-      assertThat(read.getResults()).isEqualTo(response.getResults());
-      assertThat(read.getMetadata().getId()).isEqualTo(response.getMetadata().getId());
-      assertThat(read.getMetadata().getModel()).isEqualTo(response.getMetadata().getModel());
-      assertThat(read.getMetadata().getUsage()).isEqualTo(response.getMetadata().getUsage());
-      assertThat(read.getMetadata().entrySet())
+      ChatResponse response = randomResponse(random);
+      ChatResponse restored = throughTheJournal(response);
+      assertThat(restored.getResults()).isEqualTo(response.getResults());
+      assertThat(restored.getMetadata().getId()).isEqualTo(response.getMetadata().getId());
+      assertThat(restored.getMetadata().getModel()).isEqualTo(response.getMetadata().getModel());
+      assertThat(restored.getMetadata().getUsage()).isEqualTo(response.getMetadata().getUsage());
+      assertThat(restored.getMetadata().entrySet())
           .containsExactlyInAnyOrderElementsOf(response.getMetadata().entrySet());
     }
   }
 
-  private static ChatResponse any(Random random) {
+  private static ChatResponse randomResponse(Random random) {
     List<Generation> generations = new ArrayList<>();
     for (int i = random.nextInt(3); i >= 0; i--) {
       AssistantMessage message =
@@ -139,19 +140,19 @@ class RecordedResponsesTest {
             .media(List.of(image))
             .properties(Map.of("thoughtSignatures", List.of(new byte[] {3, 4})))
             .build();
-    AssistantMessage read =
+    AssistantMessage restored =
         throughTheJournal(new ChatResponse(List.of(new Generation(message))))
             .getResults()
             .getFirst()
             .getOutput();
-    assertThat(read.getMedia())
+    assertThat(restored.getMedia())
         .singleElement()
         .satisfies(media -> assertThat(media.getDataAsByteArray()).containsExactly(1, -2));
-    assertThat(read.getMedia())
+    assertThat(restored.getMedia())
         .extracting(Media::getMimeType, Media::getId, Media::getName)
         .containsExactly(tuple(MimeTypeUtils.IMAGE_PNG, "i", "cat"));
     // Gemini's library requires byte arrays.
-    assertThat((List<?>) read.getMetadata().get("thoughtSignatures"))
+    assertThat((List<?>) restored.getMetadata().get("thoughtSignatures"))
         .satisfiesExactly(signature -> assertThat((byte[]) signature).containsExactly(3, 4));
   }
 
@@ -195,16 +196,16 @@ class RecordedResponsesTest {
               .build();
       AnthropicChatModel model = AnthropicChatModel.builder().options(options).build();
       UserMessage question = new UserMessage("my orders?");
-      ChatResponse read = throughTheJournal(model.call(new Prompt(List.of(question), options)));
-      AssistantMessage said = read.getResults().getFirst().getOutput();
-      assertThat(said.getToolCalls())
+      ChatResponse restored = throughTheJournal(model.call(new Prompt(List.of(question), options)));
+      AssistantMessage assistantMessage = restored.getResults().getFirst().getOutput();
+      assertThat(assistantMessage.getToolCalls())
           .extracting(AssistantMessage.ToolCall::name)
           .containsExactly("orders");
       Message tools =
           ToolResponseMessage.builder()
               .responses(Arrays.asList(new ToolResponseMessage.ToolResponse("t1", "orders", "[]")))
               .build();
-      model.call(new Prompt(List.of(question, said, tools), options));
+      model.call(new Prompt(List.of(question, assistantMessage, tools), options));
       assertThat(requests.getLast())
           .contains("she has two orders", "c2lnbmVk", "redacted_thinking", "c2VjcmV0");
     } finally {

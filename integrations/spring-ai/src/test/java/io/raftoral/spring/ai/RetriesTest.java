@@ -189,7 +189,7 @@ class RetriesTest {
     assertThatThrownBy(() -> DURABLE.model((ChatModel) new ProxyFactory(model(kind)).getProxy()))
         .hasMessageContaining("max-retries");
     assertThat(DURABLE.model(new Logged(SupportAgentTest.model(provider))))
-        .as("one without retries")
+        .as("a wrapped model without retries is accepted")
         .isNotNull();
   }
 }

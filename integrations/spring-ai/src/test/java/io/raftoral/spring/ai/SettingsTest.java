@@ -78,14 +78,14 @@ class SettingsTest {
       throws IOException {
     Files.createDirectory(directory.resolve("named"));
     Files.createDirectory(directory.resolve("own"));
-    ApplicationContextRunner named =
+    ApplicationContextRunner withDirectoryProperty =
         context.withPropertyValues("raftoral.ai.media.directory=" + directory.resolve("named"));
-    named
+    withDirectoryProperty
         .withBean(MediaStore.class, () -> MediaStore.directory(directory.resolve("own")))
         .run(started -> started.getBean(LargeMedia.class).put(new byte[1]));
     assertThat(directory.resolve("own")).isNotEmptyDirectory();
     assertThat(directory.resolve("named")).isEmptyDirectory();
-    named.run(started -> started.getBean(LargeMedia.class).put(new byte[1]));
+    withDirectoryProperty.run(started -> started.getBean(LargeMedia.class).put(new byte[1]));
     assertThat(directory.resolve("named")).isNotEmptyDirectory();
   }
 
@@ -99,10 +99,12 @@ class SettingsTest {
     "raftoral.ai.budget.run.calls=-1, budget limits must not be negative",
     "raftoral.ai.budget.tenant.period=week, period"
   })
-  void invalidSettingsFailStartup(String property, String why) {
+  void invalidSettingsFailStartup(String property, String expectedMessage) {
     context
         .withPropertyValues(property)
-        .run(failed -> assertThat(failed.getStartupFailure()).hasStackTraceContaining(why));
+        .run(
+            failed ->
+                assertThat(failed.getStartupFailure()).hasStackTraceContaining(expectedMessage));
   }
 
   @ParameterizedTest

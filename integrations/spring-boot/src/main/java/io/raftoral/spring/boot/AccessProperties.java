@@ -25,7 +25,8 @@ record AccessProperties(
     @DefaultValue List<String> consoleHosts) {
   void applyTo(NodeBuilder builder, @Nullable String console) {
     if (accessFile != null) {
-      // Bound as a Path, an empty environment variable would turn access control off.
+      // The property is a String because Spring would bind an empty value to a null Path, which
+      // would turn access control off.
       if (accessFile.isBlank()) {
         throw new ConfigurationException(
             "raftoral.access-file is empty: give a path, or remove the property");

@@ -16,16 +16,16 @@ record BundleCertificates(SslBundles bundles, @Nullable String name) {
       return null;
     }
     SslBundle bundle = bundles.getBundle(name);
-    String own = bundle.getKey().getPassword();
-    String password = own == null ? bundle.getStores().getKeyStorePassword() : own;
+    String keyPassword = bundle.getKey().getPassword();
+    String password = keyPassword == null ? bundle.getStores().getKeyStorePassword() : keyPassword;
     return TlsSource.keyStores(
-            () -> present(bundles.getBundle(name).getStores().getKeyStore()),
+            () -> requireStore(bundles.getBundle(name).getStores().getKeyStore()),
             password == null ? "" : password,
-            () -> present(bundles.getBundle(name).getStores().getTrustStore()))
+            () -> requireStore(bundles.getBundle(name).getStores().getTrustStore()))
         .withAlias(bundle.getKey().getAlias());
   }
 
-  private KeyStore present(@Nullable KeyStore store) {
+  private KeyStore requireStore(@Nullable KeyStore store) {
     if (store == null) {
       throw new ConfigurationException(
           "raftoral.ssl.bundle: bundle "

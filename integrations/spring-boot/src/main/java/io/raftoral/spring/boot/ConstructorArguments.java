@@ -25,7 +25,7 @@ import org.springframework.core.annotation.MergedAnnotations;
  * prototype beans.
  */
 final class ConstructorArguments {
-  private static final Set<String> INJECTED =
+  private static final Set<String> INJECTION_ANNOTATIONS =
       Set.of(
           "org.springframework.beans.factory.annotation.Autowired",
           "org.springframework.beans.factory.annotation.Value",
@@ -52,8 +52,8 @@ final class ConstructorArguments {
       DependencyDescriptor parameter =
           new DependencyDescriptor(new MethodParameter(constructor, i), true);
       Set<String> names = new LinkedHashSet<>();
-      Object found = beans.resolveDependency(parameter, workflow.getName(), names, null);
-      if (found == null) {
+      Object dependency = beans.resolveDependency(parameter, workflow.getName(), names, null);
+      if (dependency == null) {
         throw new ConfigurationException(
             "workflow class "
                 + workflow.getName()
@@ -68,17 +68,21 @@ final class ConstructorArguments {
               && names.stream()
                   .allMatch(each -> beans.containsBean(each) && beans.isPrototype(each));
       Class<?> type = constructor.getParameterTypes()[i];
-      arguments[i] = isPrototype ? ownOf(workflow, parameter, type) : fitted(workflow, type, found);
+      arguments[i] =
+          isPrototype
+              ? perRunInstance(workflow, parameter, type)
+              : customize(workflow, type, dependency);
     }
     return arguments;
   }
 
-  private <T> PerRun<T> ownOf(Class<?> workflow, DependencyDescriptor parameter, Class<T> type) {
+  private <T> PerRun<T> perRunInstance(
+      Class<?> workflow, DependencyDescriptor parameter, Class<T> type) {
     return new PerRun<>(
         type,
         () ->
             type.cast(
-                fitted(
+                customize(
                     workflow,
                     type,
                     Objects.requireNonNull(
@@ -86,13 +90,13 @@ final class ConstructorArguments {
   }
 
   /** Applies the argument customizers. */
-  private Object fitted(Class<?> workflow, Class<?> parameter, Object bean) {
-    Object fitted = bean;
+  private Object customize(Class<?> workflow, Class<?> parameter, Object bean) {
+    Object argument = bean;
     for (WorkflowArgumentCustomizer each :
         beans.getBeanProvider(WorkflowArgumentCustomizer.class).orderedStream().toList()) {
-      fitted = each.customize(workflow, parameter, fitted);
+      argument = each.customize(workflow, parameter, argument);
     }
-    return fitted;
+    return argument;
   }
 
   private static Constructor<?> constructor(Class<?> workflow) {
@@ -106,13 +110,13 @@ final class ConstructorArguments {
 
   /** Rejects field and method injection, which would leave nulls until a run fails on them. */
   private static void refuseInjection(Class<?> workflow) {
-    List<String> wrong = new ArrayList<>();
+    List<String> problems = new ArrayList<>();
     for (Class<?> each = workflow;
         each != null && each != Object.class;
         each = each.getSuperclass()) {
       for (Field field : each.getDeclaredFields()) {
         if (isInjected(field)) {
-          wrong.add(
+          problems.add(
               "field "
                   + field.getName()
                   + ": inject a "
@@ -122,23 +126,23 @@ final class ConstructorArguments {
       }
       for (Method method : each.getDeclaredMethods()) {
         if (isInjected(method)) {
-          wrong.add(
+          problems.add(
               "method " + method.getName() + ": inject its arguments through the constructor");
         }
       }
     }
-    if (!wrong.isEmpty()) {
+    if (!problems.isEmpty()) {
       throw new ConfigurationException(
           "workflow class "
               + workflow.getName()
               + " is not a bean, and supports only"
               + " constructor injection:\n  - "
-              + String.join("\n  - ", wrong));
+              + String.join("\n  - ", problems));
     }
   }
 
   private static boolean isInjected(AnnotatedElement member) {
     return MergedAnnotations.from(member).stream()
-        .anyMatch(each -> INJECTED.contains(each.getType().getName()));
+        .anyMatch(each -> INJECTION_ANNOTATIONS.contains(each.getType().getName()));
   }
 }

@@ -18,12 +18,12 @@ import org.springframework.beans.factory.ListableBeanFactory;
 final class ExporterSetup implements NodeBuilderCustomizer, DisposableBean {
   private final ExportProperties.Jdbc jdbc;
   private final ListableBeanFactory beans;
-  private final @Nullable ObjectStore files;
+  private final @Nullable ObjectStore jsonLinesStore;
 
   ExporterSetup(ExportProperties properties, ListableBeanFactory beans) {
     this.beans = beans;
     jdbc = properties.jdbc();
-    files = properties.jsonLines().open("raftoral.export.json-lines");
+    jsonLinesStore = properties.jsonLines().open("raftoral.export.json-lines");
   }
 
   @Override
@@ -36,15 +36,15 @@ final class ExporterSetup implements NodeBuilderCustomizer, DisposableBean {
       }
       node.exporter("jdbc", JdbcExporter.of(database).withCreateTable(jdbc.createTable()));
     }
-    if (files != null) {
-      node.exporter("json-lines", JsonLinesExporter.of(files));
+    if (jsonLinesStore != null) {
+      node.exporter("json-lines", JsonLinesExporter.of(jsonLinesStore));
     }
     beans.getBeansOfType(HistoryExporter.class).forEach(node::exporter);
   }
 
   @Override
   public void destroy() throws Exception {
-    if (files instanceof AutoCloseable client) {
+    if (jsonLinesStore instanceof AutoCloseable client) {
       client.close();
     }
   }

@@ -23,14 +23,15 @@ final class NodeLifecycle implements SmartLifecycle {
   private final Duration drainTimeout;
 
   /** Applies the settings that need all singletons; null after it has run. */
-  private @Nullable Consumer<NodeBuilder> completion;
+  private @Nullable Consumer<NodeBuilder> deferredConfiguration;
 
   private volatile @Nullable RaftoralNode node;
 
-  NodeLifecycle(NodeBuilder builder, Consumer<NodeBuilder> completion, Duration drainTimeout) {
+  NodeLifecycle(
+      NodeBuilder builder, Consumer<NodeBuilder> deferredConfiguration, Duration drainTimeout) {
     this.builder = builder;
     this.client = builder.client();
-    this.completion = completion;
+    this.deferredConfiguration = deferredConfiguration;
     this.drainTimeout = drainTimeout;
   }
 
@@ -53,9 +54,9 @@ final class NodeLifecycle implements SmartLifecycle {
   @Override
   public synchronized void start() {
     if (node == null) {
-      if (completion != null) {
-        completion.accept(builder);
-        completion = null;
+      if (deferredConfiguration != null) {
+        deferredConfiguration.accept(builder);
+        deferredConfiguration = null;
       }
       node = builder.start();
     }

@@ -11,8 +11,8 @@ import org.springframework.boot.health.application.ReadinessStateHealthIndicator
 /**
  * Replaces Boot's readiness indicator, and also requires that the node has caught up with a leader.
  * It stays ready if the leader is lost, because all instances would otherwise become unready
- * together; requests wait for the next leader. An enforced replay check withholds readiness until
- * the build has passed.
+ * together; requests wait for the next leader. With {@code raftoral.replay-check=enforce}, the node
+ * is also unready ("gated") until its build has replayed the open runs successfully.
  */
 final class NodeReadiness extends ReadinessStateHealthIndicator {
   private final RaftoralNode node;

@@ -36,8 +36,8 @@ class PayloadStoreConfiguration implements DisposableBean {
 
   @Override
   public void destroy() throws Exception {
-    if (objects instanceof AutoCloseable open) {
-      open.close();
+    if (objects instanceof AutoCloseable closeable) {
+      closeable.close();
     }
   }
 }

@@ -38,41 +38,41 @@ final class PeerSources {
     if (Files.exists(data.resolve(IDENTITY))) {
       return;
     }
-    Set<String> all = peers.stream().map(PeerSources::uniform).collect(Collectors.toSet());
-    StringBuilder found = new StringBuilder();
-    boolean named = false;
+    Set<String> allPeers = peers.stream().map(PeerSources::normalize).collect(Collectors.toSet());
+    StringBuilder peersBySource = new StringBuilder();
+    boolean hasPerNodeKeys = false;
     for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
-      named |= !names(source).isEmpty();
+      hasPerNodeKeys |= !names(source).isEmpty();
     }
     for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
-      if (named && source.getConfigurationProperty(PEERS) != null) {
+      if (hasPerNodeKeys && source.getConfigurationProperty(PEERS) != null) {
         throw new ConfigurationException(
             "raftoral.peers is a single string in "
                 + nameOf(source)
                 + ", which Spring ignores because other property sources have keys below it: "
-                + all
+                + allPeers
                 + " would bootstrap a cluster. Write raftoral.peers.NAME=HOST:PORT for each node there too, or remove it");
       }
     }
     for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
       Set<String> names = names(source);
-      if (names.containsAll(all)) {
+      if (names.containsAll(allPeers)) {
         return;
       }
       if (!names.isEmpty()) {
-        found
-            .append(found.isEmpty() ? "" : "; ")
+        peersBySource
+            .append(peersBySource.isEmpty() ? "" : "; ")
             .append(String.join(", ", names))
             .append(" from ")
             .append(nameOf(source));
       }
     }
-    if (!found.isEmpty()) {
+    if (!peersBySource.isEmpty()) {
       throw new ConfigurationException(
           "raftoral.peers would bootstrap a cluster of "
-              + all.size()
+              + allPeers.size()
               + " nodes, merged by Spring from several property sources: "
-              + found
+              + peersBySource
               + ". List all nodes in one of these sources, and remove from the others any names that are not members of this cluster");
     }
   }
@@ -81,24 +81,24 @@ final class PeerSources {
     return source instanceof IterableConfigurationPropertySource iterable
         ? iterable.stream()
             .filter(PEERS::isAncestorOf)
-            .map(name -> uniform(name.subName(PEERS.getNumberOfElements()).toString()))
+            .map(name -> normalize(name.subName(PEERS.getNumberOfElements()).toString()))
             .collect(Collectors.toCollection(TreeSet::new))
         : Set.of();
   }
 
   /** Normalizes case and dashes, as environment variables do. */
-  private static String uniform(String name) {
+  private static String normalize(String name) {
     ConfigurationPropertyName key = ConfigurationPropertyName.adapt(name, '.');
-    StringBuilder uniform = new StringBuilder();
+    StringBuilder normalized = new StringBuilder();
     for (int i = 0; i < key.getNumberOfElements(); i++) {
-      uniform.append(i == 0 ? "" : ".").append(key.getElement(i, Form.UNIFORM));
+      normalized.append(i == 0 ? "" : ".").append(key.getElement(i, Form.UNIFORM));
     }
-    return uniform.toString();
+    return normalized.toString();
   }
 
   private static String nameOf(ConfigurationPropertySource source) {
-    return source.getUnderlyingSource() instanceof PropertySource<?> known
-        ? known.getName()
+    return source.getUnderlyingSource() instanceof PropertySource<?> propertySource
+        ? propertySource.getName()
         : source.toString();
   }
 }

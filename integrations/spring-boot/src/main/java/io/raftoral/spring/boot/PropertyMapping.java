@@ -44,7 +44,7 @@ final class PropertyMapping {
     SettingChecks.of(environment).forEach(log::warn);
   }
 
-  /** A node with everything but workflows. */
+  /** Returns a node builder with the properties applied, but no workflows registered. */
   NodeBuilder node() {
     String name =
         required(
@@ -170,7 +170,7 @@ final class PropertyMapping {
     }
   }
 
-  /** Where a client finds the cluster. */
+  /** Returns the connection options for client mode. */
   ClientOptions client() {
     List<String> addresses =
         properties.client().addresses().isEmpty()
@@ -188,9 +188,9 @@ final class PropertyMapping {
   }
 
   private String cluster() {
-    String own = properties.cluster();
-    return StringUtils.hasText(own)
-        ? own
+    String configuredName = properties.cluster();
+    return StringUtils.hasText(configuredName)
+        ? configuredName
         : required(
             "raftoral.cluster",
             environment.getProperty("spring.application.name"),

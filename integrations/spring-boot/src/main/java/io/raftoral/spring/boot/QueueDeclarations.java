@@ -19,7 +19,7 @@ import org.springframework.context.SmartLifecycle;
  */
 final class QueueDeclarations implements SmartLifecycle {
   private static final Logger LOG = LoggerFactory.getLogger(QueueDeclarations.class);
-  private static final Duration AGAIN = Duration.ofSeconds(1);
+  private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
   /**
    * How long startup waits, so that runners and listeners normally find the queues. Short, because
@@ -68,13 +68,13 @@ final class QueueDeclarations implements SmartLifecycle {
       return;
     }
     try {
-      declaring().join(timeout);
+      ensureThreadStarted().join(timeout);
     } catch (InterruptedException closing) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private synchronized Thread declaring() {
+  private synchronized Thread ensureThreadStarted() {
     if (thread == null) {
       stopped = false;
       thread =
@@ -84,7 +84,7 @@ final class QueueDeclarations implements SmartLifecycle {
   }
 
   private void declare(String name, QueueLimits limits) {
-    boolean told = false;
+    boolean alreadyWarned = false;
     while (!Thread.currentThread().isInterrupted()) {
       try {
         client.queues().declare(name, limits);
@@ -94,21 +94,21 @@ final class QueueDeclarations implements SmartLifecycle {
           LOG.error("queue {} was not declared", name, refused);
           return;
         }
-        told = tell(name, refused, told);
-      } catch (RaftoralException unanswered) {
-        told = tell(name, unanswered, told);
+        alreadyWarned = warnOnce(name, refused, alreadyWarned);
+      } catch (RaftoralException unavailable) {
+        alreadyWarned = warnOnce(name, unavailable, alreadyWarned);
       }
       try {
-        Thread.sleep(AGAIN);
+        Thread.sleep(RETRY_DELAY);
       } catch (InterruptedException closing) {
         return;
       }
     }
   }
 
-  private static boolean tell(String name, RaftoralException why, boolean told) {
-    if (!told) {
-      LOG.warn("queue {} could not be declared yet; retrying: {}", name, why.getMessage());
+  private static boolean warnOnce(String name, RaftoralException cause, boolean alreadyWarned) {
+    if (!alreadyWarned) {
+      LOG.warn("queue {} could not be declared yet; retrying: {}", name, cause.getMessage());
     }
     return true;
   }

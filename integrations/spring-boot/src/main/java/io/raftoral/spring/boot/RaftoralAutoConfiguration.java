@@ -172,8 +172,8 @@ public final class RaftoralAutoConfiguration {
     @ConditionalOnMissingBean
     RaftoralClient raftoralClient(
         ObjectProvider<NodeLifecycle> lifecycle, ObjectProvider<RaftoralNode> node) {
-      NodeLifecycle own = lifecycle.getIfAvailable();
-      return own == null ? node.getObject().client() : own.client();
+      NodeLifecycle nodeLifecycle = lifecycle.getIfAvailable();
+      return nodeLifecycle == null ? node.getObject().client() : nodeLifecycle.client();
     }
   }
 
@@ -190,8 +190,8 @@ public final class RaftoralAutoConfiguration {
         ObjectProvider<ValueCodec> codec,
         ObjectProvider<PayloadStore> payloadStore) {
       ClientOptions options = settings.client();
-      ValueCodec own = codec.getIfAvailable();
-      options = own == null ? options : options.withValueCodec(own);
+      ValueCodec valueCodec = codec.getIfAvailable();
+      options = valueCodec == null ? options : options.withValueCodec(valueCodec);
       for (ClientInterceptor each : interceptors.orderedStream().toList()) {
         options = options.withInterceptor(each);
       }

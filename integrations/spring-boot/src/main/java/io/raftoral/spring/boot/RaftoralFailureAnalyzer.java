@@ -10,29 +10,30 @@ import org.springframework.boot.diagnostics.FailureAnalysis;
 
 /** Says what to change in the application's properties when a node cannot start. */
 final class RaftoralFailureAnalyzer extends AbstractFailureAnalyzer<ConfigurationException> {
-  private static final Pattern UNSET = Pattern.compile("^(raftoral\\.[\\w.-]+) is not set");
-  private static final Pattern FOREIGN =
+  private static final Pattern MISSING_PROPERTY =
+      Pattern.compile("^(raftoral\\.[\\w.-]+) is not set");
+  private static final Pattern IDENTITY_MISMATCH =
       Pattern.compile(
           "belongs to node '(?<node>[^']+)' of cluster '(?<cluster>[^']+)', not to node '[^']+' of cluster '(?<wanted>[^']+)'");
 
   @Override
   protected FailureAnalysis analyze(Throwable root, ConfigurationException cause) {
     String problem = String.valueOf(cause.getMessage());
-    BindException unbound = findCause(root, BindException.class);
+    BindException bindFailure = findCause(root, BindException.class);
     return new FailureAnalysis(
-        "Raftoral: " + problem, unbound == null ? action(problem) : action(unbound), cause);
+        "Raftoral: " + problem, bindFailure == null ? action(problem) : action(bindFailure), cause);
   }
 
   /** Returns the advice for an invalid property value. */
-  private static String action(BindException unbound) {
-    ConfigurationProperty property = unbound.getProperty();
+  private static String action(BindException bindFailure) {
+    ConfigurationProperty property = bindFailure.getProperty();
     String where =
         property == null || property.getOrigin() == null ? "" : " (" + property.getOrigin() + ")";
-    return "Change " + unbound.getName() + where + ", and start the application again.";
+    return "Change " + bindFailure.getName() + where + ", and start the application again.";
   }
 
   private static String action(String problem) {
-    Matcher unset = UNSET.matcher(problem);
+    Matcher unset = MISSING_PROPERTY.matcher(problem);
     if (unset.find()) {
       return "Set "
           + unset.group(1)
@@ -44,15 +45,15 @@ final class RaftoralFailureAnalyzer extends AbstractFailureAnalyzer<Configuratio
     if (problem.startsWith("libraries on the class path are too old")) {
       return "Upgrade the libraries named in the description, by adding them to dependencyManagement.";
     }
-    Matcher foreign = FOREIGN.matcher(problem);
-    if (!foreign.find()) {
+    Matcher mismatch = IDENTITY_MISMATCH.matcher(problem);
+    if (!mismatch.find()) {
       return "Correct the setting named in the description, and start the application again.";
     }
-    boolean renamed = !foreign.group("cluster").equals(foreign.group("wanted"));
+    boolean renamed = !mismatch.group("cluster").equals(mismatch.group("wanted"));
     String setting =
         renamed
-            ? "raftoral.cluster=" + foreign.group("cluster")
-            : "raftoral.node=" + foreign.group("node");
+            ? "raftoral.cluster=" + mismatch.group("cluster")
+            : "raftoral.node=" + mismatch.group("node");
     return "Set "
         + setting
         + (renamed ? " on every node" : "")

@@ -227,7 +227,7 @@ public record RaftoralProperties(
   public record Ssl(@Nullable String bundle) {}
 
   /**
-   * Requests of this application.
+   * Settings of the application's Raftoral client.
    *
    * @param addresses host:port of the nodes to connect to in client mode; the peers unless set
    * @param timeout default request timeout, unless the call sets its own
@@ -236,7 +236,7 @@ public record RaftoralProperties(
       @DefaultValue List<String> addresses, @DefaultValue("30s") Duration timeout) {}
 
   /**
-   * What is done before the node closes.
+   * Graceful shutdown settings.
    *
    * @param drainTimeout how long running side effects may take to finish before they are
    *     interrupted; applies to at-most-once side effects, and with every-node to all
@@ -300,7 +300,7 @@ public record RaftoralProperties(
   public record Health(@DefaultValue("10000") long maxApplyLag) {}
 
   /**
-   * How many workflows of a queue there may be in the cluster.
+   * The cluster-wide concurrency, rate and size limits of a queue.
    *
    * @param running concurrency limit across the cluster; 0 for unlimited
    * @param runningPerKey concurrency limit per key; 0 for unlimited

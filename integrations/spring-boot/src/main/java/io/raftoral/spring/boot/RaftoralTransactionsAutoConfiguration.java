@@ -55,15 +55,16 @@ public final class RaftoralTransactionsAutoConfiguration {
                 SpringTransactionScope.target(database),
                 new SpringTransactionScope(manager, database))
             .withIsolation(properties.isolation().value());
-    // The application may record starts before the dispatcher has reached the cluster.
+    // Set the cluster name now: the application may write workflow starts to the outbox before the
+    // dispatcher has learned that name from the cluster.
     String configured = environment.getProperty("raftoral.cluster", "");
     String cluster =
         configured.isBlank() ? environment.getProperty("spring.application.name", "") : configured;
     if (!cluster.isBlank()) {
       plain = plain.withCluster(cluster);
     }
-    ValueCodec encrypting = codec.getIfAvailable();
-    Transactions transactions = encrypting == null ? plain : plain.withValueCodec(encrypting);
+    ValueCodec valueCodec = codec.getIfAvailable();
+    Transactions transactions = valueCodec == null ? plain : plain.withValueCodec(valueCodec);
     if (properties.createTables()) {
       transactions.createTables();
     }
@@ -100,7 +101,9 @@ public final class RaftoralTransactionsAutoConfiguration {
     }
   }
 
-  /** Runs while the node does. */
+  /**
+   * Starts the outbox dispatcher after the node has started, and stops it before the node stops.
+   */
   static final class Starts implements SmartLifecycle {
     private final Transactions transactions;
     private final RaftoralClient client;

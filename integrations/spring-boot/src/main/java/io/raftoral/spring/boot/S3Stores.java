@@ -8,7 +8,10 @@ import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 
-/** The only class that refers to the optional S3 module. */
+/**
+ * Creates S3 object stores from properties. No other class refers to the S3 module, so that it
+ * stays an optional dependency.
+ */
 final class S3Stores {
   private S3Stores() {}
 

@@ -26,34 +26,35 @@ import org.springframework.util.ClassUtils;
  * milliseconds.
  */
 final class SettingChecks {
-  private static final ConfigurationPropertyName ALL = ConfigurationPropertyName.of("raftoral");
+  private static final ConfigurationPropertyName ROOT_PREFIX =
+      ConfigurationPropertyName.of("raftoral");
 
   /**
    * Matches the environment variables of the CLI, and those that Kubernetes sets for a Service
    * named raftoral.
    */
-  private static final Pattern OF_OTHERS =
+  private static final Pattern UNRELATED_VARIABLES =
       Pattern.compile(
           "raftoral\\.((.*\\.)?(service\\.(host|port)|port)(\\W.*)?|java\\.opts|no\\.build|tls)");
 
   /** Loaded by name, because its artifact is optional and depends on this one. */
-  private static final String OF_AGENTS = "io.raftoral.spring.ai.RaftoralAiProperties";
+  private static final String AI_PROPERTIES_CLASS = "io.raftoral.spring.ai.RaftoralAiProperties";
 
-  /** Types by names. */
-  private final Map<ConfigurationPropertyName, Class<?>> known = new LinkedHashMap<>();
+  /** The type of every valid property, by name. */
+  private final Map<ConfigurationPropertyName, Class<?>> propertyTypes = new LinkedHashMap<>();
 
   private SettingChecks() {
-    add(ALL, RaftoralProperties.class);
-    add(ALL.append("export"), ExportProperties.class);
-    add(ALL, MembershipProperties.class);
-    add(ALL, AccessProperties.class);
-    add(ALL.append("transactions"), TransactionsProperties.class);
-    add(ALL.append("worker"), WorkerProperties.class);
-    add(ALL.append("payload-store"), PayloadStoreProperties.class);
-    if (ClassUtils.isPresent(OF_AGENTS, SettingChecks.class.getClassLoader())) {
+    add(ROOT_PREFIX, RaftoralProperties.class);
+    add(ROOT_PREFIX.append("export"), ExportProperties.class);
+    add(ROOT_PREFIX, MembershipProperties.class);
+    add(ROOT_PREFIX, AccessProperties.class);
+    add(ROOT_PREFIX.append("transactions"), TransactionsProperties.class);
+    add(ROOT_PREFIX.append("worker"), WorkerProperties.class);
+    add(ROOT_PREFIX.append("payload-store"), PayloadStoreProperties.class);
+    if (ClassUtils.isPresent(AI_PROPERTIES_CLASS, SettingChecks.class.getClassLoader())) {
       add(
-          ALL.append("ai"),
-          ClassUtils.resolveClassName(OF_AGENTS, SettingChecks.class.getClassLoader()));
+          ROOT_PREFIX.append("ai"),
+          ClassUtils.resolveClassName(AI_PROPERTIES_CLASS, SettingChecks.class.getClassLoader()));
     }
   }
 
@@ -64,7 +65,7 @@ final class SettingChecks {
       if (each.getType().isRecord()) {
         add(name, each.getType());
       } else {
-        known.put(name, each.getType());
+        propertyTypes.put(name, each.getType());
       }
     }
   }
@@ -72,71 +73,78 @@ final class SettingChecks {
   /** Returns a message for each problem. */
   static List<String> of(Environment environment) {
     SettingChecks checks = new SettingChecks();
-    List<String> wrong = new ArrayList<>();
+    List<String> problems = new ArrayList<>();
     for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
       if (source instanceof IterableConfigurationPropertySource iterable) {
-        boolean isShell = source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource;
+        boolean isEnvironmentVariable =
+            source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource;
         iterable.stream()
-            .filter(ALL::isAncestorOf)
-            .forEach(name -> checks.check(source, name, isShell, wrong));
+            .filter(ROOT_PREFIX::isAncestorOf)
+            .forEach(name -> checks.check(source, name, isEnvironmentVariable, problems));
       }
     }
-    return wrong;
+    return problems;
   }
 
   private void check(
       ConfigurationPropertySource source,
       ConfigurationPropertyName name,
-      boolean isShell,
-      List<String> wrong) {
+      boolean isEnvironmentVariable,
+      List<String> problems) {
     ConfigurationProperty property = source.getConfigurationProperty(name);
-    if (property == null || isShell && OF_OTHERS.matcher(name.toString()).matches()) {
+    if (property == null
+        || isEnvironmentVariable && UNRELATED_VARIABLES.matcher(name.toString()).matches()) {
       return;
     }
-    String place = property.getOrigin() == null ? "" : " (" + property.getOrigin() + ")";
-    Class<?> type = type(name, isShell);
+    String origin = property.getOrigin() == null ? "" : " (" + property.getOrigin() + ")";
+    Class<?> type = type(name, isEnvironmentVariable);
     if (type == null) {
-      ConfigurationPropertyName near =
-          known.keySet().stream()
-              .min(Comparator.comparingInt(each -> distance(text(each), text(name))))
+      ConfigurationPropertyName closestName =
+          propertyTypes.keySet().stream()
+              .min(
+                  Comparator.comparingInt(
+                      each -> distance(withoutSeparators(each), withoutSeparators(name))))
               .orElseThrow();
-      wrong.add(
+      problems.add(
           name
-              + place
+              + origin
               + " is not a Raftoral property, and is ignored"
-              + (distance(text(near), text(name))
-                      <= Math.max(1, (text(name).length() - ALL.toString().length()) / 4)
-                  ? ": write " + near
+              + (distance(withoutSeparators(closestName), withoutSeparators(name))
+                      <= Math.max(
+                          1,
+                          (withoutSeparators(name).length() - ROOT_PREFIX.toString().length()) / 4)
+                  ? ": write " + closestName
                   : ""));
     } else if (type == Duration.class
         && String.valueOf(property.getValue()).strip().matches("[1-9]\\d*")) {
-      wrong.add(
+      problems.add(
           name
               + "="
               + property.getValue()
-              + place
+              + origin
               + " has no unit, and means milliseconds: write one, as in 30s or 30d");
     }
   }
 
   /**
-   * The type of a setting, null if there is none of this name. In a shell, underscores stand for
-   * dots and dashes.
+   * The type of a setting, null if there is none of this name. In environment variables,
+   * underscores stand for dots and dashes.
    */
-  private @Nullable Class<?> type(ConfigurationPropertyName name, boolean isShell) {
-    for (Map.Entry<ConfigurationPropertyName, Class<?>> each : known.entrySet()) {
+  private @Nullable Class<?> type(ConfigurationPropertyName name, boolean isEnvironmentVariable) {
+    for (Map.Entry<ConfigurationPropertyName, Class<?>> each : propertyTypes.entrySet()) {
       boolean isCollection = each.getValue() == Map.class || each.getValue() == List.class;
-      boolean isPart = isCollection && each.getKey().isAncestorOf(name);
+      boolean isElement = isCollection && each.getKey().isAncestorOf(name);
       if (each.getKey().equals(name)
-          || isPart
-          || isShell && text(each.getKey()).equals(text(name))) {
+          || isElement
+          || isEnvironmentVariable
+              && withoutSeparators(each.getKey()).equals(withoutSeparators(name))) {
         return each.getValue();
       }
     }
     return null;
   }
 
-  private static String text(ConfigurationPropertyName name) {
+  private static String withoutSeparators(ConfigurationPropertyName name) {
     StringBuilder text = new StringBuilder();
     for (int i = 0; i < name.getNumberOfElements(); i++) {
       text.append(name.getElement(i, Form.UNIFORM));
@@ -154,9 +162,9 @@ final class SettingChecks {
       int diagonal = row[0];
       row[0] = i;
       for (int j = 1; j <= other.length(); j++) {
-        int changed = diagonal + (one.charAt(i - 1) == other.charAt(j - 1) ? 0 : 1);
+        int substitutionCost = diagonal + (one.charAt(i - 1) == other.charAt(j - 1) ? 0 : 1);
         diagonal = row[j];
-        row[j] = Math.min(changed, 1 + Math.min(row[j], row[j - 1]));
+        row[j] = Math.min(substitutionCost, 1 + Math.min(row[j], row[j - 1]));
       }
     }
     return row[other.length()];

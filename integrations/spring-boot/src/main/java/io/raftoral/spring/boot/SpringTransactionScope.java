@@ -38,7 +38,10 @@ public final class SpringTransactionScope implements TransactionScope {
   private final DataSource database;
   private final int isolation;
 
-  /** Null until a transaction with an isolation level needs to know. */
+  /**
+   * Whether the database is PostgreSQL; null until the first transaction with an explicit isolation
+   * level.
+   */
   private volatile @Nullable Boolean postgres;
 
   /**
@@ -84,9 +87,10 @@ public final class SpringTransactionScope implements TransactionScope {
               + " @Transactional methods that the body calls join its transaction");
     }
     // Spring would set the level on the session, which PgBouncer shares with other clients.
-    boolean local = isolation != TransactionDefinition.ISOLATION_DEFAULT && isPostgres();
+    boolean setPerTransaction =
+        isolation != TransactionDefinition.ISOLATION_DEFAULT && isPostgres();
     TransactionTemplate template = new TransactionTemplate(manager);
-    if (!local) {
+    if (!setPerTransaction) {
       template.setIsolationLevel(isolation);
     }
     try {
@@ -94,45 +98,45 @@ public final class SpringTransactionScope implements TransactionScope {
           template,
           status -> {
             Connection connection = current();
-            if (local) {
+            if (setPerTransaction) {
               Dialects.setLocalIsolation(connection, isolation);
               TransactionSynchronizationManager.setCurrentTransactionIsolationLevel(isolation);
             }
-            Begun begun = new Begun(connection);
-            TransactionSynchronizationManager.registerSynchronization(begun);
+            OwnTransactionMarker marker = new OwnTransactionMarker(connection);
+            TransactionSynchronizationManager.registerSynchronization(marker);
             T result = body.run(connection);
-            if (begun.rejected != null) {
-              throw begun.rejected;
+            if (marker.isolationFailure != null) {
+              throw marker.isolationFailure;
             }
-            return committable(status, result);
+            return requireCommittable(status, result);
           });
-    } catch (Thrown thrown) {
-      throw SpringTransactionScope.<E>sneaked(thrown.getCause());
+    } catch (CheckedExceptionWrapper thrown) {
+      throw SpringTransactionScope.<E>sneakyThrow(thrown.getCause());
     }
   }
 
   private boolean isPostgres() throws SQLException {
-    Boolean known = postgres;
-    if (known == null) {
+    Boolean cachedResult = postgres;
+    if (cachedResult == null) {
       try (Connection connection = database.getConnection()) {
-        known = Dialects.isPostgres(connection);
+        cachedResult = Dialects.isPostgres(connection);
       }
-      postgres = known;
+      postgres = cachedResult;
     }
-    return known;
+    return cachedResult;
   }
 
   /**
    * Marks a transaction that this class has begun. Spring suspends the mark while a method runs in
    * another transaction.
    */
-  private static final class Begun implements TransactionSynchronization {
+  private static final class OwnTransactionMarker implements TransactionSynchronization {
     private final Connection connection;
 
     /** Fails the transaction even if the body catches it. */
-    private @Nullable ConfigurationException rejected;
+    private @Nullable ConfigurationException isolationFailure;
 
-    Begun(Connection connection) {
+    OwnTransactionMarker(Connection connection) {
       this.connection = connection;
     }
   }
@@ -142,20 +146,20 @@ public final class SpringTransactionScope implements TransactionScope {
    * than {@code level}.
    */
   static void requireIsolation(int level, String method) {
-    Begun begun = synchronization(Begun.class);
-    if (begun == null || SpringCommitPhase.hasEnded()) {
+    OwnTransactionMarker marker = synchronization(OwnTransactionMarker.class);
+    if (marker == null || SpringCommitPhase.hasEnded()) {
       return;
     }
     int actual;
     try {
-      actual = begun.connection.getTransactionIsolation();
+      actual = marker.connection.getTransactionIsolation();
     } catch (SQLException failed) {
       throw new TransactionFailedException(
           "the isolation level for " + method + " cannot be checked: " + failed.getMessage(),
           failed);
     }
     if (actual < level) {
-      begun.rejected =
+      marker.isolationFailure =
           new ConfigurationException(
               method
                   + " requires isolation level "
@@ -163,7 +167,7 @@ public final class SpringTransactionScope implements TransactionScope {
                   + ", but joins a transaction at "
                   + Dialects.isolationName(actual)
                   + ": use Transactions.withIsolation(…) or set raftoral.transactions.isolation");
-      throw begun.rejected;
+      throw marker.isolationFailure;
     }
   }
 
@@ -192,7 +196,7 @@ public final class SpringTransactionScope implements TransactionScope {
           } catch (RuntimeException unchecked) {
             throw unchecked;
           } catch (Exception checked) {
-            throw new Thrown(checked);
+            throw new CheckedExceptionWrapper(checked);
           }
         });
   }
@@ -201,7 +205,8 @@ public final class SpringTransactionScope implements TransactionScope {
    * Throws if the transaction is rollback-only because of a caught exception. Spring would roll it
    * back silently.
    */
-  private static <T extends @Nullable Object> T committable(TransactionStatus status, T result) {
+  private static <T extends @Nullable Object> T requireCommittable(
+      TransactionStatus status, T result) {
     if (status.isRollbackOnly()) {
       throw new UnexpectedRollbackException(
           "the transaction was marked rollback-only, by a service whose exception was caught or by setRollbackOnly()");
@@ -210,17 +215,17 @@ public final class SpringTransactionScope implements TransactionScope {
   }
 
   @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // the body's own exception
-  private static <E extends Exception> E sneaked(Throwable thrown) throws E {
+  private static <E extends Exception> E sneakyThrow(Throwable thrown) throws E {
     throw (E) thrown;
   }
 
   /** Takes a checked exception through Spring's template, which rolls back. */
-  private static final class Thrown extends RuntimeException {
+  private static final class CheckedExceptionWrapper extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     private final Exception cause;
 
-    Thrown(Exception cause) {
+    CheckedExceptionWrapper(Exception cause) {
       super(null, cause, false, false);
       this.cause = cause;
     }
@@ -260,7 +265,7 @@ public final class SpringTransactionScope implements TransactionScope {
       }
       return result;
     }
-    // Equal instances are registered once.
+    // Spring keeps synchronizations in a set, so repeated joins register this check only once.
     TransactionSynchronizationManager.registerSynchronization(new AbortCheck(connection));
     return TransactionScope.super.join(statements);
   }
@@ -295,10 +300,11 @@ public final class SpringTransactionScope implements TransactionScope {
     }
   }
 
+  /** Returns whether Spring classifies a failure as transient, so that a retry may succeed. */
   @Override
   public boolean mayPass(Throwable failure) {
-    // Spring derives this class from the driver's, which MariaDB also uses for permanent errors.
-    // The SQL state decides instead.
+    // Spring chooses this exception from the driver's exception class, but MariaDB's driver also
+    // uses that class for permanent errors. The SQL state decides instead.
     if (failure instanceof TransientDataAccessResourceException
         && failure.getCause() instanceof SQLException) {
       return false;

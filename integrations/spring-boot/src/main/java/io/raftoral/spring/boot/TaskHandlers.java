@@ -59,16 +59,16 @@ public final class TaskHandlers {
       annotatedMethods(target)
           .forEach(
               (method, annotation) -> {
-                TaskMethod added = new TaskMethod(annotation.value(), bean, target, method);
-                TaskMethod other = methods.putIfAbsent(annotation.value(), added);
-                if (other != null) {
+                TaskMethod handler = new TaskMethod(annotation.value(), bean, target, method);
+                TaskMethod existingHandler = methods.putIfAbsent(annotation.value(), handler);
+                if (existingHandler != null) {
                   throw new ConfigurationException(
                       "task "
                           + annotation.value()
                           + " has two handlers, "
-                          + other
+                          + existingHandler
                           + " and "
-                          + added
+                          + handler
                           + ": remove one");
                 }
               });

@@ -6,8 +6,9 @@ import org.springframework.boot.availability.ReadinessState;
 import org.springframework.boot.health.application.ReadinessStateHealthIndicator;
 
 /**
- * The readiness of a client. If it has a worker, that must have reached a node once, so that a
- * rollout with a wrong address or certificate does not replace the workers that work.
+ * The readiness indicator for client mode. An application with a worker is ready only after that
+ * worker has first connected to a node, so that a rollout with a wrong address or certificate does
+ * not replace healthy workers.
  */
 final class WorkerReadiness extends ReadinessStateHealthIndicator {
   private final WorkerLifecycle worker;

@@ -29,7 +29,10 @@ public final class Workflows {
   private final List<String> packages;
   private final LintPolicy lint;
 
-  /** Looks into {@code packages}, or into those of the application if there are none. */
+  /**
+   * Creates an instance that scans {@code packages}, or the application's own packages if that list
+   * is empty.
+   */
   Workflows(
       ConfigurableListableBeanFactory beans,
       Environment environment,
@@ -54,12 +57,12 @@ public final class Workflows {
                 .<WorkflowType<?, ?>>getBeanProvider(ResolvableType.forClass(WorkflowType.class))
                 .orderedStream()
                 .toList());
-    Set<String> declared = new HashSet<>();
-    types.forEach(type -> declared.add(type.name() + " " + type.version()));
+    Set<String> namesFromBeans = new HashSet<>();
+    types.forEach(type -> namesFromBeans.add(type.name() + " " + type.version()));
     ConstructorArguments arguments = new ConstructorArguments(beans);
     for (String name : classes()) {
       Class<?> workflow = ClassUtils.resolveClassName(name, beans.getBeanClassLoader());
-      if (!declared.contains(nameOf(workflow))) {
+      if (!namesFromBeans.contains(nameOf(workflow))) {
         types.add(Registration.of(workflow, true, lint, arguments.of(workflow)));
       }
     }
@@ -70,14 +73,14 @@ public final class Workflows {
     ClassPathScanningCandidateComponentProvider scanner =
         new ClassPathScanningCandidateComponentProvider(false, environment);
     scanner.addIncludeFilter(new AnnotationTypeFilter(DistributedWorkflow.class, false));
-    List<String> where = packages;
-    if (where.isEmpty() && AutoConfigurationPackages.has(beans)) {
-      where = AutoConfigurationPackages.get(beans);
+    List<String> packagesToScan = packages;
+    if (packagesToScan.isEmpty() && AutoConfigurationPackages.has(beans)) {
+      packagesToScan = AutoConfigurationPackages.get(beans);
     }
     Set<String> names = new TreeSet<>();
-    for (String each : where) {
-      for (BeanDefinition found : scanner.findCandidateComponents(each)) {
-        names.add(String.valueOf(found.getBeanClassName()));
+    for (String each : packagesToScan) {
+      for (BeanDefinition candidate : scanner.findCandidateComponents(each)) {
+        names.add(String.valueOf(candidate.getBeanClassName()));
       }
     }
     return names;

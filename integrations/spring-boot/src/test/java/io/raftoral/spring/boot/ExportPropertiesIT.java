@@ -45,20 +45,20 @@ class ExportPropertiesIT {
       PGSimpleDataSource database = new PGSimpleDataSource();
       database.setUrl(postgres.url());
       database.setUser(postgres.user());
-      List<FinishedRun> seen = new CopyOnWriteArrayList<>();
+      List<FinishedRun> exportedRuns = new CopyOnWriteArrayList<>();
       application()
           .withPropertyValues(
               "raftoral.export.jdbc.create-table=true",
               "raftoral.export.json-lines.directory=" + directory)
           .withBean(DataSource.class, () -> database)
-          .withBean("audit", HistoryExporter.class, () -> seen::addAll)
+          .withBean("audit", HistoryExporter.class, () -> exportedRuns::addAll)
           .run(
               context -> {
                 RaftoralClient client = context.getBean(RaftoralClient.class);
                 client.start(ECHO, "e", "hello").result();
-                // Waits for all exporters.
+                // Deleting a run waits until every exporter has exported it.
                 assertThat(client.delete("e")).isTrue();
-                assertThat(seen).extracting(FinishedRun::workflowId).containsOnly("e");
+                assertThat(exportedRuns).extracting(FinishedRun::workflowId).containsOnly("e");
                 assertThat(ObjectStore.directory(directory).list("runs/", "", 9)).hasSize(1);
                 assertThat(
                         new JdbcTemplate(database)

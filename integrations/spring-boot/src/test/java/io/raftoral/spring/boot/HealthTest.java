@@ -87,20 +87,20 @@ class HealthTest {
 
   @Test
   void nodeThatMayNotBootstrapRejectsRequestsAtItsOverriddenAddress() throws IOException {
-    String moved;
+    String overriddenAddress;
     try (ServerSocket socket = new ServerSocket(0)) {
-      moved = "127.0.0.1:" + socket.getLocalPort();
+      overriddenAddress = "127.0.0.1:" + socket.getLocalPort();
     }
     application(
             "raftoral.peers.n1=127.0.0.1:1",
-            "raftoral.addresses=n1=" + moved,
+            "raftoral.addresses=n1=" + overriddenAddress,
             "raftoral.bootstrap=never",
             "raftoral.bootstrap-wait=0s",
             "raftoral.client.timeout=500ms")
         .run(
             context -> {
               RaftoralNode node = context.getBean(RaftoralNode.class);
-              assertThat(node.address()).isEqualTo(moved);
+              assertThat(node.address()).isEqualTo(overriddenAddress);
               assertThatThrownBy(() -> node.client().queues().list())
                   .isInstanceOf(RefusedException.class);
               assertThat(node.health().term()).isZero();
@@ -195,13 +195,14 @@ class HealthTest {
   @Test
   void aNodeThatReachesNoPeersIsLiveButNotReady() throws IOException {
     int port;
-    int nobody;
-    try (ServerSocket own = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-        ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      port = own.getLocalPort();
-      nobody = other.getLocalPort();
+    int unreachablePort;
+    try (ServerSocket nodeSocket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        ServerSocket peerSocket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      port = nodeSocket.getLocalPort();
+      unreachablePort = peerSocket.getLocalPort();
     }
-    application("raftoral.peers.n1=127.0.0.1:" + port, "raftoral.peers.n2=127.0.0.1:" + nobody)
+    application(
+            "raftoral.peers.n1=127.0.0.1:" + port, "raftoral.peers.n2=127.0.0.1:" + unreachablePort)
         .run(
             context -> {
               applicationIsUp(context);

@@ -21,14 +21,14 @@ import org.slf4j.MDC;
 class LogsTest {
   private static final Logger BANK = (Logger) LoggerFactory.getLogger("bank");
 
-  private static String say(String line) {
+  private static String log(String line) {
     BANK.info(line);
     return line;
   }
 
-  private static String careless(String line) {
+  private static String logAndLeakMdcEntry(String line) {
     MDC.put("customer", "c-1");
-    return say(line);
+    return log(line);
   }
 
   private static final WorkflowType<String, String> ORDER =
@@ -38,14 +38,14 @@ class LogsTest {
               String.class,
               String.class,
               (run, input) -> {
-                say("workflow");
-                run.sideEffect("charge", String.class, call -> careless("effect")).call();
+                log("workflow");
+                run.sideEffect("charge", String.class, call -> logAndLeakMdcEntry("effect")).call();
                 run.all(
                     List.<Callable<String>>of(
-                        () -> run.sideEffect("ship", String.class, call -> say("beside")).call()));
-                return say("after");
+                        () -> run.sideEffect("ship", String.class, call -> log("beside")).call()));
+                return log("after");
               })
-          .withQuery("state", String.class, (run, none) -> careless("query"));
+          .withQuery("state", String.class, (run, none) -> logAndLeakMdcEntry("query"));
 
   @Test
   void everyLogLineHasItsWorkflowInTheMdcAndNoStaleEntries(@TempDir Path directory) {

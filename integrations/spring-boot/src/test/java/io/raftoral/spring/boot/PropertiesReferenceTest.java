@@ -17,19 +17,19 @@ import tools.jackson.databind.json.JsonMapper;
  */
 class PropertiesReferenceTest {
   private static final Path MANUAL = Path.of(System.getProperty("raftoral.root"), "docs/spring.md");
-  private static final String HEAD = "| property | default | |\n|---|---|---|\n";
+  private static final String TABLE_HEADER = "| property | default | |\n|---|---|---|\n";
 
   @Test
   void theManualHasEveryProperty() throws IOException {
     String manual = Files.readString(MANUAL);
-    int table = manual.indexOf(HEAD) + HEAD.length();
-    int after = manual.indexOf("\n\n", table);
-    String rest = after < 0 ? "" : manual.substring(after + 1);
-    String right = manual.substring(0, table) + table() + rest;
+    int table = manual.indexOf(TABLE_HEADER) + TABLE_HEADER.length();
+    int tableEnd = manual.indexOf("\n\n", table);
+    String rest = tableEnd < 0 ? "" : manual.substring(tableEnd + 1);
+    String expectedManual = manual.substring(0, table) + table() + rest;
     if (System.getProperty("raftoral.reference", "").equals("write")) {
-      Files.writeString(MANUAL, right);
+      Files.writeString(MANUAL, expectedManual);
     }
-    assertThat(Files.readString(MANUAL)).isEqualTo(right);
+    assertThat(Files.readString(MANUAL)).isEqualTo(expectedManual);
   }
 
   private static String table() throws IOException {
@@ -40,7 +40,7 @@ class PropertiesReferenceTest {
                 "/META-INF/spring-configuration-metadata.json"))) {
       for (JsonNode each : new JsonMapper().readTree(metadata).get("properties")) {
         JsonNode value = each.get("defaultValue");
-        String shown = value == null || value.isArray() ? "" : "`" + value.asString() + "`";
+        String defaultValue = value == null || value.isArray() ? "" : "`" + value.asString() + "`";
         String text =
             Objects.requireNonNull(each.get("description"), () -> "no description: " + each)
                 .asString();
@@ -48,7 +48,7 @@ class PropertiesReferenceTest {
             .append("| `")
             .append(each.get("name").asString())
             .append("` | ")
-            .append(shown)
+            .append(defaultValue)
             .append(" | ")
             .append(text)
             .append(" |\n");

@@ -58,7 +58,7 @@ class RaftoralAutoConfigurationTest {
     return nodeOne().withPropertyValues("raftoral.peers.n1=127.0.0.1:0");
   }
 
-  private ApplicationContextRunner named(String peers) {
+  private ApplicationContextRunner withPeersString(String peers) {
     return nodeOne().withPropertyValues("raftoral.peers=" + peers);
   }
 
@@ -108,8 +108,8 @@ class RaftoralAutoConfigurationTest {
 
   @Test
   void theConsoleListensOnTheConfiguredAddress() throws IOException {
-    try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      String address = "127.0.0.1:" + taken.getLocalPort();
+    try (ServerSocket occupiedSocket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      String address = "127.0.0.1:" + occupiedSocket.getLocalPort();
       application()
           .withPropertyValues("raftoral.console=" + address)
           .run(
@@ -189,16 +189,17 @@ class RaftoralAutoConfigurationTest {
    * Returns an application whose packaged properties list one peer, and whose environment adds
    * {@code names}.
    */
-  private ApplicationContextRunner deployed(String... names) {
+  private ApplicationContextRunner withEnvironmentPeers(String... names) {
     Map<String, Object> variables = new TreeMap<>();
     List<Integer> ports = FreePorts.find(names.length + 1);
     for (int i = 0; i < names.length; i++) {
       variables.put("RAFTORAL_PEERS_" + names[i], "127.0.0.1:" + ports.get(i));
     }
-    return inShell(variables).withPropertyValues("raftoral.peers.n1=127.0.0.1:" + ports.getLast());
+    return withEnvironment(variables)
+        .withPropertyValues("raftoral.peers.n1=127.0.0.1:" + ports.getLast());
   }
 
-  private ApplicationContextRunner inShell(Map<String, Object> variables) {
+  private ApplicationContextRunner withEnvironment(Map<String, Object> variables) {
     return application()
         .withInitializer(
             context ->
@@ -210,7 +211,7 @@ class RaftoralAutoConfigurationTest {
 
   @Test
   void peersMergedFromSeveralPropertySourcesCannotBootstrapACluster() {
-    deployed("SHOP0", "SHOP1", "SHOP2")
+    withEnvironmentPeers("SHOP0", "SHOP1", "SHOP2")
         .run(
             context ->
                 assertThat(advice(context.getStartupFailure()))
@@ -224,15 +225,15 @@ class RaftoralAutoConfigurationTest {
 
   @Test
   void aPropertySourceThatListsAllPeersMayOverrideAddresses() {
-    deployed("N1").run(context -> assertThat(context).hasNotFailed());
-    deployed("N1", "N2")
+    withEnvironmentPeers("N1").run(context -> assertThat(context).hasNotFailed());
+    withEnvironmentPeers("N1", "N2")
         .run(context -> assertThat(advice(context.getStartupFailure())).doesNotContain("places"));
   }
 
   /** The CLI reads this variable, so a shell may pass it to the application too. */
   @Test
   void aPeersStringThatSpringIgnoresPreventsBootstrap() {
-    inShell(Map.of("RAFTORAL_PEERS", "n1=127.0.0.1:7101,n2=127.0.0.1:7102"))
+    withEnvironment(Map.of("RAFTORAL_PEERS", "n1=127.0.0.1:7101,n2=127.0.0.1:7102"))
         .withPropertyValues("raftoral.peers.n1=127.0.0.1:7101")
         .run(
             context ->
@@ -242,13 +243,13 @@ class RaftoralAutoConfigurationTest {
 
   @Test
   void peersCanBeOneStringInTheCliFormat() {
-    named("n1=127.0.0.1:0").run(context -> assertThat(context).hasNotFailed());
-    named("n1=127.0.0.1:7101,127.0.0.1:7102")
+    withPeersString("n1=127.0.0.1:0").run(context -> assertThat(context).hasNotFailed());
+    withPeersString("n1=127.0.0.1:7101,127.0.0.1:7102")
         .run(
             context ->
                 assertThat(advice(context.getStartupFailure()))
                     .contains("\"127.0.0.1:7102\" is not name=host:port", "raftoral.peers"));
-    named("n1=127.0.0.1:7101 n1=127.0.0.1:7102")
+    withPeersString("n1=127.0.0.1:7101 n1=127.0.0.1:7102")
         .run(context -> assertThat(advice(context.getStartupFailure())).contains("names n1 twice"));
   }
 
@@ -273,7 +274,7 @@ class RaftoralAutoConfigurationTest {
 
   @Test
   void misspelledAndMisleadingPropertiesAreReported() {
-    inShell(
+    withEnvironment(
             Map.of(
                 "RAFTORAL_ELECTION_TIMEOUT",
                 "3s",
@@ -295,7 +296,7 @@ class RaftoralAutoConfigurationTest {
         .run(
             context ->
                 assertThat(SettingChecks.of(context.getEnvironment()))
-                    // Properties of the build.
+                    // Ignore warnings about the system properties that the build sets.
                     .filteredOn(
                         each ->
                             System.getProperties().stringPropertyNames().stream()
@@ -338,9 +339,9 @@ class RaftoralAutoConfigurationTest {
   /** A cluster that was already bootstrapped with merged peers must still start. */
   @Test
   void theBootstrapPeerCheckIsSkippedForAnExistingDataDirectory() {
-    deployed().run(context -> assertThat(context).hasNotFailed());
+    withEnvironmentPeers().run(context -> assertThat(context).hasNotFailed());
     // The peers must still match those stored in the directory.
-    deployed("N2")
+    withEnvironmentPeers("N2")
         .run(
             context ->
                 assertThat(advice(context.getStartupFailure()))
@@ -359,7 +360,7 @@ class RaftoralAutoConfigurationTest {
   }
 
   @Configuration(proxyBeanMethods = false)
-  static class Friends {
+  static class GreetingBeans {
     @Bean
     String loud() {
       return "HELLO";
@@ -386,7 +387,7 @@ class RaftoralAutoConfigurationTest {
   @Test
   void constructorInjectionFollowsSpringsRulesAndWorkflowTypeBeansAreRegistered() {
     application()
-        .withUserConfiguration(Friends.class)
+        .withUserConfiguration(GreetingBeans.class)
         .withPropertyValues(
             "raftoral.workflows.packages=" + Greeting.class.getPackageName(), "whom=world")
         .run(
@@ -399,48 +400,48 @@ class RaftoralAutoConfigurationTest {
   }
 
   /** Records whether the node is usable during bean initialization and destruction. */
-  static final class Witness implements SmartInitializingSingleton, DisposableBean {
-    private static final List<String> SEEN = new ArrayList<>();
+  static final class LifecycleProbe implements SmartInitializingSingleton, DisposableBean {
+    private static final List<String> OBSERVATIONS = new ArrayList<>();
     private final RaftoralClient client;
 
-    Witness(RaftoralClient client) {
+    LifecycleProbe(RaftoralClient client) {
       this.client = client;
     }
 
-    private void look(String when) {
+    private void recordState(String when) {
       try {
-        SEEN.add(when + " " + client.clusterStatus().nodes().size());
+        OBSERVATIONS.add(when + " " + client.clusterStatus().nodes().size());
       } catch (NodeStoppedException e) {
-        SEEN.add(when + " no node");
+        OBSERVATIONS.add(when + " no node");
       }
     }
 
     @Override
     public void afterSingletonsInstantiated() {
-      look("made");
+      recordState("made");
     }
 
     @Override
     public void destroy() {
-      look("destroyed");
+      recordState("destroyed");
     }
   }
 
   @Test
   void theNodeStartsAfterAllBeansAndStopsBeforeTheyAreDestroyed() {
-    Witness.SEEN.clear();
+    LifecycleProbe.OBSERVATIONS.clear();
     application()
-        .withBean(Witness.class)
+        .withBean(LifecycleProbe.class)
         .run(
             context -> {
-              context.getBean(Witness.class).look("running");
-              // Tests that share a context stop it in between.
+              context.getBean(LifecycleProbe.class).recordState("running");
+              // Spring stops and restarts a cached test context in the same way.
               context.stop();
-              context.getBean(Witness.class).look("stopped");
+              context.getBean(LifecycleProbe.class).recordState("stopped");
               context.start();
-              context.getBean(Witness.class).look("again");
+              context.getBean(LifecycleProbe.class).recordState("again");
             });
-    assertThat(Witness.SEEN)
+    assertThat(LifecycleProbe.OBSERVATIONS)
         .containsExactly(
             "made no node", "running 1", "stopped no node", "again 1", "destroyed no node");
   }
@@ -587,7 +588,7 @@ class RaftoralAutoConfigurationTest {
         Files.writeString(directory.resolve("keys"), "encrypt file AAAAAAAAAAAAAAAAAAAAAA==\n");
     ApplicationContextRunner greeting =
         application()
-            .withUserConfiguration(Friends.class)
+            .withUserConfiguration(GreetingBeans.class)
             .withPropertyValues(
                 "raftoral.workflows.packages=" + Greeting.class.getPackageName(),
                 "whom=world",
@@ -605,13 +606,13 @@ class RaftoralAutoConfigurationTest {
     RaftoralClient client = context.getBean(RaftoralClient.class);
     assertThat(client.start(Greeting::run, "g").result()).isEqualTo("hello, world");
     String node = "raftoral.peers.n1=" + context.getBean(RaftoralNode.class).address();
-    ApplicationContextRunner outside =
+    ApplicationContextRunner remoteClient =
         application().withPropertyValues("raftoral.mode=client", node);
-    outside.run(
+    remoteClient.run(
         other ->
             assertThat(other.getBean(RaftoralClient.class).describe("g").result())
                 .startsWith("\"encrypted (key " + key + ", "));
-    outside
+    remoteClient
         .withPropertyValues("raftoral.encryption-keys=" + directory.resolve("keys"))
         .run(
             other ->

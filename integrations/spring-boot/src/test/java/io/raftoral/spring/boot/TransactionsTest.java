@@ -24,7 +24,10 @@ import org.springframework.test.context.DynamicPropertySource;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Steps and starts take part in Spring's transactions, beside JPA and {@code JdbcClient}. */
+/**
+ * Tests that transactional steps ({@code Transactions.once}) and workflow starts share a Spring
+ * transaction with JPA and {@code JdbcClient}.
+ */
 @SpringBootTest(
     classes = BooksService.class,
     properties = {
@@ -57,7 +60,7 @@ class TransactionsTest {
         .update();
   }
 
-  private int number(String query) {
+  private int queryInt(String query) {
     return jdbc.sql(query).query(Integer.class).single();
   }
 
@@ -65,15 +68,15 @@ class TransactionsTest {
   void aTransactionalServiceStartsAWorkflowWhoseStepCommitsWithJpaAndJdbc() {
     assertThatThrownBy(() -> shop.order("no", -1)).isInstanceOf(IllegalArgumentException.class);
     shop.order("yes", 500);
-    await().until(() -> number("SELECT count(*) FROM raftoral_starts") == 0);
+    await().until(() -> queryInt("SELECT count(*) FROM raftoral_starts") == 0);
     assertThat(client.handle("yes", String.class).result()).isEqualTo("paid 500");
     assertThat(client.stream(RunFilter.ALL).map(run -> run.workflowId()))
         .contains("yes")
         .doesNotContain("no");
     assertThat(payments.findById("yes").orElseThrow().cents()).isEqualTo(500);
-    assertThat(number("SELECT paid FROM orders WHERE id = 'yes'")).isEqualTo(1);
+    assertThat(queryInt("SELECT paid FROM orders WHERE id = 'yes'")).isEqualTo(1);
     assertThat(
-            number(
+            queryInt(
                 "SELECT count(*) FROM raftoral_steps WHERE operation_key LIKE '%/yes/%' AND outcome = '500'"))
         .isEqualTo(1);
   }
@@ -81,12 +84,13 @@ class TransactionsTest {
   @Test
   void aCaughtServiceExceptionRollsBackTheStepAndRecordsNothing() {
     shop.order("unlucky", 13);
-    await().until(() -> number("SELECT count(*) FROM raftoral_starts") == 0);
+    await().until(() -> queryInt("SELECT count(*) FROM raftoral_starts") == 0);
     assertThatThrownBy(() -> client.handle("unlucky", String.class).result())
         .isInstanceOf(WorkflowFailedException.class)
         .hasMessageContaining("marked rollback-only");
     assertThat(payments.existsById("unlucky")).isFalse();
-    assertThat(number("SELECT count(*) FROM raftoral_steps WHERE operation_key LIKE '%/unlucky/%'"))
+    assertThat(
+            queryInt("SELECT count(*) FROM raftoral_steps WHERE operation_key LIKE '%/unlucky/%'"))
         .isZero();
   }
 

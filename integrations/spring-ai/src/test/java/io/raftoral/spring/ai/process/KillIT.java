@@ -55,7 +55,7 @@ class KillIT {
       RaftoralClient.connect(List.copyOf(addresses.values()), MAX_WAIT);
 
   /** The current run's external calls, in order. */
-  private final List<String> log = Collections.synchronizedList(new ArrayList<>());
+  private final List<String> externalCalls = Collections.synchronizedList(new ArrayList<>());
 
   private int runs;
   private volatile String run = "";
@@ -104,13 +104,13 @@ class KillIT {
    * Records an external call before its response is sent, and kills the owner at the chosen call.
    */
   private void recordCall(String what) {
-    boolean kills;
-    synchronized (log) {
-      boolean isNew = log.isEmpty() || !log.getLast().equals(what);
-      kills = isNew && withoutRepetitions(log).size() == killedAt;
-      log.add(what);
+    boolean shouldKill;
+    synchronized (externalCalls) {
+      boolean isNew = externalCalls.isEmpty() || !externalCalls.getLast().equals(what);
+      shouldKill = isNew && withoutRepetitions(externalCalls).size() == killedAt;
+      externalCalls.add(what);
     }
-    if (kills) {
+    if (shouldKill) {
       String owner = Objects.requireNonNull(client.describe(run).owner());
       Process process = Objects.requireNonNull(processes.get(owner));
       process.destroyForcibly();
@@ -155,7 +155,7 @@ class KillIT {
     }
   }
 
-  private void awaitAll() {
+  private void awaitAllNodes() {
     Awaitility.await("all nodes")
         .atMost(MAX_WAIT)
         .ignoreExceptions()
@@ -165,10 +165,10 @@ class KillIT {
                     == addresses.size());
   }
 
-  private String answer(int killAt) {
+  private String runAgent(int killAt) {
     run = "case-" + ++runs;
     killedAt = killAt;
-    log.clear();
+    externalCalls.clear();
     var handle = client.start(Clerk::run, run, "ada");
     handle.signal(Clerk::approve, "o-ada");
     return handle.result(MAX_WAIT);
@@ -185,27 +185,30 @@ class KillIT {
   @Test
   void onlyInFlightCallsAreRepeatedWhenTheOwnerIsKilled() {
     addresses.keySet().forEach(this::start);
-    awaitAll();
-    String answer = answer(-1);
-    List<String> undisturbed = withoutRepetitions(List.copyOf(log));
-    assertThat(undisturbed.stream().filter(each -> each.startsWith("model "))).hasSize(MODEL_CALLS);
-    assertThat(undisturbed).hasSize(MODEL_CALLS + TOOL_CALLS);
-    int exact = 0;
-    for (int i = 0; i < undisturbed.size(); i++) {
-      awaitAll();
-      String killed = undisturbed.get(i);
-      assertThat(answer(i)).as("killed at %s", killed).isEqualTo(answer);
-      List<String> all = List.copyOf(log);
+    awaitAllNodes();
+    String answer = runAgent(-1);
+    List<String> callsWithoutFailures = withoutRepetitions(List.copyOf(externalCalls));
+    assertThat(callsWithoutFailures.stream().filter(each -> each.startsWith("model ")))
+        .hasSize(MODEL_CALLS);
+    assertThat(callsWithoutFailures).hasSize(MODEL_CALLS + TOOL_CALLS);
+    int singleRepeatCount = 0;
+    for (int i = 0; i < callsWithoutFailures.size(); i++) {
+      awaitAllNodes();
+      String interruptedCall = callsWithoutFailures.get(i);
+      assertThat(runAgent(i)).as("killed at %s", interruptedCall).isEqualTo(answer);
+      List<String> all = List.copyOf(externalCalls);
       assertThat(withoutRepetitions(all))
-          .as("killed at %s, what was asked: %s", killed, all)
-          .isEqualTo(undisturbed);
-      assertThat(all).as("killed at %s", killed).hasSizeGreaterThan(undisturbed.size());
-      exact += all.size() == undisturbed.size() + 1 ? 1 : 0;
+          .as("killed at %s, external calls: %s", interruptedCall, all)
+          .isEqualTo(callsWithoutFailures);
+      assertThat(all)
+          .as("killed at %s", interruptedCall)
+          .hasSizeGreaterThan(callsWithoutFailures.size());
+      singleRepeatCount += all.size() == callsWithoutFailures.size() + 1 ? 1 : 0;
     }
     // A long machine pause also causes a failover, which repeats the in-flight call once more.
-    assertThat(exact)
-        .as("kills after which one call alone was repeated")
-        .isGreaterThan(undisturbed.size() / 2);
+    assertThat(singleRepeatCount)
+        .as("kills after which exactly one call was repeated")
+        .isGreaterThan(callsWithoutFailures.size() / 2);
     assertThat(office.done())
         .containsExactlyInAnyOrder("orders of ada", "refund of o-ada", "letter to ada");
   }

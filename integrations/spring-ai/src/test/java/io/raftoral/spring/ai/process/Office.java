@@ -15,7 +15,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 
-/** The nodes' client for the shop's external services. */
+/**
+ * The HTTP client through which {@link Clerk} calls the fake external services of {@link KillIT}.
+ */
 record Office(String url) {
   String call(String what) {
     try (HttpClient http = HttpClient.newHttpClient()) {

@@ -70,42 +70,43 @@ final class OllamaServer implements AutoCloseable {
         send(exchange, 400, "application/json", error.toString());
         return;
       }
-      long results =
+      long toolResultCount =
           request
               .get("messages")
               .valueStream()
               .filter(each -> each.path("role").asString().equals("tool"))
               .count();
       boolean streams = request.path("stream").asBoolean(false);
-      Consumer<ObjectNode> says =
-          switch ((int) results) {
-            case 0 -> message -> calls(message, "orders", "{\"customer\":\"ada\"}");
-            case 1 -> message -> calls(message, "refund", "{\"cents\":1999,\"order\":\"ada-1\"}");
+      Consumer<ObjectNode> contentWriter =
+          switch ((int) toolResultCount) {
+            case 0 -> message -> addToolCall(message, "orders", "{\"customer\":\"ada\"}");
+            case 1 ->
+                message -> addToolCall(message, "refund", "{\"cents\":1999,\"order\":\"ada-1\"}");
             default -> message -> message.put("content", "You have your money back.");
           };
-      String end = results < 2 ? "tool_calls" : "stop";
+      String finishReason = toolResultCount < 2 ? "tool_calls" : "stop";
       if (streams) {
         StringBuilder events = new StringBuilder();
         events.append(event(request, message -> message.put("reasoning", "Let me see."), null));
-        events.append(event(request, says, null));
-        events.append(event(request, message -> {}, end));
+        events.append(event(request, contentWriter, null));
+        events.append(event(request, message -> {}, finishReason));
         if (request.path("stream_options").path("include_usage").asBoolean(false)) {
           ObjectNode usage = frame(request, "chat.completion.chunk");
           usage.putArray("choices");
-          events.append("data: ").append(counted(usage)).append("\n\n");
+          events.append("data: ").append(withUsage(usage)).append("\n\n");
         }
         send(exchange, 200, "text/event-stream", events + "data: [DONE]\n\n");
       } else {
         ObjectNode answer = frame(request, "chat.completion");
         ObjectNode choice = answer.putArray("choices").addObject().put("index", 0);
-        says.accept(
+        contentWriter.accept(
             choice
                 .putObject("message")
                 .put("role", "assistant")
                 .put("content", "")
                 .put("reasoning", "Let me see."));
-        choice.put("finish_reason", end);
-        send(exchange, 200, "application/json", counted(answer).toString());
+        choice.put("finish_reason", finishReason);
+        send(exchange, 200, "application/json", withUsage(answer).toString());
       }
     }
   }
@@ -127,7 +128,7 @@ final class OllamaServer implements AutoCloseable {
         .put("system_fingerprint", "fp_ollama");
   }
 
-  private static ObjectNode counted(ObjectNode answer) {
+  private static ObjectNode withUsage(ObjectNode answer) {
     answer
         .putObject("usage")
         .put("prompt_tokens", 200)
@@ -136,15 +137,16 @@ final class OllamaServer implements AutoCloseable {
     return answer;
   }
 
-  private static String event(JsonNode request, Consumer<ObjectNode> says, @Nullable String end) {
+  private static String event(
+      JsonNode request, Consumer<ObjectNode> contentWriter, @Nullable String finishReason) {
     ObjectNode chunk = frame(request, "chat.completion.chunk");
     ObjectNode choice = chunk.putArray("choices").addObject().put("index", 0);
-    says.accept(choice.putObject("delta").put("role", "assistant").put("content", ""));
-    choice.put("finish_reason", end);
+    contentWriter.accept(choice.putObject("delta").put("role", "assistant").put("content", ""));
+    choice.put("finish_reason", finishReason);
     return "data: " + chunk + "\n\n";
   }
 
-  private static void calls(ObjectNode message, String tool, String arguments) {
+  private static void addToolCall(ObjectNode message, String tool, String arguments) {
     ObjectNode call =
         message
             .putArray("tool_calls")

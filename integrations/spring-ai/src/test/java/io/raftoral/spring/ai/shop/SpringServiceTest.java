@@ -47,7 +47,7 @@ import reactor.core.scheduler.Schedulers;
 @SpringBootTest
 @AutoConfigureRaftoral
 class SpringServiceTest {
-  private static final String SLOWLY = "You have two orders, and one of them is a teapot.";
+  private static final String SLOW_ANSWER = "You have two orders, and one of them is a teapot.";
   private static final List<ScriptedReply> SCRIPT =
       List.of(
           tool("orders", "{\"customer\": \"ada\"}"),
@@ -58,7 +58,7 @@ class SpringServiceTest {
           0,
           request ->
               request.lastMessage().equals("say it slowly")
-                  ? text(SLOWLY).withDelay(Duration.ofSeconds(3))
+                  ? text(SLOW_ANSWER).withDelay(Duration.ofSeconds(3))
                   : SCRIPT.get(request.turn()));
 
   @DynamicPropertySource
@@ -89,7 +89,7 @@ class SpringServiceTest {
 
   @Autowired private RaftoralClient client;
   @Autowired private Shop shop;
-  @Autowired private ChatClient.Builder others;
+  @Autowired private ChatClient.Builder applicationChatBuilder;
   @Autowired private MeterRegistry meters;
 
   @AfterAll
@@ -123,13 +123,13 @@ class SpringServiceTest {
   @Test
   void aSubscriberReceivesTheResponseWhileItStreams() {
     var run = client.start(SupportAgent::run, "l-1", "say it slowly");
-    Flux<AnswerPart> heard =
+    Flux<AnswerPart> answerStream =
         Flux.fromStream(() -> AnswerStream.of(client, "l-1"))
             .subscribeOn(Schedulers.boundedElastic());
-    List<AnswerPart> parts = Objects.requireNonNull(heard.collectList().block());
+    List<AnswerPart> parts = Objects.requireNonNull(answerStream.collectList().block());
     assertThat(parts).hasSizeGreaterThan(2).endsWith(new AnswerPart(AnswerPart.Kind.END, ""));
     assertThat(parts.stream().map(AnswerPart::text).collect(Collectors.joining()))
-        .isEqualTo(SLOWLY)
+        .isEqualTo(SLOW_ANSWER)
         .isEqualTo(run.result());
   }
 
@@ -161,7 +161,10 @@ class SpringServiceTest {
   void chatsOutsideWorkflowsAreUnaffected() {
     AssistantMessage before = new AssistantMessage("hello");
     ChatClient.ChatClientRequestSpec question =
-        others.build().prompt("hi").messages(before, before, new UserMessage("and?"));
+        applicationChatBuilder
+            .build()
+            .prompt("hi")
+            .messages(before, before, new UserMessage("and?"));
     PROVIDER.reset();
     assertThat(question.call().content()).contains("money");
     assertThat(PROVIDER.requests()).as("a fault, and the library's own retry").hasSize(2);

@@ -73,7 +73,7 @@ class OtherBeansModelCallsTest {
   @Autowired private Translator translator;
 
   @BeforeEach
-  void forget() {
+  void resetRecordedCalls() {
     PROVIDER.reset();
     COUNTED_ANSWERS.clear();
   }

@@ -16,7 +16,10 @@ import org.springframework.ai.openai.OpenAiChatModel;
 import org.springframework.ai.tool.annotation.Tool;
 import org.springframework.stereotype.Component;
 
-/** A tool that calls a model and does not depend on Raftoral. */
+/**
+ * A tool that calls a model and does not depend on Raftoral. Its {@code way} argument selects how
+ * it makes the call, for {@link OtherBeansModelCallsTest}.
+ */
 @Component
 public class Translator {
   static final String QUESTION = "translate";

@@ -5,7 +5,10 @@ import io.raftoral.workflow.annotation.SideEffect;
 import org.springframework.ai.chat.client.ChatClient;
 import org.springframework.ai.rag.advisor.RetrievalAugmentationAdvisor;
 
-/** A workflow that delegates translation to another bean. */
+/**
+ * A workflow that delegates translation to another bean. Its input selects where the model is
+ * called, and {@code "aloud"} streams the response.
+ */
 @DistributedWorkflow
 public class Writer {
   private final ChatClient chat;

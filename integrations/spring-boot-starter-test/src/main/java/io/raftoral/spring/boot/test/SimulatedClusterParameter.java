@@ -13,7 +13,7 @@ import org.springframework.test.context.junit.jupiter.SpringExtension;
 
 /** Opens a simulated cluster for test methods that ask for one. */
 final class SimulatedClusterParameter implements ParameterResolver, AfterEachCallback {
-  private static final ExtensionContext.Namespace OWN =
+  private static final ExtensionContext.Namespace NAMESPACE =
       ExtensionContext.Namespace.create(SimulatedClusterParameter.class);
   private static final int NODES = 3;
 
@@ -39,7 +39,7 @@ final class SimulatedClusterParameter implements ParameterResolver, AfterEachCal
         .getBeanProvider(PayloadStore.class)
         .ifAvailable(builder::payloadStore);
     SimulatedCluster cluster = builder.build().open();
-    context.getStore(OWN).put(SimulatedCluster.class, cluster);
+    context.getStore(NAMESPACE).put(SimulatedCluster.class, cluster);
     return cluster;
   }
 
@@ -47,7 +47,7 @@ final class SimulatedClusterParameter implements ParameterResolver, AfterEachCal
   @Override
   public void afterEach(ExtensionContext context) {
     SimulatedCluster cluster =
-        context.getStore(OWN).remove(SimulatedCluster.class, SimulatedCluster.class);
+        context.getStore(NAMESPACE).remove(SimulatedCluster.class, SimulatedCluster.class);
     if (cluster != null) {
       cluster.close();
     }

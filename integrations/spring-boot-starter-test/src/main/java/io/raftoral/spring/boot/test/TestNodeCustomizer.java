@@ -72,7 +72,10 @@ record TestNodeCustomizer() implements ContextCustomizer {
     }
   }
 
-  /** Runs first, so that the application's customizers can override it. */
+  /**
+   * Makes the node the cluster's only member, and deletes its data directory at shutdown. It runs
+   * first, so that the application's customizers can override it.
+   */
   private record TestNode(String name, Path directory)
       implements NodeBuilderCustomizer, DisposableBean, Ordered {
     @Override

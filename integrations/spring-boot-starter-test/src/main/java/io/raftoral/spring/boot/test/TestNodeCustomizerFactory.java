@@ -7,11 +7,16 @@ import org.springframework.test.context.ContextCustomizer;
 import org.springframework.test.context.ContextCustomizerFactory;
 import org.springframework.test.context.TestContextAnnotationUtils;
 
-/** Finds {@link AutoConfigureRaftoral}. Named in {@code META-INF/spring.factories}. */
+/**
+ * Applies {@link TestNodeCustomizer} to test classes that have {@link AutoConfigureRaftoral}. This
+ * factory is registered in {@code META-INF/spring.factories}.
+ */
 final class TestNodeCustomizerFactory implements ContextCustomizerFactory {
   @Override
   public @Nullable ContextCustomizer createContextCustomizer(
       Class<?> testClass, List<ContextConfigurationAttributes> attributes) {
-    return TestContextAnnotationUtils.hasAnnotation(testClass, AutoConfigureRaftoral.class) ? new TestNodeCustomizer() : null;
+    return TestContextAnnotationUtils.hasAnnotation(testClass, AutoConfigureRaftoral.class)
+        ? new TestNodeCustomizer()
+        : null;
   }
 }

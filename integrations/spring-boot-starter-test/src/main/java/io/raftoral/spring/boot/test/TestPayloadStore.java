@@ -38,8 +38,8 @@ final class TestPayloadStore {
     }
   }
 
-  private static int bytes(Binder binder, String name, int unset) {
+  private static int bytes(Binder binder, String name, int defaultBytes) {
     var size = binder.bind(PREFIX + name, DataSize.class);
-    return size.isBound() ? Math.toIntExact(size.get().toBytes()) : unset;
+    return size.isBound() ? Math.toIntExact(size.get().toBytes()) : defaultBytes;
   }
 }

@@ -2,6 +2,9 @@ package io.raftoral.spring.boot.books;
 
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 
-/** A service with a database. */
+/**
+ * The Spring Boot application of {@code TransactionsTest}, which stores orders and payments in a
+ * database.
+ */
 @SpringBootApplication
 public class BooksService {}

@@ -15,7 +15,7 @@ public class Checkout {
     this.transactions = transactions;
   }
 
-  /** The workflow. */
+  /** Records the payment and returns a confirmation with its amount. */
   public String run(String id, int cents) {
     return "paid " + book(id, cents);
   }

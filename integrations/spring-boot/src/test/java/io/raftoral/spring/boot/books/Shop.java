@@ -28,7 +28,10 @@ public class Shop {
     }
   }
 
-  /** Writes rows through both JPA and JDBC. */
+  /**
+   * Writes rows through both JPA and JDBC. It then throws if the amount is 13 cents, so that tests
+   * can force a rollback.
+   */
   @Transactional
   public int pay(String id, int cents) {
     payments.save(new Payment(id, cents));

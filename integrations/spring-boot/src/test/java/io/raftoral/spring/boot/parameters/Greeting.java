@@ -12,6 +12,8 @@ import org.springframework.beans.factory.annotation.Value;
 public class Greeting {
   private final String word;
   private final String whom;
+
+  /** An optional dependency for which the test defines no bean. */
   private final ObjectProvider<Runnable> nobody;
 
   /** The constructor that Spring must choose. */

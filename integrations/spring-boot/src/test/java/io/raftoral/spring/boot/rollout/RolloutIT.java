@@ -36,14 +36,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Three Spring processes under load are updated like a StatefulSet: one at a time, each when the
- * last is ready.
+ * Tests rolling deployments of three {@link Shop} processes under load. As in a Kubernetes
+ * StatefulSet, each process is replaced only after the previous one is ready.
  */
 class RolloutIT {
   private static final Duration MAX_WAIT = Duration.ofMinutes(2);
 
   /** An order that takes longer than this has stalled. */
-  private static final Duration STALLED = Duration.ofSeconds(20);
+  private static final Duration ORDER_TIMEOUT = Duration.ofSeconds(20);
 
   private static final int WAITING_ORDERS = 18;
   private static final int CUSTOMERS = 4;
@@ -67,8 +67,8 @@ class RolloutIT {
       FreePorts.find(3).stream().map(port -> "127.0.0.1:" + port).toList();
   private final Map<Integer, Process> processes = new TreeMap<>();
   private final ScheduledExecutorService customers = Executors.newScheduledThreadPool(CUSTOMERS);
-  private final AtomicInteger started = new AtomicInteger();
-  private final AtomicInteger completed = new AtomicInteger();
+  private final AtomicInteger startedOrders = new AtomicInteger();
+  private final AtomicInteger completedOrders = new AtomicInteger();
   private final AtomicLong slowestMs = new AtomicLong();
   private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
   private String owners = "";
@@ -89,7 +89,7 @@ class RolloutIT {
     }
     processes.keySet().forEach(this::awaitReady);
     try (RaftoralClient client =
-        RaftoralClient.connect(ClientOptions.of(addresses).withTimeout(STALLED))) {
+        RaftoralClient.connect(ClientOptions.of(addresses).withTimeout(ORDER_TIMEOUT))) {
       List<WorkflowHandle<String>> waiting =
           IntStream.range(0, WAITING_ORDERS)
               .mapToObj(i -> client.start(CHECKOUT, "waiting-" + i, "waiting-" + i))
@@ -122,22 +122,28 @@ class RolloutIT {
     }
     List<String> ledger = Files.readAllLines(directory.resolve("ledger"));
     assertThat(failures).isEmpty();
-    assertThat(completed).hasValue(started.get());
+    assertThat(completedOrders).hasValue(startedOrders.get());
     assertThat(ledger)
         .noneMatch(line -> line.contains(" refund ") || line.startsWith("incompatible "));
     assertThat(ledger)
         .anyMatch(line -> line.startsWith("compatible screen order-"))
         .noneMatch(line -> line.contains("screen waiting-"));
     System.out.println(
-        "owners=" + mode + ": " + completed + " orders, the slowest took " + slowestMs + " ms");
+        "owners="
+            + mode
+            + ": "
+            + completedOrders
+            + " orders, the slowest took "
+            + slowestMs
+            + " ms");
   }
 
   private void deployIncompatibleCanary(RaftoralClient client) throws Exception {
     deploy(3, "incompatible");
     await().atMost(MAX_WAIT).until(() -> meter(3, "raftoral.replay.regressions") >= WAITING_ORDERS);
     awaitOrders(200);
-    assertThat(ask(3, READINESS)).isEqualTo("OUT_OF_SERVICE");
-    assertThat(ask(3, "livenessStateHealthIndicator")).isEqualTo("UP");
+    assertThat(readStatus(3, READINESS)).isEqualTo("OUT_OF_SERVICE");
+    assertThat(readStatus(3, "livenessStateHealthIndicator")).isEqualTo("UP");
     assertThat(meter(3, "raftoral.replay.gated")).isEqualTo(1);
     NodeStatus canary = statusOfAllNodes(client).getLast();
     assertThat(canary.share()).isZero();
@@ -157,7 +163,10 @@ class RolloutIT {
     assertThat(build.pendingMarkers()).hasSize(node == 1 ? 0 : 1);
   }
 
-  /** A node that takes a second to respond, as a cold JVM may, is listed as unreachable. */
+  /**
+   * Polls the cluster status until all nodes are reachable. A node that takes a second to respond,
+   * as a cold JVM may, is listed as unreachable.
+   */
   private static List<NodeStatus> statusOfAllNodes(RaftoralClient client) {
     return await()
         .atMost(MAX_WAIT)
@@ -171,18 +180,18 @@ class RolloutIT {
       for (String name : ALERTING_METERS) {
         assertThat(meter(node, name)).as("%s on n%s", name, node).isZero();
       }
-      assertThat(ask(node, "raftoralHealthIndicator")).isEqualTo("UP");
+      assertThat(readStatus(node, "raftoralHealthIndicator")).isEqualTo("UP");
     }
   }
 
   private void order(RaftoralClient client) {
-    String id = "order-" + started.incrementAndGet();
+    String id = "order-" + startedOrders.incrementAndGet();
     long beganNanos = System.nanoTime();
     try {
       WorkflowHandle<String> order = client.start(CHECKOUT, id, id);
       order.signal("delivered", id);
-      assertThat(order.result(STALLED)).isEqualTo(id);
-      completed.incrementAndGet();
+      assertThat(order.result(ORDER_TIMEOUT)).isEqualTo(id);
+      completedOrders.incrementAndGet();
       slowestMs.accumulateAndGet(
           TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNanos), Math::max);
     } catch (RuntimeException | AssertionError e) {
@@ -191,8 +200,8 @@ class RolloutIT {
   }
 
   private void awaitOrders(int count) {
-    int target = completed.get() + count;
-    await().atMost(MAX_WAIT).until(() -> completed.get() >= target || !failures.isEmpty());
+    int target = completedOrders.get() + count;
+    await().atMost(MAX_WAIT).until(() -> completedOrders.get() >= target || !failures.isEmpty());
     assertThat(failures).isEmpty();
   }
 
@@ -242,14 +251,14 @@ class RolloutIT {
   }
 
   private void awaitReady(int node) {
-    await().atMost(MAX_WAIT).until(() -> ask(node, READINESS).equals("UP"));
+    await().atMost(MAX_WAIT).until(() -> readStatus(node, READINESS).equals("UP"));
   }
 
   private double meter(int node, String name) throws IOException {
-    return Double.parseDouble(ask(node, name));
+    return Double.parseDouble(readStatus(node, name));
   }
 
-  private String ask(int node, String name) throws IOException {
+  private String readStatus(int node, String name) throws IOException {
     process(node).outputWriter(StandardCharsets.UTF_8).append(name).append('\n').flush();
     String response = process(node).inputReader(StandardCharsets.UTF_8).readLine();
     return Objects.requireNonNull(

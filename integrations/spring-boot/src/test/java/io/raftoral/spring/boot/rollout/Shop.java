@@ -22,8 +22,8 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.core.env.Environment;
 
 /**
- * The service. Each line of standard input names a health indicator or a meter, whose value it
- * prints.
+ * The Spring application that {@link RolloutIT} runs in each node process. Each line of standard
+ * input names a health indicator or a meter, whose value it prints.
  */
 @ImportAutoConfiguration({
   RaftoralAutoConfiguration.class,

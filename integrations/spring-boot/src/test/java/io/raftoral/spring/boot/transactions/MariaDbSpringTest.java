@@ -8,7 +8,10 @@ import io.raftoral.workflow.WorkflowHandle;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** MariaDB with a {@code JdbcTransactionManager} and auto-commit off. */
+/**
+ * Runs the shared Spring transaction tests on MariaDB, with a {@code JdbcTransactionManager} and
+ * auto-commit off.
+ */
 class MariaDbSpringTest extends SpringDatabaseContract {
   MariaDbSpringTest() {
     super(WITHOUT_JPA, AUTO_COMMIT_OFF);
@@ -21,10 +24,18 @@ class MariaDbSpringTest extends SpringDatabaseContract {
 
   @Test
   void anErrorSignalledByATriggerFailsOnce() {
-    execute("CREATE TRIGGER frozen BEFORE UPDATE ON accounts FOR EACH ROW SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'frozen'");
+    execute(
+        "CREATE TRIGGER frozen BEFORE UPDATE ON accounts FOR EACH ROW SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'frozen'");
     AtomicInteger runs = new AtomicInteger();
     WorkflowHandle<Integer> run =
-        inEffect(() -> transactions.once(Integer.class, connection -> jdbc.sql("UPDATE accounts SET cents = ?").param(runs.incrementAndGet()).update()));
+        inEffect(
+            () ->
+                transactions.once(
+                    Integer.class,
+                    connection ->
+                        jdbc.sql("UPDATE accounts SET cents = ?")
+                            .param(runs.incrementAndGet())
+                            .update()));
     assertThatThrownBy(run::result).hasMessageContaining("frozen");
     assertThat(runs).hasValue(1);
   }

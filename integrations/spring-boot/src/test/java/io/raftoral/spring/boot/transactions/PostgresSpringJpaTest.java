@@ -8,7 +8,7 @@ import io.raftoral.transport.testing.DatabaseServer;
 import org.junit.jupiter.api.Test;
 import org.springframework.dao.DuplicateKeyException;
 
-/** PostgreSQL with a {@code JpaTransactionManager}. */
+/** Runs the shared Spring transaction tests on PostgreSQL, with a {@code JpaTransactionManager}. */
 class PostgresSpringJpaTest extends SpringDatabaseContract {
   @Override
   DatabaseServer startServer() {
@@ -22,7 +22,9 @@ class PostgresSpringJpaTest extends SpringDatabaseContract {
                 template.executeWithoutResult(
                     status -> {
                       start("aborted");
-                      assertThatThrownBy(() -> jdbc.sql("INSERT INTO accounts VALUES (1, 0)").update()).isInstanceOf(DuplicateKeyException.class);
+                      assertThatThrownBy(
+                              () -> jdbc.sql("INSERT INTO accounts VALUES (1, 0)").update())
+                          .isInstanceOf(DuplicateKeyException.class);
                     }))
         .isInstanceOf(TransactionFailedException.class)
         .hasMessageContaining("nothing was committed");

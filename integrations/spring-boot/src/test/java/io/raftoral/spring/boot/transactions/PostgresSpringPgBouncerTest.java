@@ -2,7 +2,10 @@ package io.raftoral.spring.boot.transactions;
 
 import io.raftoral.transport.testing.DatabaseServer;
 
-/** PostgreSQL behind PgBouncer, with a {@code JdbcTransactionManager} and auto-commit off. */
+/**
+ * Runs the shared Spring transaction tests on PostgreSQL behind PgBouncer, with a {@code
+ * JdbcTransactionManager} and auto-commit off.
+ */
 class PostgresSpringPgBouncerTest extends SpringDatabaseContract {
   PostgresSpringPgBouncerTest() {
     super(WITHOUT_JPA, AUTO_COMMIT_OFF);

@@ -112,7 +112,7 @@ abstract class SpringDatabaseContract {
     template.executeWithoutResult(status -> jdbc.sql(sql).update());
   }
 
-  final int number(String query) {
+  final int queryInt(String query) {
     return template.execute(status -> jdbc.sql(query).query(Integer.class).single());
   }
 
@@ -133,7 +133,7 @@ abstract class SpringDatabaseContract {
   final boolean wasStarted(String id) {
     await()
         .atMost(Duration.ofSeconds(60))
-        .until(() -> number("SELECT count(*) FROM raftoral_starts") == 0);
+        .until(() -> queryInt("SELECT count(*) FROM raftoral_starts") == 0);
     return client.stream(RunFilter.ALL).anyMatch(run -> run.workflowId().equals(id));
   }
 
@@ -157,21 +157,23 @@ abstract class SpringDatabaseContract {
 
   @Test
   void onlyOneOfEightConcurrentWithdrawalsSucceeds() {
-    Transactions strict = transactions.withIsolation(Connection.TRANSACTION_SERIALIZABLE);
-    CountDownLatch checked = new CountDownLatch(8);
+    Transactions serializable = transactions.withIsolation(Connection.TRANSACTION_SERIALIZABLE);
+    CountDownLatch balanceChecks = new CountDownLatch(8);
     Runnable awaitOthers =
         () -> {
-          checked.countDown();
+          balanceChecks.countDown();
           await()
               .atMost(Duration.ofSeconds(60))
               .pollDelay(Duration.ZERO)
-              .until(() -> checked.getCount() == 0);
+              .until(() -> balanceChecks.getCount() == 0);
         };
     List<WorkflowHandle<Integer>> runs = new ArrayList<>();
     for (int i = 0; i < 8; i++) {
       runs.add(
           inEffect(
-              () -> strict.once(Integer.class, connection -> accounts.withdraw(100, awaitOthers))));
+              () ->
+                  serializable.once(
+                      Integer.class, connection -> accounts.withdraw(100, awaitOthers))));
     }
     assertThat(runs.stream().mapToInt(WorkflowHandle::result).sum()).isEqualTo(100);
     assertThat(accounts.balance()).isZero();
@@ -192,7 +194,7 @@ abstract class SpringDatabaseContract {
   }
 
   @Test
-  void catchingTheRejectionDoesNotHideIt() {
+  void anIsolationMismatchFailsTheTransactionEvenIfTheBodyCatchesIt() {
     assertThatThrownBy(
             () ->
                 transactions.inTransaction(
@@ -263,7 +265,7 @@ abstract class SpringDatabaseContract {
     template.executeWithoutResult(
         status -> {
           start("rolled-back");
-          assertThat(number("SELECT count(*) FROM raftoral_starts WHERE cluster_name = 'bank'"))
+          assertThat(queryInt("SELECT count(*) FROM raftoral_starts WHERE cluster_name = 'bank'"))
               .isEqualTo(1);
           status.setRollbackOnly();
         });

@@ -20,7 +20,7 @@ class WorkflowSliceTest {
   @Autowired private RaftoralClient client;
 
   @BeforeEach
-  void theBankAnswers() {
+  void stubBank() {
     given(bank.charge("o-1")).willReturn("receipt");
   }
 

@@ -5,7 +5,10 @@ import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
 
-/** Inserts the same step behind a marker. */
+/**
+ * The compatible build of {@code RolloutIT}. It adds a screening step behind {@code
+ * Workflow.changed}, so runs of the first build still replay.
+ */
 @DistributedWorkflow
 public class Checkout {
   private final Ledger ledger;

@@ -5,7 +5,9 @@ import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
 
-/** The build that is deployed first. */
+/**
+ * The original checkout workflow, which {@code RolloutIT} deploys before the two changed builds.
+ */
 @DistributedWorkflow
 public class Checkout {
   private final Ledger ledger;

@@ -5,7 +5,10 @@ import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
 
-/** Inserts a step before the charge, without a marker. */
+/**
+ * The incompatible build of {@code RolloutIT}. It adds a screening step without {@code
+ * Workflow.changed}, so runs of the first build no longer replay.
+ */
 @DistributedWorkflow
 public class Checkout {
   private final Ledger ledger;
