@@ -19,8 +19,8 @@ public final class Directories {
    * argument". All other errors are thrown.
    */
   public static void sync(Path directory) throws IOException {
-    try (FileChannel names = FileChannel.open(directory, StandardOpenOption.READ)) {
-      force(names);
+    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+      force(channel);
     } catch (AccessDeniedException e) {
       if (!Files.isDirectory(directory) || !Files.isReadable(directory)) {
         throw e;
@@ -28,9 +28,9 @@ public final class Directories {
     }
   }
 
-  private static void force(FileChannel names) throws IOException {
+  private static void force(FileChannel channel) throws IOException {
     try {
-      names.force(true);
+      channel.force(true);
     } catch (IOException e) {
       if (!"Invalid argument".equals(e.getMessage())) {
         throw e;

@@ -5,7 +5,7 @@ import com.google.protobuf.WireFormat;
 import java.io.IOException;
 
 /**
- * Reads and validates the fields of one record. Unknown fields are skipped, as in proto3. A known
+ * Reads and validates the fields of one protobuf message, called a record here to distinguish it from a Raft message. Unknown fields are skipped, as in proto3. A known
  * field with the wrong wire type is an error.
  */
 final class FieldReader {
@@ -70,10 +70,10 @@ final class FieldReader {
     void accept(long number) throws DecodeException;
   }
 
-  void packed(String name, NumberConsumer each) throws IOException, DecodeException {
+  void packed(String name, NumberConsumer consumer) throws IOException, DecodeException {
     int limit = in.pushLimit(in.readRawVarint32());
     while (in.getBytesUntilLimit() > 0) {
-      each.accept(checked(name, in.readUInt64()));
+      consumer.accept(checked(name, in.readUInt64()));
     }
     in.popLimit(limit);
   }

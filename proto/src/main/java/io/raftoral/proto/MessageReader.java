@@ -22,13 +22,13 @@ final class MessageReader {
   private static final byte[] NO_DATA = new byte[0];
 
   /** The numeric fields of every body have field numbers from 1 to 5. */
-  private long first;
+  private long field1;
 
-  private long second;
-  private long third;
-  private long fourth;
-  private long fifth;
-  private long founding;
+  private long field2;
+  private long field3;
+  private long field4;
+  private long field5;
+  private long bootstrapId;
   private @Nullable MessageKind kind;
   private @Nullable List<Entry> entries;
   private @Nullable List<byte[]> proposals;
@@ -47,7 +47,7 @@ final class MessageReader {
         case 1 -> from = in.number("a message's from");
         case 2 -> to = in.number("a message's to");
         case 3 -> term = in.number("a message's term");
-        case RaftCodec.FOUNDING -> founding = in.number("a message's founding");
+        case RaftCodec.BOOTSTRAP_ID_FIELD -> bootstrapId = in.number("a message's founding");
         default -> {
           if (!MessageKind.isBody(field)) {
             in.skip();
@@ -74,25 +74,25 @@ final class MessageReader {
   /**
    * Validates the term. A new node is in term 0, and may report that when it rejects a pre-vote.
    */
-  private void checkTerm(MessageKind of, long term) throws DecodeException {
-    if (of.forwarded()) {
+  private void checkTerm(MessageKind messageKind, long term) throws DecodeException {
+    if (messageKind.forwarded()) {
       if (term != 0) {
-        throw new DecodeException(of + " has term " + term + ", want none");
+        throw new DecodeException(messageKind + " has term " + term + ", want none");
       }
-    } else if (term == 0 && !(of == MessageKind.PRE_VOTE_RESPONSE && first == 0)) {
-      throw new DecodeException(of + " has no term");
+    } else if (term == 0 && !(messageKind == MessageKind.PRE_VOTE_RESPONSE && field1 == 0)) {
+      throw new DecodeException(messageKind + " has no term");
     }
   }
 
   private MessageReader body(FieldReader in) throws IOException, DecodeException {
     for (int field = in.next(); field != 0; field = in.next()) {
-      if (!special(field, in)) {
+      if (!readNonNumericField(field, in)) {
         switch (field) {
-          case 1 -> first = plain(in);
-          case 2 -> second = plain(in);
-          case 3 -> third = plain(in);
-          case 4 -> fourth = plain(in);
-          case 5 -> fifth = plain(in);
+          case 1 -> field1 = readNumericField(in);
+          case 2 -> field2 = readNumericField(in);
+          case 3 -> field3 = readNumericField(in);
+          case 4 -> field4 = readNumericField(in);
+          case 5 -> field5 = readNumericField(in);
           default -> in.skip();
         }
       }
@@ -100,7 +100,7 @@ final class MessageReader {
     return this;
   }
 
-  private long plain(FieldReader in) throws IOException, DecodeException {
+  private long readNumericField(FieldReader in) throws IOException, DecodeException {
     return switch (kind) {
       // Rounds and contexts are the sender's counters, and may start at any value.
       case HEARTBEAT, HEARTBEAT_RESPONSE, READ_INDEX_REQUEST, READ_INDEX_RESPONSE ->
@@ -110,7 +110,7 @@ final class MessageReader {
   }
 
   /** Reads a non-numeric field. Returns false if {@code field} is not one. */
-  private boolean special(int field, FieldReader in) throws IOException, DecodeException {
+  private boolean readNonNumericField(int field, FieldReader in) throws IOException, DecodeException {
     if (kind == MessageKind.APPEND_REQUEST && field == 4) {
       entries = entries == null ? new ArrayList<>() : entries;
       checkCount(entries.size());
@@ -157,32 +157,32 @@ final class MessageReader {
     }
   }
 
-  private Message build(MessageKind of, long from, long to, long term) throws DecodeException {
-    return switch (of) {
+  private Message build(MessageKind messageKind, long from, long to, long term) throws DecodeException {
+    return switch (messageKind) {
       case APPEND_REQUEST -> append(from, to, term);
-      case APPEND_ACCEPTED -> new Message.AppendAccepted(from, to, term, first);
-      case APPEND_REJECTED -> new Message.AppendRejected(from, to, term, first, second, third);
+      case APPEND_ACCEPTED -> new Message.AppendAccepted(from, to, term, field1);
+      case APPEND_REJECTED -> new Message.AppendRejected(from, to, term, field1, field2, field3);
       case HEARTBEAT ->
           new Message.Heartbeat(
               from,
               to,
               term,
-              FieldReader.checked("a commit index", first),
-              second,
-              founding,
-              truth(third),
-              fourth);
-      case HEARTBEAT_RESPONSE -> new Message.HeartbeatResponse(from, to, term, first);
+              FieldReader.checked("a commit index", field1),
+              field2,
+              bootstrapId,
+              toBoolean(field3),
+              field4);
+      case HEARTBEAT_RESPONSE -> new Message.HeartbeatResponse(from, to, term, field1);
       case VOTE_REQUEST ->
           new Message.VoteRequest(
-              from, to, term, first, lastTerm(term), third, fourth, truth(fifth), founding);
+              from, to, term, field1, lastTerm(term), field3, field4, toBoolean(field5), bootstrapId);
       case VOTE_RESPONSE ->
-          new Message.VoteResponse(from, to, term, truth(first), second, third, fourth);
+          new Message.VoteResponse(from, to, term, toBoolean(field1), field2, field3, field4);
       case PRE_VOTE_REQUEST ->
           new Message.PreVoteRequest(
-              from, to, term, first, lastTerm(term), third, fourth, founding);
+              from, to, term, field1, lastTerm(term), field3, field4, bootstrapId);
       case PRE_VOTE_RESPONSE ->
-          new Message.PreVoteResponse(from, to, term, truth(first), second, third);
+          new Message.PreVoteResponse(from, to, term, toBoolean(field1), field2, field3);
       case INSTALL_SNAPSHOT -> snapshot(from, to, term);
       case TIMEOUT_NOW -> new Message.TimeoutNow(from, to, term);
       case FORWARDED_PROPOSAL -> {
@@ -197,20 +197,20 @@ final class MessageReader {
         }
         yield new Message.ForwardedConfChange(from, to, change);
       }
-      case READ_INDEX_REQUEST -> new Message.ReadIndexRequest(from, to, first, second != 0);
+      case READ_INDEX_REQUEST -> new Message.ReadIndexRequest(from, to, field1, field2 != 0);
       case READ_INDEX_RESPONSE ->
           new Message.ReadIndexResponse(
-              from, to, term, first, FieldReader.checked("a read index", second), third != 0);
+              from, to, term, field1, FieldReader.checked("a read index", field2), field3 != 0);
       case FORWARDED_TRANSFER ->
-          new Message.ForwardedTransfer(from, to, FieldReader.positive("a transferee", first));
+          new Message.ForwardedTransfer(from, to, FieldReader.positive("a transferee", field1));
       case SNAPSHOT_REQUEST ->
           new Message.SnapshotRequest(
-              from, to, FieldReader.positive("a snapshot's index", first), snapshotTerm(), cursor);
+              from, to, FieldReader.positive("a snapshot's index", field1), snapshotTerm(), cursor);
       case SNAPSHOT_PART ->
           new Message.SnapshotPart(
               from,
               to,
-              FieldReader.positive("a snapshot's index", first),
+              FieldReader.positive("a snapshot's index", field1),
               snapshotTerm(),
               cursor,
               nextCursor,
@@ -220,14 +220,14 @@ final class MessageReader {
   }
 
   private long snapshotTerm() throws DecodeException {
-    return FieldReader.positive("the term of a snapshot's index", second);
+    return FieldReader.positive("the term of a snapshot's index", field2);
   }
 
   private int crc() throws DecodeException {
-    if (third >>> Integer.SIZE != 0) {
+    if (field3 >>> Integer.SIZE != 0) {
       throw new DecodeException("a snapshot chunk has a checksum of more than 32 bits");
     }
-    return (int) third;
+    return (int) field3;
   }
 
   /**
@@ -235,8 +235,8 @@ final class MessageReader {
    * cannot corrupt the log.
    */
   private Message append(long from, long to, long term) throws DecodeException {
-    long index = first;
-    long newestTerm = second;
+    long index = field1;
+    long newestTerm = field2;
     if (newestTerm > term) {
       throw new DecodeException(
           "an append of term " + term + " follows an entry of term " + newestTerm);
@@ -264,7 +264,7 @@ final class MessageReader {
       }
       newestTerm = entry.term();
     }
-    return new Message.AppendRequest(from, to, term, first, second, third, list, founding);
+    return new Message.AppendRequest(from, to, term, field1, field2, field3, list, bootstrapId);
   }
 
   private Message snapshot(long from, long to, long term) throws DecodeException {
@@ -281,18 +281,18 @@ final class MessageReader {
       throw new DecodeException("a snapshot's conf_state has no members");
     }
     return new Message.InstallSnapshot(
-        from, to, term, new Snapshot(metadata, snapshotData), founding);
+        from, to, term, new Snapshot(metadata, snapshotData), bootstrapId);
   }
 
   private long lastTerm(long term) throws DecodeException {
-    if (second > term || (first == 0) != (second == 0)) {
+    if (field2 > term || (field1 == 0) != (field2 == 0)) {
       throw new DecodeException(
-          "a candidate of term " + term + " ends at index " + first + " of term " + second);
+          "a candidate of term " + term + " ends at index " + field1 + " of term " + field2);
     }
-    return second;
+    return field2;
   }
 
-  private static boolean truth(long number) throws DecodeException {
+  private static boolean toBoolean(long number) throws DecodeException {
     if (number > 1) {
       throw new DecodeException("a flag is neither true nor false: " + number);
     }

@@ -38,7 +38,7 @@ public final class RaftCodec {
   private static final int MAX_DEPTH = 16;
 
   /** The field number of the bootstrap ID. Lower numbers are reserved for message bodies. */
-  static final int FOUNDING = 50;
+  static final int BOOTSTRAP_ID_FIELD = 50;
 
   private RaftCodec() {}
 
@@ -89,7 +89,7 @@ public final class RaftCodec {
     out.number(2, message.to());
     out.number(3, message.term());
     out.nested(MessageKind.of(message).field(), message, RaftCodec::body);
-    out.number(FOUNDING, message.founding());
+    out.number(BOOTSTRAP_ID_FIELD, message.founding());
   }
 
   private static void body(Message message, Fields out) throws IOException {
@@ -200,7 +200,7 @@ public final class RaftCodec {
     out.flag(5, state.autoLeave());
   }
 
-  /** Unpacked: the lists are short, and a reader of the schema accepts both forms. */
+  /** Writes IDs as an unpacked repeated field: the lists are short, and a reader of the schema accepts both forms. */
   private static void ids(int field, List<Long> ids, Fields out) throws IOException {
     for (long id : ids) {
       out.number(field, id);
@@ -215,8 +215,8 @@ public final class RaftCodec {
           case JOINT_IMPLICIT -> 2;
           case JOINT_EXPLICIT -> 3;
         });
-    for (ConfChange.Change one : change.changes()) {
-      out.nested(2, one, RaftCodec::oneChange);
+    for (ConfChange.Change memberChange : change.changes()) {
+      out.nested(2, memberChange, RaftCodec::oneChange);
     }
   }
 
@@ -243,23 +243,23 @@ public final class RaftCodec {
       this.out = out;
     }
 
-    /** Describes a record. */
+    /** Passes each field of a record to a {@link Fields} instance. */
     interface Description<T> {
       void describe(T record, Fields out) throws IOException;
     }
 
     static <T> int sizeOf(T record, Description<T> fields) {
-      Fields counted = new Fields(null);
+      Fields sizeCounter = new Fields(null);
       try {
-        fields.describe(record, counted);
+        fields.describe(record, sizeCounter);
       } catch (IOException e) {
         throw new AssertionError("counting does no I/O", e);
       }
-      if (counted.size > Integer.MAX_VALUE) {
+      if (sizeCounter.size > Integer.MAX_VALUE) {
         throw new IllegalArgumentException(
-            "a record of " + counted.size + " bytes is larger than protobuf allows");
+            "a record of " + sizeCounter.size + " bytes is larger than protobuf allows");
       }
-      return (int) counted.size;
+      return (int) sizeCounter.size;
     }
 
     void number(int field, long value) throws IOException {
@@ -277,7 +277,7 @@ public final class RaftCodec {
       number(field, value ? 1 : 0);
     }
 
-    /** Written even if empty: presence has a meaning in a {@code oneof} and in a repeated field. */
+    /** Writes a bytes field even if it is empty: presence has a meaning in a {@code oneof} and in a repeated field. */
     void bytes(int field, byte[] value) throws IOException {
       if (out != null) {
         out.writeByteArray(field, value);
@@ -286,7 +286,7 @@ public final class RaftCodec {
       }
     }
 
-    /** Written even if empty, for the same reason. */
+    /** Writes a nested record even if it is empty, as {@link #bytes} does. */
     <T> void nested(int field, T record, Description<T> fields) throws IOException {
       int length = sizeOf(record, fields);
       if (out != null) {

@@ -43,7 +43,7 @@ public record Roster(long revision, List<Node> nodes) {
 
   /** A node's intended role. It is sent by name, and older releases know only these constants. */
   public enum Standing {
-    /** It votes, or will as soon as it has caught up. */
+    /** The node votes, or will as soon as it has caught up. */
     VOTER,
     /** The node replicates the log, but does not vote until it is promoted. */
     LEARNER,

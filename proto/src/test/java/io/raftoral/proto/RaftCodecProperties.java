@@ -79,13 +79,13 @@ class RaftCodecProperties {
 
   /** Asserts equality, comparing the byte arrays of forwarded proposals by content. */
   private static void assertSame(Message actual, Message expected) {
-    if (expected instanceof Message.ForwardedProposal wanted) {
+    if (expected instanceof Message.ForwardedProposal expectedProposal) {
       assertThat(actual).isInstanceOf(Message.ForwardedProposal.class);
-      Message.ForwardedProposal got = (Message.ForwardedProposal) actual;
-      assertThat(got.from()).isEqualTo(wanted.from());
-      assertThat(got.to()).isEqualTo(wanted.to());
-      assertThat(got.data().toArray(byte[][]::new))
-          .isDeepEqualTo(wanted.data().toArray(byte[][]::new));
+      Message.ForwardedProposal actualProposal = (Message.ForwardedProposal) actual;
+      assertThat(actualProposal.from()).isEqualTo(expectedProposal.from());
+      assertThat(actualProposal.to()).isEqualTo(expectedProposal.to());
+      assertThat(actualProposal.data().toArray(byte[][]::new))
+          .isDeepEqualTo(expectedProposal.data().toArray(byte[][]::new));
     } else {
       assertThat(actual).isEqualTo(expected);
     }

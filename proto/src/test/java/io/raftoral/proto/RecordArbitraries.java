@@ -10,16 +10,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** Generates valid random records. The same seed gives the same records. */
+/** Generates valid random Raft messages and their parts for codec tests. The same seed gives the same values. */
 public final class RecordArbitraries {
   private final RandomGenerator random;
 
-  /** Records drawn from one source. */
+  /** Creates a generator that draws all values from {@code random}. */
   public RecordArbitraries(RandomGenerator random) {
     this.random = random;
   }
 
-  /** Small numbers and huge ones, since varints differ in length. */
+  /** Returns a number of random magnitude, to cover varints of different lengths. */
   long number() {
     return random.nextLong(1L << random.nextInt(1, 57));
   }

@@ -24,9 +24,7 @@ import io.raftoral.raft.message.Message;
  *
  * <ul>
  *   <li>The node with the older log stops on a message from a leader of the later bootstrap, unless
- *       its own leader is alive. Most initial members have lost its data, and an operator must
- *       choose which to keep. It keeps running if the members have changed, because the rest may be
- *       a quorum.
+ *       its own leader is alive. Most initial members have then lost the older log, and an operator must choose which log to keep. The node keeps running if the membership has changed, because the members that still have the older log may form a quorum.
  *   <li>The node with the later log stops if a leader of the older bootstrap stays active for
  *       longer than it could without a quorum. The original group has then grown since its
  *       bootstrap, and works without this node.
@@ -34,36 +32,38 @@ import io.raftoral.raft.message.Message;
  *
  * <p>A log from a release without bootstrap IDs counts as bootstrapped no later than when a newer
  * release first opened it.
+ *
+ * <p>An ID consists of a time and random bits; see {@link HardState}, which calls it {@code founding}. It is <em>exact</em> if its random bits are not 0. Otherwise it is only an upper bound on the time of the bootstrap.
  */
 final class BootstrapLineage {
-  private static final long DIGITS = (1L << HardState.FOUNDING_BITS) - 1;
+  private static final long RANDOM_BITS_MASK = (1L << HardState.FOUNDING_BITS) - 1;
 
   /**
    * A leader that lacks a quorum notices within two election timeouts; twice as long leaves room
    * for clocks and pauses.
    */
-  private static final int OUTLIVES_ELECTION_TIMEOUTS = 4;
+  private static final int QUORUM_PROOF_ELECTION_TIMEOUTS = 4;
 
   private final RaftCore core;
-  private final long digits;
-  private long number;
+  private final long randomBits;
+  private long bootstrapId;
   private BootstrapPolicy policy = BootstrapPolicy.MAJORITY;
   private boolean membersChanged;
 
   // The first and latest tick of continuous contact with a leader of an older bootstrap.
-  private long heardSinceTick;
-  private long heardAtTick;
+  private long firstContactTick;
+  private long lastContactTick;
 
   /**
    * Starts from the stored bootstrap ID.
    *
    * @param random supplies the ID's random bits if this node bootstraps the group
    */
-  BootstrapLineage(RaftCore core, long number, long random) {
+  BootstrapLineage(RaftCore core, long bootstrapId, long random) {
     this.core = core;
-    this.number = number;
-    this.digits = Math.max(1, random & DIGITS);
-    this.heardAtTick = Long.MIN_VALUE / 2;
+    this.bootstrapId = bootstrapId;
+    this.randomBits = Math.max(1, random & RANDOM_BITS_MASK);
+    this.lastContactTick = Long.MIN_VALUE / 2;
   }
 
   /** See {@link RawNode#configureBootstrap}. */
@@ -78,15 +78,15 @@ final class BootstrapLineage {
 
   /** Returns the bootstrap ID, as defined in {@link HardState}. */
   long number() {
-    return number;
+    return bootstrapId;
   }
 
   /**
    * Returns the bootstrap ID once an entry is known to be committed. Until then it returns 0,
    * because the first entry may still be replaced.
    */
-  long certain() {
-    return core.log().committed() > 0 ? number : 0;
+  long confirmedId() {
+    return core.log().committed() > 0 ? bootstrapId : 0;
   }
 
   /**
@@ -94,8 +94,8 @@ final class BootstrapLineage {
    * for is kept.
    */
   void begin() {
-    if (number != 0 && !isExact(number)) {
-      number |= digits;
+    if (bootstrapId != 0 && !isExact(bootstrapId)) {
+      bootstrapId |= randomBits;
     }
   }
 
@@ -105,17 +105,17 @@ final class BootstrapLineage {
    * @param fromTheBeginning whether this node is accepting the start of that log: the first entry,
    *     a snapshot or a bootstrap vote request
    */
-  void learn(long theirs, boolean fromTheBeginning) {
-    if (fromTheBeginning || isExact(theirs)) {
-      number = theirs;
+  void learn(long peerBootstrapId, boolean fromTheBeginning) {
+    if (fromTheBeginning || isExact(peerBootstrapId)) {
+      bootstrapId = peerBootstrapId;
     }
   }
 
   /**
    * Returns whether the ID is exact and identifies this node's own, possibly pending, bootstrap.
    */
-  boolean isOwn(long theirs) {
-    return isExact(theirs) && theirs == number;
+  boolean isOwn(long peerBootstrapId) {
+    return isExact(peerBootstrapId) && peerBootstrapId == bootstrapId;
   }
 
   /**
@@ -124,16 +124,16 @@ final class BootstrapLineage {
    * @throws RaftInvariantViolation if this node must stop
    */
   boolean isForeign(Message message) {
-    if (!differ(certain(), certain(message))) {
+    if (!differ(confirmedId(), confirmedId(message))) {
       return false;
     }
-    long theirs = message.founding();
-    boolean leads =
+    long peerBootstrapId = message.founding();
+    boolean senderIsLeader =
         message instanceof Message.AppendRequest
             || message instanceof Message.Heartbeat
             || message instanceof Message.InstallSnapshot;
-    boolean follows = core.leader() != Message.NOBODY && core.leader() != message.from();
-    if (leads && number > theirs && outlives()) {
+    boolean followsAnotherLeader = core.leader() != Message.NOBODY && core.leader() != message.from();
+    if (senderIsLeader && bootstrapId > peerBootstrapId && olderLeaderStaysActive()) {
       throw core.violation(
           "node "
               + message.from()
@@ -141,7 +141,7 @@ final class BootstrapLineage {
               + " again) by mistake. Writes that this node acknowledged since then are not in that group."
               + " Start this node with an empty directory");
     }
-    if (leads && number < theirs && !follows && !membersChanged) {
+    if (senderIsLeader && bootstrapId < peerBootstrapId && !followsAnotherLeader && !membersChanged) {
       throw core.violation(
           "node "
               + message.from()
@@ -157,7 +157,7 @@ final class BootstrapLineage {
    * The sender must know of a committed entry, or lead a term in which it must have all entries
    * committed here.
    */
-  private long certain(Message message) {
+  private long confirmedId(Message message) {
     return switch (message) {
       case Message.AppendRequest m when m.commit() == 0 && m.term() < core.term() -> 0;
       case Message.VoteRequest m when m.commit() == 0 -> 0;
@@ -170,13 +170,13 @@ final class BootstrapLineage {
    * Records a message from a leader of an older bootstrap. Returns whether it has been active for
    * longer than it could without a quorum.
    */
-  private boolean outlives() {
+  private boolean olderLeaderStaysActive() {
     long now = core.ticks();
-    if (now - heardAtTick > core.config().electionTicks()) {
-      heardSinceTick = now;
+    if (now - lastContactTick > core.config().electionTicks()) {
+      firstContactTick = now;
     }
-    heardAtTick = now;
-    return now - heardSinceTick > (long) OUTLIVES_ELECTION_TIMEOUTS * core.config().electionTicks();
+    lastContactTick = now;
+    return now - firstContactTick > (long) QUORUM_PROOF_ELECTION_TIMEOUTS * core.config().electionTicks();
   }
 
   /** Returns whether two IDs cannot belong to the same bootstrap. */
@@ -193,11 +193,11 @@ final class BootstrapLineage {
         : isExact(other) && millis(other) > millis(one);
   }
 
-  private static boolean isExact(long number) {
-    return (number & DIGITS) != 0;
+  private static boolean isExact(long bootstrapId) {
+    return (bootstrapId & RANDOM_BITS_MASK) != 0;
   }
 
-  private static long millis(long number) {
-    return number >>> HardState.FOUNDING_BITS;
+  private static long millis(long bootstrapId) {
+    return bootstrapId >>> HardState.FOUNDING_BITS;
   }
 }

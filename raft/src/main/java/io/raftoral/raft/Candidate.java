@@ -12,20 +12,20 @@ import java.util.TreeMap;
  */
 final class Candidate implements Role {
   private final RaftCore core;
-  private final boolean pre;
+  private final boolean preVote;
   private final Map<Long, Boolean> ballots = new TreeMap<>();
 
   /** The shortest time since any node that granted its vote last followed a leader or was one. */
   private long quietTicks = Long.MAX_VALUE;
 
-  Candidate(RaftCore core, boolean pre) {
+  Candidate(RaftCore core, boolean preVote) {
     this.core = core;
-    this.pre = pre;
+    this.preVote = preVote;
   }
 
   @Override
   public RoleName name() {
-    return pre ? RoleName.PRE_CANDIDATE : RoleName.CANDIDATE;
+    return preVote ? RoleName.PRE_CANDIDATE : RoleName.CANDIDATE;
   }
 
   @Override
@@ -44,11 +44,11 @@ final class Candidate implements Role {
       case Message.AppendRequest ignored -> follow(message);
       case Message.Heartbeat ignored -> follow(message);
       case Message.InstallSnapshot ignored -> follow(message);
-      case Message.VoteResponse m when !pre -> {
+      case Message.VoteResponse m when !preVote -> {
         quietTicks = m.granted() ? Math.min(quietTicks, m.quietTicks()) : quietTicks;
         count(m.from(), m.granted(), m.commit(), m.commitTerm());
       }
-      case Message.PreVoteResponse m when pre ->
+      case Message.PreVoteResponse m when preVote ->
           count(m.from(), m.granted(), m.commit(), m.commitTerm());
       // Ignore responses meant for another role or election phase, and requests to forward: there
       // is no leader.
@@ -112,9 +112,9 @@ final class Candidate implements Role {
       }
     }
     if (core.membership().agree(id -> ballots.getOrDefault(id, false))) {
-      if (pre && satisfiesBootstrapPolicy()) {
+      if (preVote && satisfiesBootstrapPolicy()) {
         core.elections().campaign(false);
-      } else if (!pre && satisfiesBootstrapPolicy()) {
+      } else if (!preVote && satisfiesBootstrapPolicy()) {
         // Unanimous pre-votes are not enough: another bootstrap may have succeeded since.
         core.becomeLeader(quietTicks);
       }

@@ -29,25 +29,25 @@ final class DataLossRecovery {
   private final RaftCore core;
 
   /** Whether another node is known to have a log, in which case this node must not bootstrap. */
-  private boolean toldOfData;
+  private boolean peerHasData;
 
   /**
    * The context of the pending readmission request (0 if none), and its recipient, term and time.
    */
-  private long question;
+  private long requestContext;
 
-  private long askedNode;
-  private long askedTerm;
-  private long askedAtTick;
+  private long requestRecipient;
+  private long requestTerm;
+  private long requestTick;
 
   /**
    * The term of a leader that did not support readmission, or 0. Any later leader was elected after
    * the data loss, so it has no acknowledgements to discard.
    */
-  private long unforgettingTerm;
+  private long termWithoutReadmission;
 
   /** The index that must be committed before this node may vote again; 0 until it is readmitted. */
-  private long until;
+  private long catchUpIndex;
 
   DataLossRecovery(RaftCore core) {
     this.core = core;
@@ -56,7 +56,7 @@ final class DataLossRecovery {
   /** Returns whether this node may help to bootstrap the group. */
   boolean isBlank() {
     return core.log().lastIndex() == 0
-        && !toldOfData
+        && !peerHasData
         && core.founding().policy() != BootstrapPolicy.NEVER;
   }
 
@@ -64,8 +64,8 @@ final class DataLossRecovery {
    * Returns whether recovery permits a vote for a candidate. Its log must be empty, or descend from
    * the bootstrap that this node voted for.
    */
-  boolean allowsVoteFor(long candidatesLastIndex, long founding) {
-    if (candidatesLastIndex > 0 && core.founding().isOwn(founding)) {
+  boolean allowsVoteFor(long candidatesLastIndex, long bootstrapId) {
+    if (candidatesLastIndex > 0 && core.founding().isOwn(bootstrapId)) {
       return true;
     }
     noteLog(candidatesLastIndex);
@@ -74,32 +74,34 @@ final class DataLossRecovery {
 
   /** Records another node's last index or commit index, which may prove that it has data. */
   void noteLog(long index) {
-    toldOfData |= index > 0;
+    peerHasData |= index > 0;
   }
 
   /**
    * Handles a message from the current term's leader.
    *
-   * @param held the index that the leader considers committed on this node; beyond the end of the
+   * @param assumedCommitIndex the index that the leader considers committed on this node; beyond the end of the
    *     log if it relies on lost entries
    * @return whether this node may respond
    */
-  boolean mayAnswer(long leader, long held) {
+  boolean mayAnswer(long leader, long assumedCommitIndex) {
     if (core.log().lastIndex() == 0 && core.vote() == leader) {
-      core.endAmnesia();
+      core.endDataLossRecovery();
       return true;
     }
-    toldOfData = true;
-    if (isTakenIn(held)) {
+    peerHasData = true;
+    if (isTakenIn(assumedCommitIndex)) {
       return true;
     }
-    until = 0;
+    catchUpIndex = 0;
     ask(leader);
     return false;
   }
 
-  private boolean isTakenIn(long held) {
-    return until > 0 && held <= core.log().lastIndex();
+
+/** Returns whether this node has been readmitted, and the leader relies on no lost entries. */
+  private boolean isTakenIn(long assumedCommitIndex) {
+    return catchUpIndex > 0 && assumedCommitIndex <= core.log().lastIndex();
   }
 
   /**
@@ -108,44 +110,44 @@ final class DataLossRecovery {
    */
   private void ask(long leader) {
     long term = core.term();
-    if (term <= unforgettingTerm) {
+    if (term <= termWithoutReadmission) {
       return;
     }
-    boolean same = question != 0 && askedNode == leader && askedTerm == term;
-    if (same && core.ticks() - askedAtTick < core.config().electionTicks()) {
+    boolean isRetry = requestContext != 0 && requestRecipient == leader && requestTerm == term;
+    if (isRetry && core.ticks() - requestTick < core.config().electionTicks()) {
       return;
     }
-    if (!same) {
-      question = core.nextReadTicket();
-      askedNode = leader;
-      askedTerm = term;
+    if (!isRetry) {
+      requestContext = core.nextReadTicket();
+      requestRecipient = leader;
+      requestTerm = term;
     }
-    askedAtTick = core.ticks();
-    core.send(new Message.ReadIndexRequest(core.id(), leader, question, true));
+    requestTick = core.ticks();
+    core.send(new Message.ReadIndexRequest(core.id(), leader, requestContext, true));
   }
 
   /** Handles a read index response. Returns whether it belongs to the readmission request. */
-  boolean answered(Message.ReadIndexResponse m) {
-    if (question == 0 || m.context() != question) {
+  boolean handleReadmissionResponse(Message.ReadIndexResponse m) {
+    if (requestContext == 0 || m.context() != requestContext) {
       return false;
     }
-    question = 0;
-    boolean nothingToForget = unforgettingTerm > 0 && m.term() > unforgettingTerm;
+    requestContext = 0;
+    boolean nothingToForget = termWithoutReadmission > 0 && m.term() > termWithoutReadmission;
     // A joining node must not wait, or it could never join a group whose leader runs an older
     // release.
     boolean neverVoted = !core.membership().isVoter(core.id());
     if (m.forgotten() || nothingToForget || neverVoted) {
-      until = Math.max(1, m.index());
+      catchUpIndex = Math.max(1, m.index());
     } else {
-      unforgettingTerm = m.term();
+      termWithoutReadmission = m.term();
     }
     return true;
   }
 
   /** Ends recovery if this node has caught up. Called when the log or commit index advances. */
-  void progressed() {
-    if (until > 0 && core.log().committed() >= until) {
-      core.endAmnesia();
+  void finishRecoveryIfCaughtUp() {
+    if (catchUpIndex > 0 && core.log().committed() >= catchUpIndex) {
+      core.endDataLossRecovery();
       if (core.vote() == Message.NOBODY) {
         core.voteFor(core.leader()); // Prevents a vote for another node in this term.
       }

@@ -43,7 +43,7 @@ final class Elections {
   private static final int STEP_PERCENT = 8;
 
   /** The delay between ranks when the leader is known to have exited. */
-  private static final int HURRIED_STEP_TICKS = 3;
+  private static final int FAST_FAILOVER_STEP_TICKS = 3;
 
   /** The number of ticks that a delayed host may deliver at once. */
   private static final int LATE_TICKS = 2;
@@ -55,17 +55,17 @@ final class Elections {
   private final RandomGenerator random;
   // Ticks since the last leader contact, vote or role change, followed by the election timeouts.
   private int elapsed;
-  private int randomPatience;
-  private int hurriedPatience;
-  private int fixedPatience;
+  private int randomTimeoutTicks;
+  private int fastTimeoutTicks;
+  private int fixedTimeoutTicks;
   // The tick until which this node yields to another candidate.
-  private long standsBackUntilTick = NEVER;
+  private long yieldUntilTick = NEVER;
   // The tick of the last message from a leader of any term.
-  private long heardAtTick;
+  private long leaderContactTick;
   // The tick of this node's last acknowledgement on which a leader may base a lease.
   private long promisedAtTick;
   // The tick at which this node learned that its leader had exited. Reset on contact with a leader.
-  private long goneAtTick = NEVER;
+  private long leaderExitTick = NEVER;
   private boolean leaseless;
   // The grace period that this node requests when it leads, and the one that its leader requested
   // last.
@@ -82,50 +82,50 @@ final class Elections {
   Elections(RaftCore core, RandomGenerator random, boolean restarted) {
     this.core = core;
     this.random = random;
-    this.heardAtTick = restarted ? core.ticks() : NEVER;
-    this.promisedAtTick = heardAtTick;
-    waitAnew();
+    this.leaderContactTick = restarted ? core.ticks() : NEVER;
+    this.promisedAtTick = leaderContactTick;
+    resetElectionTimer();
   }
 
   /** Resets the election timer and randomizes the timeout. */
-  void waitAnew() {
+  void resetElectionTimer() {
     int electionTicks = core.config().electionTicks();
     elapsed = 0;
-    randomPatience = electionTicks + random.nextInt(electionTicks);
-    if (isHurried()) {
+    randomTimeoutTicks = electionTicks + random.nextInt(electionTicks);
+    if (isFastFailover()) {
       int shortest =
           Math.max(2, electionTicks / 8); // A candidate that has won needs time to announce itself.
-      hurriedPatience = shortest + random.nextInt(shortest);
+      fastTimeoutTicks = shortest + random.nextInt(shortest);
     }
   }
 
   /** Sets a fixed election timeout, for tests. */
   void fixPatience(int ticks) {
-    fixedPatience = ticks;
+    fixedTimeoutTicks = ticks;
   }
 
-  private int patience() {
-    if (fixedPatience > 0) {
-      return fixedPatience;
+  private int timeoutTicks() {
+    if (fixedTimeoutTicks > 0) {
+      return fixedTimeoutTicks;
     }
     if (core.leader() != Message.NOBODY) {
-      return rankedPatience() + leaderGraceTicks;
+      return rankedTimeoutTicks() + leaderGraceTicks;
     }
-    return isHurried() ? hurriedPatience : randomPatience;
+    return isFastFailover() ? fastTimeoutTicks : randomTimeoutTicks;
   }
 
-  private int rankedPatience() {
+  private int rankedTimeoutTicks() {
     int electionTicks = core.config().electionTicks();
     return electionTicks + HEAD_START_TICKS + rank(core.leader()) * stepTicks(electionTicks);
   }
 
   /** How many voters campaign before this node when {@code leader} has gone. */
   private int rank(long leader) {
-    int before = 0;
+    int earlierVoters = 0;
     for (long voter : core.membership().voters()) {
-      before += voter < core.id() && voter != leader ? 1 : 0;
+      earlierVoters += voter < core.id() && voter != leader ? 1 : 0;
     }
-    return before;
+    return earlierVoters;
   }
 
   /** Returns the delay between consecutive ranks. */
@@ -143,7 +143,7 @@ final class Elections {
    * unknown. Two ticks are subtracted because they may have been delivered at once.
    */
   long quietTicks() {
-    long last = Math.max(heardAtTick, ledAtTick);
+    long last = Math.max(leaderContactTick, ledAtTick);
     return last == NEVER ? 0 : Math.max(0, core.ticks() - last - LATE_TICKS);
   }
 
@@ -154,26 +154,26 @@ final class Elections {
    */
   void heardFromLeader(boolean promised) {
     elapsed = 0;
-    heardAtTick = core.ticks();
-    goneAtTick = NEVER;
+    leaderContactTick = core.ticks();
+    leaderExitTick = NEVER;
     if (promised) {
-      promisedAtTick = heardAtTick;
+      promisedAtTick = leaderContactTick;
     }
   }
 
   /** Shortens the election timeout, because the leader's process appears to have exited. */
   void leaderGone(long leader) {
-    goneAtTick = core.ticks();
+    leaderExitTick = core.ticks();
     elapsed = 0;
-    hurriedPatience = 1 + rank(leader) * HURRIED_STEP_TICKS;
+    fastTimeoutTicks = 1 + rank(leader) * FAST_FAILOVER_STEP_TICKS;
   }
 
   /**
    * Returns whether the short timeout after a leader's exit applies. It expires after one election
    * timeout, because the lack of a leader may then have another cause.
    */
-  private boolean isHurried() {
-    return core.ticks() - goneAtTick < core.config().electionTicks();
+  private boolean isFastFailover() {
+    return core.ticks() - leaderExitTick < core.config().electionTicks();
   }
 
   /** From now on this node relies on no lease when it leads. */
@@ -205,8 +205,8 @@ final class Elections {
   /** Advances the election timer, and campaigns if it has expired. */
   void tick() {
     elapsed++;
-    boolean isTime = elapsed >= patience() && core.ticks() >= standsBackUntilTick;
-    if ((elapsed >= core.config().electionTicks() || isHurried()) && isPromotable() && isTime) {
+    boolean timerExpired = elapsed >= timeoutTicks() && core.ticks() >= yieldUntilTick;
+    if ((elapsed >= core.config().electionTicks() || isFastFailover()) && isPromotable() && timerExpired) {
       elapsed = 0;
       start();
     }
@@ -217,7 +217,7 @@ final class Elections {
     if (mayCampaign()) {
       // A node without data always runs a pre-vote, to discover peers that have data.
       if (core.config().preVote() || core.dataLossRecovery() != null) {
-        askAround();
+        startPreVote();
       } else {
         campaign(false);
       }
@@ -272,7 +272,7 @@ final class Elections {
     return false;
   }
 
-  private void askAround() {
+  private void startPreVote() {
     core.becomePreCandidate();
     long futureTerm = core.term() + 1;
     long lastIndex = core.log().lastIndex();
@@ -362,7 +362,7 @@ final class Elections {
   /** Handles a vote request for the current term. */
   void answer(Message.VoteRequest request) {
     if (isBoundByLease() && !request.transfer()
-        || !remembersEnoughFor(request.lastIndex(), request.founding())) {
+        || !recoveryAllowsVoteFor(request.lastIndex(), request.founding())) {
       return;
     }
     boolean free =
@@ -370,8 +370,8 @@ final class Elections {
             || (core.vote() == Message.NOBODY && core.leader() == Message.NOBODY);
     if (free && core.log().isUpToDate(request.lastIndex(), request.lastTerm())) {
       elapsed = 0;
-      if (isHurried()) {
-        waitAnew();
+      if (isFastFailover()) {
+        resetElectionTimer();
       }
       core.voteFor(request.from());
       if (core.dataLossRecovery() != null) {
@@ -395,7 +395,7 @@ final class Elections {
       refuse(request); // Respond even during a lease, so that empty nodes do not bootstrap again.
       return;
     }
-    if (isBoundByLease() || !remembersEnoughFor(request.lastIndex(), request.founding())) {
+    if (isBoundByLease() || !recoveryAllowsVoteFor(request.lastIndex(), request.founding())) {
       return;
     }
     boolean free =
@@ -405,7 +405,7 @@ final class Elections {
     if (free && core.log().isUpToDate(request.lastIndex(), request.lastTerm())) {
       // Respond with the requested term: this node's own may be lower, and would look stale.
       core.send(new Message.PreVoteResponse(core.id(), request.from(), request.term(), true, 0, 0));
-      giveWay(request.from());
+      yieldTo(request.from());
       return;
     }
     refuse(request);
@@ -416,27 +416,27 @@ final class Elections {
    * Yields to a candidate that could win. Of two simultaneous pre-candidates, only the lower ID
    * continues, to avoid a split vote and another timeout.
    */
-  private void giveWay(long candidate) {
+  private void yieldTo(long candidate) {
     if (core.role().name() == RoleName.PRE_CANDIDATE) {
       if (candidate > core.id()) {
         return;
       }
       core.becomeFollower(core.term(), Message.NOBODY);
-      elapsed = patience();
+      elapsed = timeoutTicks();
     }
     // Do not reset the timer: that could bind this node to the old leader again, and it would
     // refuse to vote.
-    standsBackUntilTick = core.ticks() + stepTicks(core.config().electionTicks());
+    yieldUntilTick = core.ticks() + stepTicks(core.config().electionTicks());
   }
 
-  private boolean remembersEnoughFor(long candidatesLastIndex, long founding) {
+  private boolean recoveryAllowsVoteFor(long candidatesLastIndex, long bootstrapId) {
     DataLossRecovery dataLossRecovery = core.dataLossRecovery();
     return dataLossRecovery == null
-        || dataLossRecovery.allowsVoteFor(candidatesLastIndex, founding);
+        || dataLossRecovery.allowsVoteFor(candidatesLastIndex, bootstrapId);
   }
 
   /**
-   * Refuses; the answer carries this node's term, so that a candidate that has fallen behind
+   * Rejects a pre-vote request. The response carries this node's term, so that a candidate that has fallen behind
    * catches up.
    */
   void refuse(Message.PreVoteRequest request) {

@@ -23,7 +23,7 @@ final class Follower implements Role {
   private final Deque<ForwardedRead> reads = new ArrayDeque<>();
   private long leader;
   // The leader's process has exited, but this node is still bound by its lease.
-  private boolean goneWhileBound;
+  private boolean leaderExitedDuringLease;
 
   Follower(RaftCore core, long leader) {
     this.core = core;
@@ -42,7 +42,7 @@ final class Follower implements Role {
 
   @Override
   public void tick() {
-    if (goneWhileBound) {
+    if (leaderExitedDuringLease) {
       gone(leader);
     }
     core.elections().tick();
@@ -54,7 +54,7 @@ final class Follower implements Role {
       case Message.AppendRequest m -> {
         if (follow(m.from(), 0, false)) {
           receive(m);
-          progressed();
+          finishRecoveryIfCaughtUp();
         }
       }
       case Message.Heartbeat m -> {
@@ -62,19 +62,19 @@ final class Follower implements Role {
           core.elections().leaderRequestsGrace(m.graceTicks());
           core.commitTo(m.commit());
           core.send(new Message.HeartbeatResponse(core.id(), m.from(), core.term(), m.round()));
-          progressed();
+          finishRecoveryIfCaughtUp();
         }
       }
       case Message.InstallSnapshot m -> {
         if (follow(m.from(), 0, false)) {
           receive(m);
-          progressed();
+          finishRecoveryIfCaughtUp();
         }
       }
       case Message.TimeoutNow ignored -> core.elections().campaignForTransfer();
       case Message.ReadIndexResponse m -> {
         DataLossRecovery dataLossRecovery = core.dataLossRecovery();
-        if (dataLossRecovery == null || !dataLossRecovery.answered(m)) {
+        if (dataLossRecovery == null || !dataLossRecovery.handleReadmissionResponse(m)) {
           readConfirmed(m);
         }
       }
@@ -103,28 +103,28 @@ final class Follower implements Role {
   /**
    * Accepts {@code from} as the only leader of this term.
    *
-   * @param held the index that the leader considers committed on this node
+   * @param assumedCommitIndex the index that the leader considers committed on this node
    * @param promised whether the leader may base its lease on the response
    * @return whether to process the message; false if another node leads, or this node awaits
    *     readmission after data loss
    */
-  private boolean follow(long from, long held, boolean promised) {
+  private boolean follow(long from, long assumedCommitIndex, boolean promised) {
     if (leader != Message.NOBODY && leader != from) {
       core.rejectMessage();
       return false;
     }
     leader = from;
-    goneWhileBound = false;
+    leaderExitedDuringLease = false;
     core.elections().heardFromLeader(promised);
     DataLossRecovery dataLossRecovery = core.dataLossRecovery();
-    return dataLossRecovery == null || dataLossRecovery.mayAnswer(from, held);
+    return dataLossRecovery == null || dataLossRecovery.mayAnswer(from, assumedCommitIndex);
   }
 
   /** Called when the log or commit index may have advanced. */
-  private void progressed() {
+  private void finishRecoveryIfCaughtUp() {
     DataLossRecovery dataLossRecovery = core.dataLossRecovery();
     if (dataLossRecovery != null) {
-      dataLossRecovery.progressed();
+      dataLossRecovery.finishRecoveryIfCaughtUp();
     }
   }
 
@@ -160,16 +160,16 @@ final class Follower implements Role {
   private void receive(Message.InstallSnapshot m) {
     boolean restored = core.restore(m.snapshot());
     core.founding().learn(m.founding(), restored);
-    long holds = restored ? core.log().lastIndex() : core.log().committed();
-    core.send(new Message.AppendAccepted(core.id(), m.from(), core.term(), holds));
+    long matchIndex = restored ? core.log().lastIndex() : core.log().committed();
+    core.send(new Message.AppendAccepted(core.id(), m.from(), core.term(), matchIndex));
   }
 
   private void passOn(Message message) {
-    boolean knowsBetter = leader != Message.NOBODY && leader != message.from();
+    boolean canRelay = leader != Message.NOBODY && leader != message.from();
     boolean proposal =
         message instanceof Message.ForwardedProposal
             || message instanceof Message.ForwardedConfChange;
-    if (knowsBetter && (!proposal || core.config().forwardProposals())) {
+    if (canRelay && (!proposal || core.config().forwardProposals())) {
       core.send(message);
     }
   }
@@ -244,8 +244,8 @@ final class Follower implements Role {
     if (node != leader || node == Message.NOBODY) {
       return;
     }
-    goneWhileBound = core.elections().isBoundByLease();
-    if (!goneWhileBound) {
+    leaderExitedDuringLease = core.elections().isBoundByLease();
+    if (!leaderExitedDuringLease) {
       leader = Message.NOBODY;
       core.elections().leaderGone(node);
     }

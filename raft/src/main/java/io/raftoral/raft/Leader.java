@@ -24,7 +24,7 @@ final class Leader implements Role {
   private final Reads reads;
   private int ticksSinceHeartbeat;
   // Once per election timeout, the leader checks its quorum and aborts any unfinished transfer.
-  private int ticksOfPeriod;
+  private int ticksSinceQuorumCheck;
   // The index of the last membership change. No other is accepted until it is applied here, because
   // the resulting quorum is unknown until then. A new leader conservatively assumes its last index.
   private long pendingConfIndex;
@@ -47,7 +47,7 @@ final class Leader implements Role {
    * section 8).
    */
   void begin() {
-    core.endAmnesia(); // If this node had no data, its election has bootstrapped the group.
+    core.endDataLossRecovery(); // If this node had no data, its election has bootstrapped the group.
     append(List.of(Entry.Normal.blank(core.term(), core.log().lastIndex() + 1)));
     replication.broadcastAppend();
     if (core.config().usesLease()) {
@@ -85,9 +85,9 @@ final class Leader implements Role {
 
   @Override
   public void tick() {
-    ticksOfPeriod++;
-    if (ticksOfPeriod >= core.config().electionTicks()) {
-      ticksOfPeriod = 0;
+    ticksSinceQuorumCheck++;
+    if (ticksSinceQuorumCheck >= core.config().electionTicks()) {
+      ticksSinceQuorumCheck = 0;
       if (core.config().checkQuorum() && !heardFromQuorum()) {
         core.becomeFollower(core.term(), Message.NOBODY);
         return;
@@ -141,7 +141,7 @@ final class Leader implements Role {
     if (replication.accepted(m)) {
       reads.unpark();
       if (m.from() == transferee && replication.isCaughtUp(transferee)) {
-        tellTransferee();
+        sendTimeoutNow();
       }
     }
   }
@@ -198,6 +198,8 @@ final class Leader implements Role {
     return reads.request(core.id(), context);
   }
 
+
+/** Returns whether an earlier membership change is not applied yet, or the change does not fit the configuration: a joint configuration can only be left, and only a joint one can be left. */
   private boolean comesTooEarly(ConfChange change) {
     boolean pending = pendingConfIndex > core.log().applied();
     return pending || core.membership().isJoint() != ConfChanger.leavesJoint(change);
@@ -320,15 +322,15 @@ final class Leader implements Role {
       return;
     }
     transferee = node;
-    ticksOfPeriod = 0; // The transfer gets a full election timeout.
+    ticksSinceQuorumCheck = 0; // The transfer gets a full election timeout.
     if (replication.isCaughtUp(node)) {
-      tellTransferee();
+      sendTimeoutNow();
     } else {
       replication.send(node);
     }
   }
 
-  private void tellTransferee() {
+  private void sendTimeoutNow() {
     toldTransferee = true;
     core.send(new Message.TimeoutNow(core.id(), transferee, core.term()));
   }

@@ -17,7 +17,7 @@ final class MessageGate {
    * The highest valid term or index. Larger values would take over a thousand years to reach, and
    * their sums could overflow.
    */
-  private static final long MAX_COUNT = Long.MAX_VALUE / 4;
+  private static final long MAX_TERM_OR_INDEX = Long.MAX_VALUE / 4;
 
   private final RaftCore core;
 
@@ -31,7 +31,7 @@ final class MessageGate {
       core.rejectMessage();
       return;
     }
-    if (isAnswer(message)
+    if (isResponse(message)
         && !core.membership().contains(message.from())
         && core.dataLossRecovery() == null) {
       // Ignore responses from non-members, which may have been removed since responding. A node
@@ -49,7 +49,7 @@ final class MessageGate {
   void pass(Message message) {
     if (message.term() != 0) {
       if (message.term() < core.term()) {
-        answerFromThePast(message);
+        respondToStaleMessage(message);
         return;
       }
       if (message.term() > core.term() && !admit(message)) {
@@ -97,10 +97,9 @@ final class MessageGate {
   /**
    * Tells the sender of a stale message about the current term, where necessary. A previously
    * partitioned leader may reach only nodes that do not campaign against it, and a pre-candidate
-   * must not wait forever for responses. This applies whatever this node's settings: peers with
-   * check-quorum ignore its campaigns, so without this response it could be excluded permanently.
+   * must not wait forever for responses. This applies whatever this node's settings: peers with check-quorum ignore this node's campaigns, so without this response this node could be excluded permanently.
    */
-  private void answerFromThePast(Message message) {
+  private void respondToStaleMessage(Message message) {
     switch (message) {
       case Message.AppendRequest ignored ->
           core.send(new Message.AppendAccepted(core.id(), message.from(), core.term(), 0));
@@ -115,7 +114,7 @@ final class MessageGate {
     if (message.to() != self || message.from() <= 0 || message.from() == self) {
       return false;
     }
-    if (message.term() > MAX_COUNT) {
+    if (message.term() > MAX_TERM_OR_INDEX) {
       return false;
     }
     return switch (message) {
@@ -129,54 +128,54 @@ final class MessageGate {
       case Message.ForwardedTransfer m -> m.transferee() > 0;
       case Message.AppendRequest m ->
           m.term() > 0
-              && isCount(m.commit())
+              && isInRange(m.commit())
               && isPosition(m.prevIndex(), m.prevTerm(), m.term())
-              && continues(m);
-      case Message.AppendAccepted m -> m.term() > 0 && isCount(m.matchIndex());
+              && hasConsecutiveEntries(m);
+      case Message.AppendAccepted m -> m.term() > 0 && isInRange(m.matchIndex());
       case Message.AppendRejected m ->
           m.term() > 0
               && m.rejectedIndex() > 0
-              && isCount(m.rejectedIndex())
-              && isCount(m.hintIndex())
+              && isInRange(m.rejectedIndex())
+              && isInRange(m.hintIndex())
               && m.hintIndex() <= m.rejectedIndex()
-              && isCount(m.hintTerm());
-      case Message.Heartbeat m -> m.term() > 0 && isCount(m.commit()) && isCount(m.round());
-      case Message.HeartbeatResponse m -> m.term() > 0 && isCount(m.round());
+              && isInRange(m.hintTerm());
+      case Message.Heartbeat m -> m.term() > 0 && isInRange(m.commit()) && isInRange(m.round());
+      case Message.HeartbeatResponse m -> m.term() > 0 && isInRange(m.round());
       case Message.VoteRequest m ->
           m.term() > 0
               && isPosition(m.lastIndex(), m.lastTerm(), m.term())
-              && isCount(m.commit())
-              && isCount(m.commitTerm());
+              && isInRange(m.commit())
+              && isInRange(m.commitTerm());
       case Message.PreVoteRequest m ->
           m.term() > 0
               && isPosition(m.lastIndex(), m.lastTerm(), m.term())
-              && isCount(m.commit())
-              && isCount(m.commitTerm());
-      case Message.VoteResponse m -> m.term() > 0 && isCount(m.commit()) && isCount(m.commitTerm());
+              && isInRange(m.commit())
+              && isInRange(m.commitTerm());
+      case Message.VoteResponse m -> m.term() > 0 && isInRange(m.commit()) && isInRange(m.commitTerm());
       case Message.PreVoteResponse m ->
-          m.term() > 0 && isCount(m.commit()) && isCount(m.commitTerm());
+          m.term() > 0 && isInRange(m.commit()) && isInRange(m.commitTerm());
       case Message.InstallSnapshot m ->
           m.term() > 0
               && m.snapshot().metadata().index() > 0
-              && isCount(m.snapshot().metadata().index())
+              && isInRange(m.snapshot().metadata().index())
               && m.snapshot().metadata().term() > 0
               && m.snapshot().metadata().term() <= m.term()
               && !m.snapshot().metadata().confState().voters().isEmpty()
               && Membership.isValid(m.snapshot().metadata().confState());
       case Message.TimeoutNow m -> m.term() > 0;
-      case Message.ReadIndexResponse m -> m.term() > 0 && isCount(m.index());
+      case Message.ReadIndexResponse m -> m.term() > 0 && isInRange(m.index());
     };
   }
 
-  private static boolean isCount(long number) {
-    return number >= 0 && number <= MAX_COUNT;
+  private static boolean isInRange(long number) {
+    return number >= 0 && number <= MAX_TERM_OR_INDEX;
   }
 
   private static boolean isPosition(long index, long term, long messageTerm) {
-    return index == 0 ? term == 0 : index > 0 && isCount(index) && term > 0 && term <= messageTerm;
+    return index == 0 ? term == 0 : index > 0 && isInRange(index) && term > 0 && term <= messageTerm;
   }
 
-  private static boolean continues(Message.AppendRequest m) {
+  private static boolean hasConsecutiveEntries(Message.AppendRequest m) {
     List<Entry> entries = m.entries();
     long term = Math.max(1, m.prevTerm());
     for (int i = 0; i < entries.size(); i++) {
@@ -190,7 +189,7 @@ final class MessageGate {
   }
 
   /** Returns whether {@code message} is a response rather than a request. */
-  private static boolean isAnswer(Message message) {
+  private static boolean isResponse(Message message) {
     return switch (message) {
       case Message.AppendAccepted ignored -> true;
       case Message.AppendRejected ignored -> true;

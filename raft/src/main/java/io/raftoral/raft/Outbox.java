@@ -26,18 +26,18 @@ final class Outbox {
   private record PendingSelfMessages(long number, List<Message> messages) {}
 
   private final long self;
-  private boolean remembersTerm;
+  private boolean hasDurableTerm;
   // The number of the Ready that contains this node's first term, or 0 if there is none yet.
-  private long firstTermNumber;
-  private List<Message> promptly = new ArrayList<>();
+  private long firstTermReadyNumber;
+  private List<Message> immediateMessages = new ArrayList<>();
   private List<Message> afterPersist = new ArrayList<>();
   private List<Message> toSelf = new ArrayList<>();
   private List<ReadState> confirmedReads = new ArrayList<>();
-  private final Deque<PendingSelfMessages> pledges = new ArrayDeque<>();
+  private final Deque<PendingSelfMessages> pendingSelfMessages = new ArrayDeque<>();
 
-  Outbox(long self, boolean remembersTerm) {
+  Outbox(long self, boolean hasDurableTerm) {
     this.self = self;
-    this.remembersTerm = remembersTerm;
+    this.hasDurableTerm = hasDurableTerm;
   }
 
   void send(Message message) {
@@ -46,7 +46,7 @@ final class Outbox {
     } else if (promises(message)) {
       afterPersist.add(message);
     } else {
-      promptly.add(message);
+      immediateMessages.add(message);
     }
   }
 
@@ -56,7 +56,7 @@ final class Outbox {
       case Message.AppendRejected ignored -> true;
       case Message.VoteResponse ignored -> true;
       case Message.PreVoteResponse ignored -> true;
-      case Message.HeartbeatResponse ignored -> !remembersTerm;
+      case Message.HeartbeatResponse ignored -> !hasDurableTerm;
       case Message.AppendRequest ignored -> false;
       case Message.Heartbeat ignored -> false;
       case Message.VoteRequest ignored -> false;
@@ -91,7 +91,7 @@ final class Outbox {
 
   /** Returns whether there is no output for a Ready. */
   boolean isEmpty() {
-    return promptly.isEmpty()
+    return immediateMessages.isEmpty()
         && afterPersist.isEmpty()
         && toSelf.isEmpty()
         && confirmedReads.isEmpty();
@@ -109,11 +109,11 @@ final class Outbox {
 
   /** Takes the messages that may be sent immediately. */
   List<Message> takePrompt() {
-    List<Message> taken = promptly;
+    List<Message> taken = immediateMessages;
     if (taken.isEmpty()) {
       return List.of();
     }
-    promptly = new ArrayList<>();
+    immediateMessages = new ArrayList<>();
     return Collections.unmodifiableList(taken);
   }
 
@@ -122,11 +122,11 @@ final class Outbox {
    * addressed to this node until then.
    */
   List<Message> takeForAfter(long number, long term) {
-    if (firstTermNumber == 0 && term > 0) {
-      firstTermNumber = number;
+    if (firstTermReadyNumber == 0 && term > 0) {
+      firstTermReadyNumber = number;
     }
     if (!toSelf.isEmpty()) {
-      pledges.addLast(new PendingSelfMessages(number, toSelf));
+      pendingSelfMessages.addLast(new PendingSelfMessages(number, toSelf));
       toSelf = new ArrayList<>();
     }
     List<Message> taken = afterPersist;
@@ -139,18 +139,18 @@ final class Outbox {
 
   /** Takes this node's messages to itself from the durable Readys up to {@code number}. */
   List<Message> takeDurable(long number) {
-    if (firstTermNumber > 0 && number >= firstTermNumber) {
-      remembersTerm = true;
+    if (firstTermReadyNumber > 0 && number >= firstTermReadyNumber) {
+      hasDurableTerm = true;
     }
     List<Message> due = List.of();
-    for (PendingSelfMessages pledge = pledges.peekFirst();
-        pledge != null && pledge.number <= number;
-        pledge = pledges.peekFirst()) {
-      pledges.removeFirst();
+    for (PendingSelfMessages batch = pendingSelfMessages.peekFirst();
+        batch != null && batch.number <= number;
+        batch = pendingSelfMessages.peekFirst()) {
+      pendingSelfMessages.removeFirst();
       if (due.isEmpty()) {
-        due = pledge.messages;
+        due = batch.messages;
       } else {
-        due.addAll(pledge.messages);
+        due.addAll(batch.messages);
       }
     }
     return due;

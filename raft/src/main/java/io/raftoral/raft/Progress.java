@@ -22,7 +22,7 @@ import io.raftoral.raft.log.InFlights;
 final class Progress {
 
   private final RaftConfig config;
-  private final RaftInvariantViolation.Place place;
+  private final RaftInvariantViolation.Place violations;
   private final InFlights inFlights = new InFlights();
   private Status.Replication state = Status.Replication.PROBE;
   private long match;
@@ -37,21 +37,20 @@ final class Progress {
    * Creates the progress of a member that is assumed to have all entries before {@code next}.
    *
    * @param config limits the window of unacknowledged appends
-   * @param place adds the leader and its term to flow control violations
+   * @param violations adds the leader and its term to flow control violations
    */
-  Progress(long next, RaftConfig config, RaftInvariantViolation.Place place) {
+  Progress(long next, RaftConfig config, RaftInvariantViolation.Place violations) {
     if (next < 1) {
-      throw place.violated(next, "flow control: the next index must be at least 1");
+      throw violations.violated(next, "flow control: the next index must be at least 1");
     }
     this.next = next;
     this.config = config;
-    this.place = place;
+    this.violations = violations;
   }
 
   /** Starts probing for the last matching entry, after the entries known to match. */
   void becomeProbe() {
-    // A snapshot that was delivered moves next past it, one that failed has cleared pendingSnapshot
-    // before.
+    // Probe after the snapshot if it was delivered. If it failed, pendingSnapshot is already 0.
     long from = state == Status.Replication.SNAPSHOT ? Math.max(match, pendingSnapshot) : match;
     enter(Status.Replication.PROBE);
     next = from + 1;
@@ -103,7 +102,7 @@ final class Progress {
       case REPLICATE -> {
         if (entries > 0) {
           if (isWindowFull()) {
-            throw place.violated(
+            throw violations.violated(
                 next, "flow control: an append was sent although the window is full");
           }
           next += entries;
@@ -119,7 +118,7 @@ final class Progress {
         }
       }
       case SNAPSHOT ->
-          throw place.violated(
+          throw violations.violated(
               next, "flow control: an append was sent while a snapshot is in flight");
     }
   }

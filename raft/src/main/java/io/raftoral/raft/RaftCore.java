@@ -65,7 +65,8 @@ final class RaftCore {
             config.appliedIndex(),
             config.maxCommittedSizePerReadyBytes(),
             config.asyncStorage());
-    // A node without a log has confirmed nothing that it could remember.
+    // A new node, or one that is recovering from data loss and has no log, has no record of
+// having confirmed a lease, so it does not count as restarted.
     boolean restarted =
         !hardState.equals(HardState.EMPTY) && !(hardState.amnesic() && log.lastIndex() == 0);
     this.outbox = new Outbox(config.node(), restarted);
@@ -101,6 +102,8 @@ final class RaftCore {
     return dataLossRecovery;
   }
 
+
+/** Returns the tracker of the bootstrap from which this node's log descends. */
   BootstrapLineage founding() {
     return founding;
   }
@@ -147,6 +150,8 @@ final class RaftCore {
     return ticks;
   }
 
+
+/** Returns a new ID with which to match a read index request to its response. */
   long nextReadTicket() {
     return ++readTicket;
   }
@@ -205,7 +210,7 @@ final class RaftCore {
    * Ends recovery from data loss, because the group was just bootstrapped or this node has caught
    * up.
    */
-  void endAmnesia() {
+  void endDataLossRecovery() {
     dataLossRecovery = null;
   }
 
@@ -296,7 +301,7 @@ final class RaftCore {
   void becomeFollower(long newTerm, long leader) {
     noteDeposed();
     enterTerm(newTerm);
-    elections.waitAnew();
+    elections.resetElectionTimer();
     role = new Follower(this, leader);
     trace(TraceEvent.Kind.BECOME_FOLLOWER);
   }
@@ -316,7 +321,7 @@ final class RaftCore {
   void becomeCandidate() {
     noteDeposed();
     enterTerm(term + 1);
-    elections.waitAnew();
+    elections.resetElectionTimer();
     vote = id();
     role = new Candidate(this, false);
     trace(TraceEvent.Kind.BECOME_CANDIDATE);
@@ -324,7 +329,7 @@ final class RaftCore {
 
   void becomeLeader(long quiet) {
     quietTicks = quiet;
-    elections.waitAnew();
+    elections.resetElectionTimer();
     Leader leader = new Leader(this);
     role = leader;
     trace(TraceEvent.Kind.BECOME_LEADER);
@@ -354,7 +359,7 @@ final class RaftCore {
     }
   }
 
-  /** All Readys up to this number are durable: own votes and acknowledgements count from now on. */
+  /** Records that all Readys up to this number are durable, and delivers the votes and acknowledgements that this node addressed to itself in them. */
   void persisted(long number) {
     SnapshotMetadata installed = log.persisted(number);
     if (installed != null) {

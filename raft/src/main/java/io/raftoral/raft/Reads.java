@@ -32,10 +32,10 @@ final class Reads {
    */
   private static final int RESERVED_CONFIRMATIONS = 1 << 10;
 
-  /** A read request. If {@code byRound} is true, the lease cannot confirm it. */
-  private record Request(long from, long context, boolean byRound) {}
+  /** A read request. If {@code requiresHeartbeatRound} is true, the lease cannot confirm it. */
+  private record Request(long from, long context, boolean requiresHeartbeatRound) {}
 
-  private record Waiting(long round, long index, Request request) {}
+  private record PendingRead(long round, long index, Request request) {}
 
   /**
    * The request of a member without data, pending until a quorum without it has stored an entry.
@@ -47,10 +47,10 @@ final class Reads {
   private final RaftCore core;
   private final Leader leader;
   private final Deque<Request> parked = new ArrayDeque<>();
-  private final Deque<Waiting> waiting = new ArrayDeque<>();
+  private final Deque<PendingRead> waiting = new ArrayDeque<>();
   private final SortedMap<Long, Readmission> readmissions = new TreeMap<>();
   // The first round of each recent tick, oldest first, for as long as a lease can last.
-  private final Deque<HeartbeatTick> beats = new ArrayDeque<>();
+  private final Deque<HeartbeatTick> heartbeatTicks = new ArrayDeque<>();
   private long round;
 
   Reads(RaftCore core, Leader leader) {
@@ -73,10 +73,10 @@ final class Reads {
 
   private void noteRound() {
     round++;
-    if (beats.isEmpty() || beats.getLast().tick != core.ticks()) {
-      beats.addLast(new HeartbeatTick(core.ticks(), round));
-      while (core.ticks() - beats.getFirst().tick > core.config().electionTicks()) {
-        beats.removeFirst();
+    if (heartbeatTicks.isEmpty() || heartbeatTicks.getLast().tick != core.ticks()) {
+      heartbeatTicks.addLast(new HeartbeatTick(core.ticks(), round));
+      while (core.ticks() - heartbeatTicks.getFirst().tick > core.config().electionTicks()) {
+        heartbeatTicks.removeFirst();
       }
     }
   }
@@ -93,7 +93,7 @@ final class Reads {
 
   private boolean request(Request request) {
     if (parked.size() + waiting.size()
-        >= MAX_WAITING_READS + (request.byRound ? RESERVED_CONFIRMATIONS : 0)) {
+        >= MAX_WAITING_READS + (request.requiresHeartbeatRound ? RESERVED_CONFIRMATIONS : 0)) {
       return false;
     }
     if (!core.hasCommittedInTerm()) {
@@ -119,12 +119,12 @@ final class Reads {
   private void ask(Request request) {
     long index = core.log().committed();
     boolean byLease =
-        !request.byRound && core.config().readMode() == ReadMode.LEASE && leaseTicks() > 0;
+        !request.requiresHeartbeatRound && core.config().readMode() == ReadMode.LEASE && leaseTicks() > 0;
     if (byLease || core.membership().isOnlyVoter(core.id())) {
       answer(request, index);
       return;
     }
-    waiting.addLast(new Waiting(round + 1, index, request));
+    waiting.addLast(new PendingRead(round + 1, index, request));
     beginRound();
   }
 
@@ -135,7 +135,7 @@ final class Reads {
     }
     long confirmed = confirmedRound();
     while (!waiting.isEmpty() && waiting.getFirst().round <= confirmed) {
-      Waiting read = waiting.removeFirst();
+      PendingRead read = waiting.removeFirst();
       answer(read.request, read.index);
     }
   }
@@ -157,8 +157,8 @@ final class Reads {
    * member retries, so a request that cannot be handled now may be dropped.
    */
   void readmit(Message.ReadIndexRequest m) {
-    Readmission known = readmissions.get(m.from());
-    if (!core.membership().contains(m.from()) || known != null && known.context == m.context()) {
+    Readmission existingReadmission = readmissions.get(m.from());
+    if (!core.membership().contains(m.from()) || existingReadmission != null && existingReadmission.context == m.context()) {
       return;
     }
     leader.replication().forget(m.from());
@@ -171,12 +171,12 @@ final class Reads {
     var members = readmissions.entrySet().iterator();
     while (members.hasNext()) {
       var member = members.next();
-      Readmission waits = member.getValue();
-      if (waits.index <= heldWithout(member.getKey())) {
+      Readmission readmission = member.getValue();
+      if (readmission.index <= heldWithout(member.getKey())) {
         members.remove();
         core.send(
             new Message.ReadIndexResponse(
-                core.id(), member.getKey(), core.term(), waits.context, waits.index, true));
+                core.id(), member.getKey(), core.term(), readmission.context, readmission.index, true));
       }
     }
   }
@@ -187,13 +187,13 @@ final class Reads {
    * which the member could have made a conflicting promise.
    */
   private long heldWithout(long member) {
-    long all = Long.MAX_VALUE;
+    long lowestMatch = Long.MAX_VALUE;
     for (long voter : core.membership().voters()) {
-      all = voter == member ? all : Math.min(all, leader.replication().match(voter));
+      lowestMatch = voter == member ? lowestMatch : Math.min(lowestMatch, leader.replication().match(voter));
     }
-    long byAll = all;
+    long lowestMatchOfOthers = lowestMatch;
     return core.membership()
-        .committed(voter -> voter == member ? byAll : leader.replication().match(voter));
+        .committed(voter -> voter == member ? lowestMatchOfOthers : leader.replication().match(voter));
   }
 
   /** Returns the last round that a quorum has acknowledged. */
@@ -211,11 +211,11 @@ final class Reads {
     }
     long confirmed = confirmedRound();
     long start = RawNode.NO_LEASE;
-    for (HeartbeatTick beat : beats) {
-      if (beat.firstRound > confirmed) {
+    for (HeartbeatTick heartbeat : heartbeatTicks) {
+      if (heartbeat.firstRound > confirmed) {
         break;
       }
-      start = beat.tick;
+      start = heartbeat.tick;
     }
     return start;
   }

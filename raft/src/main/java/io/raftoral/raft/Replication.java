@@ -84,7 +84,7 @@ final class Replication {
                 core.term(),
                 commit,
                 round,
-                core.founding().certain(),
+                core.founding().confirmedId(),
                 core.elections().isLeaseless(),
                 core.elections().requestedGraceTicks()));
         member.getValue().sentCommit(commit);
@@ -126,10 +126,10 @@ final class Replication {
       return false;
     }
     long commit = core.log().committed();
-    long founding = core.founding().number();
+    long bootstrapId = core.founding().number();
     core.send(
         new Message.AppendRequest(
-            core.id(), to, core.term(), prevIndex, prevTerm, commit, entries, founding));
+            core.id(), to, core.term(), prevIndex, prevTerm, commit, entries, bootstrapId));
     progress.sentEntries(entries.size(), RaftLog.sizeOf(entries));
     progress.sentCommit(commit);
     return true;
@@ -198,8 +198,8 @@ final class Replication {
    * (Raft paper, section 5.4.2 and figure 8).
    */
   private boolean maybeCommit() {
-    long quorumHolds = core.membership().committed(this::match);
-    if (!core.maybeCommit(quorumHolds, core.term())) {
+    long quorumIndex = core.membership().committed(this::match);
+    if (!core.maybeCommit(quorumIndex, core.term())) {
       return false;
     }
     broadcastAppend();
@@ -235,7 +235,7 @@ final class Replication {
     }
   }
 
-  /** A member is alive, and followed this leader after the heartbeat's round began. */
+  /** Handles a heartbeat response, which proves that the member followed this leader after the heartbeat's round began. */
   void heartbeatAnswered(Message.HeartbeatResponse m) {
     Progress progress = members.get(m.from());
     if (progress == null) {
@@ -252,7 +252,7 @@ final class Replication {
     }
   }
 
-  /** A snapshot to {@code node} arrived or got lost. */
+  /** Handles the report that a snapshot for {@code node} was delivered or lost. */
   void snapshotReported(long node, boolean delivered) {
     Progress progress = members.get(node);
     if (progress == null || progress.state() != Status.Replication.SNAPSHOT) {

@@ -45,7 +45,7 @@ class CongestionTest {
     leader.raw().tick();
     assertThat(typesSentToNode3(leader.handleReadys())).containsExactly("Heartbeat");
     assertThat(typesSentToNode3(leader.step(new Message.AppendAccepted(2, 1, 1, 2))))
-        .as("news of a commit")
+        .as("no commit notification is sent either")
         .isEmpty();
     assertThat(leader.status().commit()).isEqualTo(2);
   }
@@ -64,7 +64,7 @@ class CongestionTest {
                 .map(m -> ((Message.AppendRequest) m).prevIndex()))
         .containsExactly(1L, 2L, 3L);
     leader.raw().reportCongestion(3, false);
-    assertThat(leader.handleReadys()).as("it was free already").isEmpty();
+    assertThat(leader.handleReadys()).as("the congestion had already ended").isEmpty();
   }
 
   @Test

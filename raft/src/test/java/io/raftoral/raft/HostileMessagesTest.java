@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * fields, from members, non-members and invalid IDs. Each must be rejected and counted, or
  * processed if a correct node could have sent it, without violating an invariant.
  *
- * <p>There is one deliberate exception (scenario 41): a leader's commit index beyond this node's
+ * <p>There is one deliberate exception (scenario 41 in {@code raft/scenarios.md}): a leader's commit index beyond this node's
  * log proves that the log has lost entries. {@code LogScenariosTest} and a golden file cover that
  * case.
  */
@@ -30,7 +30,7 @@ class HostileMessagesTest {
   private static final int MESSAGES = 400;
 
   /** The node's state before it receives the messages. */
-  enum Setting {
+  enum InitialState {
     FRESH,
     FOLLOWER,
     PRE_CANDIDATE,
@@ -40,11 +40,11 @@ class HostileMessagesTest {
   }
 
   @ParameterizedTest
-  @EnumSource(Setting.class)
-  void randomMessagesNeverViolateAnInvariant(Setting setting) {
+  @EnumSource(InitialState.class)
+  void randomMessagesNeverViolateAnInvariant(InitialState initialState) {
     for (int seed = 0; seed < SEEDS; seed++) {
       Random random = new Random(seed);
-      TestNode node = node(setting);
+      TestNode node = node(initialState);
       for (int i = 0; i < MESSAGES; i++) {
         Message message = message(random, node.status());
         if (message instanceof Message.Heartbeat heartbeat
@@ -62,12 +62,12 @@ class HostileMessagesTest {
           throw new AssertionError(
               "seed " + seed + ", message " + i + ": " + message + " after " + before, e);
         }
-        isWhole(before, node.status(), message);
+        assertInvariantsHold(before, node.status(), message);
       }
     }
   }
 
-  private static void isWhole(Status before, Status after, Message message) {
+  private static void assertInvariantsHold(Status before, Status after, Message message) {
     assertThat(after.term()).as("%s", message).isGreaterThanOrEqualTo(before.term());
     assertThat(after.commit()).as("%s", message).isGreaterThanOrEqualTo(before.commit());
     assertThat(after.commit()).as("%s", message).isLessThanOrEqualTo(after.lastIndex());
@@ -85,8 +85,8 @@ class HostileMessagesTest {
   @Test
   void absurdTermsAndIndexesAreRejectedAndCountedAndChangeNothing() {
     long absurd = Long.MAX_VALUE / 4 + 1;
-    for (Setting setting : Setting.values()) {
-      TestNode node = node(setting);
+    for (InitialState initialState : InitialState.values()) {
+      TestNode node = node(initialState);
       long term = Math.max(1, node.status().term());
       ConfState conf = ConfState.ofVoters(List.of(1L, 2L));
       List<Message> messages =
@@ -129,9 +129,9 @@ class HostileMessagesTest {
       for (Message message : messages) {
         node.raw().step(message);
         assertThat(node.status().rejectedMessages())
-            .as("%s: %s", setting, message)
+            .as("%s: %s", initialState, message)
             .isEqualTo(++rejected);
-        assertThat(node.raw().hasReady()).as("%s: %s", setting, message).isFalse();
+        assertThat(node.raw().hasReady()).as("%s: %s", initialState, message).isFalse();
       }
       assertThat(node.status())
           .usingRecursiveComparison()
@@ -142,7 +142,7 @@ class HostileMessagesTest {
 
   @Test
   void leaderRejectsResponsesToRequestsItNeverSent() {
-    TestNode node = node(Setting.LEADER);
+    TestNode node = node(InitialState.LEADER);
     node.raw().step(new Message.HeartbeatResponse(2, 1, node.status().term(), 1000));
     node.raw().step(new Message.AppendAccepted(2, 1, node.status().term(), 1000));
     node.raw().step(new Message.AppendRejected(2, 1, node.status().term(), 1000, 0, 0));
@@ -152,28 +152,28 @@ class HostileMessagesTest {
 
   @Test
   void responsesFromNonMembersAreIgnored() {
-    TestNode node = node(Setting.LEADER);
+    TestNode node = node(InitialState.LEADER);
     long term = node.status().term();
     node.raw().step(new Message.AppendAccepted(9, 1, term + 5, 0));
     node.raw().step(new Message.VoteResponse(9, 1, term + 5, false, 0, 0));
     assertThat(node.status().term()).isEqualTo(term);
-    TestNode candidate = node(Setting.CANDIDATE);
+    TestNode candidate = node(InitialState.CANDIDATE);
     candidate.raw().step(new Message.VoteResponse(8, 1, candidate.status().term(), true, 0, 0));
     candidate.raw().step(new Message.VoteResponse(9, 1, candidate.status().term(), true, 0, 0));
     assertThat(candidate.status().role()).isEqualTo(RoleName.CANDIDATE);
   }
 
   /** Node 1 of five, with a learner 6. */
-  private static TestNode node(Setting setting) {
+  private static TestNode node(InitialState initialState) {
     ConfState confState =
         new ConfState(List.of(1L, 2L, 3L, 4L, 5L), List.of(6L), List.of(), List.of(), false);
-    boolean preVote = setting == Setting.PRE_CANDIDATE;
+    boolean preVote = initialState == InitialState.PRE_CANDIDATE;
     TestNode node =
         new TestNode(
             1,
             new MemoryLogStorage(confState),
             config -> config.withPreVote(preVote).withCheckQuorum(false));
-    switch (setting) {
+    switch (initialState) {
       case FRESH -> {}
       case FOLLOWER -> {
         List<Entry> entries = new ArrayList<>();
@@ -194,7 +194,7 @@ class HostileMessagesTest {
         node.raw().step(new Message.AppendAccepted(3, 1, 1, 1));
         node.handleReadys();
         node.raw().propose(List.of(new byte[3], new byte[3]));
-        if (setting == Setting.TRANSFERRING_LEADER) {
+        if (initialState == InitialState.TRANSFERRING_LEADER) {
           node.raw().transferLeader(4);
         }
       }
@@ -230,7 +230,7 @@ class HostileMessagesTest {
     long index = number(random, random.nextBoolean() ? status.lastIndex() : status.commit());
     long indexTerm = number(random, status.lastTerm());
     long other = number(random, status.commit());
-    boolean coin = random.nextBoolean();
+    boolean randomFlag = random.nextBoolean();
     return switch (random.nextInt(16)) {
       case 0 ->
           new Message.AppendRequest(
@@ -241,20 +241,20 @@ class HostileMessagesTest {
       case 4 -> new Message.HeartbeatResponse(from, to, term, number(random, 5));
       case 5 ->
           new Message.VoteRequest(
-              from, to, term, index, indexTerm, other, number(random, status.term()), coin);
+              from, to, term, index, indexTerm, other, number(random, status.term()), randomFlag);
       case 6 ->
-          new Message.VoteResponse(from, to, term, coin, other, number(random, status.lastTerm()));
+          new Message.VoteResponse(from, to, term, randomFlag, other, number(random, status.lastTerm()));
       case 7 ->
           new Message.PreVoteRequest(
               from, to, term, index, indexTerm, other, number(random, status.term()));
       case 8 ->
           new Message.PreVoteResponse(
-              from, to, term, coin, other, number(random, status.lastTerm()));
+              from, to, term, randomFlag, other, number(random, status.lastTerm()));
       case 9 -> new Message.InstallSnapshot(from, to, term, snapshot(random, index, indexTerm));
       case 10 -> new Message.TimeoutNow(from, to, term);
       case 11 ->
           new Message.ForwardedProposal(
-              from, to, coin ? List.of() : List.of(new byte[random.nextInt(9)]));
+              from, to, randomFlag ? List.of() : List.of(new byte[random.nextInt(9)]));
       case 12 -> new Message.ForwardedConfChange(from, to, change(random));
       case 13 -> new Message.ReadIndexRequest(from, to, number(random, 1));
       case 14 -> new Message.ReadIndexResponse(from, to, term, number(random, 1), index);
@@ -297,9 +297,9 @@ class HostileMessagesTest {
     return from[random.nextInt(from.length)];
   }
 
-  private static List<Long> nodes(Random random, int most) {
+  private static List<Long> nodes(Random random, int maxCount) {
     List<Long> nodes = new ArrayList<>();
-    for (int i = random.nextInt(most + 1); i > 0; i--) {
+    for (int i = random.nextInt(maxCount + 1); i > 0; i--) {
       nodes.add(node(random));
     }
     return nodes;

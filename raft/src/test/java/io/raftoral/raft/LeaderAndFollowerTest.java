@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * single node.
  */
 class LeaderAndFollowerTest {
-  private static final ConfState THREE = ConfState.ofVoters(List.of(1L, 2L, 3L));
+  private static final ConfState THREE_VOTERS = ConfState.ofVoters(List.of(1L, 2L, 3L));
   private static final byte[] DATA = {7};
 
   private static TestNode node(ConfState confState, UnaryOperator<RaftConfig> configure) {
@@ -32,14 +32,14 @@ class LeaderAndFollowerTest {
   }
 
   private static TestNode follower() {
-    TestNode node = node(THREE, config -> config);
+    TestNode node = node(THREE_VOTERS, config -> config);
     node.step(new Message.Heartbeat(2, 1, 1, 0, 1));
     return node;
   }
 
   /** Leads term 1 of nodes 1 to 3, with its blank entry committed. */
   private static TestNode leader(UnaryOperator<RaftConfig> configure) {
-    TestNode node = node(THREE, configure);
+    TestNode node = node(THREE_VOTERS, configure);
     node.raw().campaign();
     node.handleReadys();
     node.step(new Message.VoteResponse(2, 1, 1, true, 0, 0));
@@ -88,7 +88,7 @@ class LeaderAndFollowerTest {
 
   @Test
   void disablingForwardingDropsProposalsButStillRelaysReads() {
-    TestNode node = node(THREE, config -> config.withForwardProposals(false));
+    TestNode node = node(THREE_VOTERS, config -> config.withForwardProposals(false));
     node.step(new Message.Heartbeat(2, 1, 1, 0, 1));
     node.raw().step(new Message.ForwardedProposal(3, 1, List.of(DATA)));
     node.raw().step(new Message.ForwardedConfChange(3, 1, change(Kind.ADD_VOTER, 4)));
@@ -98,7 +98,7 @@ class LeaderAndFollowerTest {
 
   @Test
   void nothingIsForwardedWithoutALeader() {
-    TestNode node = node(THREE, config -> config);
+    TestNode node = node(THREE_VOTERS, config -> config);
     node.raw().step(new Message.ForwardedProposal(3, 1, List.of(DATA)));
     node.raw().transferLeader(2);
     assertThat(node.raw().readIndex(1)).isFalse();
@@ -107,7 +107,7 @@ class LeaderAndFollowerTest {
 
   @Test
   void candidateIgnoresForwardedRequests() {
-    TestNode node = node(THREE, config -> config);
+    TestNode node = node(THREE_VOTERS, config -> config);
     node.raw().campaign();
     node.handleReadys();
     long term = node.status().term();
@@ -239,26 +239,26 @@ class LeaderAndFollowerTest {
     }
     node.raw().transferLeader(3);
     node.raw().transferLeader(2);
-    assertThat(node.status().transferee()).as("the later wish counts").isEqualTo(2);
+    assertThat(node.status().transferee()).as("the later transfer request wins").isEqualTo(2);
     node.raw().transferLeader(1);
-    assertThat(node.status().transferee()).as("staying gives a transfer up").isZero();
+    assertThat(node.status().transferee()).as("a transfer to the leader itself aborts the pending transfer").isZero();
   }
 
   @Test
   void readsThatWaitAreBounded() {
-    TestNode node = node(THREE, config -> config);
+    TestNode node = node(THREE_VOTERS, config -> config);
     node.raw().campaign();
     node.handleReadys();
     node.step(new Message.VoteResponse(2, 1, 1, true, 0, 0));
-    int taken = 0;
-    while (node.raw().readIndex(taken)) {
-      taken++;
+    int acceptedReads = 0;
+    while (node.raw().readIndex(acceptedReads)) {
+      acceptedReads++;
     }
-    assertThat(taken).isEqualTo(1 << 16);
+    assertThat(acceptedReads).isEqualTo(1 << 16);
     node.step(new Message.AppendAccepted(2, 1, 1, 1));
     assertThat(node.raw().readIndex(0)).isFalse();
-    node.step(new Message.HeartbeatResponse(2, 1, 1, taken + 1));
-    assertThat(node.reads).hasSize(taken);
+    node.step(new Message.HeartbeatResponse(2, 1, 1, acceptedReads + 1));
+    assertThat(node.reads).hasSize(acceptedReads);
     assertThat(node.raw().readIndex(0)).isTrue();
   }
 
@@ -268,12 +268,12 @@ class LeaderAndFollowerTest {
     for (int i = 0; i <= 4096; i++) {
       assertThat(node.raw().readIndex(i)).isTrue();
     }
-    List<Message> asked = node.handleReadys();
-    answer(node, asked.getFirst());
+    List<Message> requests = node.handleReadys();
+    answer(node, requests.getFirst());
     assertThat(node.reads).isEmpty();
-    answer(node, asked.get(1));
-    answer(node, asked.get(1));
-    answer(node, asked.getLast());
+    answer(node, requests.get(1));
+    answer(node, requests.get(1));
+    answer(node, requests.getLast());
     assertThat(node.reads).containsExactly(new ReadState(1, 5), new ReadState(4096, 5));
   }
 
@@ -317,15 +317,15 @@ class LeaderAndFollowerTest {
   void appendsAreSplitAtTheSizeLimit() {
     TestNode node = leader(config -> config.withMaxSizePerMessageBytes(60));
     node.raw().propose(List.of(DATA, DATA, DATA));
-    assertThat(entriesFor2(node.handleReadys())).containsExactly(2);
+    assertThat(entryCountsSentToNode2(node.handleReadys())).containsExactly(2);
     assertThat(node.status().peers().get(1).inFlightBytes())
         .isEqualTo(2L * new Entry.Normal(1, 1, DATA).sizeBytes());
-    assertThat(entriesFor2(node.step(new Message.AppendAccepted(2, 1, 1, 3))))
+    assertThat(entryCountsSentToNode2(node.step(new Message.AppendAccepted(2, 1, 1, 3))))
         .as("what is left goes out with the new commit index")
         .containsExactly(1);
   }
 
-  private static List<Integer> entriesFor2(List<Message> sent) {
+  private static List<Integer> entryCountsSentToNode2(List<Message> sent) {
     return sent.stream()
         .filter(m -> m.to() == 2)
         .map(m -> ((Message.AppendRequest) m).entries().size())
@@ -351,13 +351,13 @@ class LeaderAndFollowerTest {
     node.storage.compact(2);
     // Node 3 has not responded yet, and its log ends before the compacted index.
     assertThat(node.step(new Message.AppendRejected(3, 1, 1, 1, 0, 0)))
-        .as("an old answer")
+        .as("a stale rejection is ignored")
         .isEmpty();
     node.raw().reportUnreachable(3);
     assertThat(node.step(new Message.HeartbeatResponse(3, 1, 1, 1)))
         .as("no snapshot has been created yet")
         .isEmpty();
-    node.storage.createSnapshot(2, THREE, new byte[0]);
+    node.storage.createSnapshot(2, THREE_VOTERS, new byte[0]);
     assertThat(node.step(new Message.HeartbeatResponse(3, 1, 1, 1)))
         .singleElement()
         .isInstanceOf(Message.InstallSnapshot.class);
@@ -385,22 +385,22 @@ class LeaderAndFollowerTest {
   void leadersAndPreCandidatesOfAnOlderTermLearnOfTheNewerOneWhateverTheFlags() {
     Message.AppendRequest append = new Message.AppendRequest(2, 1, 1, 0, 0, 0, List.of());
     Message.Heartbeat heartbeat = new Message.Heartbeat(2, 1, 1, 0, 1);
-    TestNode plain = node(THREE, config -> config);
-    TestNode asking = node(THREE, config -> config.withPreVote(true));
-    TestNode checking = node(THREE, config -> config.withCheckQuorum(true));
-    for (TestNode node : List.of(plain, asking, checking)) {
+    TestNode plain = node(THREE_VOTERS, config -> config);
+    TestNode preVoteNode = node(THREE_VOTERS, config -> config.withPreVote(true));
+    TestNode checkQuorumNode = node(THREE_VOTERS, config -> config.withCheckQuorum(true));
+    for (TestNode node : List.of(plain, preVoteNode, checkQuorumNode)) {
       node.step(new Message.Heartbeat(3, 1, 5, 0, 1));
       assertThat(node.step(append)).containsExactly(new Message.AppendAccepted(1, 2, 5, 0));
       assertThat(node.step(heartbeat)).containsExactly(new Message.AppendAccepted(1, 2, 5, 0));
     }
-    assertThat(checking.step(new Message.PreVoteRequest(2, 1, 1, 0, 0, 0, 0)))
+    assertThat(checkQuorumNode.step(new Message.PreVoteRequest(2, 1, 1, 0, 0, 0, 0)))
         .containsExactly(new Message.PreVoteResponse(1, 2, 5, false, 0, 0));
-    assertThat(checking.step(new Message.VoteRequest(2, 1, 1, 0, 0, 0, 0, false))).isEmpty();
+    assertThat(checkQuorumNode.step(new Message.VoteRequest(2, 1, 1, 0, 0, 0, 0, false))).isEmpty();
   }
 
   @Test
   void preVoteIsGrantedForANewerTermOrToTheCandidateAlreadyVotedFor() {
-    TestNode node = node(THREE, config -> config);
+    TestNode node = node(THREE_VOTERS, config -> config);
     node.step(new Message.VoteRequest(2, 1, 3, 0, 0, 0, 0, false));
     assertThat(node.step(new Message.PreVoteRequest(3, 1, 3, 0, 0, 0, 0)))
         .as("the vote of term 3 is given")
@@ -413,7 +413,7 @@ class LeaderAndFollowerTest {
     assertThat(node.status().vote()).isEqualTo(2);
     node.step(new Message.AppendRequest(2, 1, 3, 0, 0, 0, List.of(Entry.Normal.blank(3, 1))));
     assertThat(node.step(new Message.PreVoteRequest(3, 1, 4, 0, 0, 0, 0)))
-        .as("its log is shorter")
+        .as("the candidate's log is shorter")
         .containsExactly(new Message.PreVoteResponse(1, 3, 3, false, 0, 0));
     assertThat(node.step(new Message.PreVoteRequest(3, 1, 3, 1, 3, 0, 0)))
         .as("the leader of term 3 is known")

@@ -57,7 +57,7 @@ class LeaderGoneTest {
     cluster.isolate(3);
     reportLeaderGone(cluster, 1);
     cluster.tick(5);
-    assertThat(cluster.leader()).as("node 2 still waits for it").isEqualTo(3);
+    assertThat(cluster.leader()).as("node 2 still follows the old leader").isEqualTo(3);
     reportLeaderGone(cluster, 2);
     assertThat(ticksToReplace(cluster)).isLessThanOrEqualTo(4);
   }

@@ -17,11 +17,10 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /**
- * Bugs that real implementations had with log, snapshots, storage and reads, by their number in
- * raft/scenarios.md.
+ * Regression tests for bugs that real Raft implementations had with log, snapshots, storage and reads. Each test name contains the bug's number in {@code raft/scenarios.md}.
  */
 class LogScenariosTest {
-  private static final ConfState THREE = ConfState.ofVoters(List.of(1L, 2L, 3L));
+  private static final ConfState THREE_VOTERS = ConfState.ofVoters(List.of(1L, 2L, 3L));
 
   private static Message.InstallSnapshot snapshot(
       long term, long index, long snapshotTerm, ConfState confState) {
@@ -51,18 +50,18 @@ class LogScenariosTest {
     cluster.elect(1);
     cluster.raw(2).readIndex(5);
     cluster.collect();
-    List<Message> late = new ArrayList<>();
-    cluster.drop(m -> m instanceof Message.ReadIndexResponse && late.add(m));
+    List<Message> delayedResponses = new ArrayList<>();
+    cluster.drop(m -> m instanceof Message.ReadIndexResponse && delayedResponses.add(m));
     cluster.settle();
     cluster.recover();
-    assertThat(late).hasSize(1);
+    assertThat(delayedResponses).hasSize(1);
     cluster.propose(1, "a");
     cluster.node(2).crash();
     cluster.node(2).restart();
     cluster.tick(1);
     // Reuse the context after the restart, and then deliver the response to the first read.
     cluster.raw(2).readIndex(5);
-    cluster.node(2).raw().step(late.getFirst());
+    cluster.node(2).raw().step(delayedResponses.getFirst());
     cluster.collect();
     assertThat(cluster.node(2).reads).isEmpty();
     cluster.settle();
@@ -116,24 +115,24 @@ class LogScenariosTest {
   void scenario34snapshotOfKnownEntriesDoesNotReplaceTheLog() {
     TestNode node = TestNode.follower(1, 1, 1);
     node.step(new Message.Heartbeat(2, 1, 1, 2, 1));
-    assertThat(node.step(snapshot(1, 1, 1, THREE)))
+    assertThat(node.step(snapshot(1, 1, 1, THREE_VOTERS)))
         .containsExactly(new Message.AppendAccepted(1, 2, 1, 2));
-    assertThat(node.step(snapshot(1, 3, 1, THREE)))
+    assertThat(node.step(snapshot(1, 3, 1, THREE_VOTERS)))
         .contains(new Message.AppendAccepted(1, 2, 1, 3));
     assertThat(node.status().commit())
         .as("the log contains the snapshot: it is committed, not replaced")
         .isEqualTo(3);
     assertThat(node.terms()).hasSize(3);
-    node.step(snapshot(2, 3, 2, THREE));
+    node.step(snapshot(2, 3, 2, THREE_VOTERS));
     assertThat(node.status().lastTerm())
-        .as("whoever claims another past is not believed")
+        .as("a snapshot that conflicts with committed entries is ignored")
         .isEqualTo(1);
   }
 
   @Test
   void scenario35aSnapshotReplacesAConflictingTail() {
     TestNode node = TestNode.follower(1, 2, 2, 2, 2);
-    node.step(snapshot(3, 3, 3, THREE));
+    node.step(snapshot(3, 3, 3, THREE_VOTERS));
     assertThat(node.status().lastIndex()).isEqualTo(3);
     assertThat(node.status().lastTerm()).isEqualTo(3);
     assertThat(node.terms()).isEmpty();
@@ -180,31 +179,31 @@ class LogScenariosTest {
   void scenario50unreadableLogStopsTheNode() {
     LogStorage broken =
         new LogStorage() {
-          private final MemoryLogStorage sound = TestNode.follower(1, 1, 1).storage;
+          private final MemoryLogStorage delegate = TestNode.follower(1, 1, 1).storage;
 
           @Override
           public HardState hardState() {
-            return sound.hardState();
+            return delegate.hardState();
           }
 
           @Override
           public ConfState confState() {
-            return sound.confState();
+            return delegate.confState();
           }
 
           @Override
           public long firstIndex() {
-            return sound.firstIndex();
+            return delegate.firstIndex();
           }
 
           @Override
           public long lastIndex() {
-            return sound.lastIndex();
+            return delegate.lastIndex();
           }
 
           @Override
           public long term(long index) {
-            return sound.term(index);
+            return delegate.term(index);
           }
 
           @Override
@@ -214,7 +213,7 @@ class LogScenariosTest {
 
           @Override
           public Snapshot snapshot() {
-            return sound.snapshot();
+            return delegate.snapshot();
           }
         };
     RawNode node = new RawNode(RaftConfig.defaults(1).withPreVote(false), broken, new Random(1));

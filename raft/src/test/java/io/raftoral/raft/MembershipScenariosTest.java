@@ -16,11 +16,10 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /**
- * Bugs that real implementations had with changes of the membership, by their number in
- * raft/scenarios.md.
+ * Regression tests for bugs that real Raft implementations had with changes of the membership. Each test name contains the bug's number in {@code raft/scenarios.md}.
  */
 class MembershipScenariosTest {
-  private static final ConfState THREE = ConfState.ofVoters(List.of(1L, 2L, 3L));
+  private static final ConfState THREE_VOTERS = ConfState.ofVoters(List.of(1L, 2L, 3L));
 
   private static Message.InstallSnapshot snapshot(
       long term, long index, long snapshotTerm, ConfState confState) {
@@ -34,7 +33,7 @@ class MembershipScenariosTest {
 
   @Test
   void scenario9aCandidateWithAnUnappliedCommittedConfChangeDoesNotCampaign() {
-    MemoryLogStorage storage = new MemoryLogStorage(THREE);
+    MemoryLogStorage storage = new MemoryLogStorage(THREE_VOTERS);
     storage.append(
         List.of(
             Entry.Normal.blank(1, 1),
@@ -56,7 +55,7 @@ class MembershipScenariosTest {
     // A completed joint change removed nodes 2 and 3. Node 1 has all entries, but does not know
     // that the change is committed. Node 4 knows but has a shorter log, so node 1 must reject it,
     // and only node 1 can win.
-    ConfState joint = new ConfState(List.of(1L, 4L), List.of(), THREE.voters(), List.of(), false);
+    ConfState joint = new ConfState(List.of(1L, 4L), List.of(), THREE_VOTERS.voters(), List.of(), false);
     MemoryLogStorage storage = new MemoryLogStorage(joint);
     storage.append(
         List.of(
@@ -78,7 +77,7 @@ class MembershipScenariosTest {
 
   @Test
   void scenario10aCandidacyEndsWhenARefusalShowsThatAnotherConfigurationIsInForce() {
-    MemoryLogStorage storage = new MemoryLogStorage(THREE);
+    MemoryLogStorage storage = new MemoryLogStorage(THREE_VOTERS);
     storage.append(List.of(Entry.Normal.blank(1, 1), new Entry.Membership(1, 2, add(4))));
     storage.hardState(new HardState(1, 0, 1));
     TestNode node = new TestNode(1, storage, config -> config.withCheckQuorum(false));
@@ -95,7 +94,7 @@ class MembershipScenariosTest {
   void scenario12eachHalfOfAJointConfigurationNeedsItsOwnMajority() {
     MemoryLogStorage storage =
         new MemoryLogStorage(
-            new ConfState(List.of(1L, 4L, 5L), List.of(), THREE.voters(), List.of(), false));
+            new ConfState(List.of(1L, 4L, 5L), List.of(), THREE_VOTERS.voters(), List.of(), false));
     TestNode node =
         new TestNode(1, storage, config -> config.withPreVote(false).withCheckQuorum(false));
     node.raw().campaign();
@@ -103,7 +102,7 @@ class MembershipScenariosTest {
     node.step(new Message.VoteResponse(4, 1, 1, true, 0, 0));
     node.step(new Message.VoteResponse(5, 1, 1, true, 0, 0));
     assertThat(node.status().role())
-        .as("four votes of six, but one of the outgoing three")
+        .as("all incoming voters agree, but only one of the three outgoing voters")
         .isEqualTo(RoleName.CANDIDATE);
     node.step(new Message.VoteResponse(2, 1, 1, true, 0, 0));
     assertThat(node.status().role()).isEqualTo(RoleName.LEADER);
@@ -130,14 +129,14 @@ class MembershipScenariosTest {
   void scenario37membershipChangeCoveredByASnapshotIsIgnored() {
     RawNode node =
         new RawNode(
-            RaftConfig.defaults(1).withPreVote(false), new MemoryLogStorage(THREE), new Random(1));
-    Entry.Membership late = new Entry.Membership(1, 2, add(4));
-    node.step(new Message.AppendRequest(2, 1, 1, 0, 0, 2, List.of(Entry.Normal.blank(1, 1), late)));
+            RaftConfig.defaults(1).withPreVote(false), new MemoryLogStorage(THREE_VOTERS), new Random(1));
+    Entry.Membership supersededChange = new Entry.Membership(1, 2, add(4));
+    node.step(new Message.AppendRequest(2, 1, 1, 0, 0, 2, List.of(Entry.Normal.blank(1, 1), supersededChange)));
     ConfState newer = ConfState.ofVoters(List.of(1L, 2L, 5L));
     node.step(
         new Message.InstallSnapshot(
             2, 1, 1, new Snapshot(new SnapshotMetadata(9, 1, newer), new byte[0])));
-    assertThat(node.applyConfChange(late)).isEqualTo(newer);
+    assertThat(node.applyConfChange(supersededChange)).isEqualTo(newer);
     assertThat(node.applyConfChange(new Entry.Membership(1, 9, add(4)))).isEqualTo(newer);
     assertThat(node.status().confState()).isEqualTo(newer);
     ConfState next = node.applyConfChange(new Entry.Membership(1, 10, add(4)));
@@ -148,9 +147,9 @@ class MembershipScenariosTest {
   void scenario38nodeAcceptsASnapshotFromBeforeItWasAdded() {
     TestNode node =
         new TestNode(1, new MemoryLogStorage(ConfState.EMPTY), config -> config.withPreVote(false));
-    ConfState without = ConfState.ofVoters(List.of(2L, 3L));
-    node.step(snapshot(2, 5, 1, without));
-    assertThat(node.status().confState()).isEqualTo(without);
+    ConfState votersWithoutNode1 = ConfState.ofVoters(List.of(2L, 3L));
+    node.step(snapshot(2, 5, 1, votersWithoutNode1));
+    assertThat(node.status().confState()).isEqualTo(votersWithoutNode1);
     node.raw().campaign();
     assertThat(node.status().role()).isEqualTo(RoleName.FOLLOWER);
     node.step(
@@ -195,10 +194,10 @@ class MembershipScenariosTest {
     cluster.settle();
     assertThat(cluster.node(1).status().confState().votersOutgoing()).containsExactly(1L, 2L, 3L);
     assertThat(cluster.node(1).status().commit())
-        .as("leaving needs the newcomers, who do not exist")
+        .as("leaving the joint configuration needs the new voters, which are not running")
         .isEqualTo(2);
     for (long id = 4; id <= 6; id++) {
-      cluster.add(id, THREE, config -> config.withPreVote(false).withCheckQuorum(false));
+      cluster.add(id, THREE_VOTERS, config -> config.withPreVote(false).withCheckQuorum(false));
     }
     cluster.tick(3);
     assertThat(cluster.node(4).status().confState())

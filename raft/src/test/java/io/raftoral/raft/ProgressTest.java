@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests how a member's responses change its replication progress. */
 class ProgressTest {
-  private static final RaftInvariantViolation.Place PLACE =
+  private static final RaftInvariantViolation.Place VIOLATIONS =
       (index, rule) -> new RaftInvariantViolation(1, 3, index, rule);
 
   private static Progress progress(long next) {
@@ -15,7 +15,7 @@ class ProgressTest {
   }
 
   private static Progress progress(long next, int maxMessages, long maxBytes) {
-    return new Progress(next, RaftConfig.defaults(1).withMaxInFlight(maxMessages, maxBytes), PLACE);
+    return new Progress(next, RaftConfig.defaults(1).withMaxInFlight(maxMessages, maxBytes), VIOLATIONS);
   }
 
   private static Progress replicating(long match) {
@@ -31,7 +31,7 @@ class ProgressTest {
     assertThat(progress.state()).isEqualTo(Status.Replication.PROBE);
     assertThat(progress.isPaused()).isFalse();
     progress.sentEntries(0, 0);
-    assertThat(progress.isPaused()).as("an empty probe is cheap").isFalse();
+    assertThat(progress.isPaused()).as("an empty probe does not pause appends").isFalse();
     progress.sentEntries(3, 30);
     assertThat(progress.isPaused()).isTrue();
     assertThat(progress.next()).isEqualTo(5);
@@ -91,12 +91,12 @@ class ProgressTest {
         .hasMessage(
             "node 1, term 3, index 10: flow control: an append was sent while a snapshot is in flight");
     progress.becomeProbe();
-    assertThat(progress.next()).as("delivered").isEqualTo(10);
+    assertThat(progress.next()).as("after a delivered snapshot").isEqualTo(10);
     assertThat(progress.status(2, false).pendingSnapshot()).isZero();
     progress.becomeSnapshot(20);
     progress.snapshotFailed();
     progress.becomeProbe();
-    assertThat(progress.next()).as("failed").isEqualTo(5);
+    assertThat(progress.next()).as("after a failed snapshot").isEqualTo(5);
     progress.maybeUpdate(15);
     progress.becomeSnapshot(12);
     progress.becomeProbe();
@@ -131,7 +131,7 @@ class ProgressTest {
   void rejectionWhileProbingFollowsTheHintDownToTheMatchIndex() {
     Progress progress = progress(10);
     progress.sentEntries(1, 1);
-    assertThat(progress.maybeDecrease(7, 3)).as("not the probe under way").isFalse();
+    assertThat(progress.maybeDecrease(7, 3)).as("the rejection is not for the probe in flight").isFalse();
     assertThat(progress.isPaused()).isTrue();
     assertThat(progress.maybeDecrease(9, 4)).isTrue();
     assertThat(progress.next()).isEqualTo(5);
@@ -141,7 +141,7 @@ class ProgressTest {
     assertThat(progress.next()).isEqualTo(4);
     Progress high = progress(10);
     assertThat(high.maybeDecrease(9, 30)).isTrue();
-    assertThat(high.next()).as("a hint cannot lead upwards").isEqualTo(9);
+    assertThat(high.next()).as("a hint never raises the next index").isEqualTo(9);
   }
 
   @Test
@@ -152,14 +152,14 @@ class ProgressTest {
     assertThat(progress.canBumpCommit(3)).isFalse();
     assertThat(progress.canBumpCommit(4)).isTrue();
     progress.sentCommit(4);
-    assertThat(progress.canBumpCommit(9)).as("it was sent nothing after 4").isFalse();
+    assertThat(progress.canBumpCommit(9)).as("the member was sent no entry after index 4").isFalse();
     progress.sentEntries(5, 1);
     assertThat(progress.canBumpCommit(9)).isTrue();
     progress.sentCommit(9);
     progress.maybeDecrease(9, 4);
     progress.becomeProbe();
     progress.maybeUpdate(8);
-    assertThat(progress.canBumpCommit(8)).as("what it was told may be lost").isTrue();
+    assertThat(progress.canBumpCommit(8)).as("the commit index sent earlier may have been lost").isTrue();
   }
 
   @Test

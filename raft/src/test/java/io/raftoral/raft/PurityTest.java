@@ -27,7 +27,7 @@ class PurityTest {
       resideInAPackage(ROOT + "..").and(not(resideInAPackage(ROOT + ".driver..")));
 
   /** Calls whose result, or whose iteration order, differs from one run to the next. */
-  private static final List<String> UNREPEATABLE =
+  private static final List<String> NONDETERMINISTIC_CALLS =
       List.of(
           "java.lang.System.*",
           "java.lang.Math.random",
@@ -88,12 +88,12 @@ class PurityTest {
                 DescribedPredicate.<JavaCall<?>>describe(
                     "unrepeatable",
                     call ->
-                        isUnrepeatable(
+                        isNondeterministic(
                             call.getTargetOwner().getName(), call.getTarget().getName()))));
   }
 
-  private static boolean isUnrepeatable(String owner, String method) {
-    return UNREPEATABLE.contains(owner + "." + method) || UNREPEATABLE.contains(owner + ".*");
+  private static boolean isNondeterministic(String owner, String method) {
+    return NONDETERMINISTIC_CALLS.contains(owner + "." + method) || NONDETERMINISTIC_CALLS.contains(owner + ".*");
   }
 
   @Test
@@ -114,29 +114,28 @@ class PurityTest {
 
   @Test
   void packagesDependInOneDirection() {
-    allowed("membership", List.of());
-    allowed("message", List.of("membership"));
-    allowed("log", List.of("message", "membership"));
-    allowed("trace", List.of("message", "membership"), ROOT + ".RoleName");
+    assertDependsOnlyOn("membership", List.of());
+    assertDependsOnlyOn("message", List.of("membership"));
+    assertDependsOnlyOn("log", List.of("message", "membership"));
+    assertDependsOnlyOn("trace", List.of("message", "membership"), ROOT + ".RoleName");
   }
 
   /**
-   * Checks that {@code from} uses only the packages {@code to} and the public root classes {@code
-   * words}.
+   * Checks that {@code from} uses only the packages {@code to} and the public root classes {@code rootClasses}.
    */
-  private static void allowed(String from, List<String> to, String... rootClasses) {
+  private static void assertDependsOnlyOn(String from, List<String> to, String... rootClasses) {
     DescribedPredicate<JavaClass> inside = resideInAPackage(ROOT + "." + from);
-    DescribedPredicate<JavaClass> known =
+    DescribedPredicate<JavaClass> allowedDependencies =
         inside.or(not(resideInAPackage(ROOT + ".."))).or(named(rootClasses));
     for (String other : to) {
-      known = known.or(resideInAPackage(ROOT + "." + other));
+      allowedDependencies = allowedDependencies.or(resideInAPackage(ROOT + "." + other));
     }
     check(
         classes()
             .that(inside)
             .should()
-            .onlyDependOnClassesThat(known)
-            .as(from + " knows its place"));
+            .onlyDependOnClassesThat(allowedDependencies)
+            .as(from + " depends only on its allowed packages"));
   }
 
   @Test
@@ -151,7 +150,7 @@ class PurityTest {
                 DescribedPredicate.<JavaCall<?>>describe(
                     "unrepeatable",
                     call ->
-                        isUnrepeatable(
+                        isNondeterministic(
                             call.getTargetOwner().getName(), call.getTarget().getName())));
     org.assertj.core.api.Assertions.assertThat(calls.evaluate(impure).hasViolation()).isTrue();
   }

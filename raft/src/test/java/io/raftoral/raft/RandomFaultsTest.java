@@ -22,14 +22,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Bare cores under random faults: messages are lost, repeated, reordered and very late, disks and
+ * Tests Raft cores without a driver under random faults: messages are lost, repeated, reordered and very late, disks and
  * state machines are slow, nodes crash and lose what was not durable, clocks differ a little,
  * leadership is transferred, members change. After every event the safety properties of the Raft
  * paper's figure 3 hold, and once the faults stop the group makes progress.
  *
- * <p>The project's simulator does the same with the production driver and disks; this test is the
- * first line, in the same module as the core. {@code -Dsurefire.extra=-Draftoral.seeds=500} runs
- * more of it.
+ * <p>The project's simulator does the same with the production driver and disks; this test finds bugs earlier, because it is in the same module as the core. {@code -Dsurefire.extra=-Draftoral.seeds=500} runs more seeds.
  */
 class RandomFaultsTest {
   private static final int TICK = 100;
@@ -56,9 +54,9 @@ class RandomFaultsTest {
     }
   }
 
-  private record Flying(long at, Message message) {}
+  private record InFlightMessage(long at, Message message) {}
 
-  private record Asked(long commitAtStart) {}
+  private record PendingRead(long commitAtStart) {}
 
   private static final class Run {
     final Recording recording = new Recording();
@@ -66,24 +64,24 @@ class RandomFaultsTest {
     final boolean lease;
     final boolean membership;
     final SortedMap<Long, AsyncNode> nodes = new TreeMap<>();
-    final List<Flying> wire = new ArrayList<>();
-    final NavigableMap<Long, Entry> canon = new TreeMap<>();
+    final List<InFlightMessage> network = new ArrayList<>();
+    final NavigableMap<Long, Entry> appliedEntries = new TreeMap<>();
     final Map<Long, Long> leaderOfTerm = new TreeMap<>();
-    final Map<String, Long> floor = new TreeMap<>();
-    final Map<Long, Asked> asked = new TreeMap<>();
-    final double loss;
+    final Map<String, Long> previousValues = new TreeMap<>();
+    final Map<Long, PendingRead> pendingReads = new TreeMap<>();
+    final double lossRate;
     final UnaryOperator<RaftConfig> configure;
     long now;
     long contexts;
     boolean faults = true;
-    long cutNode;
+    long isolatedNode;
 
     Run(long seed, boolean checkQuorum, boolean lease, boolean membership) {
       this.random = new Random(seed);
       this.lease = lease;
       this.membership = membership;
-      this.loss = random.nextInt(3) * 0.1;
-      boolean small = random.nextBoolean();
+      this.lossRate = random.nextInt(3) * 0.1;
+      boolean smallLimits = random.nextBoolean();
       this.configure =
           config ->
               config
@@ -94,9 +92,9 @@ class RandomFaultsTest {
                       lease && seed % 2 == 0
                           ? RaftConfig.ReadMode.LEASE
                           : RaftConfig.ReadMode.QUORUM)
-                  .withMaxSizePerMessageBytes(small ? 60 : 1000)
-                  .withMaxInFlight(small ? 2 : 16, small ? 200 : 0)
-                  .withMaxCommittedSizePerReadyBytes(small ? 80 : 1 << 20);
+                  .withMaxSizePerMessageBytes(smallLimits ? 60 : 1000)
+                  .withMaxInFlight(smallLimits ? 2 : 16, smallLimits ? 200 : 0)
+                  .withMaxCommittedSizePerReadyBytes(smallLimits ? 80 : 1 << 20);
       int size = 3 + 2 * random.nextInt(2);
       List<Long> ids = new ArrayList<>();
       for (long id = 1; id <= size; id++) {
@@ -105,10 +103,10 @@ class RandomFaultsTest {
       int total = membership ? size + 2 : size;
       for (long id = 1; id <= total; id++) {
         RaftConfig config = configure.apply(RaftConfig.defaults(id));
-        ConfState founders = ConfState.ofVoters(ids);
+        ConfState initialMembers = ConfState.ofVoters(ids);
         AsyncNode node =
             new AsyncNode(
-                config, founders, new Random(seed * 31 + id), recording.tracer(), this::applied);
+                config, initialMembers, new Random(seed * 31 + id), recording.tracer(), this::applied);
         recording.starts(id, List.of());
         node.nextTick = random.nextInt(TICK);
         // With leases, clock drift stays within the documented bound. Without them, it is much
@@ -123,7 +121,7 @@ class RandomFaultsTest {
         step();
       }
       faults = false;
-      cutNode = 0;
+      isolatedNode = 0;
       nodes.values().stream().filter(node -> node.down).forEach(AsyncNode::restart);
       long until = now + 120 * TICK;
       while (now < until) {
@@ -143,9 +141,9 @@ class RandomFaultsTest {
           }
         }
       }
-      for (int i = wire.size() - 1; i >= 0; i--) {
-        if (wire.get(i).at <= now) {
-          deliver(wire.remove(i).message);
+      for (int i = network.size() - 1; i >= 0; i--) {
+        if (network.get(i).at <= now) {
+          deliver(network.remove(i).message);
         }
       }
       for (AsyncNode node : nodes.values()) {
@@ -159,7 +157,7 @@ class RandomFaultsTest {
           settle(node);
         }
       }
-      act(pick());
+      performRandomAction(pick());
       for (AsyncNode node : nodes.values()) {
         if (!node.down) {
           settle(node);
@@ -177,7 +175,7 @@ class RandomFaultsTest {
       return Objects.requireNonNull(nodes.get(id));
     }
 
-    private void act(AsyncNode node) {
+    private void performRandomAction(AsyncNode node) {
       int dice = random.nextInt(1000);
       if (node.down) {
         if (dice < 100) {
@@ -189,7 +187,7 @@ class RandomFaultsTest {
         node.raw.propose(List.of(new byte[random.nextInt(30)]));
       } else if (dice < 130) {
         long context = ++contexts;
-        asked.put(context, new Asked(maxCommit()));
+        pendingReads.put(context, new PendingRead(maxCommit()));
         node.raw.readIndex(context);
       } else if (dice < 140) {
         node.checkpoint(random.nextBoolean());
@@ -206,7 +204,7 @@ class RandomFaultsTest {
       } else if (dice < 180) {
         node.raw.reportSnapshot(1 + random.nextInt(nodes.size()), random.nextBoolean());
       } else if (faults && dice < 184) {
-        cutNode = random.nextInt(nodes.size() + 1);
+        isolatedNode = random.nextInt(nodes.size() + 1);
       } else if (faults && membership && dice < 200) {
         changeMembers(node);
       }
@@ -242,20 +240,20 @@ class RandomFaultsTest {
     private void settle(AsyncNode node) {
       send(node.takeReadys());
       for (ReadState read : node.reads) {
-        Asked question = asked.remove(read.context());
-        if (question == null) {
+        PendingRead pendingRead = pendingReads.remove(read.context());
+        if (pendingRead == null) {
           throw new AssertionError(read + " was answered twice or never asked");
         }
         assertThat(read.index())
             .as("%s is stale", read)
-            .isGreaterThanOrEqualTo(question.commitAtStart);
+            .isGreaterThanOrEqualTo(pendingRead.commitAtStart);
       }
       node.reads.clear();
     }
 
     private void send(List<Message> messages) {
       for (Message message : messages) {
-        if (faults && random.nextDouble() < loss) {
+        if (faults && random.nextDouble() < lossRate) {
           continue;
         }
         int copies = faults && random.nextInt(20) == 0 ? 2 : 1;
@@ -264,14 +262,14 @@ class RandomFaultsTest {
           if (faults && random.nextInt(30) == 0) {
             delay = random.nextInt(30 * TICK);
           }
-          wire.add(new Flying(now + delay, message));
+          network.add(new InFlightMessage(now + delay, message));
         }
       }
     }
 
     private void deliver(Message message) {
       AsyncNode target = node(message.to());
-      if (!target.down && message.to() != cutNode && message.from() != cutNode) {
+      if (!target.down && message.to() != isolatedNode && message.from() != isolatedNode) {
         target.raw.step(message);
         settle(target);
         checkLease();
@@ -279,9 +277,9 @@ class RandomFaultsTest {
     }
 
     private void applied(AsyncNode node, Entry entry) {
-      Entry known = canon.putIfAbsent(entry.index(), entry);
-      if (known != null) {
-        assertThat(entry).as("state-machine safety, node %s", node.id).isEqualTo(known);
+      Entry firstApplied = appliedEntries.putIfAbsent(entry.index(), entry);
+      if (firstApplied != null) {
+        assertThat(entry).as("state-machine safety, node %s", node.id).isEqualTo(firstApplied);
       } else if (!membership) {
         long holders = nodes.values().stream().filter(other -> holds(other, entry)).count();
         assertThat(holders)
@@ -311,7 +309,7 @@ class RandomFaultsTest {
     }
 
     private void assertMonotonic(String what, long value) {
-      Long before = floor.put(what, value);
+      Long before = previousValues.put(what, value);
       assertThat(before == null || before <= value)
           .as("%s went back from %s to %s", what, before, value)
           .isTrue();
@@ -329,7 +327,7 @@ class RandomFaultsTest {
                     && other.status().role() == RoleName.LEADER
                     && other.status().term() > holder.status().term();
             assertThat(leadsLater)
-                .as("%s leads beside the lease of %s", other.id, holder.id)
+                .as("node %s leads during the lease of node %s", other.id, holder.id)
                 .isFalse();
           }
         }

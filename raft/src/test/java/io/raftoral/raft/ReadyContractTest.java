@@ -18,8 +18,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * What {@link Ready} promises: nothing counts before it is durable, nothing is handed out twice,
- * limits are kept.
+ * Tests the contract of {@link Ready}: votes and entries count only once they are durable, no work is handed out twice, and size limits are respected. Scenario numbers refer to {@code raft/scenarios.md}.
  */
 class ReadyContractTest {
 
@@ -78,7 +77,7 @@ class ReadyContractTest {
     assertThat(ready.entries()).containsExactly(Entry.Normal.blank(1, 1));
     node.step(new Message.AppendAccepted(2, 1, 1, 1));
     assertThat(node.status().commit())
-        .as("one follower and a write under way are no quorum")
+        .as("one follower and the leader's unfinished write are not a quorum")
         .isZero();
     storage.write(ready.hardState(), ready.snapshot(), ready.entries());
     node.persisted(ready.number());
@@ -199,7 +198,7 @@ class ReadyContractTest {
       }
       handedOut.addAll(ready.committedEntries());
       assertThat(node.ready().committedEntries())
-          .as("nothing more before the last is acknowledged")
+          .as("no further entries until the previous batch is applied")
           .isEmpty();
       node.applied(ready.committedEntries().getLast().index());
     }
@@ -232,7 +231,7 @@ class ReadyContractTest {
     node.applied(5);
     assertThat(node.status().uncommittedBytes()).isZero();
     assertThat(node.propose(List.of(new byte[700])))
-        .as("alone, a larger one passes")
+        .as("an oversized proposal is accepted if no other is pending")
         .isInstanceOf(ProposalResult.Appended.class);
   }
 

@@ -24,11 +24,11 @@ import org.junit.jupiter.api.Test;
  */
 class RoleChangesAndResponsesTest {
 
-  private static RaftConfig plain(RaftConfig config) {
+  private static RaftConfig basicRaft(RaftConfig config) {
     return config.withPreVote(false).withCheckQuorum(false);
   }
 
-  /** Node 1 of {@code voters}, with entries of these terms. */
+  /** Returns node 1 of a group with this many voters. Its log has entries of these terms. */
   private static TestNode node(int voters, UnaryOperator<RaftConfig> configure, long... terms) {
     List<Long> members = LongStream.rangeClosed(1, voters).boxed().toList();
     MemoryLogStorage storage = new MemoryLogStorage(ConfState.ofVoters(members));
@@ -41,7 +41,7 @@ class RoleChangesAndResponsesTest {
     return new TestNode(1, storage, configure);
   }
 
-  /** Node 1 leads; its blank entry is committed with node 2 (and 3, if that many are needed). */
+  /** Returns node 1 as the leader, after the smallest possible majority has acknowledged its first entry. */
   private static TestNode leader(int voters, UnaryOperator<RaftConfig> configure, long... terms) {
     TestNode node = node(voters, configure, terms);
     node.raw().campaign();
@@ -50,13 +50,13 @@ class RoleChangesAndResponsesTest {
       node.step(new Message.VoteResponse(voter, 1, node.status().term(), true, 0, 0));
     }
     for (long voter = 2; voter <= voters / 2 + 1; voter++) {
-      accepted(node, voter, node.status().lastIndex());
+      acknowledgeAppend(node, voter, node.status().lastIndex());
     }
     assertThat(node.status().commit()).isEqualTo(terms.length + 1L);
     return node;
   }
 
-  private static List<Message> accepted(TestNode node, long from, long match) {
+  private static List<Message> acknowledgeAppend(TestNode node, long from, long match) {
     return node.step(new Message.AppendAccepted(from, 1, node.status().term(), match));
   }
 
@@ -69,13 +69,13 @@ class RoleChangesAndResponsesTest {
 
   @Test
   void newTermResetsTheElectionTimer() {
-    TestNode node = node(3, RoleChangesAndResponsesTest::plain, 1, 1);
+    TestNode node = node(3, RoleChangesAndResponsesTest::basicRaft, 1, 1);
     node.raw().fixElectionTimeout(10);
     node.tick(9);
     node.step(new Message.VoteRequest(2, 1, 2, 1, 1, 0, 0, false));
     node.tick(9);
     assertThat(node.status().role())
-        .as("refused the vote, and starts counting all the same")
+        .as("the timer was reset although the vote was rejected")
         .isEqualTo(RoleName.FOLLOWER);
     node.tick(1);
     assertThat(node.status().role()).isEqualTo(RoleName.CANDIDATE);
@@ -83,7 +83,7 @@ class RoleChangesAndResponsesTest {
 
   @Test
   void campaigningResetsTheElectionTimer() {
-    TestNode node = node(3, RoleChangesAndResponsesTest::plain);
+    TestNode node = node(3, RoleChangesAndResponsesTest::basicRaft);
     node.raw().fixElectionTimeout(10);
     node.tick(9);
     node.raw().campaign();
@@ -108,7 +108,7 @@ class RoleChangesAndResponsesTest {
 
   @Test
   void leaderCountsItsOldEntriesImmediatelyAndNewOnesOnceDurable() {
-    TestNode node = node(3, RoleChangesAndResponsesTest::plain, 1, 1);
+    TestNode node = node(3, RoleChangesAndResponsesTest::basicRaft, 1, 1);
     node.raw().campaign();
     node.handleReadys();
     node.raw().step(new Message.VoteResponse(2, 1, 2, true, 0, 0));
@@ -124,7 +124,7 @@ class RoleChangesAndResponsesTest {
 
   @Test
   void leaderChangeAloneProducesAReady() {
-    TestNode node = node(3, RoleChangesAndResponsesTest::plain);
+    TestNode node = node(3, RoleChangesAndResponsesTest::basicRaft);
     node.step(new Message.Heartbeat(2, 1, 1, 0, 1));
     assertThat(node.raw().hasReady()).isFalse();
     node.raw().forgetLeader();
@@ -134,7 +134,7 @@ class RoleChangesAndResponsesTest {
 
   @Test
   void snapshotIdentifiesTheLeader() {
-    TestNode node = node(3, RoleChangesAndResponsesTest::plain);
+    TestNode node = node(3, RoleChangesAndResponsesTest::basicRaft);
     node.step(new Message.VoteRequest(3, 1, 1, 0, 0, 0, 0, false));
     assertThat(node.status().leader()).isZero();
     node.step(new Message.InstallSnapshot(3, 1, 1, snapshot(4, 1)));
@@ -154,13 +154,13 @@ class RoleChangesAndResponsesTest {
 
   @Test
   void rejectedVoteCountsButDoesNotCommitNormalEntries() {
-    TestNode node = node(3, RoleChangesAndResponsesTest::plain, 1, 1);
+    TestNode node = node(3, RoleChangesAndResponsesTest::basicRaft, 1, 1);
     node.raw().campaign();
     node.handleReadys();
     node.step(new Message.VoteResponse(2, 1, 2, false, 1, 1));
     assertThat(node.status().role()).isEqualTo(RoleName.CANDIDATE);
     node.step(new Message.VoteResponse(3, 1, 2, false, 2, 1));
-    assertThat(node.status().commit()).as("no membership change, no need to know").isZero();
+    assertThat(node.status().commit()).as("a voter's commit index is adopted only if it commits a membership change").isZero();
     assertThat(node.status().role()).as("two of three refused").isEqualTo(RoleName.FOLLOWER);
   }
 
@@ -174,7 +174,7 @@ class RoleChangesAndResponsesTest {
 
   @Test
   void preVoteForTheCurrentTermDependsOnTheExistingVote() {
-    TestNode node = node(3, RoleChangesAndResponsesTest::plain, 1);
+    TestNode node = node(3, RoleChangesAndResponsesTest::basicRaft, 1);
     Message.PreVoteRequest request = new Message.PreVoteRequest(3, 1, 1, 1, 1, 0, 0);
     assertThat(node.step(request))
         .containsExactly(new Message.PreVoteResponse(1, 3, 1, true, 0, 0));
@@ -186,16 +186,16 @@ class RoleChangesAndResponsesTest {
   @Test
   void anEmptyAppendAtTheBeginningOfTheLogIsAccepted() {
     assertThat(
-            node(3, RoleChangesAndResponsesTest::plain)
+            node(3, RoleChangesAndResponsesTest::basicRaft)
                 .step(new Message.AppendRequest(2, 1, 1, 0, 0, 0, List.of())))
         .containsExactly(new Message.AppendAccepted(1, 2, 1, 0));
   }
 
   @Test
   void snapshotOfKnownEntriesIsAcknowledgedOnlyUpToItsIndex() {
-    TestNode node = node(3, RoleChangesAndResponsesTest::plain, 1, 1, 1, 1, 1);
+    TestNode node = node(3, RoleChangesAndResponsesTest::basicRaft, 1, 1, 1, 1, 1);
     assertThat(node.step(new Message.InstallSnapshot(2, 1, 2, snapshot(3, 1))))
-        .as("what follows in the log need not be what the leader holds")
+        .as("entries after the snapshot may differ from the leader's")
         .containsExactly(new Message.AppendAccepted(1, 2, 2, 3));
     assertThat(node.status().lastIndex()).isEqualTo(5);
   }
@@ -207,18 +207,18 @@ class RoleChangesAndResponsesTest {
 
   @Test
   void caughtUpMemberLeavesProbingAfterItsAcknowledgement() {
-    TestNode node = leader(3, RoleChangesAndResponsesTest::plain);
+    TestNode node = leader(3, RoleChangesAndResponsesTest::basicRaft);
     node.raw().reportUnreachable(2);
     assertThat(peer(node, 2).replication()).isEqualTo(Status.Replication.PROBE);
-    accepted(node, 2, 0);
-    assertThat(peer(node, 2).replication()).as("an old answer").isEqualTo(Status.Replication.PROBE);
-    accepted(node, 2, 1);
+    acknowledgeAppend(node, 2, 0);
+    assertThat(peer(node, 2).replication()).as("a stale acknowledgement does not end probing").isEqualTo(Status.Replication.PROBE);
+    acknowledgeAppend(node, 2, 1);
     assertThat(peer(node, 2).replication()).isEqualTo(Status.Replication.REPLICATE);
   }
 
   @Test
   void heartbeatResponseTriggersAProbeOfACaughtUpMember() {
-    TestNode node = leader(3, RoleChangesAndResponsesTest::plain);
+    TestNode node = leader(3, RoleChangesAndResponsesTest::basicRaft);
     node.raw().reportUnreachable(2);
     assertThat(node.step(new Message.HeartbeatResponse(2, 1, 1, 1)))
         .containsExactly(new Message.AppendRequest(1, 2, 1, 1, 1, 1, List.of()));
@@ -226,15 +226,15 @@ class RoleChangesAndResponsesTest {
 
   @Test
   void duplicateAcknowledgementDoesNotResendTimeoutNow() {
-    TestNode node = leader(3, RoleChangesAndResponsesTest::plain);
+    TestNode node = leader(3, RoleChangesAndResponsesTest::basicRaft);
     node.raw().transferLeader(2);
     assertThat(node.handleReadys()).containsExactly(new Message.TimeoutNow(1, 2, 1));
-    assertThat(accepted(node, 2, 1)).isEmpty();
+    assertThat(acknowledgeAppend(node, 2, 1)).isEmpty();
   }
 
   @Test
   void aTransferHasAWholeElectionTimeout() {
-    TestNode node = leader(3, RoleChangesAndResponsesTest::plain);
+    TestNode node = leader(3, RoleChangesAndResponsesTest::basicRaft);
     node.tick(9);
     node.raw().transferLeader(2);
     node.tick(9);
@@ -245,21 +245,21 @@ class RoleChangesAndResponsesTest {
 
   @Test
   void heartbeatUpdatesTheSentCommitIndex() {
-    TestNode node = leader(3, RoleChangesAndResponsesTest::plain);
-    accepted(node, 3, 1);
+    TestNode node = leader(3, RoleChangesAndResponsesTest::basicRaft);
+    acknowledgeAppend(node, 3, 1);
     node.raw().propose(List.of(new byte[1]));
     node.handleReadys();
-    accepted(node, 2, 2);
+    acknowledgeAppend(node, 2, 2);
     // The append that tells node 3 of commit index 2 is lost. The heartbeat carries only commit
     // index 1.
     node.tick(1);
-    assertThat(accepted(node, 3, 2))
+    assertThat(acknowledgeAppend(node, 3, 2))
         .containsExactly(new Message.AppendRequest(1, 3, 1, 2, 1, 2, List.of()));
   }
 
   @Test
   void aRejectionHintWithoutATermIsUsedUnchanged() {
-    TestNode node = leader(3, RoleChangesAndResponsesTest::plain, 1, 1, 1, 1);
+    TestNode node = leader(3, RoleChangesAndResponsesTest::basicRaft, 1, 1, 1, 1);
     List<Message> sent = node.step(new Message.AppendRejected(3, 1, 2, 4, 2, 0));
     assertThat(sent)
         .singleElement()
@@ -269,29 +269,29 @@ class RoleChangesAndResponsesTest {
 
   @Test
   void aReadIsReleasedWhenASmallerQuorumHasConfirmedIt() {
-    TestNode node = leader(4, RoleChangesAndResponsesTest::plain);
+    TestNode node = leader(4, RoleChangesAndResponsesTest::basicRaft);
     node.raw().proposeConfChange(ConfChange.simple(ConfChange.Kind.REMOVE, 4));
     node.handleReadys();
     node.raw().readIndex(7);
-    List<Message> beats = node.handleReadys();
-    long round = ((Message.Heartbeat) beats.getFirst()).round();
+    List<Message> heartbeats = node.handleReadys();
+    long round = ((Message.Heartbeat) heartbeats.getFirst()).round();
     node.step(new Message.HeartbeatResponse(2, 1, 1, round));
-    assertThat(node.reads).as("two of four").isEmpty();
-    accepted(node, 2, 2);
-    accepted(node, 3, 2);
-    assertThat(node.reads).as("two of three").containsExactly(new ReadState(7, 1));
+    assertThat(node.reads).as("two of four voters are not a quorum").isEmpty();
+    acknowledgeAppend(node, 2, 2);
+    acknowledgeAppend(node, 3, 2);
+    assertThat(node.reads).as("two of three voters are a quorum").containsExactly(new ReadState(7, 1));
   }
 
   @Test
   void parkedReadResumesWhenASmallerQuorumCommitsTheFirstEntry() {
-    TestNode node = node(3, RoleChangesAndResponsesTest::plain);
+    TestNode node = node(3, RoleChangesAndResponsesTest::basicRaft);
     node.raw().campaign();
     node.handleReadys();
     node.step(new Message.VoteResponse(2, 1, 1, true, 0, 0));
     node.raw().readIndex(7);
     node.raw().applyConfChange(ConfChange.simple(ConfChange.Kind.REMOVE, 2));
     node.handleReadys();
-    assertThat(node.reads).as("one of two holds the leader's first entry").isEmpty();
+    assertThat(node.reads).as("only one of two voters has the leader's first entry").isEmpty();
     node.raw().applyConfChange(ConfChange.simple(ConfChange.Kind.REMOVE, 3));
     node.handleReadys();
     assertThat(node.reads).containsExactly(new ReadState(7, 1));
@@ -299,10 +299,10 @@ class RoleChangesAndResponsesTest {
 
   @Test
   void removedLeaderCannotConfirmReadsAlone() {
-    TestNode node = leader(2, config -> plain(config).withStepDownOnRemoval(false));
+    TestNode node = leader(2, config -> basicRaft(config).withStepDownOnRemoval(false));
     node.raw().proposeConfChange(ConfChange.simple(ConfChange.Kind.REMOVE, 1));
     node.handleReadys();
-    accepted(node, 2, 2);
+    acknowledgeAppend(node, 2, 2);
     assertThat(node.status().confState().voters()).containsExactly(2L);
     node.raw().readIndex(7);
     node.handleReadys();
@@ -313,23 +313,23 @@ class RoleChangesAndResponsesTest {
 
   @Test
   void theLimitOnUncommittedBytesMayBeReachedButNotExceeded() {
-    TestNode node = leader(3, config -> plain(config).withMaxUncommittedSizeBytes(20));
+    TestNode node = leader(3, config -> basicRaft(config).withMaxUncommittedSizeBytes(20));
     assertThat(node.raw().propose(List.of(new byte[8])))
         .isInstanceOf(ProposalResult.Appended.class);
     assertThat(node.raw().propose(List.of(new byte[12])))
         .isInstanceOf(ProposalResult.Appended.class);
     assertThat(node.raw().propose(List.of(new byte[1]))).isInstanceOf(ProposalResult.Refused.class);
     assertThat(node.raw().proposeConfChange(ConfChange.simple(ConfChange.Kind.ADD_LEARNER, 9)))
-        .as("a change has a size")
+        .as("a membership change counts towards the limit")
         .isEqualTo(new ProposalResult.Refused(ProposalResult.Reason.OVERLOADED, 1));
     assertThat(node.raw().propose(List.of(new byte[0])))
-        .as("nothing has none")
+        .as("an empty proposal does not count towards the limit")
         .isInstanceOf(ProposalResult.Appended.class);
   }
 
   @Test
   void oversizedProposalIsAcceptedAloneAndEmptyProposalsAlways() {
-    TestNode node = leader(3, config -> plain(config).withMaxUncommittedSizeBytes(20));
+    TestNode node = leader(3, config -> basicRaft(config).withMaxUncommittedSizeBytes(20));
     assertThat(node.raw().propose(List.of(new byte[100])))
         .isInstanceOf(ProposalResult.Appended.class);
     assertThat(node.raw().propose(List.of(new byte[1]))).isInstanceOf(ProposalResult.Refused.class);
@@ -351,7 +351,7 @@ class RoleChangesAndResponsesTest {
             new Entry.Membership(1, 1, ConfChange.simple(ConfChange.Kind.REMOVE, 3)),
             new Entry.Normal(1, 2, new byte[1])));
     storage.hardState(new HardState(1, 0, 0));
-    TestNode node = new TestNode(1, storage, RoleChangesAndResponsesTest::plain);
+    TestNode node = new TestNode(1, storage, RoleChangesAndResponsesTest::basicRaft);
     node.step(new Message.PreVoteRequest(2, 1, 2, 1, 1, 1, 1));
     assertThat(node.status().commit()).isEqualTo(1);
   }
@@ -359,7 +359,7 @@ class RoleChangesAndResponsesTest {
   @Test
   void applyConfChangeReturnsTheNewConfiguration() {
     ConfChange change = ConfChange.simple(ConfChange.Kind.ADD_VOTER, 4);
-    assertThat(node(3, RoleChangesAndResponsesTest::plain).raw().applyConfChange(change).voters())
+    assertThat(node(3, RoleChangesAndResponsesTest::basicRaft).raw().applyConfChange(change).voters())
         .containsExactly(1L, 2L, 3L, 4L);
   }
 }

@@ -46,10 +46,10 @@ class SimultaneousCandidatesTest {
     }
     cluster.raw(1).campaign();
     cluster.collect();
-    Message question =
+    Message preVoteRequest =
         cluster.wire.stream().filter(message -> message.to() == 2).findFirst().orElseThrow();
     cluster.wire.clear();
-    cluster.deliver(question);
+    cluster.deliver(preVoteRequest);
     second.tick();
     second.tick();
     assertThat(second.status().role()).isEqualTo(RoleName.FOLLOWER);
@@ -57,7 +57,7 @@ class SimultaneousCandidatesTest {
     second.tick();
     second.tick();
     assertThat(second.status().role())
-        .as("the other one has had its time")
+        .as("node 2 campaigns once it has stopped yielding to node 1")
         .isEqualTo(RoleName.PRE_CANDIDATE);
   }
 

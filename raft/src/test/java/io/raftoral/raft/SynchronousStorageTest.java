@@ -58,20 +58,20 @@ class SynchronousStorageTest {
 
   @Test
   void aLeaderAloneStillCommitsNothingBeforeItsOwnWriteIsDone() {
-    MemoryLogStorage alone = new MemoryLogStorage(ConfState.ofVoters(List.of(1L)));
+    MemoryLogStorage soleVoterLog = new MemoryLogStorage(ConfState.ofVoters(List.of(1L)));
     RawNode node =
-        new RawNode(RaftConfig.defaults(1).withAsyncStorage(false), alone, new Random(1));
+        new RawNode(RaftConfig.defaults(1).withAsyncStorage(false), soleVoterLog, new Random(1));
     node.campaign();
     while (node.status().role() != RoleName.LEADER) {
       Ready ready = node.ready();
-      alone.write(ready.hardState(), ready.snapshot(), ready.entries());
+      soleVoterLog.write(ready.hardState(), ready.snapshot(), ready.entries());
       node.advance(ready);
     }
     node.propose(List.of(new byte[1]));
     Ready ready = node.ready();
     assertThat(ready.entries()).hasSize(2);
     assertThat(ready.committedEntries()).isEmpty();
-    alone.write(ready.hardState(), ready.snapshot(), ready.entries());
+    soleVoterLog.write(ready.hardState(), ready.snapshot(), ready.entries());
     node.advance(ready);
     assertThat(node.ready().committedEntries()).isEqualTo(ready.entries());
   }

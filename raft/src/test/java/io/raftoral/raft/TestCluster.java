@@ -21,10 +21,12 @@ import java.util.function.UnaryOperator;
  */
 final class TestCluster {
   final SortedMap<Long, TestNode> nodes = new TreeMap<>();
-  final Deque<Message> wire = new ArrayDeque<>();
-  private final List<Predicate<Message>> drops = new ArrayList<>();
 
-  /** Voters 1 to {@code size}, with a configuration as given. */
+/** The messages that have been sent but not yet delivered. */
+  final Deque<Message> wire = new ArrayDeque<>();
+  private final List<Predicate<Message>> dropFilters = new ArrayList<>();
+
+  /** Creates a cluster of voters 1 to {@code size}, whose settings {@code configure} adjusts. */
   static TestCluster of(int size, UnaryOperator<RaftConfig> configure) {
     List<Long> ids = new ArrayList<>();
     for (long id = 1; id <= size; id++) {
@@ -97,13 +99,13 @@ final class TestCluster {
     TestNode target = nodes.get(message.to());
     if (target != null
         && !target.isDown()
-        && drops.stream().noneMatch(drop -> drop.test(message))) {
+        && dropFilters.stream().noneMatch(drop -> drop.test(message))) {
       target.raw().step(message);
     }
   }
 
-  void drop(Predicate<Message> which) {
-    drops.add(which);
+  void drop(Predicate<Message> filter) {
+    dropFilters.add(filter);
   }
 
   void cut(long one, long other) {
@@ -115,7 +117,7 @@ final class TestCluster {
   }
 
   void recover() {
-    drops.clear();
+    dropFilters.clear();
   }
 
   /** Makes {@code id} campaign, and settles. */
@@ -145,8 +147,8 @@ final class TestCluster {
     }
   }
 
-  <T> List<T> each(LongFunction<T> question) {
-    return nodes.keySet().stream().map(question::apply).toList();
+  <T> List<T> each(LongFunction<T> valueOfNode) {
+    return nodes.keySet().stream().map(valueOfNode::apply).toList();
   }
 
   static String text(Entry entry) {

@@ -37,13 +37,13 @@ class ThreeNodesTest {
   void anotherNodeTakesOverWhenTheLeaderIsCutOffAndTheOldOneFollows() {
     TestCluster cluster = TestCluster.of(3, config -> config);
     cluster.tick(30);
-    long old = cluster.leader();
-    cluster.isolate(old);
-    cluster.raw(old).propose(List.of(new byte[] {1}));
+    long oldLeader = cluster.leader();
+    cluster.isolate(oldLeader);
+    cluster.raw(oldLeader).propose(List.of(new byte[] {1}));
     cluster.tick(40);
     long successor = cluster.leader();
-    assertThat(successor).isNotEqualTo(old);
-    assertThat(cluster.node(old).status().role()).isNotEqualTo(RoleName.LEADER);
+    assertThat(successor).isNotEqualTo(oldLeader);
+    assertThat(cluster.node(oldLeader).status().role()).isNotEqualTo(RoleName.LEADER);
     cluster.propose(successor, "a");
     cluster.recover();
     cluster.tick(5);
@@ -51,14 +51,14 @@ class ThreeNodesTest {
   }
 
   /** Isolates an established leader, and returns the number of ticks until it is replaced. */
-  private static int ticksToReplace(int size, long leader, Consumer<TestCluster> meanwhile) {
+  private static int ticksToReplace(int size, long leader, Consumer<TestCluster> afterIsolation) {
     TestCluster cluster = TestCluster.of(size, config -> config.withTicks(50, 5));
     cluster.tick(100);
     cluster.raw(cluster.leader()).transferLeader(leader);
     cluster.tick(20);
     assertThat(cluster.leader()).isEqualTo(leader);
     cluster.isolate(leader);
-    meanwhile.accept(cluster);
+    afterIsolation.accept(cluster);
     for (int ticks = 1; ticks < 500; ticks++) {
       cluster.tick(1);
       if (cluster.nodes.values().stream()
@@ -83,9 +83,9 @@ class ThreeNodesTest {
 
   @Test
   void theNextRankedFollowerIsElectedIfEarlierOnesAreDown() {
-    int two = ticksToReplace(5, 5, cluster -> cluster.isolate(1));
-    assertThat(two).isBetween(51, 57);
-    assertThat(ticksToReplace(5, 1, cluster -> cluster.isolate(2))).isEqualTo(two);
+    int secondRankTicks = ticksToReplace(5, 5, cluster -> cluster.isolate(1));
+    assertThat(secondRankTicks).isBetween(51, 57);
+    assertThat(ticksToReplace(5, 1, cluster -> cluster.isolate(2))).isEqualTo(secondRankTicks);
   }
 
   @Test

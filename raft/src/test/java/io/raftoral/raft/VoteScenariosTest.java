@@ -10,18 +10,17 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Bugs that real implementations had with votes and elections, by their number in
- * raft/scenarios.md.
+ * Regression tests for bugs that real Raft implementations had with votes and elections. Each test name contains the bug's number in {@code raft/scenarios.md}.
  */
 class VoteScenariosTest {
-  private static final ConfState THREE = ConfState.ofVoters(List.of(1L, 2L, 3L));
+  private static final ConfState THREE_VOTERS = ConfState.ofVoters(List.of(1L, 2L, 3L));
 
   @Test
   void scenario23nodesWithAndWithoutPreVoteElectALeaderTogether() {
     TestCluster cluster = new TestCluster();
-    cluster.add(1, THREE, config -> config);
-    cluster.add(2, THREE, config -> config.withPreVote(false));
-    cluster.add(3, THREE, config -> config.withPreVote(false).withCheckQuorum(false));
+    cluster.add(1, THREE_VOTERS, config -> config);
+    cluster.add(2, THREE_VOTERS, config -> config.withPreVote(false));
+    cluster.add(3, THREE_VOTERS, config -> config.withPreVote(false).withCheckQuorum(false));
     cluster.tick(100);
     assertThat(cluster.leader()).isPositive();
     long old = cluster.leader();
@@ -38,9 +37,9 @@ class VoteScenariosTest {
   @Test
   void scenario23nodeWithoutEitherFlagIsNotShutOutByOthersThatCheckTheirQuorum() {
     TestCluster cluster = new TestCluster();
-    cluster.add(1, THREE, config -> config.withPreVote(false));
-    cluster.add(2, THREE, config -> config.withPreVote(false));
-    cluster.add(3, THREE, config -> config.withPreVote(false).withCheckQuorum(false));
+    cluster.add(1, THREE_VOTERS, config -> config.withPreVote(false));
+    cluster.add(2, THREE_VOTERS, config -> config.withPreVote(false));
+    cluster.add(3, THREE_VOTERS, config -> config.withPreVote(false).withCheckQuorum(false));
     cluster.elect(1);
     cluster.isolate(3);
     cluster.tick(100);
@@ -55,7 +54,7 @@ class VoteScenariosTest {
   @Test
   void scenario26preVoteDoesNotCountAsAVote() {
     TestNode node =
-        new TestNode(1, new MemoryLogStorage(THREE), config -> config.withCheckQuorum(false));
+        new TestNode(1, new MemoryLogStorage(THREE_VOTERS), config -> config.withCheckQuorum(false));
     node.raw().campaign();
     node.handleReadys();
     node.step(new Message.VoteResponse(2, 1, 1, true, 0, 0));

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests transactional steps on a simulated cluster with a node failure at each step. The database
+ * Tests transactional steps ({@link Transactions#once}) on a simulated cluster with a node failure at each step. The database
  * stays up.
  */
 class SimulatedOnceTest {
@@ -70,7 +70,7 @@ class SimulatedOnceTest {
         });
   }
 
-  private void paidInTwoParts() {
+  private void assertBothPaymentsCommittedOnce() {
     assertThat(database.number("SELECT count(*) FROM payments")).isEqualTo(2);
     assertThat(database.number("SELECT sum(cents) FROM payments")).isEqualTo(14);
     assertThat(database.number("SELECT count(*) FROM raftoral_steps WHERE outcome IS NOT NULL"))
@@ -82,7 +82,7 @@ class SimulatedOnceTest {
   void eachPaymentCommitsOnceDespiteAFaultAtAnyStep(Disaster disaster) {
     cluster
         .everyStepOf(checkout, "o-1", new Order("o-1", 7))
-        .withCheck(run -> paidInTwoParts())
+        .withCheck(run -> assertBothPaymentsCommittedOnce())
         .survives(disaster);
   }
 
@@ -91,11 +91,11 @@ class SimulatedOnceTest {
   void theLeaderMayDieBeforeDuringAndAfterTheTransaction(EffectMoment moment) {
     cluster.killLeader(moment, "book");
     assertThat(cluster.start(checkout, "o-1", new Order("o-1", 7)).result()).isEqualTo(14);
-    paidInTwoParts();
+    assertBothPaymentsCommittedOnce();
   }
 
   @Test
-  void keysOfRealEffectsNameTheirRun() {
+  void storedOperationKeysContainTheEscapedWorkflowId() {
     var run = cluster.start(checkout, "a/ö b", new Order("o-1", 7));
     run.result();
     long steps =

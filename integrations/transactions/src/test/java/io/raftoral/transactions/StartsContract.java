@@ -50,7 +50,10 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the guarantees of transactional workflow starts on every database. */
+/** Tests the guarantees of transactional workflow starts on every database.
+ *
+ * <p>A transaction records a start in the outbox table {@code raftoral_starts}, and a {@link StartDispatcher} sends it to the cluster after the commit. Each subclass supplies one database.
+ */
 @Timeout(120)
 @TestInstance(
     TestInstance.Lifecycle.PER_CLASS) // classes run side by side, each with a node of its own
@@ -68,7 +71,7 @@ abstract class StartsContract {
   private static final WorkflowType<Integer, Integer> DOUBLE =
       WorkflowType.of("double", 1, Integer.class, Integer.class, (context, number) -> 2 * number);
 
-  private static final WorkflowType<String, String> PATIENT =
+  private static final WorkflowType<String, String> AWAITS_SIGNAL =
       WorkflowType.of(
           "patient",
           1,
@@ -77,9 +80,9 @@ abstract class StartsContract {
           (context, text) -> text + context.receive("word", String.class));
 
   /** The instance that the workflows' steps use. */
-  private @Nullable Transactions steps;
+  private @Nullable Transactions stepTransactions;
 
-  private final WorkflowType<String, Integer> stepping =
+  private final WorkflowType<String, Integer> threeStepWorkflow =
       WorkflowType.of(
           "steps",
           1,
@@ -94,7 +97,7 @@ abstract class StartsContract {
                           "step",
                           Integer.class,
                           effect ->
-                              Objects.requireNonNull(steps).once(Integer.class, connection -> 1))
+                              Objects.requireNonNull(stepTransactions).once(Integer.class, connection -> 1))
                       .call();
             }
             if (!wait.isEmpty()) {
@@ -122,8 +125,8 @@ abstract class StartsContract {
             .electionTimeout(Duration.ofMillis(100))
             .register(Checkout.class)
             .register(DOUBLE)
-            .register(PATIENT)
-            .register(stepping)
+            .register(AWAITS_SIGNAL)
+            .register(threeStepWorkflow)
             .start();
     client = node.client();
   }
@@ -138,7 +141,7 @@ abstract class StartsContract {
     database = new Database(source());
     transactions = Transactions.of(source());
     transactions.createTables();
-    steps = transactions;
+    stepTransactions = transactions;
     database.execute(
         "DELETE FROM raftoral_steps",
         "DELETE FROM raftoral_starts",
@@ -146,7 +149,7 @@ abstract class StartsContract {
         "CREATE TABLE orders (id varchar(100))");
   }
 
-  private void order(Connection connection, String id) throws SQLException {
+  private void insertOrderAndStartCheckout(Connection connection, String id) throws SQLException {
     Database.update(connection, "INSERT INTO orders VALUES ('" + id + "')");
     transactions.start(Checkout::run, id, new Order(id, 5));
   }
@@ -171,13 +174,13 @@ abstract class StartsContract {
               () ->
                   transactions.inTransaction(
                       connection -> {
-                        order(connection, "iff-no");
+                        insertOrderAndStartCheckout(connection, "iff-no");
                         throw new IllegalArgumentException("no such customer");
                       }))
           .hasMessage("no such customer");
       transactions.<@Nullable Void, RuntimeException>inTransaction(
           connection -> {
-            order(connection, "iff-yes");
+            insertOrderAndStartCheckout(connection, "iff-yes");
             return null;
           });
       awaitAllSent();
@@ -192,7 +195,7 @@ abstract class StartsContract {
   void aStartCommittedJustBeforeACrashIsDispatchedByAnotherNode() {
     transactions.<@Nullable Void, RuntimeException>inTransaction(
         connection -> {
-          order(connection, "died");
+          insertOrderAndStartCheckout(connection, "died");
           return null;
         });
     assertThat(ids("died")).isEmpty();
@@ -205,21 +208,21 @@ abstract class StartsContract {
 
   @Test
   void severalNodesShareManyStarts() {
-    Set<String> wanted =
+    Set<String> expectedIds =
         IntStream.range(0, 350).mapToObj(number -> "many-" + number).collect(Collectors.toSet());
     try (StartDispatcher one = transactions.dispatch(client);
         StartDispatcher two = Transactions.of(source()).dispatch(client)) {
-      wanted.forEach(
+      expectedIds.forEach(
           id ->
               transactions.<@Nullable Void, RuntimeException>inTransaction(
                   connection -> {
-                    order(connection, id);
+                    insertOrderAndStartCheckout(connection, id);
                     return null;
                   }));
       awaitAllSent();
       assertThat(one.counts().failed() + two.counts().failed()).isZero();
     }
-    assertThat(ids("many-")).isEqualTo(wanted);
+    assertThat(ids("many-")).isEqualTo(expectedIds);
     assertThat(client.stream(RunFilter.ALL).filter(run -> run.workflowId().startsWith("many-")))
         .hasSize(350);
   }
@@ -322,12 +325,12 @@ abstract class StartsContract {
   void aStartFailsIfItsQueueIsNeverCreatedOrItsDeduplicationKeyIsInUse() {
     client.queues().put("carts", QueueLimits.atMost(1));
     client.queues().pause("carts");
-    StartOptions once =
+    StartOptions deduplicatedStart =
         StartOptions.DEFAULT.withQueue(QueueEntry.in("carts").withDeduplicationKey("cart-7"));
-    client.with(once).start(DOUBLE, "cart-first", 1);
+    client.with(deduplicatedStart).start(DOUBLE, "cart-first", 1);
     transactions.<@Nullable Void, RuntimeException>inTransaction(
         connection -> {
-          transactions.with(once).start(DOUBLE, "cart-second", 1);
+          transactions.with(deduplicatedStart).start(DOUBLE, "cart-second", 1);
           transactions.with(StartOptions.DEFAULT.withQueue("never")).start(DOUBLE, "cart-lost", 1);
           return null;
         });
@@ -372,9 +375,9 @@ abstract class StartsContract {
 
   @Test
   void startOptionsArePreserved() {
-    client.start(PATIENT, "patient", "a ").signal("word", "first");
+    client.start(AWAITS_SIGNAL, "patient", "a ").signal("word", "first");
     assertThat(client.handle("patient", String.class).result()).isEqualTo("a first");
-    StartOptions again =
+    StartOptions reuseOptions =
         StartOptions.DEFAULT
             .withIdReuse(IdReuse.IF_ENDED)
             .withSignal("word", "second")
@@ -382,7 +385,7 @@ abstract class StartsContract {
     try (StartDispatcher dispatcher = transactions.dispatch(client)) {
       transactions.<@Nullable Void, RuntimeException>inTransaction(
           connection -> {
-            transactions.with(again).start(PATIENT, "patient", "a ");
+            transactions.with(reuseOptions).start(AWAITS_SIGNAL, "patient", "a ");
             transactions
                 .with(StartOptions.DEFAULT.withHeader("tenant", "blue"))
                 .start(Checkout::run, "blue", new Order("b", 1));
@@ -423,7 +426,7 @@ abstract class StartsContract {
           effect,
           Void.class,
           connection -> {
-            order(connection, "step-1");
+            insertOrderAndStartCheckout(connection, "step-1");
             return null;
           });
     }
@@ -441,7 +444,7 @@ abstract class StartsContract {
             () ->
                 transactions.inTransaction(
                     connection -> {
-                      transactions.start(PATIENT, "long", "x".repeat(1 << 20));
+                      transactions.start(AWAITS_SIGNAL, "long", "x".repeat(1 << 20));
                       return 1;
                     }))
         .isInstanceOf(LimitExceededException.class);
@@ -449,21 +452,21 @@ abstract class StartsContract {
 
   @Test
   void stepsArePurgedIfTheirRunEndedBeforeTheOldestBackup() {
-    client.start(stepping, "over/1", "").result();
-    client.start(stepping, "open", "wait");
+    client.start(threeStepWorkflow, "over/1", "").result();
+    client.start(threeStepWorkflow, "open", "wait");
     await().until(() -> database.number("SELECT count(*) FROM raftoral_steps") == 6);
     database.execute(
         "INSERT INTO raftoral_steps (operation_key, outcome, recorded_ms) VALUES ('other-1f/over/1/1/1', '1', 1)");
-    assertThat(transactions.purgeSteps(client, Instant.now())).as("too young").isZero();
+    assertThat(transactions.purgeSteps(client, Instant.now())).as("the steps were recorded too recently").isZero();
     database.execute("UPDATE raftoral_steps SET recorded_ms = 1");
-    assertThat(transactions.purgeSteps(client, Instant.now())).as("ended a moment ago").isZero();
+    assertThat(transactions.purgeSteps(client, Instant.now())).as("the run ended too recently").isZero();
     assertThat(
             database.number("SELECT count(*) FROM raftoral_steps WHERE run_ended_ms IS NOT NULL"))
         .isEqualTo(3);
     database.execute(
         "UPDATE raftoral_steps SET run_ended_ms = 100000 WHERE run_ended_ms IS NOT NULL");
     assertThat(transactions.purgeSteps(client, Instant.ofEpochMilli(99_999)))
-        .as("in the backup it is open")
+        .as("the run is still open in the oldest backup")
         .isZero();
     assertThat(transactions.purgeSteps(client, Instant.now())).isEqualTo(3);
     assertThat(

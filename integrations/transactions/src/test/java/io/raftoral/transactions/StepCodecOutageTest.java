@@ -30,16 +30,16 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(60)
 class StepCodecOutageTest {
-  private static final ValueCodec WORKING =
+  private static final ValueCodec WORKING_CODEC =
       AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32]));
-  private static final WorkflowType<String, String> OTHER =
+  private static final WorkflowType<String, String> OTHER_WORKFLOW =
       WorkflowType.of("other", 1, String.class, String.class, (context, input) -> input);
 
   @TempDir private Path directory;
   private final AtomicInteger encodeFailures = new AtomicInteger();
   private final AtomicInteger decodeFailures = new AtomicInteger();
   private final AtomicInteger attempts = new AtomicInteger();
-  private final AtomicInteger bodies = new AtomicInteger();
+  private final AtomicInteger transactionBodyCalls = new AtomicInteger();
   private Database database;
   private Transactions transactions;
 
@@ -51,7 +51,7 @@ class StepCodecOutageTest {
           || new String(value, StandardCharsets.UTF_8).contains("poison")) {
         throw new IllegalStateException("the vault is down");
       }
-      return WORKING.encode(value);
+      return WORKING_CODEC.encode(value);
     }
 
     @Override
@@ -59,12 +59,12 @@ class StepCodecOutageTest {
       if (decodeFailures.getAndDecrement() > 0) {
         throw new IllegalStateException("the vault is down");
       }
-      return WORKING.decode(value);
+      return WORKING_CODEC.decode(value);
     }
 
     @Override
     public byte[] digest(byte[] value) {
-      return WORKING.digest(value);
+      return WORKING_CODEC.digest(value);
     }
   }
 
@@ -87,7 +87,7 @@ class StepCodecOutageTest {
     try (Statement statement = connection.createStatement()) {
       statement.execute("INSERT INTO bookings VALUES (1)");
     }
-    if (bodies.incrementAndGet() == 1 && failuresFromNow > 0) {
+    if (transactionBodyCalls.incrementAndGet() == 1 && failuresFromNow > 0) {
       encodeFailures.set(failuresFromNow);
     }
     return "booked";
@@ -138,14 +138,14 @@ class StepCodecOutageTest {
     encodeFailures.set(5);
     assertBookedOnce(
         1, effect -> transactions.once(String.class, connection -> book(connection, 0)));
-    assertThat(bodies).hasValue(1);
+    assertThat(transactionBodyCalls).hasValue(1);
   }
 
   @Test
   void anOutageThatBeginsInTheTransactionRollsItBackAndIsWaitedOut() {
     assertBookedOnce(
         1, effect -> transactions.once(String.class, connection -> book(connection, 5)));
-    assertThat(bodies).hasValue(2);
+    assertThat(transactionBodyCalls).hasValue(2);
   }
 
   @Test
@@ -157,7 +157,7 @@ class StepCodecOutageTest {
                 String.class,
                 connection -> {
                   String outcome = book(connection, 5);
-                  transactions.start(OTHER, "other", "input");
+                  transactions.start(OTHER_WORKFLOW, "other", "input");
                   return outcome;
                 }));
     assertThat(database.number("SELECT count(*) FROM raftoral_starts")).isEqualTo(1);
@@ -175,7 +175,7 @@ class StepCodecOutageTest {
           }
           return outcome;
         });
-    assertThat(bodies).hasValue(1);
+    assertThat(transactionBodyCalls).hasValue(1);
   }
 
   @Test
@@ -188,7 +188,7 @@ class StepCodecOutageTest {
                     Duration.ofMillis(200),
                     effect -> transactions.once(String.class, connection -> book(connection, 0))))
         .isInstanceOf(WorkflowFailedException.class);
-    assertThat(bodies).hasValue(0);
+    assertThat(transactionBodyCalls).hasValue(0);
   }
 
   @Test

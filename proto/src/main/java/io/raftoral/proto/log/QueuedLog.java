@@ -31,9 +31,9 @@ public final class QueuedLog extends org.slf4j.helpers.MarkerIgnoringBase {
   static final int MAX_WAITING = 10_000;
 
   /** How long a node that is shutting down waits for its last lines to be written. */
-  private static final long LAST_LINES_MS = 1_000;
+  private static final long FLUSH_TIMEOUT_MS = 1_000;
 
-  private static final int FULL_PAUSE_MS = 10;
+  private static final int FULL_QUEUE_RETRY_MS = 10;
   private static final AtomicLong DROPPED = new AtomicLong();
   private static final Workers WRITER =
       Workers.occasional(
@@ -51,7 +51,7 @@ public final class QueuedLog extends org.slf4j.helpers.MarkerIgnoringBase {
   private static long reportedDrops;
 
   /** Whether lines are written synchronously, on the calling thread. */
-  private static volatile boolean unqueued;
+  private static volatile boolean synchronous;
 
   private final transient Logger target;
 
@@ -76,7 +76,7 @@ public final class QueuedLog extends org.slf4j.helpers.MarkerIgnoringBase {
    * otherwise wake a simulated thread outside the scheduler's control.
    */
   public static void writeAtOnce() {
-    unqueued = true;
+    synchronous = true;
   }
 
   /** Returns how many lines this process has dropped. */
@@ -92,14 +92,14 @@ public final class QueuedLog extends org.slf4j.helpers.MarkerIgnoringBase {
 
   /** Waits briefly for the queued lines to be written, in case the process is about to exit. */
   public static void awaitWritten() {
-    long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(LAST_LINES_MS);
+    long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(FLUSH_TIMEOUT_MS);
     CountDownLatch written = new CountDownLatch(1);
     boolean queued = false;
     try {
       while (!queued && System.nanoTime() - deadlineNs < 0) {
         queued = enqueue(written::countDown);
         if (!queued) {
-          Thread.sleep(FULL_PAUSE_MS);
+          Thread.sleep(FULL_QUEUE_RETRY_MS);
         }
       }
       // A timeout means that the appender is blocked. The lines stay queued.
@@ -152,7 +152,7 @@ public final class QueuedLog extends org.slf4j.helpers.MarkerIgnoringBase {
       values.add(thrown);
     }
     Object[] line = values.toArray();
-    if (unqueued) {
+    if (synchronous) {
       log(level, message, line);
       return;
     }

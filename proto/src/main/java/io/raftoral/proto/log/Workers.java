@@ -17,7 +17,7 @@ public final class Workers extends ThreadPoolExecutor {
   private static final int IDLE_SECONDS = 5;
 
   private final int maxWaiting;
-  private final AtomicInteger unfinished = new AtomicInteger();
+  private final AtomicInteger unfinishedTasks = new AtomicInteger();
 
   /**
    * Creates a pool that starts threads on demand.
@@ -31,15 +31,15 @@ public final class Workers extends ThreadPoolExecutor {
 
   /** Creates a pool with one thread, which exits after a few idle seconds. */
   public static Workers occasional(int maxWaiting, ThreadFactory factory) {
-    Workers one = new Workers(1, maxWaiting, factory);
-    one.allowCoreThreadTimeOut(true);
-    return one;
+    Workers pool = new Workers(1, maxWaiting, factory);
+    pool.allowCoreThreadTimeOut(true);
+    return pool;
   }
 
   @Override
   public void execute(Runnable task) {
-    if (unfinished.incrementAndGet() - getCorePoolSize() > maxWaiting) {
-      unfinished.decrementAndGet();
+    if (unfinishedTasks.incrementAndGet() - getCorePoolSize() > maxWaiting) {
+      unfinishedTasks.decrementAndGet();
       throw new RejectedExecutionException(maxWaiting + " tasks are already queued");
     }
     super.execute(task);
@@ -47,6 +47,6 @@ public final class Workers extends ThreadPoolExecutor {
 
   @Override
   protected void afterExecute(Runnable task, @Nullable Throwable thrown) {
-    unfinished.decrementAndGet();
+    unfinishedTasks.decrementAndGet();
   }
 }

@@ -16,17 +16,17 @@ import org.slf4j.helpers.LegacyAbstractLogger;
 import org.slf4j.helpers.MessageFormatter;
 
 class QueuedLogTest {
-  private final CountDownLatch read = new CountDownLatch(1);
-  private final Written written = new Written();
-  private final Logger log = new QueuedLog(written);
+  private final CountDownLatch unblockLogger = new CountDownLatch(1);
+  private final BlockingLogger backend = new BlockingLogger();
+  private final Logger log = new QueuedLog(backend);
 
   /** A logger that blocks until the test releases it. */
-  private class Written extends LegacyAbstractLogger {
+  private class BlockingLogger extends LegacyAbstractLogger {
     private static final long serialVersionUID = 1L;
 
     private final transient List<String> lines = Collections.synchronizedList(new ArrayList<>());
 
-    Written() {
+    BlockingLogger() {
       name = "written";
     }
 
@@ -38,7 +38,7 @@ class QueuedLogTest {
         Object @Nullable [] arguments,
         @Nullable Throwable thrown) {
       try {
-        read.await();
+        unblockLogger.await();
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }
@@ -81,8 +81,8 @@ class QueuedLogTest {
   }
 
   @AfterEach
-  void letTheWriterGo() {
-    read.countDown();
+  void unblockTheWriterThread() {
+    unblockLogger.countDown();
     QueuedLog.awaitWritten();
   }
 
@@ -94,10 +94,10 @@ class QueuedLogTest {
     log.warn("members are {} and {}", members, "others", new IllegalStateException("why"));
     log.debug("not wanted");
     log.atError().log("a {}", "last one");
-    read.countDown();
+    unblockLogger.countDown();
     QueuedLog.awaitWritten();
 
-    assertThat(written.lines)
+    assertThat(backend.lines)
         .containsExactly(
             "INFO members are [n1]",
             "WARN members are [n1, n2] and others why",
@@ -113,15 +113,15 @@ class QueuedLogTest {
     }
     long dropped = QueuedLog.dropped() - before;
     assertThat(dropped).isBetween(9L, 10L);
-    read.countDown();
+    unblockLogger.countDown();
     QueuedLog.awaitWritten();
     log.info("after");
     QueuedLog.awaitWritten();
 
-    assertThat(written.lines)
+    assertThat(backend.lines)
         .hasSize((int) (QueuedLog.MAX_WAITING + 10 - dropped + 2))
         .startsWith("INFO line 0", "INFO line 1");
-    assertThat(written.lines.subList(written.lines.size() - 2, written.lines.size()))
+    assertThat(backend.lines.subList(backend.lines.size() - 2, backend.lines.size()))
         .containsExactly(
             "WARN " + dropped + " log lines were dropped because the logging backend was too slow",
             "INFO after");
@@ -129,10 +129,10 @@ class QueuedLogTest {
 
   @Test
   void aFailingAppenderDoesNotStopLogging() {
-    read.countDown();
+    unblockLogger.countDown();
     Logger broken =
         new QueuedLog(
-            new Written() {
+            new BlockingLogger() {
               private static final long serialVersionUID = 1L;
 
               @Override
@@ -151,6 +151,6 @@ class QueuedLogTest {
     assertThat(QueuedLog.dropped() - before).isEqualTo(1);
     log.info("kept");
     QueuedLog.awaitWritten();
-    assertThat(written.lines).endsWith("INFO kept");
+    assertThat(backend.lines).endsWith("INFO kept");
   }
 }

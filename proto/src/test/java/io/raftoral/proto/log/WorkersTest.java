@@ -15,28 +15,28 @@ import org.junit.jupiter.api.Timeout;
 class WorkersTest {
   @Test
   void theQueueIsBoundedAndFifoAndFreesCapacityWhenTasksStart() {
-    List<Integer> done = new CopyOnWriteArrayList<>();
-    Semaphore begun = new Semaphore(0);
-    Semaphore mayEnd = new Semaphore(0);
+    List<Integer> completedTasks = new CopyOnWriteArrayList<>();
+    Semaphore taskStarted = new Semaphore(0);
+    Semaphore finishFirstTask = new Semaphore(0);
     try (Workers workers = Workers.occasional(2, Thread.ofPlatform().daemon().factory())) {
       workers.execute(
           () -> {
-            begun.release();
-            mayEnd.acquireUninterruptibly();
+            taskStarted.release();
+            finishFirstTask.acquireUninterruptibly();
           });
-      begun.acquireUninterruptibly();
-      workers.execute(() -> done.add(1));
-      workers.execute(begun::release);
+      taskStarted.acquireUninterruptibly();
+      workers.execute(() -> completedTasks.add(1));
+      workers.execute(taskStarted::release);
       try {
-        assertThatThrownBy(() -> workers.execute(() -> done.add(0)))
+        assertThatThrownBy(() -> workers.execute(() -> completedTasks.add(0)))
             .isInstanceOf(RejectedExecutionException.class);
       } finally {
-        mayEnd.release();
+        finishFirstTask.release();
       }
-      begun.acquireUninterruptibly();
-      workers.execute(() -> done.add(2));
-      workers.execute(() -> done.add(3));
+      taskStarted.acquireUninterruptibly();
+      workers.execute(() -> completedTasks.add(2));
+      workers.execute(() -> completedTasks.add(3));
     }
-    assertThat(done).containsExactly(1, 2, 3);
+    assertThat(completedTasks).containsExactly(1, 2, 3);
   }
 }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * unapplied entries, {@link #MAX_TASKS} limits role changes, and there is at most one snapshot task
  * of each kind.
  *
- * <p>Confined to the loop, except for {@link Step#run}.
+ * <p>Confined to the event loop of {@link RaftDriver}, except for {@link Step#run}.
  */
 final class ApplyQueue {
   private static final int MAX_OUTSTANDING = 2;
@@ -39,7 +39,7 @@ final class ApplyQueue {
   /** The configurations produced by queued membership entries. The core already uses them. */
   private final Queue<Committed.Configuration> configurations = new ArrayDeque<>();
 
-  private int outstanding;
+  private int outstandingSteps;
   private int tasks;
 
   /** The size of the committed entries that were queued and are not yet applied. */
@@ -51,13 +51,13 @@ final class ApplyQueue {
    * an idle node. The loop writes this flag before its last inbox check, and the apply thread reads
    * it after posting, so at least one sees the other's write.
    */
-  private volatile boolean eager;
+  private volatile boolean wakeLoopOnCompletion;
 
   /** Whether work outside this queue is waiting for the next step to complete. */
-  private boolean urged;
+  private boolean wakeUpRequested;
 
   /** A step threw; those after it must not run. */
-  private volatile boolean broken;
+  private volatile boolean stepFailed;
 
   ApplyQueue(GroupLoop group, StateMachine machine, DriverContext driver) {
     this.group = group;
@@ -73,7 +73,7 @@ final class ApplyQueue {
   }
 
   boolean isIdle() {
-    return outstanding == 0 && waiting.isEmpty();
+    return outstandingSteps == 0 && waiting.isEmpty();
   }
 
   /** Records the configuration produced by a membership entry that is about to be queued. */
@@ -93,9 +93,9 @@ final class ApplyQueue {
    * Queues a task to run after the entries queued so far. The task must post any result to the loop
    * itself.
    *
-   * @param what a description of the task, for the error message if it fails
+   * @param description a description of the task, for the error message if it fails
    */
-  void task(String what, Runnable action) {
+  void task(String description, Runnable action) {
     if (++tasks > MAX_TASKS) {
       throw new DriverException(
           "group "
@@ -104,29 +104,29 @@ final class ApplyQueue {
               + MAX_TASKS
               + " role changes; it appears to be hung");
     }
-    waiting.add(new Task(what, action));
+    waiting.add(new Task(description, action));
     submit();
   }
 
   private void submit() {
-    while (outstanding < MAX_OUTSTANDING && !waiting.isEmpty()) {
+    while (outstandingSteps < MAX_OUTSTANDING && !waiting.isEmpty()) {
       Step step = waiting.peek() instanceof Entries ? nextBatch() : waiting.remove();
-      outstanding++;
+      outstandingSteps++;
       driver.runApply(group.id(), step);
     }
-    chooseEagerness();
+    updateWakeUpFlag();
   }
 
   /** Sets whether the caller needs the loop to run as soon as a step completes. */
-  void urge(boolean wanted) {
-    urged = wanted;
-    chooseEagerness();
+  void requestWakeUpOnCompletion(boolean wakeUp) {
+    wakeUpRequested = wakeUp;
+    updateWakeUpFlag();
   }
 
-  private void chooseEagerness() {
-    boolean wanted = urged || !waiting.isEmpty() || lagBytes > maxBatchBytes;
-    if (eager != wanted) {
-      eager = wanted;
+  private void updateWakeUpFlag() {
+    boolean wakeUp = wakeUpRequested || !waiting.isEmpty() || lagBytes > maxBatchBytes;
+    if (wakeLoopOnCompletion != wakeUp) {
+      wakeLoopOnCompletion = wakeUp;
     }
   }
 
@@ -134,16 +134,16 @@ final class ApplyQueue {
   private Entries nextBatch() {
     Entries first = (Entries) waiting.remove();
     if (first.bytes > maxBatchBytes && first.entries.size() > 1) {
-      int fits = 1;
+      int entryCount = 1;
       long bytes = first.entries.getFirst().sizeBytes();
-      while (bytes + first.entries.get(fits).sizeBytes() <= maxBatchBytes) {
-        bytes += first.entries.get(fits++).sizeBytes();
+      while (bytes + first.entries.get(entryCount).sizeBytes() <= maxBatchBytes) {
+        bytes += first.entries.get(entryCount++).sizeBytes();
       }
-      waiting.addFirst(new Entries(first.entries.subList(fits, first.entries.size())));
-      return complete(new Entries(first.entries.subList(0, fits)));
+      waiting.addFirst(new Entries(first.entries.subList(entryCount, first.entries.size())));
+      return prepareBatch(new Entries(first.entries.subList(0, entryCount)));
     }
     if (!(waiting.peek() instanceof Entries second) || first.bytes + second.bytes > maxBatchBytes) {
-      return complete(first);
+      return prepareBatch(first);
     }
     List<Entry> merged = new ArrayList<>(first.entries);
     long bytes = first.bytes;
@@ -152,10 +152,10 @@ final class ApplyQueue {
       bytes += more.bytes;
       waiting.remove();
     }
-    return complete(new Entries(merged));
+    return prepareBatch(new Entries(merged));
   }
 
-  private Entries complete(Entries batch) {
+  private Entries prepareBatch(Entries batch) {
     long last = batch.lastIndex();
     Committed.Configuration next = configurations.peek();
     if (next != null && next.index() <= last) {
@@ -165,7 +165,7 @@ final class ApplyQueue {
         next = configurations.peek();
       }
     }
-    batch.asksDurable = group.wantsDurableIndex();
+    batch.fetchesDurableIndex = group.wantsDurableIndex();
     return batch;
   }
 
@@ -179,21 +179,21 @@ final class ApplyQueue {
     abstract void perform();
 
     /** Handles the completion on the loop. */
-    abstract void performed();
+    abstract void onCompleted();
 
     @Override
     public final void run() {
-      if (broken || driver.isHalted()) {
+      if (stepFailed || driver.isHalted()) {
         return;
       }
       try {
         perform();
         driver.inbox.postQuietly(this);
-        if (eager) {
+        if (wakeLoopOnCompletion) {
           driver.inbox.signal();
         }
       } catch (Throwable failure) {
-        broken = true;
+        stepFailed = true;
         driver.fail(
             "group " + group.id() + ": the state machine failed at " + this + ": " + failure,
             failure);
@@ -202,19 +202,19 @@ final class ApplyQueue {
 
     @Override
     final GroupLoop take() {
-      outstanding--;
-      performed();
+      outstandingSteps--;
+      onCompleted();
       submit();
       return group;
     }
   }
 
   private final class Task extends Step {
-    private final String what;
+    private final String description;
     private final Runnable action;
 
-    Task(String what, Runnable action) {
-      this.what = what;
+    Task(String description, Runnable action) {
+      this.description = description;
       this.action = action;
     }
 
@@ -224,13 +224,13 @@ final class ApplyQueue {
     }
 
     @Override
-    void performed() {
+    void onCompleted() {
       tasks--;
     }
 
     @Override
     public String toString() {
-      return what;
+      return description;
     }
   }
 
@@ -241,7 +241,7 @@ final class ApplyQueue {
     private @Nullable Queue<Committed.Configuration> configurations;
 
     /** Whether to fetch the state machine's durable index. If not, {@code durableIndex} stays 0. */
-    private boolean asksDurable;
+    private boolean fetchesDurableIndex;
 
     private long durableIndex;
 
@@ -261,13 +261,13 @@ final class ApplyQueue {
     @Override
     void perform() {
       machine.apply(committed());
-      if (asksDurable) {
+      if (fetchesDurableIndex) {
         durableIndex = machine.durableIndex();
       }
     }
 
     @Override
-    void performed() {
+    void onCompleted() {
       lagBytes -= bytes;
       group.applied(lastIndex(), entries.size(), bytes, durableIndex);
     }

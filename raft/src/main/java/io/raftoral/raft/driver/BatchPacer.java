@@ -27,7 +27,7 @@ package io.raftoral.raft.driver;
  * as long as that helps; see {@link ClosedLoopBatching}.
  *
  * <p>The leader measures all of its groups together on its own clock, and {@link RoundCoordinator}
- * numbers the rounds. Confined to the loop.
+ * numbers the rounds. Confined to the event loop of {@link RaftDriver}.
  */
 final class BatchPacer {
   /** The number of commands that justifies a separate round. */
@@ -55,13 +55,13 @@ final class BatchPacer {
    * How long to wait for clients to submit again, in round durations. Capped at {@link
    * #MAX_PAUSE_NANOS}.
    */
-  static final int PATIENCE_ROUNDS = 2;
+  static final int CLIENT_WAIT_ROUNDS = 2;
 
   private final DriverHost host;
   private final ClosedLoopBatching closedLoop = new ClosedLoopBatching();
 
   /** The number of the newest round. */
-  private long proposed;
+  private long lastProposedRound;
 
   /** The newest round whose entries are durable on this node. */
   private long written;
@@ -70,7 +70,7 @@ final class BatchPacer {
   private long ended;
 
   /** The round that is being timed, 0 if none is. */
-  private long timed;
+  private long timedRound;
 
   private long begunNanos;
   private long endedNanos;
@@ -89,16 +89,16 @@ final class BatchPacer {
    */
   private long quickestNanos = Long.MAX_VALUE;
 
-  private long quickestBeforeNanos = Long.MAX_VALUE;
+  private long previousQuickestNanos = Long.MAX_VALUE;
   private int rounds;
   private long windowNanos;
 
   /**
    * The number of commands in the newest round, and the number that arrived while it was in flight.
    */
-  private int inRound;
+  private int commandsInRound;
 
-  private int meanwhile;
+  private int arrivalsDuringRound;
 
   BatchPacer(DriverHost host) {
     this.host = host;
@@ -108,26 +108,26 @@ final class BatchPacer {
    * Returns whether the queued commands should be delayed. A delay ends with {@link #ended} or a
    * wake-up from the host.
    */
-  boolean holds(int waiting) {
-    long quickest = Math.min(quickestNanos, quickestBeforeNanos);
+  boolean shouldDelay(int waiting) {
+    long quickest = Math.min(quickestNanos, previousQuickestNanos);
     if (quickest >= SHORT_ROUND_WRITES * writeNanos) {
       return false;
     }
-    if (ended < proposed) {
-      meanwhile = waiting;
-      return waiting < Math.max(ENOUGH_COMMANDS, inRound);
+    if (ended < lastProposedRound) {
+      arrivalsDuringRound = waiting;
+      return waiting < Math.max(ENOUGH_COMMANDS, commandsInRound);
     }
-    if (waiting >= expected()) {
+    if (waiting >= expectedCommands()) {
       return false;
     }
     long nowNanos = host.nanoTime();
     long sinceNanos = nowNanos - endedNanos;
     long queuedNanos = roundNanos - quickest;
     long pauseNanos =
-        queuedNanos < quickest || meanwhile == 0 ? 0 : Math.min(MAX_PAUSE_NANOS, queuedNanos);
-    long patienceNanos = Math.min(MAX_PAUSE_NANOS, PATIENCE_ROUNDS * roundNanos);
-    if (sinceNanos < patienceNanos && closedLoop.waits(waiting, nowNanos)) {
-      pauseNanos = patienceNanos;
+        queuedNanos < quickest || arrivalsDuringRound == 0 ? 0 : Math.min(MAX_PAUSE_NANOS, queuedNanos);
+    long clientWaitNanos = Math.min(MAX_PAUSE_NANOS, CLIENT_WAIT_ROUNDS * roundNanos);
+    if (sinceNanos < clientWaitNanos && closedLoop.waits(waiting, nowNanos)) {
+      pauseNanos = clientWaitNanos;
     }
     if (sinceNanos < pauseNanos) {
       host.wakeWithin(pauseNanos - sinceNanos);
@@ -136,25 +136,25 @@ final class BatchPacer {
   }
 
   /** Returns the batch size worth waiting for: one command from each active client. */
-  private int expected() {
-    return Math.min(ENOUGH_COMMANDS, inRound + meanwhile);
+  private int expectedCommands() {
+    return Math.min(ENOUGH_COMMANDS, commandsInRound + arrivalsDuringRound);
   }
 
   /** Records the start of a round with the given number of commands. */
   void proposed(long round, int commands) {
-    closedLoop.proposed(commands, expected(), meanwhile, roundNanos, host.nanoTime());
-    proposed = round;
-    inRound = commands;
-    meanwhile = 0;
-    if (timed == 0) {
-      timed = round;
+    closedLoop.proposed(commands, expectedCommands(), arrivalsDuringRound, roundNanos, host.nanoTime());
+    lastProposedRound = round;
+    commandsInRound = commands;
+    arrivalsDuringRound = 0;
+    if (timedRound == 0) {
+      timedRound = round;
       begunNanos = host.nanoTime();
     }
   }
 
   /** The entries of all rounds up to this one are durable on this node. */
   void written(long round) {
-    if (timed > 0 && written < timed && round >= timed) {
+    if (timedRound > 0 && written < timedRound && round >= timedRound) {
       writeNanos = smoothed(writeNanos, host.nanoTime() - begunNanos);
     }
     written = Math.max(written, round);
@@ -162,30 +162,30 @@ final class BatchPacer {
 
   /** The entries of all rounds up to this one can be applied here. */
   void ended(long round) {
-    if (timed > 0 && round >= timed) {
+    if (timedRound > 0 && round >= timedRound) {
       endedNanos = host.nanoTime();
-      took(endedNanos - begunNanos);
-      timed = 0;
+      recordRoundDuration(endedNanos - begunNanos);
+      timedRound = 0;
     }
     ended = round;
   }
 
-  private void took(long nanos) {
+  private void recordRoundDuration(long nanos) {
     roundNanos = smoothed(roundNanos, nanos);
     quickestNanos = Math.min(quickestNanos, nanos);
     windowNanos += nanos;
     if (++rounds == WINDOW_ROUNDS || windowNanos >= WINDOW_NANOS) {
       rounds = 0;
       windowNanos = 0;
-      quickestBeforeNanos = quickestNanos;
+      previousQuickestNanos = quickestNanos;
       quickestNanos = Long.MAX_VALUE;
     }
   }
 
   /** Discards the current measurement, because its round may never complete normally. */
   void forgetTime() {
-    timed = 0;
-    meanwhile = 0;
+    timedRound = 0;
+    arrivalsDuringRound = 0;
   }
 
   private static long smoothed(long average, long newest) {

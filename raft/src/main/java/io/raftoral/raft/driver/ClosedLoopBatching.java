@@ -8,50 +8,49 @@ package io.raftoral.raft.driver;
  *
  * <p>The leader cannot know which clients will submit again, and waiting in vain only adds latency.
  * It therefore probes periodically, and keeps waiting while that succeeds: all expected commands
- * arrive in quick succession, and few others arrive during the following round. Confined to the
- * loop.
+ * arrive in quick succession, and few others arrive during the following round. Confined to the event loop of {@link RaftDriver}.
  */
 final class ClosedLoopBatching {
   /** The probe interval, counted in rounds that could have waited. */
-  static final int TRY_EVERY = 100;
+  static final int PROBE_INTERVAL_ROUNDS = 100;
 
-  /** The maximum credit. Each successful wait earns one. */
+  /** The maximum credit. Rounds wait while the credit is positive, and each successful wait adds one to it. */
   static final int MAX_CREDIT = 8;
 
   /**
    * The credit lost by a failed wait, which costs as much time as this many successful waits save.
    */
-  static final int LOSS = 2;
+  static final int FAILURE_PENALTY = 2;
 
   /** A wait succeeds only with at most one late command per this many commands in the round. */
-  private static final int FEW = 4;
+  private static final int COMMANDS_PER_LATE_ARRIVAL = 4;
 
   /** The maximum average delay per command in a successful wait, relative to the round duration. */
   private static final int MAX_WAITED_PERCENT = 75;
 
-  private enum Next {
+  private enum Decision {
     UNDECIDED,
     WAITS,
     BEGINS
   }
 
-  private Next next = Next.UNDECIDED;
+  private Decision decision = Decision.UNDECIDED;
   private int credit;
-  private int untilTry = TRY_EVERY;
+  private int roundsUntilProbe = PROBE_INTERVAL_ROUNDS;
 
   /**
    * The number of commands that the in-flight round gathered by waiting, or 0 if it did not wait or
    * the wait failed.
    */
-  private int gathered;
+  private int gatheredCommands;
 
   /**
-   * The number of commands waiting since {@code seenNanos}. {@code waitedNanos} is the sum of all
+   * The number of commands waiting since {@code lastUpdateNanos}. {@code waitedNanos} is the sum of all
    * delays before that.
    */
   private int waiting;
 
-  private long seenNanos;
+  private long lastUpdateNanos;
   private long waitedNanos;
 
   /**
@@ -59,49 +58,49 @@ final class ClosedLoopBatching {
    * decision holds until the round starts.
    */
   boolean waits(int commands, long nowNanos) {
-    see(commands, nowNanos);
-    if (next == Next.UNDECIDED) {
-      if (credit == 0 && --untilTry == 0) {
-        untilTry = TRY_EVERY;
+    accumulateWaitTime(commands, nowNanos);
+    if (decision == Decision.UNDECIDED) {
+      if (credit == 0 && --roundsUntilProbe == 0) {
+        roundsUntilProbe = PROBE_INTERVAL_ROUNDS;
         // Allow one failure: the cohorts may need two rounds to merge.
-        credit = LOSS + 1;
+        credit = FAILURE_PENALTY + 1;
       }
-      next = credit > 0 ? Next.WAITS : Next.BEGINS;
+      decision = credit > 0 ? Decision.WAITS : Decision.BEGINS;
     }
-    return next == Next.WAITS;
+    return decision == Decision.WAITS;
   }
 
   /**
    * Records the start of a round.
    *
    * @param expected the number of commands if all clients had submitted again
-   * @param meanwhile the number of commands that arrived during the previous round
+   * @param arrivalsDuringRound the number of commands that arrived during the previous round
    * @param roundNanos the average round duration
    */
-  void proposed(int commands, int expected, int meanwhile, long roundNanos, long nowNanos) {
-    see(0, nowNanos);
-    if (gathered > 0) {
-      count(FEW * meanwhile <= gathered);
+  void proposed(int commands, int expected, int arrivalsDuringRound, long roundNanos, long nowNanos) {
+    accumulateWaitTime(0, nowNanos);
+    if (gatheredCommands > 0) {
+      count(COMMANDS_PER_LATE_ARRIVAL * arrivalsDuringRound <= gatheredCommands);
     }
-    gathered = 0;
-    if (next == Next.WAITS) {
+    gatheredCommands = 0;
+    if (decision == Decision.WAITS) {
       if (commands >= expected && 100 * waitedNanos <= MAX_WAITED_PERCENT * roundNanos * commands) {
-        gathered = commands;
+        gatheredCommands = commands;
       } else {
         count(false);
       }
     }
-    next = Next.UNDECIDED;
+    decision = Decision.UNDECIDED;
     waitedNanos = 0;
   }
 
-  private void see(int commands, long nowNanos) {
-    waitedNanos += waiting * (nowNanos - seenNanos);
+  private void accumulateWaitTime(int commands, long nowNanos) {
+    waitedNanos += waiting * (nowNanos - lastUpdateNanos);
     waiting = commands;
-    seenNanos = nowNanos;
+    lastUpdateNanos = nowNanos;
   }
 
-  private void count(boolean paid) {
-    credit = Math.clamp(credit + (paid ? 1 : -LOSS), 0, MAX_CREDIT);
+  private void count(boolean waitSucceeded) {
+    credit = Math.clamp(credit + (waitSucceeded ? 1 : -FAILURE_PENALTY), 0, MAX_CREDIT);
   }
 }

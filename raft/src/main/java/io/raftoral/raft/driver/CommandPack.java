@@ -9,7 +9,7 @@ import java.util.RandomAccess;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Several commands in the data of one log entry.
+ * Encodes several commands as the data of one log entry, in the following format.
  *
  * <pre>
  *   version   1 byte, 1
@@ -43,14 +43,14 @@ final class CommandPack {
     }
     byte[] data = new byte[size];
     data[0] = VERSION;
-    int at = putVarint(data, 1, to - from);
+    int offset = putVarint(data, 1, to - from);
     for (int i = from; i < to; i++) {
-      at = putVarint(data, at, proposals.get(i).command.length);
+      offset = putVarint(data, offset, proposals.get(i).command.length);
     }
     for (int i = from; i < to; i++) {
       byte[] command = proposals.get(i).command;
-      System.arraycopy(command, 0, data, at, command.length);
-      at += command.length;
+      System.arraycopy(command, 0, data, offset, command.length);
+      offset += command.length;
     }
     return data;
   }
@@ -138,7 +138,7 @@ final class CommandPack {
       sum += cursor.varint();
       ends[i] = (int) sum;
     }
-    int begin = cursor.at;
+    int begin = cursor.offset;
     if (sum != data.length - begin) {
       throw new IllegalArgumentException(
           "commands of an entry claim "
@@ -157,9 +157,9 @@ final class CommandPack {
     return value < 1 << 7 ? 1 : value < 1 << 14 ? 2 : value < 1 << 21 ? 3 : value < 1 << 28 ? 4 : 5;
   }
 
-  private static int putVarint(byte[] data, int at, int value) {
+  private static int putVarint(byte[] data, int offset, int value) {
     int rest = value;
-    int next = at;
+    int next = offset;
     while (rest >= 1 << 7) {
       data[next++] = (byte) (rest | 0x80);
       rest >>>= 7;
@@ -171,21 +171,21 @@ final class CommandPack {
   /** Reads varints one after the other. */
   private static final class Cursor {
     private final byte[] data;
-    private int at;
+    private int offset;
 
-    Cursor(byte[] data, int at) {
+    Cursor(byte[] data, int offset) {
       this.data = data;
-      this.at = at;
+      this.offset = offset;
     }
 
     int varint() {
       long value = 0;
       for (int shift = 0; shift < 35; shift += 7) {
-        if (at == data.length) {
+        if (offset == data.length) {
           throw new IllegalArgumentException(
               "entry of " + data.length + " bytes ends inside a length");
         }
-        byte next = data[at++];
+        byte next = data[offset++];
         value |= (long) (next & 0x7f) << shift;
         if (next >= 0) {
           if (value > Integer.MAX_VALUE) {

@@ -13,7 +13,7 @@ import java.util.TreeMap;
  * notification is sent immediately if entries are rare, or if the follower is waiting for the
  * committed commands, since the delay would add to each of its steps.
  *
- * <p>To Raft, this looks like an occasionally slow network. Confined to the loop.
+ * <p>To Raft, this looks like an occasionally slow network. Confined to the event loop of {@link RaftDriver}.
  */
 final class CommitNotifications {
   /**
@@ -23,7 +23,7 @@ final class CommitNotifications {
   static final long MAX_HELD_NANOS = 4_000_000;
 
   /** A notification's delay, as a multiple of the average interval between entries. */
-  private static final int GAPS = 2;
+  private static final int DELAY_INTERVALS = 2;
 
   /** The newest interval has a weight of {@code 1 / SMOOTHING} in the moving average. */
   private static final int SMOOTHING = 4;
@@ -31,13 +31,13 @@ final class CommitNotifications {
   private final DriverHost host;
 
   /** The newest delayed notification for each follower. */
-  private final SortedMap<Long, Message> held = new TreeMap<>();
+  private final SortedMap<Long, Message> delayedNotifications = new TreeMap<>();
 
   /** The entries whose commit each follower is waiting for. */
-  private final SortedMap<Long, Awaited> awaited = new TreeMap<>();
+  private final SortedMap<Long, IndexRange> awaitedRanges = new TreeMap<>();
 
   /** A follower waits for the entries at these indexes, and perhaps for some between them. */
-  private record Awaited(long first, long last) {}
+  private record IndexRange(long first, long last) {}
 
   private long dueNanos;
 
@@ -56,32 +56,32 @@ final class CommitNotifications {
 
   /** Records that a follower is waiting for the entry at {@code index} to commit. */
   void await(long follower, long index) {
-    awaited.merge(
-        follower, new Awaited(index, index), (known, next) -> new Awaited(known.first, next.last));
+    awaitedRanges.merge(
+        follower, new IndexRange(index, index), (previous, next) -> new IndexRange(previous.first, next.last));
   }
 
   /** Forgets the waiting followers after a change of term or role. */
   void reset() {
-    awaited.clear();
+    awaitedRanges.clear();
   }
 
   /** Returns whether this append is the first to report a commit that its recipient waits for. */
-  private boolean tellsAwaited(Message.AppendRequest append) {
-    Awaited waits = awaited.get(append.to());
-    return waits != null && append.commit() >= waits.first;
+  private boolean reportsAwaitedCommit(Message.AppendRequest append) {
+    IndexRange range = awaitedRanges.get(append.to());
+    return range != null && append.commit() >= range.first;
   }
 
-  private void told(Message.AppendRequest append) {
-    awaited.computeIfPresent(
+  private void markReported(Message.AppendRequest append) {
+    awaitedRanges.computeIfPresent(
         append.to(),
-        (ignored, waits) ->
-            append.commit() >= waits.last ? null : new Awaited(append.commit() + 1, waits.last));
+        (ignored, range) ->
+            append.commit() >= range.last ? null : new IndexRange(append.commit() + 1, range.last));
   }
 
   /** Filters the core's outgoing messages, and returns those to send now. */
-  List<Message> sift(List<Message> messages) {
-    List<Message> leaving = new ArrayList<>(messages.size());
-    boolean entries = false;
+  List<Message> filterOutgoing(List<Message> messages) {
+    List<Message> messagesToSend = new ArrayList<>(messages.size());
+    boolean hasEntries = false;
     for (Message message : messages) {
       if (message instanceof Message.AppendRequest append) {
         if (append.entries().isEmpty()) {
@@ -89,53 +89,53 @@ final class CommitNotifications {
             continue;
           }
         } else {
-          entries = true;
-          held.remove(append.to());
+          hasEntries = true;
+          delayedNotifications.remove(append.to());
         }
-        if (tellsAwaited(append)) {
-          told(append);
+        if (reportsAwaitedCommit(append)) {
+          markReported(append);
         }
       }
-      leaving.add(message);
+      messagesToSend.add(message);
     }
-    if (entries) {
+    if (hasEntries) {
       long now = host.nanoTime();
       gapNanos += (Math.min(now - lastEntriesNanos, 2 * MAX_HELD_NANOS) - gapNanos) / SMOOTHING;
       lastEntriesNanos = now;
     }
-    return leaving;
+    return messagesToSend;
   }
 
   /** Holds back an append without entries, unless entries are rare or its receiver waits for it. */
   private boolean hold(Message.AppendRequest append) {
-    if (GAPS * gapNanos > MAX_HELD_NANOS || tellsAwaited(append)) {
-      held.remove(append.to());
+    if (DELAY_INTERVALS * gapNanos > MAX_HELD_NANOS || reportsAwaitedCommit(append)) {
+      delayedNotifications.remove(append.to());
       return false;
     }
-    if (held.isEmpty()) {
-      dueNanos = host.nanoTime() + GAPS * gapNanos;
+    if (delayedNotifications.isEmpty()) {
+      dueNanos = host.nanoTime() + DELAY_INTERVALS * gapNanos;
     }
-    held.put(append.to(), append);
+    delayedNotifications.put(append.to(), append);
     return true;
   }
 
   /** Returns whether any notification is being delayed. */
-  boolean waits() {
-    return !held.isEmpty();
+  boolean hasDelayed() {
+    return !delayedNotifications.isEmpty();
   }
 
   /** Removes and returns the delayed notifications if they are due, or else schedules a wake-up. */
   List<Message> due() {
-    if (held.isEmpty()) {
+    if (delayedNotifications.isEmpty()) {
       return List.of();
     }
-    long left = dueNanos - host.nanoTime();
-    if (left > 0) {
-      host.wakeWithin(left);
+    long remainingNanos = dueNanos - host.nanoTime();
+    if (remainingNanos > 0) {
+      host.wakeWithin(remainingNanos);
       return List.of();
     }
-    List<Message> due = List.copyOf(held.values());
-    held.clear();
+    List<Message> due = List.copyOf(delayedNotifications.values());
+    delayedNotifications.clear();
     return due;
   }
 }

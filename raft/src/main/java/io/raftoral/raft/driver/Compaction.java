@@ -17,13 +17,13 @@ import java.util.Iterator;
  * tail has {@code keepEntries} entries, up to a size of {@code snapshotBytes}.
  */
 final class Compaction {
-  /** A log that is held for long has its marks thinned out beyond this number. */
+  /** The number of {@linkplain Mark size samples} above which older ones are thinned out. They accumulate while the log is retained for a follower. */
   private static final int MAX_MARKS = 1024;
 
   /**
    * The number of marks per {@code snapshotBytes} of log, which sets the precision of size limits.
    */
-  private static final int MARKS = 16;
+  private static final int MARKS_PER_SNAPSHOT = 16;
 
   private final long snapshotEntries;
   private final long snapshotBytes;
@@ -38,11 +38,11 @@ final class Compaction {
   private long bytes;
 
   /** Entries and bytes applied since the last flush request. */
-  private long entriesSince;
+  private long entriesSinceFlush;
 
-  private long bytesSince;
+  private long bytesSinceFlush;
   private long applied;
-  private long goal;
+  private long flushRequestIndex;
   private long durableIndex;
   private long compacted;
 
@@ -60,7 +60,7 @@ final class Compaction {
     this.keepEntries = config.keepEntries();
     this.compacted = firstIndex - 1;
     this.applied = applied;
-    this.entriesSince = applied - compacted;
+    this.entriesSinceFlush = applied - compacted;
   }
 
   /** Returns the index of the last compacted entry. */
@@ -71,11 +71,11 @@ final class Compaction {
   /** Counts entries that were applied, up to {@code lastIndex}. */
   void applied(long lastIndex, long entries, long moreBytes) {
     applied = lastIndex;
-    entriesSince += entries;
-    bytesSince += moreBytes;
+    entriesSinceFlush += entries;
+    bytesSinceFlush += moreBytes;
     bytes += moreBytes;
     Mark last = marks.peekLast();
-    if (last == null || bytes - last.bytes() >= snapshotBytes / MARKS) {
+    if (last == null || bytes - last.bytes() >= snapshotBytes / MARKS_PER_SNAPSHOT) {
       marks.add(new Mark(lastIndex, bytes));
       if (marks.size() > MAX_MARKS) {
         thinMarks();
@@ -87,9 +87,9 @@ final class Compaction {
   private void thinMarks() {
     long spacing = (bytes - marks.getFirst().bytes()) / (MAX_MARKS / 2) + 1;
     long next = 0;
-    for (int left = marks.size(); left > 0; left--) {
+    for (int remainingMarks = marks.size(); remainingMarks > 0; remainingMarks--) {
       Mark mark = marks.removeFirst();
-      if (left <= 2 * MARKS || mark.bytes() >= next) {
+      if (remainingMarks <= 2 * MARKS_PER_SNAPSHOT || mark.bytes() >= next) {
         marks.add(mark);
         next = mark.bytes() + spacing;
       }
@@ -101,13 +101,13 @@ final class Compaction {
    * as in flight until {@link #flushed}.
    */
   boolean isDue() {
-    if (flushing || entriesSince < snapshotEntries && bytesSince < snapshotBytes) {
+    if (flushing || entriesSinceFlush < snapshotEntries && bytesSinceFlush < snapshotBytes) {
       return false;
     }
     flushing = true;
-    entriesSince = 0;
-    bytesSince = 0;
-    goal = Math.max(goal, applied);
+    entriesSinceFlush = 0;
+    bytesSinceFlush = 0;
+    flushRequestIndex = Math.max(flushRequestIndex, applied);
     return true;
   }
 
@@ -129,13 +129,13 @@ final class Compaction {
     compacted = Math.max(compacted, index);
     marks.clear();
     compactedBytes = bytes;
-    entriesSince = 0;
-    bytesSince = 0;
+    entriesSinceFlush = 0;
+    bytesSinceFlush = 0;
   }
 
   /** Whether the state machine's durable index is what keeps the log from being compacted. */
   boolean wantsDurableIndex() {
-    return wanted() > durableIndex;
+    return targetIndex() > durableIndex;
   }
 
   /**
@@ -144,10 +144,10 @@ final class Compaction {
    * @param heldFrom the index after which followers need the log
    */
   long compactTo(long heldFrom) {
-    long wanted = wanted();
-    long to = Math.min(Math.min(wanted, durableIndex), heldFrom);
+    long target = targetIndex();
+    long to = Math.min(Math.min(target, durableIndex), heldFrom);
     // Skip a small step unless it reaches the target.
-    if (to <= compacted || to < wanted && !isWorthWhile(to)) {
+    if (to <= compacted || to < target && !isWorthWhile(to)) {
       return 0;
     }
     compactedBytes = bytesUpTo(to);
@@ -182,9 +182,9 @@ final class Compaction {
     return bytes - bytesUpTo(index);
   }
 
-  /** Returns whether a hold prevents compaction, and keeps more than {@code maxBytes}. */
+  /** Returns whether retaining the log for followers ({@link LogHolds}) prevents compaction, and keeps more than {@code maxBytes}. */
   boolean holdsTooMuch(long heldFrom, long maxBytes) {
-    return heldFrom < Math.min(wanted(), durableIndex) && bytesAfter(heldFrom) > maxBytes;
+    return heldFrom < Math.min(targetIndex(), durableIndex) && bytesAfter(heldFrom) > maxBytes;
   }
 
   /**
@@ -199,8 +199,8 @@ final class Compaction {
     return applied;
   }
 
-  private long wanted() {
-    return Math.max(goal - keepEntries, Math.min(goal, newestBefore(snapshotBytes)));
+  private long targetIndex() {
+    return Math.max(flushRequestIndex - keepEntries, Math.min(flushRequestIndex, newestBefore(snapshotBytes)));
   }
 
   /**

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class DriverContext {
   /** The maximum number of suppressed listener exceptions; one bug may cause thousands. */
-  private static final int MAX_KEPT = 8;
+  private static final int MAX_SUPPRESSED_EXCEPTIONS = 8;
 
   final long node;
   final DriverConfig config;
@@ -37,7 +37,7 @@ final class DriverContext {
   long refusedProposals;
 
   /** Proposals rejected before the loop processed them, because of overload or shutdown. */
-  final LongAdder refusedAtTheDoor = new LongAdder();
+  final LongAdder refusedBeforeQueueing = new LongAdder();
 
   /**
    * Peer messages dropped because of a full inbox, an unknown group, a wrong recipient or an unused
@@ -63,7 +63,7 @@ final class DriverContext {
         entries,
         commands,
         writes,
-        refusedProposals + refusedAtTheDoor.sum(),
+        refusedProposals + refusedBeforeQueueing.sum(),
         droppedMessages.sum());
   }
 
@@ -143,19 +143,19 @@ final class DriverContext {
   // Calls a listener on the loop. An exception does not prevent calls to other listeners. It is an
   // application bug with unknown consequences, though, so the driver stops at the end of the pump.
 
-  void tell(Runnable listener) {
+  void callListener(Runnable listener) {
     try {
       listener.run();
     } catch (RuntimeException | Error e) {
-      threw(e);
+      recordListenerFailure(e);
     }
   }
 
   /** Records an exception thrown by a listener. */
-  void threw(Throwable thrown) {
+  void recordListenerFailure(Throwable thrown) {
     if (thrownByListeners == null) {
       thrownByListeners = new DriverException("a driver callback threw: " + thrown, thrown);
-    } else if (thrownByListeners.getSuppressed().length < MAX_KEPT) {
+    } else if (thrownByListeners.getSuppressed().length < MAX_SUPPRESSED_EXCEPTIONS) {
       thrownByListeners.addSuppressed(thrown);
     }
   }

@@ -31,19 +31,19 @@ import org.jspecify.annotations.Nullable;
 public final class DriverThread implements DriverHost, AutoCloseable {
 
   /** The timeout for a graceful shutdown in {@link #close()}. */
-  private static final long LEAVING_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long GRACEFUL_SHUTDOWN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
    * How long stopping waits for a thread which is inside the state machine, the transport or the
    * log store.
    */
-  private static final long STOPPING_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long STOP_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /**
    * The maximum number of consecutive loop iterations on a lent thread. The dedicated thread does
    * any remaining work.
    */
-  private static final int MAX_LENT_TURNS = 3;
+  private static final int MAX_LENT_ITERATIONS = 3;
 
   private final String name;
   private final long tickNanos;
@@ -60,8 +60,7 @@ public final class DriverThread implements DriverHost, AutoCloseable {
   private volatile @Nullable Thread thread;
 
   /**
-   * An input waits. Written before {@code asleep} is read, as the loop writes {@code asleep} before
-   * it reads this.
+   * Whether an input is waiting. A waking thread writes this flag and then reads {@code asleep}, while the loop writes {@code asleep} and then reads this flag, so no wake-up is lost.
    */
   private volatile boolean woken;
 
@@ -71,21 +70,21 @@ public final class DriverThread implements DriverHost, AutoCloseable {
   private volatile long asleepUntil;
 
   /** Held by the thread that runs the driver. */
-  private final ReentrantLock turn = new ReentrantLock();
+  private final ReentrantLock loopLock = new ReentrantLock();
 
-  private final Runnable takeTurn = this::takeTurn;
+  private final Runnable lentIteration = this::runOnLentThread;
 
-  /** The maximum sleep after the current iteration. Guarded by {@code turn}. */
+  /** The maximum sleep after the current iteration. Guarded by {@code loopLock}. */
   private long longestSleepNanos = Long.MAX_VALUE;
 
   /**
    * The maximum sleep requested by an iteration on a lent thread. Such requests tend to repeat, so
    * shortening the dedicated thread's next sleep in advance saves a wake-up. Guarded by {@code
-   * turn}.
+   * loopLock}.
    */
   private long lentSleepNanos = Long.MAX_VALUE;
 
-  private volatile boolean leaving;
+  private volatile boolean shuttingDown;
   private volatile @Nullable Throwable failure;
 
   /**
@@ -140,7 +139,7 @@ public final class DriverThread implements DriverHost, AutoCloseable {
   public void wake() {
     woken = true;
     // The thread that is running the loop rechecks the flag after its iteration.
-    if (asleep && !turn.isHeldByCurrentThread() && !LentThread.takesTurn(takeTurn)) {
+    if (asleep && !loopLock.isHeldByCurrentThread() && !LentThread.deferIteration(lentIteration)) {
       LockSupport.unpark(thread);
     }
   }
@@ -149,28 +148,28 @@ public final class DriverThread implements DriverHost, AutoCloseable {
    * Runs the loop on a lent thread. If another thread holds the lock, that thread sees {@code
    * woken}.
    */
-  private void takeTurn() {
-    RaftDriver running = driver;
-    if (running == null) {
+  private void runOnLentThread() {
+    RaftDriver activeDriver = driver;
+    if (activeDriver == null) {
       return;
     }
     // Reading a log on a thread that was interrupted would close its file.
     Thread.interrupted();
     boolean sleepsTooLong = false;
-    for (int turns = 0; woken && turns < MAX_LENT_TURNS && turn.tryLock(); turns++) {
+    for (int iterations = 0; woken && iterations < MAX_LENT_ITERATIONS && loopLock.tryLock(); iterations++) {
       try {
         woken = false;
         longestSleepNanos = Long.MAX_VALUE;
-        LentThread.current().pump(running);
+        LentThread.current().pump(activeDriver);
         if (longestSleepNanos != Long.MAX_VALUE) {
           lentSleepNanos = longestSleepNanos;
           sleepsTooLong = System.nanoTime() + longestSleepNanos - asleepUntil < 0;
         }
       } finally {
-        turn.unlock();
+        loopLock.unlock();
       }
     }
-    if (sleepsTooLong || woken || leaving || failure != null) {
+    if (sleepsTooLong || woken || shuttingDown || failure != null) {
       LockSupport.unpark(thread);
     }
   }
@@ -213,11 +212,11 @@ public final class DriverThread implements DriverHost, AutoCloseable {
    */
   @Override
   public void close() {
-    RaftDriver running = driver;
-    if (running != null) {
-      running.leave();
+    RaftDriver activeDriver = driver;
+    if (activeDriver != null) {
+      activeDriver.leave();
     }
-    leaving = true;
+    shuttingDown = true;
     stop();
   }
 
@@ -227,9 +226,9 @@ public final class DriverThread implements DriverHost, AutoCloseable {
    * blocks unless it is made on one of this host's threads.
    */
   public void kill() {
-    RaftDriver running = driver;
-    if (running != null) {
-      running.halt();
+    RaftDriver activeDriver = driver;
+    if (activeDriver != null) {
+      activeDriver.halt();
     }
     stop();
   }
@@ -237,17 +236,17 @@ public final class DriverThread implements DriverHost, AutoCloseable {
   private void stop() {
     woken = true;
     LockSupport.unpark(thread);
-    long deadline = System.nanoTime() + STOPPING_NANOS;
+    long deadline = System.nanoTime() + STOP_TIMEOUT_NANOS;
     Thread loop = thread;
     try {
-      if (loop != null && loop != Thread.currentThread() && !turn.isHeldByCurrentThread()) {
+      if (loop != null && loop != Thread.currentThread() && !loopLock.isHeldByCurrentThread()) {
         join(loop, deadline);
       }
     } finally {
       applyThreads.forEach(ExecutorService::shutdown);
       background.shutdown();
     }
-    if (!turn.isHeldByCurrentThread()
+    if (!loopLock.isHeldByCurrentThread()
         && !Thread.currentThread().getName().startsWith("raftoral-" + name + "-")) {
       applyThreads.forEach(each -> join(each, deadline));
       join(background, deadline);
@@ -257,10 +256,10 @@ public final class DriverThread implements DriverHost, AutoCloseable {
   private void run(RaftDriver driver) {
     long nextTick = System.nanoTime() + tickNanos;
     long dueNanos = nextTick;
-    long leaveUntil = 0;
-    boolean wasLeaving = false;
+    long shutdownDeadline = 0;
+    boolean shutdownStarted = false;
     while (failure == null && !driver.isHalted()) {
-      turn.lock();
+      loopLock.lock();
       try {
         woken = false;
         longestSleepNanos = Long.MAX_VALUE;
@@ -276,11 +275,11 @@ public final class DriverThread implements DriverHost, AutoCloseable {
                   + now;
         }
         driver.pump();
-        if (leaving) {
-          if (!wasLeaving) {
-            wasLeaving = true;
-            leaveUntil = now + LEAVING_NANOS;
-          } else if (driver.quiet() || now - leaveUntil >= 0) {
+        if (shuttingDown) {
+          if (!shutdownStarted) {
+            shutdownStarted = true;
+            shutdownDeadline = now + GRACEFUL_SHUTDOWN_NANOS;
+          } else if (driver.quiet() || now - shutdownDeadline >= 0) {
             break;
           }
         }
@@ -288,7 +287,7 @@ public final class DriverThread implements DriverHost, AutoCloseable {
         lentSleepNanos = Long.MAX_VALUE;
         asleep = true;
       } finally {
-        turn.unlock();
+        loopLock.unlock();
       }
       sleep();
     }
@@ -310,13 +309,13 @@ public final class DriverThread implements DriverHost, AutoCloseable {
    * host.
    */
   private void end(RaftDriver driver) {
-    turn.lock();
+    loopLock.lock();
     try {
       driver.stop();
     } catch (DriverException listenersThrew) {
       failure = listenersThrew;
     } finally {
-      turn.unlock();
+      loopLock.unlock();
     }
     Throwable cause = failure;
     if (cause != null) {
@@ -333,24 +332,24 @@ public final class DriverThread implements DriverHost, AutoCloseable {
         interrupted = true;
       }
     }
-    ended(interrupted, !loop.isAlive(), "the loop");
+    checkTerminated(interrupted, !loop.isAlive(), "the loop");
   }
 
-  private void join(ExecutorService applying, long deadline) {
+  private void join(ExecutorService executor, long deadline) {
     boolean interrupted = false;
-    while (!applying.isTerminated() && deadline - System.nanoTime() > 0) {
+    while (!executor.isTerminated() && deadline - System.nanoTime() > 0) {
       try {
-        if (applying.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+        if (executor.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)) {
           break;
         }
       } catch (InterruptedException e) {
         interrupted = true;
       }
     }
-    ended(interrupted, applying.isTerminated(), "a state machine");
+    checkTerminated(interrupted, executor.isTerminated(), "a state machine");
   }
 
-  private void ended(boolean interrupted, boolean ended, String what) {
+  private void checkTerminated(boolean interrupted, boolean ended, String what) {
     if (interrupted) {
       Thread.currentThread().interrupt();
     }
@@ -360,7 +359,7 @@ public final class DriverThread implements DriverHost, AutoCloseable {
               + " of node "
               + name
               + " is still busy after "
-              + TimeUnit.NANOSECONDS.toSeconds(STOPPING_NANOS)
+              + TimeUnit.NANOSECONDS.toSeconds(STOP_TIMEOUT_NANOS)
               + " s; see the stacks of its threads, named raftoral-"
               + name
               + "-*");
@@ -370,8 +369,7 @@ public final class DriverThread implements DriverHost, AutoCloseable {
   /**
    * Lets a node's I/O thread run the next iteration of the driver loop itself, instead of waking
    * the loop thread. This applies when the thread delivers an input, such as a received frame or a
-   * completed write. Each input would otherwise cost a thread handoff. One assignment needs thirty
-   * of those across three nodes, and on a virtual machine they take longer than all of the
+   * completed write. Each input would otherwise cost a thread handoff. Replicating one workflow assignment needs thirty handoffs across three nodes, and on a virtual machine they take longer than all of the
    * computation.
    *
    * <pre>{@code
@@ -395,11 +393,11 @@ public final class DriverThread implements DriverHost, AutoCloseable {
   public static final class LentThread {
     private static final ThreadLocal<LentThread> CURRENT = ThreadLocal.withInitial(LentThread::new);
 
-    private final List<Runnable> turns = new ArrayList<>(1);
+    private final List<Runnable> iterations = new ArrayList<>(1);
     private boolean lent;
 
     /** The driver that this thread is currently pumping. */
-    private @Nullable RaftDriver running;
+    private @Nullable RaftDriver activeDriver;
 
     /** The accepted task, which runs after the loop iterations. It stays set while it runs. */
     private @Nullable Runnable work;
@@ -425,10 +423,10 @@ public final class DriverThread implements DriverHost, AutoCloseable {
     public void giveBack() {
       lent = false;
       // Further wake-ups go to the dedicated threads, so the list cannot grow.
-      for (int i = 0; i < turns.size(); i++) {
-        turns.get(i).run();
+      for (int i = 0; i < iterations.size(); i++) {
+        iterations.get(i).run();
       }
-      turns.clear();
+      iterations.clear();
       Runnable next = work;
       if (next != null && !working) {
         working = true;
@@ -442,11 +440,11 @@ public final class DriverThread implements DriverHost, AutoCloseable {
     }
 
     private void pump(RaftDriver driver) {
-      running = driver;
+      activeDriver = driver;
       try {
         driver.pump();
       } finally {
-        running = null;
+        activeDriver = null;
       }
     }
 
@@ -463,7 +461,7 @@ public final class DriverThread implements DriverHost, AutoCloseable {
         return false;
       }
       LentThread current = CURRENT.get();
-      if (current.running == null || current.work != null || current.running.leads()) {
+      if (current.activeDriver == null || current.work != null || current.activeDriver.leads()) {
         return false;
       }
       current.work = work;
@@ -471,14 +469,14 @@ public final class DriverThread implements DriverHost, AutoCloseable {
     }
 
     /** Defers a loop iteration to the calling thread. Returns false if that thread is not lent. */
-    static boolean takesTurn(Runnable turn) {
+    static boolean deferIteration(Runnable iteration) {
       // There may be a million virtual threads, and none of them is lent.
       if (Thread.currentThread().isVirtual()) {
         return false;
       }
       LentThread current = CURRENT.get();
       if (current.lent) {
-        current.turns.add(turn);
+        current.iterations.add(iteration);
       }
       return current.lent;
     }

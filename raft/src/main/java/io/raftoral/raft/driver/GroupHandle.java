@@ -16,8 +16,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The thread-safe facade of a group. It checks limits, posts to the inbox, and exposes the state
- * that the loop has published.
+ * The thread-safe facade of a group. It checks limits, posts to the inbox, and exposes the state that its {@link GroupLoop} has published.
  */
 final class GroupHandle implements Group {
   /** The maximum number of pending status requests per group. */
@@ -45,13 +44,13 @@ final class GroupHandle implements Group {
   private final Quota statusRequests = new Quota(MAX_STATUS_REQUESTS, Long.MAX_VALUE);
 
   /** A requested transfer of leadership that the loop has not picked up yet. */
-  private final AtomicReference<@Nullable Successor> successor = new AtomicReference<>();
+  private final AtomicReference<@Nullable TransferRequest> pendingTransfer = new AtomicReference<>();
 
   /**
    * A transfer to {@code node}; only if this node leads {@code term}, unless that is {@link
    * #ANY_TERM}.
    */
-  private record Successor(long node, long term) {}
+  private record TransferRequest(long node, long term) {}
 
   /**
    * The leader lease for {@code term}, with an expiry time on each clock; see {@link LeaseClock}.
@@ -94,19 +93,19 @@ final class GroupHandle implements Group {
   @Override
   public void propose(List<byte[]> commands, long term, ProposalListener listener) {
     commands.forEach(this::checkSize);
-    int taken = 0;
+    int admittedCommands = 0;
     long bytes = 0;
-    while (taken < commands.size() && proposals.tryAcquire(commands.get(taken).length)) {
-      bytes += commands.get(taken++).length;
+    while (admittedCommands < commands.size() && proposals.tryAcquire(commands.get(admittedCommands).length)) {
+      bytes += commands.get(admittedCommands++).length;
     }
     Reason refusal =
-        driver.isLeaving() ? Reason.STOPPED : taken < commands.size() ? Reason.OVERLOADED : null;
+        driver.isLeaving() ? Reason.STOPPED : admittedCommands < commands.size() ? Reason.OVERLOADED : null;
     if (refusal == null
         && !driver.inbox.post(new Proposals.Bundle(loop, commands, term, listener))) {
       refusal = Reason.STOPPED;
     }
     if (refusal != null) {
-      proposals.release(taken, bytes);
+      proposals.release(admittedCommands, bytes);
       for (int i = 0; i < commands.size(); i++) {
         refuse(listener, refusal);
       }
@@ -179,11 +178,11 @@ final class GroupHandle implements Group {
     if (node <= 0) {
       throw new IllegalArgumentException("a node ID must be positive, but is " + node);
     }
-    if (successor.getAndSet(new Successor(node, term)) == null) {
+    if (pendingTransfer.getAndSet(new TransferRequest(node, term)) == null) {
       driver.inbox.call(
           loop,
           () -> {
-            Successor newest = successor.getAndSet(null);
+            TransferRequest newest = pendingTransfer.getAndSet(null);
             if (newest != null) {
               loop.transfer(newest.node, newest.term);
             }
@@ -193,11 +192,11 @@ final class GroupHandle implements Group {
 
   @Override
   public long leaseUntilNanos(long term) {
-    Lease known = lease;
-    if (known.term != term || driver.host.nowMs() >= known.untilMs) {
+    Lease currentLease = lease;
+    if (currentLease.term != term || driver.host.nowMs() >= currentLease.untilMs) {
       return Long.MIN_VALUE;
     }
-    return known.untilMs == ENDLESS ? driver.host.nanoTime() + ENDLESS_NANOS : known.untilNanos;
+    return currentLease.untilMs == ENDLESS ? driver.host.nanoTime() + ENDLESS_NANOS : currentLease.untilNanos;
   }
 
   @Override
@@ -246,15 +245,15 @@ final class GroupHandle implements Group {
   }
 
   private void refuse(ProposalListener listener, Reason reason) {
-    driver.refusedAtTheDoor.increment();
+    driver.refusedBeforeQueueing.increment();
     listener.refused(reason, leader);
   }
 
   // Only the loop calls the methods below.
 
   void publishLease(long term, long untilNanos, long untilMs) {
-    Lease known = lease;
-    if (known.term != term || known.untilNanos != untilNanos || known.untilMs != untilMs) {
+    Lease currentLease = lease;
+    if (currentLease.term != term || currentLease.untilNanos != untilNanos || currentLease.untilMs != untilMs) {
       lease = new Lease(term, untilNanos, untilMs);
     }
   }

@@ -25,7 +25,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one group on the loop: passes inputs to its core, and dispatches the core's output to the
+ * Runs one Raft group on the event loop of {@link RaftDriver}, whose iterations are called pumps. It passes inputs to its core, and dispatches the core's output to the
  * disk, network and state machine.
  *
  * <p>Durability depends on the core and on the ordering here. A Ready's {@code messages} are sent
@@ -43,14 +43,14 @@ final class GroupLoop {
   private final Proposals proposals;
   private final ReadBatches reads;
   private final LeadershipConfirmations confirmations;
-  private final ApplyQueue applying;
+  private final ApplyQueue applyQueue;
   private final Compaction compaction;
   private final SnapshotSender sender;
-  private final CommitNotifications news;
+  private final CommitNotifications commitNotifications;
   private final BootstrapControl bootstrap;
 
   /** Whether the log was still empty when it was last checked. */
-  private boolean empty = true;
+  private boolean logEmpty = true;
 
   /** The snapshot that this node is receiving. */
   private @Nullable SnapshotReceiver receiver;
@@ -65,12 +65,12 @@ final class GroupLoop {
   private long transferTerm;
 
   /** Whether this node is the group's only voter. */
-  private boolean alone;
+  private boolean soleVoter;
 
-  /** In the driver's list of groups that have something to do. */
+  /** Whether this group is in the driver's list of groups that may have output. */
   boolean active;
 
-  /** In the driver's list of groups that have something to write. */
+  /** Whether this group is in the driver's queue of groups with pending writes. */
   boolean waitsToWrite;
 
   GroupLoop(
@@ -85,9 +85,9 @@ final class GroupLoop {
     this.driver = driver;
     this.machine = machine;
     SnapshotMetadata applied = machine.applied();
-    ConfState founders = ConfState.ofVoters(config.bootstrapVoters());
+    ConfState initialMembers = ConfState.ofVoters(config.bootstrapVoters());
     if (applied.index() == 0) {
-      machine.founded(founders);
+      machine.founded(initialMembers);
     }
     this.persistence =
         new Persistence(
@@ -96,10 +96,10 @@ final class GroupLoop {
             log,
             applied,
             machine.previouslyAppliedIndex(),
-            founders,
+            initialMembers,
             config.mayHaveLostData(),
             driver.host.nowMs(),
-            () -> snapshotOrOrder());
+            () -> snapshotForFollowers());
     this.core =
         new RawNode(
             config
@@ -111,28 +111,28 @@ final class GroupLoop {
             config.random(),
             config.tracer());
     this.handle = new GroupHandle(this, driver, core.status());
-    this.news = new CommitNotifications(driver.host);
-    this.proposals = new Proposals(driver, core, news, handle.proposals);
+    this.commitNotifications = new CommitNotifications(driver.host);
+    this.proposals = new Proposals(driver, core, commitNotifications, handle.proposals);
     this.reads = new ReadBatches(driver, core, handle.reads);
     this.confirmations = new LeadershipConfirmations(driver, core, handle.confirmations);
-    this.applying = new ApplyQueue(this, machine, driver);
+    this.applyQueue = new ApplyQueue(this, machine, driver);
     this.compaction = new Compaction(config, persistence.firstIndex(), applied.index());
     this.sender = new SnapshotSender(this, driver, core, compaction);
     this.role = new RoleChange(persistence.hardState().term(), Message.NOBODY, false);
-    this.alone = isAlone(persistence.confState());
+    this.soleVoter = isSoleVoter(persistence.confState());
     refreshBootstrap();
-    leadIfAlone();
+    campaignIfSoleVoter();
   }
 
   private void refreshBootstrap() {
     core.configureBootstrap(bootstrap.policy(), bootstrap.membersChanged());
-    if (empty && core.status().lastIndex() > 0) {
-      empty = false;
+    if (logEmpty && core.status().lastIndex() > 0) {
+      logEmpty = false;
       bootstrap.logStarted();
     }
   }
 
-  private boolean isAlone(ConfState members) {
+  private boolean isSoleVoter(ConfState members) {
     return members.equals(ConfState.ofVoters(List.of(driver.node)));
   }
 
@@ -140,9 +140,9 @@ final class GroupLoop {
    * A sole voter campaigns at once: no other node could win. The core still waits for a lease that
    * it may have confirmed.
    */
-  private void leadIfAlone() {
+  private void campaignIfSoleVoter() {
     // A node that is already a candidate is waiting for its own vote to be persisted.
-    if (alone && role.leader() == Message.NOBODY && core.status().role() == RoleName.FOLLOWER) {
+    if (soleVoter && role.leader() == Message.NOBODY && core.status().role() == RoleName.FOLLOWER) {
       core.campaign();
     }
   }
@@ -156,7 +156,7 @@ final class GroupLoop {
   }
 
   void step(Message message) {
-    if (empty) {
+    if (logEmpty) {
       refreshBootstrap();
     }
     switch (message) {
@@ -189,14 +189,14 @@ final class GroupLoop {
 
   private void fetch(Message.InstallSnapshot install) {
     SnapshotReceiver current = receiver;
-    if (current == null || !current.isTaken() && !current.isOf(install)) {
+    if (current == null || !current.isOfferedOrInstalling() && !current.isAnnouncedBy(install)) {
       if (current != null) {
         current.discard();
       }
       current = new SnapshotReceiver(this, driver, machine, core, install);
       receiver = current;
     }
-    if (!current.isTaken()) {
+    if (!current.isOfferedOrInstalling()) {
       current.announced(install);
     }
   }
@@ -231,7 +231,7 @@ final class GroupLoop {
   void tick() {
     refreshBootstrap();
     core.tick();
-    leadIfAlone();
+    campaignIfSoleVoter();
     reads.tick();
     confirmations.tick();
     if (!sender.isIdle()) {
@@ -307,7 +307,7 @@ final class GroupLoop {
     core.transferLeader(node);
   }
 
-  /** The oldest write in flight is durable. */
+  /** Handles the completion of the oldest write in flight, which is now durable. */
   void written() {
     Persistence.Part part = persistence.written();
     if (!part.write.entries().isEmpty()) {
@@ -344,7 +344,7 @@ final class GroupLoop {
 
   /** Submits queued reads, and proposes queued commands unless {@link BatchPacer} delays them. */
   void flush() {
-    if (!role.leads() || !proposals.hadBetterWait() || applying.lagsTooMuch()) {
+    if (!role.leads() || !proposals.shouldWaitForNextRound() || applyQueue.lagsTooMuch()) {
       proposeAll();
     }
     reads.ask();
@@ -354,7 +354,7 @@ final class GroupLoop {
     if (proposals.isEmpty()) {
       return;
     }
-    if (applying.lagsTooMuch()) {
+    if (applyQueue.lagsTooMuch()) {
       proposals.refuse(Reason.OVERLOADED, role.leader());
     } else {
       proposals.propose();
@@ -380,7 +380,7 @@ final class GroupLoop {
       core.persisted(ready.number());
     }
     for (ReadState state : ready.readStates()) {
-      if (LeadershipConfirmations.isOne(state)) {
+      if (LeadershipConfirmations.isConfirmation(state)) {
         confirmations.confirmed(state);
       } else {
         reads.confirmed(state);
@@ -397,11 +397,11 @@ final class GroupLoop {
    * without new input.
    */
   boolean finish() {
-    driver.send(id, news.due());
+    driver.send(id, commitNotifications.due());
     if (receiver != null) {
-      receiver.coreIsDone();
+      receiver.afterReadysProcessed();
     }
-    sender.openView(machine, applying);
+    sender.openView(machine, applyQueue);
     if (compaction.isDue()) {
       driver.runBackground(id, this::makeDurable);
     }
@@ -410,14 +410,14 @@ final class GroupLoop {
     }
     // Delayed commands are proposed in the pump after the previous round is applied, rather than as
     // soon as it ends. By then, that round's clients have usually submitted their next commands.
-    applying.urge(!proposals.isEmpty());
-    return news.waits() || !proposals.isEmpty();
+    applyQueue.requestWakeUpOnCompletion(!proposals.isEmpty());
+    return commitNotifications.hasDelayed() || !proposals.isEmpty();
   }
 
   private void publishLease() {
     long start = core.leaseStartTick();
     int duration = core.leaseDurationTicks();
-    if (alone && start != RawNode.NO_LEASE) {
+    if (soleVoter && start != RawNode.NO_LEASE) {
       handle.publishEndlessLease(role.term());
     } else {
       handle.publishLease(
@@ -446,7 +446,7 @@ final class GroupLoop {
   boolean isQuiet() {
     return proposals.isEmpty()
         && persistence.isIdle()
-        && applying.isIdle()
+        && applyQueue.isIdle()
         && bestSuccessor() == Message.NOBODY;
   }
 
@@ -456,7 +456,7 @@ final class GroupLoop {
     proposals.refuse(Reason.STOPPED, Message.NOBODY);
     reads.failAll();
     confirmations.failAll();
-    driver.tell(() -> handle.publishStatus(core.status()));
+    driver.callListener(() -> handle.publishStatus(core.status()));
   }
 
   /**
@@ -468,12 +468,12 @@ final class GroupLoop {
     for (Entry entry : committed) {
       if (entry instanceof Entry.Membership membership) {
         ConfState confState = core.applyConfChange(membership);
-        alone = isAlone(confState);
-        applying.configuration(new Committed.Configuration(entry.index(), entry.term(), confState));
+        soleVoter = isSoleVoter(confState);
+        applyQueue.configuration(new Committed.Configuration(entry.index(), entry.term(), confState));
       }
     }
     proposals.rounds.ended(committed.getLast().index());
-    applying.entries(committed);
+    applyQueue.entries(committed);
   }
 
   /**
@@ -490,7 +490,7 @@ final class GroupLoop {
               + " installed, but it was never received");
     }
     receiver.install(
-        applying,
+        applyQueue,
         () -> {
           persistence.restored(metadata.index());
           compaction.restored(metadata.index());
@@ -530,14 +530,14 @@ final class GroupLoop {
     role = change;
     handle.publishLeader(leader);
     proposals.rounds.reset();
-    news.reset();
+    commitNotifications.reset();
     confirmations.failAllBut(term);
     if (!leads) {
       handle.endLease(term);
       sender.leadershipLost();
       confirmations.failAll();
     }
-    applying.task("a change of its role", () -> machine.roleChanged(change));
+    applyQueue.task("a change of its role", () -> machine.roleChanged(change));
   }
 
   private void send(List<Message> messages) {
@@ -549,7 +549,7 @@ final class GroupLoop {
         default -> {}
       }
     }
-    driver.send(id, news.sift(messages));
+    driver.send(id, commitNotifications.filterOutgoing(messages));
   }
 
   /**
@@ -574,7 +574,7 @@ final class GroupLoop {
     return successors.isEmpty() ? Message.NOBODY : successors.getFirst().node();
   }
 
-  private @Nullable Snapshot snapshotOrOrder() {
-    return sender.viewOrOrder();
+  private @Nullable Snapshot snapshotForFollowers() {
+    return sender.getOrRequestSnapshot();
   }
 }

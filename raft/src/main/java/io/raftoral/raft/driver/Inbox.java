@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The loop's only input queue: a linked list to which any thread appends without a lock, and which
+ * The only input queue of the {@link RaftDriver} loop: a linked list to which any thread appends without a lock, and which
  * the loop consumes. It is Dmitry Vyukov's intrusive queue, with a tail that can be closed.
  *
  * <p>The inbox itself is unbounded. Inputs that peers or callers can generate without limit must
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("ReferenceEquality") // List nodes are compared by identity.
 final class Inbox {
-  private static final Input SHUT = new Call(null, Inbox::nothing, Inbox::nothing);
+  private static final Input CLOSED = new Call(null, Inbox::nothing, Inbox::nothing);
 
   private final AtomicReference<Input> tail;
   private final AtomicBoolean awake = new AtomicBoolean();
@@ -120,7 +120,7 @@ final class Inbox {
     Input before;
     do {
       before = tail.get();
-      if (before == SHUT) {
+      if (before == CLOSED) {
         return false;
       }
     } while (!tail.compareAndSet(before, input));
@@ -135,8 +135,7 @@ final class Inbox {
     Input next = head.next;
     if (next != null) {
       // Without this a consumed input that was moved to the old generation would keep all later
-      // ones alive until the old
-      // generation is collected.
+      // ones alive until the old generation is collected.
       Input.NEXT.setOpaque(head, (Input) null);
       head = next;
     }
@@ -151,7 +150,7 @@ final class Inbox {
   }
 
   /** Ends a loop iteration, and requests another if inputs remain. */
-  void rest() {
+  void endIteration() {
     awake.set(false);
     if (hasMore()) {
       signal();
@@ -161,13 +160,13 @@ final class Inbox {
   /** Whether anything was posted that has not been taken. */
   boolean hasMore() {
     Input last = tail.get();
-    return last != head && last != SHUT;
+    return last != head && last != CLOSED;
   }
 
   /** Closes the inbox to new inputs. All inputs posted earlier can still be polled. */
   void shut() {
-    Input last = tail.getAndSet(SHUT);
-    if (last == SHUT) {
+    Input last = tail.getAndSet(CLOSED);
+    if (last == CLOSED) {
       return;
     }
     // A poster may have swapped the tail but not linked its node yet; spin until it has.
@@ -189,8 +188,8 @@ final class Inbox {
    */
   static final class Quota {
     private static final int BYTES_BITS = 40;
-    private static final long ONE = 1L << BYTES_BITS;
-    private static final long BYTES_MASK = ONE - 1;
+    private static final long ONE_ITEM = 1L << BYTES_BITS;
+    private static final long BYTES_MASK = ONE_ITEM - 1;
 
     private final AtomicLong used = new AtomicLong();
     private final long maxCount;
@@ -210,18 +209,18 @@ final class Inbox {
      * pending.
      */
     boolean tryAcquire(long bytes) {
-      long before = used.getAndAdd(ONE + bytes);
+      long before = used.getAndAdd(ONE_ITEM + bytes);
       long waiting = before & BYTES_MASK;
       if (before >>> BYTES_BITS < maxCount && (waiting + bytes <= maxBytes || waiting == 0)) {
         return true;
       }
-      used.getAndAdd(-(ONE + bytes));
+      used.getAndAdd(-(ONE_ITEM + bytes));
       return false;
     }
 
     /** Releases reserved capacity. */
     void release(int count, long bytes) {
-      used.getAndAdd(-(count * ONE + bytes));
+      used.getAndAdd(-(count * ONE_ITEM + bytes));
     }
   }
 }

@@ -15,13 +15,13 @@ import java.util.Queue;
  */
 final class LeadershipConfirmations {
   /** Confirmation contexts count down from this value, and read contexts count up. */
-  private static final long FIRST = 0;
+  private static final long INITIAL_CONTEXT = 0;
 
   private final DriverContext driver;
   private final RawNode core;
   private final Quota quota;
-  private final Queue<PendingConfirmation> asked = new ArrayDeque<>();
-  private long context = FIRST;
+  private final Queue<PendingConfirmation> pendingRequests = new ArrayDeque<>();
+  private long context = INITIAL_CONTEXT;
 
   private record PendingConfirmation(
       long context, long term, long deadline, ReadListener listener) {}
@@ -35,34 +35,34 @@ final class LeadershipConfirmations {
 
   /** Requests confirmation for {@code term}, which this node leads. */
   void ask(long term, ReadListener listener) {
-    PendingConfirmation question =
+    PendingConfirmation request =
         new PendingConfirmation(
             --context, term, driver.clock.now() + driver.config.readTimeoutTicks(), listener);
-    asked.add(question);
-    if (!core.confirmLeadership(question.context)) {
-      asked.remove(question);
-      fail(question);
+    pendingRequests.add(request);
+    if (!core.confirmLeadership(request.context)) {
+      pendingRequests.remove(request);
+      fail(request);
     }
   }
 
   /** Returns whether {@code state} belongs to a leadership confirmation rather than a read. */
-  static boolean isOne(ReadState state) {
-    return state.context() < FIRST;
+  static boolean isConfirmation(ReadState state) {
+    return state.context() < INITIAL_CONTEXT;
   }
 
   /** Completes this request and all earlier ones: a quorum has acknowledged a later heartbeat. */
   void confirmed(ReadState state) {
-    while (!asked.isEmpty() && asked.element().context >= state.context()) {
-      PendingConfirmation question = asked.remove();
+    while (!pendingRequests.isEmpty() && pendingRequests.element().context >= state.context()) {
+      PendingConfirmation request = pendingRequests.remove();
       quota.release(1, 0);
-      driver.tell(() -> question.listener.confirmed(state.index()));
+      driver.callListener(() -> request.listener.confirmed(state.index()));
     }
   }
 
   /** Fails the requests that have timed out. */
   void tick() {
-    while (!asked.isEmpty() && asked.element().deadline <= driver.clock.now()) {
-      fail(asked.remove());
+    while (!pendingRequests.isEmpty() && pendingRequests.element().deadline <= driver.clock.now()) {
+      fail(pendingRequests.remove());
     }
   }
 
@@ -73,22 +73,22 @@ final class LeadershipConfirmations {
 
   /** Fails the requests for any term other than {@code term}. */
   void failAllBut(long term) {
-    for (Iterator<PendingConfirmation> each = asked.iterator(); each.hasNext(); ) {
-      PendingConfirmation question = each.next();
-      if (question.term != term) {
-        each.remove();
-        fail(question);
+    for (Iterator<PendingConfirmation> iterator = pendingRequests.iterator(); iterator.hasNext(); ) {
+      PendingConfirmation request = iterator.next();
+      if (request.term != term) {
+        iterator.remove();
+        fail(request);
       }
     }
   }
 
-  private void fail(PendingConfirmation question) {
-    refuse(question.listener);
+  private void fail(PendingConfirmation request) {
+    refuse(request.listener);
   }
 
   /** Fails a request that is not in the queue. */
   void refuse(ReadListener listener) {
     quota.release(1, 0);
-    driver.tell(listener::failed);
+    driver.callListener(listener::failed);
   }
 }

@@ -6,13 +6,13 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The log that a leader keeps for each follower that catches up from a snapshot. A hold lasts
+ * Tracks the log entries that a leader must keep for followers that catch up from a snapshot. Each such follower has a <em>hold</em>, which prevents compaction of the entries that it needs. A hold lasts
  * through the transfer, the installation and the backlog, until the follower reaches the tail that
  * compaction retains anyway. It is abandoned only if the follower stops responding, or the disk
- * runs low. Confined to the loop.
+ * runs low. Confined to the event loop of {@link RaftDriver}.
  */
 final class LogHolds {
-  /** The index from which the log is held if nothing holds it. */
+  /** The result of {@link #heldFrom()} if there are no holds. */
   static final long NONE = Long.MAX_VALUE;
 
   private final DriverContext driver;

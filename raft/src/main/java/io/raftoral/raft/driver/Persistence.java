@@ -99,7 +99,7 @@ final class Persistence implements LogStorage {
    *
    * @param applied the state machine's position
    * @param previouslyApplied see {@link StateMachine#previouslyAppliedIndex}
-   * @param founders the initial members
+   * @param initialMembers the initial members
    * @param mayHaveLostData see {@link GroupConfig}
    * @param nowMs the wall-clock time
    * @param snapshots supplies the newest snapshot for followers, or null if one must be created
@@ -111,7 +111,7 @@ final class Persistence implements LogStorage {
       GroupLog log,
       SnapshotMetadata applied,
       long previouslyApplied,
-      ConfState founders,
+      ConfState initialMembers,
       boolean mayHaveLostData,
       long nowMs,
       Supplier<@Nullable Snapshot> snapshots) {
@@ -131,30 +131,30 @@ final class Persistence implements LogStorage {
               + "; entries in between are lost. The state directory is older than the log, or was"
               + " removed. Restore both from one backup, or empty both while the other nodes are healthy, so that this node catches up from them");
     }
-    boolean fits =
+    boolean logMatchesState =
         log.lastIndex() >= applied.index() && log.term(applied.index()) == applied.term();
     // An empty disk may have replaced one that held a vote.
     boolean amnesic = mayHaveLostData && log.hardState().equals(HardState.EMPTY);
     HardState stored = amnesic ? HardState.EMPTY.withAmnesia() : log.hardState();
     // A snapshot's term can be later than the stored term. This node cannot have voted in a term
     // that it never stored.
-    HardState known =
+    HardState recoveredState =
         new HardState(
             Math.max(stored.term(), applied.term()),
             applied.term() > stored.term() ? Message.NOBODY : stored.vote(),
             Math.max(
                 Math.max(stored.commit(), applied.index()),
-                fits ? indexIfInLog(log, previouslyApplied) : 0),
+                logMatchesState ? indexIfInLog(log, previouslyApplied) : 0),
             mayHaveLostData && stored.founding() == 0
                 ? HardState.foundedBy(nowMs)
                 : stored.founding());
-    this.hardState = stored.amnesic() ? known.withAmnesia() : known;
-    this.confState = applied.index() == 0 ? founders : applied.confState();
-    this.restart = fits ? null : applied;
-    this.restartWrite = fits ? null : new LogWrite(group, hardState, applied, List.of(), true);
+    this.hardState = stored.amnesic() ? recoveredState.withAmnesia() : recoveredState;
+    this.confState = applied.index() == 0 ? initialMembers : applied.confState();
+    this.restart = logMatchesState ? null : applied;
+    this.restartWrite = logMatchesState ? null : new LogWrite(group, hardState, applied, List.of(), true);
     // A group with an empty log may still be bootstrapped later.
-    long founding = log.lastIndex() == 0 ? hardState.founding() : stored.founding();
-    this.written = hardState.withCommit(log.hardState().commit()).withFounding(founding);
+    long bootstrapId = log.lastIndex() == 0 ? hardState.founding() : stored.founding();
+    this.written = hardState.withCommit(log.hardState().commit()).withFounding(bootstrapId);
     this.newest = hardState;
   }
 
@@ -320,9 +320,9 @@ final class Persistence implements LogStorage {
     List<Message> messages = new ArrayList<>();
     Ready ready = waiting.peekFirst();
     while (ready != null) {
-      boolean tooMuch =
+      boolean exceedsWriteLimit =
           !ready.entries().isEmpty() && entries.bytes + bytes(ready.entries()) > maxWriteBytes;
-      if (number > 0 && (ready.snapshot() != null || tooMuch)) {
+      if (number > 0 && (ready.snapshot() != null || exceedsWriteLimit)) {
         break;
       }
       waiting.removeFirst();
@@ -358,16 +358,16 @@ final class Persistence implements LogStorage {
    */
   private long committedNow() {
     long commit = newest.commit();
-    long unchanged = Long.MAX_VALUE;
+    long lastUnchangedIndex = Long.MAX_VALUE;
     for (Ready ready : waiting) {
       if (!ready.entries().isEmpty()) {
-        unchanged = Math.min(unchanged, ready.entries().getFirst().index() - 1);
+        lastUnchangedIndex = Math.min(lastUnchangedIndex, ready.entries().getFirst().index() - 1);
       }
-      if (ready.snapshot() != null || unchanged <= commit) {
+      if (ready.snapshot() != null || lastUnchangedIndex <= commit) {
         break;
       }
       if (ready.hardState() != null) {
-        commit = Math.max(commit, Math.min(unchanged, ready.hardState().commit()));
+        commit = Math.max(commit, Math.min(lastUnchangedIndex, ready.hardState().commit()));
       }
     }
     return commit;
@@ -399,7 +399,7 @@ final class Persistence implements LogStorage {
   /** Consecutive entries; later ones replace earlier ones. */
   private final class EntryRun {
     private List<Entry> list = List.of();
-    private boolean owned;
+    private boolean isMutableCopy;
     private long bytes;
 
     void add(List<Entry> more) {
@@ -409,7 +409,7 @@ final class Persistence implements LogStorage {
       bytes += bytes(more);
       if (list.isEmpty() || more.getFirst().index() <= list.getFirst().index()) {
         list = more;
-        owned = false;
+        isMutableCopy = false;
         return;
       }
       long position = more.getFirst().index() - list.getFirst().index();
@@ -423,9 +423,9 @@ final class Persistence implements LogStorage {
                 + " that are to be written leave a gap after "
                 + list.getLast());
       }
-      if (!owned) {
+      if (!isMutableCopy) {
         list = new ArrayList<>(list);
-        owned = true;
+        isMutableCopy = true;
       }
       list.subList((int) position, list.size()).clear();
       list.addAll(more);

@@ -21,7 +21,7 @@ final class Proposals {
 
   private final DriverContext driver;
   private final RawNode core;
-  private final CommitNotifications news;
+  private final CommitNotifications commitNotifications;
   private final Quota quota;
   private final int maxEntryBytes;
   final RoundCoordinator.Share rounds;
@@ -30,15 +30,15 @@ final class Proposals {
   private long bytes;
 
   /** Whether any queued command is restricted to one term. */
-  private boolean ofOneTerm;
+  private boolean hasTermRestriction;
 
   /**
    * Creates an empty queue. A command releases its {@code quota} when it is proposed or rejected.
    */
-  Proposals(DriverContext driver, RawNode core, CommitNotifications news, Quota quota) {
+  Proposals(DriverContext driver, RawNode core, CommitNotifications commitNotifications, Quota quota) {
     this.driver = driver;
     this.core = core;
-    this.news = news;
+    this.commitNotifications = commitNotifications;
     this.quota = quota;
     this.maxEntryBytes = driver.config.limits().maxEntryBytes();
     this.rounds = driver.rounds.new Share();
@@ -103,9 +103,9 @@ final class Proposals {
   }
 
   void add(Proposal proposal) {
-    ofOneTerm |= proposal.term != Group.ANY_TERM;
+    hasTermRestriction |= proposal.term != Group.ANY_TERM;
     waiting.add(proposal);
-    rounds.waits(1);
+    rounds.addQueuedCommands(1);
     bytes += proposal.command.length;
   }
 
@@ -114,8 +114,8 @@ final class Proposals {
   }
 
   /** Returns whether the commands should wait for the next round. A full entry never waits. */
-  boolean hadBetterWait() {
-    return bytes < maxEntryBytes && !waiting.isEmpty() && rounds.holds();
+  boolean shouldWaitForNextRound() {
+    return bytes < maxEntryBytes && !waiting.isEmpty() && rounds.shouldDelay();
   }
 
   /**
@@ -124,7 +124,7 @@ final class Proposals {
    */
   void propose() {
     quota.release(waiting.size(), bytes);
-    if (ofOneTerm) {
+    if (hasTermRestriction) {
       refuseOfOtherTerms();
     }
     int commands = waiting.size();
@@ -153,14 +153,14 @@ final class Proposals {
   /** Rejects commands restricted to another term. A bundle has one term, so it is never split. */
   private void refuseOfOtherTerms() {
     long term = core.term();
-    List<Proposal> late =
+    List<Proposal> wrongTermProposals =
         waiting.stream()
             .filter(proposal -> proposal.term != Group.ANY_TERM && proposal.term != term)
             .toList();
-    if (!late.isEmpty()) {
-      waiting.removeAll(late);
-      rounds.waits(-late.size());
-      refuse(late, new ProposalResult.Refused(ProposalResult.Reason.NOT_LEADER, Message.NOBODY));
+    if (!wrongTermProposals.isEmpty()) {
+      waiting.removeAll(wrongTermProposals);
+      rounds.addQueuedCommands(-wrongTermProposals.size());
+      refuse(wrongTermProposals, new ProposalResult.Refused(ProposalResult.Reason.NOT_LEADER, Message.NOBODY));
     }
   }
 
@@ -179,11 +179,11 @@ final class Proposals {
       try {
         long origin = listener.origin();
         if (origin != Message.NOBODY && origin != driver.node) {
-          news.await(origin, index);
+          commitNotifications.await(origin, index);
         }
         listener.appended(term, index);
       } catch (RuntimeException | Error e) {
-        driver.threw(e);
+        driver.recordListenerFailure(e);
       }
     }
   }
@@ -199,7 +199,7 @@ final class Proposals {
       try {
         proposal.listener.refused(refused.reason(), refused.leader());
       } catch (RuntimeException | Error e) {
-        driver.threw(e);
+        driver.recordListenerFailure(e);
       }
     }
   }
@@ -221,9 +221,9 @@ final class Proposals {
   }
 
   private void clear() {
-    rounds.waits(-waiting.size());
+    rounds.addQueuedCommands(-waiting.size());
     waiting.clear();
     bytes = 0;
-    ofOneTerm = false;
+    hasTermRestriction = false;
   }
 }

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 public final class RaftDriver implements Transport.Receiver {
 
   /** The maximum number of Readys per group in one pump. The rest wait for the next pump. */
-  private static final int MAX_ROUNDS = 16;
+  private static final int MAX_READYS_PER_PUMP = 16;
 
   private final DriverContext context;
   private final Inbox inbox;
@@ -44,7 +44,7 @@ public final class RaftDriver implements Transport.Receiver {
   private final int maxWritesInFlight;
 
   /** Limits the peer messages and connection events in the inbox. */
-  private final Quota peers;
+  private final Quota peerQuota;
 
   /** The groups, sorted by ID. Written before the loop starts, then read by all threads. */
   private volatile GroupLoop[] groups = {};
@@ -56,7 +56,7 @@ public final class RaftDriver implements Transport.Receiver {
   private List<GroupLoop> spare = new ArrayList<>();
 
   /** Groups with pending writes, in FIFO order. */
-  private final Deque<GroupLoop> writing = new ArrayDeque<>();
+  private final Deque<GroupLoop> groupsToWrite = new ArrayDeque<>();
 
   private final Deque<GroupCommit> writesInFlight = new ArrayDeque<>();
 
@@ -70,7 +70,7 @@ public final class RaftDriver implements Transport.Receiver {
     this.log = log;
     this.maxInputs = config.limits().maxInputsPerPump();
     this.maxWritesInFlight = config.limits().maxWritesInFlight();
-    this.peers = new Quota(config.limits().maxPeerMessages(), config.limits().maxPeerBytes());
+    this.peerQuota = new Quota(config.limits().maxPeerMessages(), config.limits().maxPeerBytes());
   }
 
   /**
@@ -135,7 +135,7 @@ public final class RaftDriver implements Transport.Receiver {
       takeInputs();
       boolean more = processReady();
       context.rethrow();
-      inbox.rest();
+      inbox.endIteration();
       if (more) {
         inbox.signal();
       }
@@ -161,7 +161,7 @@ public final class RaftDriver implements Transport.Receiver {
       context.clock.tick(context.host.nowMs(), context.host.nanoTime());
       for (GroupLoop group : groups) {
         group.tick();
-        willWrite(group);
+        queueForWrite(group);
         activate(group);
       }
     } catch (Throwable cause) {
@@ -196,7 +196,7 @@ public final class RaftDriver implements Transport.Receiver {
     if (stopped) {
       return true;
     }
-    if (inbox.hasMore() || !writing.isEmpty() || !writesInFlight.isEmpty()) {
+    if (inbox.hasMore() || !groupsToWrite.isEmpty() || !writesInFlight.isEmpty()) {
       return false;
     }
     for (GroupLoop group : groups) {
@@ -230,7 +230,7 @@ public final class RaftDriver implements Transport.Receiver {
     stopped = true;
     inbox.shut();
     for (Input input = inbox.poll(); input != null; input = inbox.poll()) {
-      context.tell(input::refuse);
+      context.callListener(input::refuse);
     }
     for (GroupLoop group : groups) {
       group.stop();
@@ -261,7 +261,7 @@ public final class RaftDriver implements Transport.Receiver {
     if (stopped) {
       return;
     }
-    Throwable told =
+    Throwable reportedFailure =
         cause instanceof DriverException || cause instanceof RaftInvariantViolation
             ? cause
             : new DriverException(
@@ -269,9 +269,9 @@ public final class RaftDriver implements Transport.Receiver {
     try {
       stop();
     } catch (DriverException alsoThrown) {
-      told.addSuppressed(alsoThrown);
+      reportedFailure.addSuppressed(alsoThrown);
     }
-    context.host.failed(told);
+    context.host.failed(reportedFailure);
   }
 
   // The transport callbacks run on any thread. Messages for unknown groups, of types that no driver
@@ -285,7 +285,7 @@ public final class RaftDriver implements Transport.Receiver {
       return;
     }
     long bytes = bytes(message);
-    if (peers.tryAcquire(bytes)) {
+    if (peerQuota.tryAcquire(bytes)) {
       inbox.post(new PeerMessage(loop, message, bytes));
     } else {
       context.droppedMessages.increment();
@@ -294,21 +294,21 @@ public final class RaftDriver implements Transport.Receiver {
 
   @Override
   public void unreachable(long node) {
-    tellAll(group -> group.unreachable(node));
+    postToAllGroups(group -> group.unreachable(node));
   }
 
   @Override
   public void gone(long node) {
-    tellAll(group -> group.gone(node));
+    postToAllGroups(group -> group.gone(node));
   }
 
-  private void tellAll(Consumer<GroupLoop> news) {
-    if (peers.tryAcquire(0)) {
+  private void postToAllGroups(Consumer<GroupLoop> event) {
+    if (peerQuota.tryAcquire(0)) {
       inbox.call(
           null,
           () -> {
-            peers.release(1, 0);
-            forAll(news);
+            peerQuota.release(1, 0);
+            forAll(event);
           });
     }
   }
@@ -324,11 +324,11 @@ public final class RaftDriver implements Transport.Receiver {
   @Override
   public void snapshotLost(long group, long node) {
     GroupLoop loop = find(group);
-    if (loop != null && peers.tryAcquire(0)) {
+    if (loop != null && peerQuota.tryAcquire(0)) {
       inbox.call(
           loop,
           () -> {
-            peers.release(1, 0);
+            peerQuota.release(1, 0);
             loop.snapshotLost(node);
           });
     }
@@ -408,7 +408,7 @@ public final class RaftDriver implements Transport.Receiver {
         bytes += message.bytes;
       }
     }
-    peers.release(messages, bytes);
+    peerQuota.release(messages, bytes);
   }
 
   private void forAll(Consumer<GroupLoop> action) {
@@ -433,7 +433,7 @@ public final class RaftDriver implements Transport.Receiver {
     }
     context.rounds.begin();
     boolean more = true;
-    for (int round = 0; more && round < MAX_ROUNDS; round++) {
+    for (int round = 0; more && round < MAX_READYS_PER_PUMP; round++) {
       more = false;
       for (GroupLoop group : active) {
         more |= group.processReady();
@@ -442,16 +442,16 @@ public final class RaftDriver implements Transport.Receiver {
     List<GroupLoop> handled = active;
     active = spare;
     spare = handled;
-    boolean again = false;
+    boolean needsAnotherPump = false;
     for (GroupLoop group : handled) {
       group.active = false;
-      boolean waits = group.finish();
+      boolean hasDelayedWork = group.finish();
       if (group.hasWrites()) {
-        willWrite(group);
+        queueForWrite(group);
       }
       boolean hasMore = more && group.hasMore();
-      again |= hasMore;
-      if (hasMore || waits) {
+      needsAnotherPump |= hasMore;
+      if (hasMore || hasDelayedWork) {
         activate(group);
       }
     }
@@ -459,13 +459,13 @@ public final class RaftDriver implements Transport.Receiver {
     if (!context.isHalted()) {
       write();
     }
-    return again;
+    return needsAnotherPump;
   }
 
-  private void willWrite(GroupLoop group) {
+  private void queueForWrite(GroupLoop group) {
     if (!group.waitsToWrite) {
       group.waitsToWrite = true;
-      writing.add(group);
+      groupsToWrite.add(group);
     }
   }
 
@@ -478,10 +478,10 @@ public final class RaftDriver implements Transport.Receiver {
    * into one batch. More than two would split the same work into smaller batches with more fsyncs.
    */
   private void write() {
-    while (writesInFlight.size() < maxWritesInFlight && !writing.isEmpty()) {
-      GroupCommit commit = new GroupCommit(writing.size());
-      for (int n = writing.size(); n > 0; n--) {
-        GroupLoop group = writing.remove();
+    while (writesInFlight.size() < maxWritesInFlight && !groupsToWrite.isEmpty()) {
+      GroupCommit commit = new GroupCommit(groupsToWrite.size());
+      for (int n = groupsToWrite.size(); n > 0; n--) {
+        GroupLoop group = groupsToWrite.remove();
         group.waitsToWrite = false;
         LogWrite write = group.nextWrite();
         if (write != null) {
@@ -489,7 +489,7 @@ public final class RaftDriver implements Transport.Receiver {
           commit.writes.add(write);
         }
         if (group.hasWrites()) {
-          willWrite(group);
+          queueForWrite(group);
         }
       }
       if (commit.writes.isEmpty()) {
@@ -513,10 +513,10 @@ public final class RaftDriver implements Transport.Receiver {
 
     @Override
     public void written() {
-      inbox.call(null, this::isDurable);
+      inbox.call(null, this::onDurable);
     }
 
-    private void isDurable() {
+    private void onDurable() {
       if (writesInFlight.poll() != this) {
         throw new DriverException(
             "the log store completed a write out of order, or twice; it must complete writes in the order of the calls");

@@ -47,8 +47,8 @@ final class ReadBatches {
     Batch batch = new Batch(arrived, driver.clock.now() + driver.config.readTimeoutTicks());
     arrived = new ArrayList<>();
     asked.add(batch);
-    long question = ++context;
-    asked(batch, question, core.readIndex(question));
+    long requestContext = ++context;
+    asked(batch, requestContext, core.readIndex(requestContext));
   }
 
   /**
@@ -62,7 +62,7 @@ final class ReadBatches {
           }
           quota.release(batch.listeners.size(), 0);
           for (ReadListener listener : batch.listeners) {
-            driver.tell(() -> listener.confirmed(state.index()));
+            driver.callListener(() -> listener.confirmed(state.index()));
           }
           return true;
         });
@@ -83,11 +83,11 @@ final class ReadBatches {
     }
     if (due) {
       // One request serves all batches, because they all arrived before it.
-      long question = ++context;
-      boolean taken = core.readIndex(question);
+      long requestContext = ++context;
+      boolean requestAccepted = core.readIndex(requestContext);
       for (Batch batch : asked) {
         if (batch.retryAt <= tick) {
-          asked(batch, question, taken);
+          asked(batch, requestContext, requestAccepted);
         }
       }
     }
@@ -104,16 +104,16 @@ final class ReadBatches {
     }
   }
 
-  private void asked(Batch batch, long question, boolean taken) {
-    batch.context = Math.min(batch.context, question);
+  private void asked(Batch batch, long requestContext, boolean requestAccepted) {
+    batch.context = Math.min(batch.context, requestContext);
     // Without a leader there is no node to ask; then the next tick tries again.
-    batch.retryAt = driver.clock.now() + (taken ? driver.config.readRetryTicks() : 1);
+    batch.retryAt = driver.clock.now() + (requestAccepted ? driver.config.readRetryTicks() : 1);
   }
 
   private void fail(Batch batch) {
     quota.release(batch.listeners.size(), 0);
     for (ReadListener listener : batch.listeners) {
-      driver.tell(listener::failed);
+      driver.callListener(listener::failed);
     }
   }
 

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * different snapshot or leader restarts it. Announcements are dropped while the core holds a
  * snapshot or the state machine installs one; the leader repeats them.
  *
- * <p>Confined to the loop, except for the tasks passed to {@link DriverContext#runBackground}.
+ * <p>Confined to the event loop of {@link RaftDriver}, except for the tasks passed to {@link DriverContext#runBackground}.
  */
 final class SnapshotReceiver {
   private final GroupLoop group;
@@ -43,15 +43,15 @@ final class SnapshotReceiver {
   private boolean lastArrived;
 
   /** Whether a chunk request is outstanding. */
-  private boolean asked;
+  private boolean requestPending;
 
   /** The number of chunks received but not yet stored. */
-  private int storing;
+  private int unstoredChunks;
 
-  private long askAgainAt;
+  private long retryTick;
   private long deadline;
 
-  /** Confined to the background, until it is handed to the state machine. */
+  /** The staging area for the chunks. Only background tasks use it until it is handed to the state machine. */
   private @Nullable SnapshotStaging staging;
 
   private enum Stage {
@@ -93,38 +93,38 @@ final class SnapshotReceiver {
   }
 
   /** Whether the core holds the snapshot, or the state machine installs it. */
-  boolean isTaken() {
+  boolean isOfferedOrInstalling() {
     return stage == Stage.OFFERED || stage == Stage.INSTALLING;
   }
 
   /** Returns whether {@code message} announces this snapshot. */
-  boolean isOf(Message.InstallSnapshot message) {
+  boolean isAnnouncedBy(Message.InstallSnapshot message) {
     return from == message.from() && metadata.equals(message.snapshot().metadata());
   }
 
   /** Handles the first or a repeated announcement of this snapshot. */
   void announced(Message.InstallSnapshot message) {
     announcement = message;
-    progressed();
+    extendDeadline();
     if (stage == Stage.COMPLETE) {
       offer();
     } else {
       // The previous request may have been lost with the connection.
-      asked = false;
+      requestPending = false;
       ask();
     }
   }
 
-  private void progressed() {
+  private void extendDeadline() {
     deadline = driver.clock.now() + transfer.timeoutTicks();
   }
 
   private void ask() {
-    if (asked || lastArrived || storing >= SnapshotTransfer.WINDOW_PARTS) {
+    if (requestPending || lastArrived || unstoredChunks >= SnapshotTransfer.WINDOW_PARTS) {
       return;
     }
-    asked = true;
-    askAgainAt = driver.clock.now() + transfer.retryTicks();
+    requestPending = true;
+    retryTick = driver.clock.now() + transfer.retryTicks();
     driver.send(
         group.id(),
         List.of(
@@ -135,7 +135,7 @@ final class SnapshotReceiver {
   /** Handles a chunk. Unrequested, duplicate and corrupt chunks are dropped. */
   void arrived(Message.SnapshotPart part) {
     if (stage != Stage.FETCHING
-        || !asked
+        || !requestPending
         || part.from() != from
         || part.index() != metadata.index()
         || part.indexTerm() != metadata.term()
@@ -144,11 +144,11 @@ final class SnapshotReceiver {
       driver.droppedMessages.increment();
       return;
     }
-    asked = false;
+    requestPending = false;
     cursor = part.next();
     lastArrived = part.next().length == 0;
-    storing++;
-    progressed();
+    unstoredChunks++;
+    extendDeadline();
     byte[] data = part.data();
     driver.runBackground(
         group.id(),
@@ -164,12 +164,12 @@ final class SnapshotReceiver {
 
   /** Continues the transfer after a chunk has been stored. */
   private void stored() {
-    storing--;
+    unstoredChunks--;
     if (stage != Stage.FETCHING) {
       return;
     }
-    progressed();
-    if (lastArrived && storing == 0) {
+    extendDeadline();
+    if (lastArrived && unstoredChunks == 0) {
       offer();
     } else {
       ask();
@@ -182,18 +182,18 @@ final class SnapshotReceiver {
   }
 
   /** Whether this is the snapshot that the core was offered. */
-  boolean isOffered(SnapshotMetadata wanted) {
-    return stage == Stage.OFFERED && metadata.equals(wanted);
+  boolean isOffered(SnapshotMetadata snapshot) {
+    return stage == Stage.OFFERED && metadata.equals(snapshot);
   }
 
   /**
    * Installs the snapshot that the core has accepted. Runs {@code installed} on the loop once the
    * state is durable.
    */
-  void install(ApplyQueue applying, Runnable installed) {
+  void install(ApplyQueue applyQueue, Runnable installed) {
     stage = Stage.INSTALLING;
     SnapshotStaging complete = Objects.requireNonNull(staging);
-    applying.task(
+    applyQueue.task(
         "the installation of the snapshot at index " + metadata.index(),
         () -> {
           machine.restore(complete);
@@ -204,7 +204,7 @@ final class SnapshotReceiver {
   /**
    * Called after the core's Readys are processed. A snapshot that it declined can be offered again.
    */
-  void coreIsDone() {
+  void afterReadysProcessed() {
     if (stage == Stage.OFFERED) {
       stage = Stage.COMPLETE;
     }
@@ -214,15 +214,15 @@ final class SnapshotReceiver {
    * Retries an overdue chunk request. Returns false if the transfer timed out and was abandoned.
    */
   boolean tick() {
-    if (isTaken()) {
+    if (isOfferedOrInstalling()) {
       return true;
     }
     if (deadline <= driver.clock.now()) {
       discard();
       return false;
     }
-    if (asked && askAgainAt <= driver.clock.now()) {
-      asked = false;
+    if (requestPending && retryTick <= driver.clock.now()) {
+      requestPending = false;
       ask();
     }
     return true;

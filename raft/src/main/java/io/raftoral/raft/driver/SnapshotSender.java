@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * requests a snapshot, and closed once no follower needs it or has recently requested a chunk.
  *
  * <p>Chunks are read outside the loop, one at a time per follower, and no faster than {@link
- * SnapshotTransfer#bytesPerTick()}. Confined to the loop, except for the tasks passed to {@link
+ * SnapshotTransfer#bytesPerTick()}. Confined to the event loop of {@link RaftDriver}, except for the tasks passed to {@link
  * DriverContext#runBackground}.
  */
 final class SnapshotSender {
@@ -35,13 +35,13 @@ final class SnapshotSender {
   private final LogHolds holds;
 
   /** The followers that are receiving a snapshot, least recently served first. */
-  private final Map<Long, Sent> sent = new LinkedHashMap<>();
+  private final Map<Long, FollowerTransfer> followerTransfers = new LinkedHashMap<>();
 
   private @Nullable SnapshotView view;
   private boolean opening;
 
   /** The core asked for a snapshot when there was none. */
-  private boolean wanted;
+  private boolean viewRequested;
 
   /** The tick at which an unneeded view is closed. Each chunk request extends it. */
   private long viewDeadline;
@@ -50,7 +50,7 @@ final class SnapshotSender {
   private long budget;
 
   /**
-   * Holds the log for a snapshot that the core has asked for but not announced yet. Opening a view
+   * The index after which the log is retained for a snapshot that the core has asked for but not announced yet. Opening a view
    * may take long.
    */
   private long reservedFrom = NONE;
@@ -73,13 +73,13 @@ final class SnapshotSender {
   }
 
   /** The state of the transfer to one follower. */
-  private static final class Sent {
+  private static final class FollowerTransfer {
     final long index;
     long deadline;
-    byte @Nullable [] wanted;
+    byte @Nullable [] requestedCursor;
     boolean reading;
 
-    Sent(long index, long deadline) {
+    FollowerTransfer(long index, long deadline) {
       this.index = index;
       this.deadline = deadline;
     }
@@ -89,7 +89,7 @@ final class SnapshotSender {
    * Returns the snapshot for followers. If there is none, returns null and makes {@link #openView}
    * create one.
    */
-  @Nullable Snapshot viewOrOrder() {
+  @Nullable Snapshot getOrRequestSnapshot() {
     viewDeadline = deadline();
     SnapshotView current = view;
     if (current != null && current.metadata().index() >= compaction.compacted()) {
@@ -98,17 +98,17 @@ final class SnapshotSender {
     }
     reservedFrom = Math.min(reservedFrom, compaction.appliedIndex());
     closeView();
-    wanted = true;
+    viewRequested = true;
     return null;
   }
 
   /** Has the state machine open a view, if the core wanted a snapshot and there is none. */
-  void openView(StateMachine machine, ApplyQueue applying) {
-    boolean due = wanted && !opening && view == null;
-    wanted = false;
+  void openView(StateMachine machine, ApplyQueue applyQueue) {
+    boolean due = viewRequested && !opening && view == null;
+    viewRequested = false;
     if (due) {
       opening = true;
-      applying.task(
+      applyQueue.task(
           "opening a view of the state for a snapshot",
           () -> machine.openView(opened -> driver.inbox.call(group, () -> opened(opened))));
     }
@@ -141,22 +141,22 @@ final class SnapshotSender {
 
   /** Returns whether {@link #tick} has nothing to do. */
   boolean isIdle() {
-    return view == null && reservedFrom == NONE && sent.isEmpty() && holds.isIdle();
+    return view == null && reservedFrom == NONE && followerTransfers.isEmpty() && holds.isIdle();
   }
 
   /** Records that the core has announced a snapshot to {@code node}. */
   void sent(long node, long index) {
     viewDeadline = deadline();
-    sent.put(node, new Sent(index, viewDeadline));
+    followerTransfers.put(node, new FollowerTransfer(index, viewDeadline));
     holds.snapshotSent(node, index);
     reservedFrom = NONE;
   }
 
   /** Handles a follower's chunk request, which supersedes its previous one. */
   void requested(Message.SnapshotRequest request) {
-    Sent one = sent.get(request.from());
+    FollowerTransfer follower = followerTransfers.get(request.from());
     SnapshotView current = view;
-    if (one == null
+    if (follower == null
         || current == null
         || current.metadata().index() != request.index()
         || current.metadata().term() != request.indexTerm()) {
@@ -165,9 +165,9 @@ final class SnapshotSender {
       return;
     }
     holds.responded(request.from());
-    one.wanted = request.cursor();
-    one.deadline = deadline();
-    viewDeadline = one.deadline;
+    follower.requestedCursor = request.cursor();
+    follower.deadline = deadline();
+    viewDeadline = follower.deadline;
     serve();
   }
 
@@ -177,15 +177,15 @@ final class SnapshotSender {
       return;
     }
     List<Long> served = new ArrayList<>();
-    for (Map.Entry<Long, Sent> each : sent.entrySet()) {
+    for (Map.Entry<Long, FollowerTransfer> each : followerTransfers.entrySet()) {
       if (budget <= 0) {
         break;
       }
-      Sent one = each.getValue();
-      byte[] cursor = one.wanted;
-      if (cursor != null && !one.reading && one.index == current.metadata().index()) {
-        one.wanted = null;
-        one.reading = true;
+      FollowerTransfer follower = each.getValue();
+      byte[] cursor = follower.requestedCursor;
+      if (cursor != null && !follower.reading && follower.index == current.metadata().index()) {
+        follower.requestedCursor = null;
+        follower.reading = true;
         budget -= transfer.partBytes();
         served.add(each.getKey());
         long node = each.getKey();
@@ -193,14 +193,14 @@ final class SnapshotSender {
             group.id(),
             () -> {
               Message.SnapshotPart part = read(current, node, cursor);
-              driver.inbox.call(group, () -> wasRead(current, node, part));
+              driver.inbox.call(group, () -> sendChunk(current, node, part));
             });
       }
     }
     for (Long node : served) {
-      Sent one = sent.remove(node);
-      if (one != null) {
-        sent.put(node, one);
+      FollowerTransfer follower = followerTransfers.remove(node);
+      if (follower != null) {
+        followerTransfers.put(node, follower);
       }
     }
   }
@@ -238,12 +238,12 @@ final class SnapshotSender {
 
   /** Sends a chunk that has been read. {@code part} is null if the cursor was invalid. */
   @SuppressWarnings("ReferenceEquality") // Views are compared by identity.
-  private void wasRead(SnapshotView from, long node, Message.@Nullable SnapshotPart part) {
-    Sent one = sent.get(node);
-    if (one == null || from != view) {
+  private void sendChunk(SnapshotView from, long node, Message.@Nullable SnapshotPart part) {
+    FollowerTransfer follower = followerTransfers.get(node);
+    if (follower == null || from != view) {
       return;
     }
-    one.reading = false;
+    follower.reading = false;
     if (part == null) {
       driver.droppedMessages.increment();
     } else {
@@ -259,7 +259,7 @@ final class SnapshotSender {
    * the chunks that it has received.
    */
   void lost(long node) {
-    if (!sent.isEmpty() && sent.remove(node) != null) {
+    if (!followerTransfers.isEmpty() && followerTransfers.remove(node) != null) {
       core.reportSnapshot(node, false);
     }
   }
@@ -276,14 +276,14 @@ final class SnapshotSender {
     limitHeldLog();
     for (Status.Peer peer : raft.peers()) {
       if (peer.replication() != Status.Replication.SNAPSHOT) {
-        sent.remove(peer.node());
+        followerTransfers.remove(peer.node());
       }
     }
-    for (Iterator<Map.Entry<Long, Sent>> each = sent.entrySet().iterator(); each.hasNext(); ) {
-      Map.Entry<Long, Sent> one = each.next();
-      if (one.getValue().deadline <= tick || !holds.contains(one.getKey())) {
+    for (Iterator<Map.Entry<Long, FollowerTransfer>> each = followerTransfers.entrySet().iterator(); each.hasNext(); ) {
+      Map.Entry<Long, FollowerTransfer> follower = each.next();
+      if (follower.getValue().deadline <= tick || !holds.contains(follower.getKey())) {
         each.remove();
-        core.reportSnapshot(one.getKey(), false);
+        core.reportSnapshot(follower.getKey(), false);
       }
     }
     if (viewDeadline <= tick) {
@@ -329,7 +329,7 @@ final class SnapshotSender {
 
   /** Drops all transfers without reporting them, because the core no longer tracks followers. */
   void leadershipLost() {
-    sent.clear();
+    followerTransfers.clear();
     // The next tick releases the log.
     viewDeadline = 0;
     closeView();

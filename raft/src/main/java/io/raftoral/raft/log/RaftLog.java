@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * it is enough that the same Ready makes them durable first.
  */
 public final class RaftLog {
-  private static final String LOST =
+  private static final String LOST_ENTRIES_ADVICE =
       ". Its storage has lost acknowledged entries, or was replaced by an older copy: start this node with an empty directory while the other nodes are healthy, so that it catches up from them";
 
   /** The term reported for an entry that has been compacted or does not exist yet. */
@@ -92,7 +92,7 @@ public final class RaftLog {
     if (committed > last) {
       throw violations.of(
           committed,
-          "entries that were committed or applied are missing; the log ends at " + last + LOST);
+          "entries that were committed or applied are missing; the log ends at " + last + LOST_ENTRIES_ADVICE);
     }
   }
 
@@ -148,8 +148,8 @@ public final class RaftLog {
    * (Raft paper, section 5.4.1).
    */
   public boolean isUpToDate(long theirLastIndex, long theirLastTerm) {
-    long ours = lastTerm();
-    return theirLastTerm > ours || (theirLastTerm == ours && theirLastIndex >= lastIndex());
+    long localTerm = lastTerm();
+    return theirLastTerm > localTerm || (theirLastTerm == localTerm && theirLastIndex >= lastIndex());
   }
 
   /**
@@ -231,16 +231,16 @@ public final class RaftLog {
       return MISMATCH;
     }
     long lastNew = prevIndex + entries.size();
-    int known = 0;
-    while (known < entries.size()
-        && matches(entries.get(known).index(), entries.get(known).term())) {
-      known++;
+    int matchingEntries = 0;
+    while (matchingEntries < entries.size()
+        && matches(entries.get(matchingEntries).index(), entries.get(matchingEntries).term())) {
+      matchingEntries++;
     }
-    if (known < entries.size()) {
-      append(entries.subList(known, entries.size()));
+    if (matchingEntries < entries.size()) {
+      append(entries.subList(matchingEntries, entries.size()));
     }
-    // Never beyond the entries that were just verified: what follows them here may differ from the
-    // leader's log.
+    // Commit only the entries that were just verified: later entries in this log may differ from
+// the leader's.
     commitTo(Math.min(leaderCommit, lastNew));
     return lastNew;
   }
@@ -254,8 +254,8 @@ public final class RaftLog {
   public long lastIndexNotAbove(long index, long term) {
     long candidate = index;
     while (candidate > 0) {
-      long ours = term(candidate);
-      if (ours == UNKNOWN_TERM || ours <= term) {
+      long localTerm = term(candidate);
+      if (localTerm == UNKNOWN_TERM || localTerm <= term) {
         return candidate;
       }
       candidate--;
@@ -271,7 +271,7 @@ public final class RaftLog {
             index,
             "the leader reports that this node acknowledged the committed entry, but its log ends at "
                 + lastIndex()
-                + LOST);
+                + LOST_ENTRIES_ADVICE);
       }
       committed = index;
     }

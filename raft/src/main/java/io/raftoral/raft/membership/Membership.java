@@ -55,14 +55,14 @@ public final class Membership {
   }
 
   private boolean isConsistent() {
-    boolean learnersApart = ids(confState.learners()).noneMatch(this::isVoter);
-    boolean nextVoteNow =
+    boolean noLearnerVotes = ids(confState.learners()).noneMatch(this::isVoter);
+    boolean nextLearnersAreOutgoing =
         ids(confState.learnersNext())
             .allMatch(id -> contains(outgoing, id) && !contains(incoming, id));
     boolean positive = LongStream.of(members).allMatch(id -> id > 0);
     boolean jointComplete = outgoing.length == 0 || incoming.length > 0;
     boolean autoLeaveJoint = !confState.autoLeave() || outgoing.length > 0;
-    return learnersApart && nextVoteNow && positive && jointComplete && autoLeaveJoint;
+    return noLearnerVotes && nextLearnersAreOutgoing && positive && jointComplete && autoLeaveJoint;
   }
 
   private static boolean contains(long[] ascending, long node) {
@@ -117,12 +117,12 @@ public final class Membership {
     return majorityAgrees(incoming, agrees) && majorityAgrees(outgoing, agrees);
   }
 
-  private static boolean majorityAgrees(long[] half, LongPredicate agrees) {
+  private static boolean majorityAgrees(long[] voterSet, LongPredicate agrees) {
     int agreed = 0;
-    for (long voter : half) {
+    for (long voter : voterSet) {
       agreed += agrees.test(voter) ? 1 : 0;
     }
-    return half.length == 0 || agreed > half.length / 2;
+    return voterSet.length == 0 || agreed > voterSet.length / 2;
   }
 
   /**
@@ -134,12 +134,12 @@ public final class Membership {
    */
   public long committed(LongUnaryOperator acknowledgedBy) {
     return Math.min(
-        majorityHolds(incoming, acknowledgedBy), majorityHolds(outgoing, acknowledgedBy));
+        majorityIndex(incoming, acknowledgedBy), majorityIndex(outgoing, acknowledgedBy));
   }
 
   /** With n voters, the (n/2 + 1)-th largest acknowledgement. */
-  private static long majorityHolds(long[] half, LongUnaryOperator acknowledgedBy) {
-    int n = half.length;
+  private static long majorityIndex(long[] voterSet, LongUnaryOperator acknowledgedBy) {
+    int n = voterSet.length;
     if (n == 0) {
       return Long.MAX_VALUE;
     }
@@ -147,7 +147,7 @@ public final class Membership {
     // receives.
     long[] sorted = new long[n];
     for (int i = 0; i < n; i++) {
-      long index = acknowledgedBy.applyAsLong(half[i]);
+      long index = acknowledgedBy.applyAsLong(voterSet[i]);
       int j = i;
       while (j > 0 && sorted[j - 1] > index) {
         sorted[j] = sorted[j - 1];

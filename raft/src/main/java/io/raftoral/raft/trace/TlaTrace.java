@@ -80,12 +80,12 @@ public final class TlaTrace implements Tracer {
               .number("commitTerm", m.commitTerm());
       case Message.VoteResponse m ->
           fields
-              .truth("granted", m.granted())
+              .bool("granted", m.granted())
               .number("commit", m.commit())
               .number("commitTerm", m.commitTerm());
       case Message.PreVoteResponse m ->
           fields
-              .truth("granted", m.granted())
+              .bool("granted", m.granted())
               .number("commit", m.commit())
               .number("commitTerm", m.commitTerm());
       case Message.InstallSnapshot m ->
@@ -134,7 +134,7 @@ public final class TlaTrace implements Tracer {
       return value(name, Long.toString(value));
     }
 
-    Fields truth(String name, boolean value) {
+    Fields bool(String name, boolean value) {
       return value(name, value ? "TRUE" : "FALSE");
     }
 

@@ -15,16 +15,16 @@ import org.junit.jupiter.api.Test;
 class BundleTest {
   /** Records the result of each command, in order. */
   private static class ResultRecorder implements ProposalListener {
-    final List<String> each = new ArrayList<>();
+    final List<String> results = new ArrayList<>();
 
     @Override
     public void appended(long term, long index) {
-      each.add("term " + term);
+      results.add("term " + term);
     }
 
     @Override
     public void refused(Reason reason, long leader) {
-      each.add(reason.name());
+      results.add(reason.name());
     }
   }
 
@@ -66,7 +66,7 @@ class BundleTest {
     long term = leader.status().term();
     ResultRecorder recorder = submit(leader, term, "a", "b", "c");
     cluster.settle();
-    assertThat(recorder.each).containsExactly("term " + term, "term " + term, "term " + term);
+    assertThat(recorder.results).containsExactly("term " + term, "term " + term, "term " + term);
     assertThat(cluster.node(2).machine().commands()).endsWith("a", "b", "c");
   }
 
@@ -88,9 +88,9 @@ class BundleTest {
     ResultRecorder early = submit(leader, leader.status().term() + 1, "early");
     ResultRecorder other = submit(leader, leader.status().term(), "x");
     cluster.settle();
-    assertThat(late.each).containsExactly("NOT_LEADER", "NOT_LEADER");
-    assertThat(early.each).containsExactly("NOT_LEADER");
-    assertThat(other.each).containsExactly("term " + leader.status().term());
+    assertThat(late.results).containsExactly("NOT_LEADER", "NOT_LEADER");
+    assertThat(early.results).containsExactly("NOT_LEADER");
+    assertThat(other.results).containsExactly("term " + leader.status().term());
     assertThat(cluster.node(2).machine().commands())
         .doesNotContain("late", "later", "early")
         .endsWith("x");
@@ -100,11 +100,11 @@ class BundleTest {
   void wholeBundleIsRejectedIfOneCommandExceedsTheQuota() {
     TestCluster cluster = TestCluster.ofThree();
     Node leader = cluster.elect(1);
-    int most = DriverConfig.defaults(1).limits().maxProposals();
-    String[] many = Stream.generate(() -> "x").limit(most + 1L).toArray(String[]::new);
-    ResultRecorder recorder = submit(leader, leader.status().term(), many);
-    assertThat(recorder.each).hasSize(many.length).containsOnly("OVERLOADED");
-    assertThat(submit(leader, leader.status().term(), "y").each).isEmpty();
+    int maxProposals = DriverConfig.defaults(1).limits().maxProposals();
+    String[] tooManyCommands = Stream.generate(() -> "x").limit(maxProposals + 1L).toArray(String[]::new);
+    ResultRecorder recorder = submit(leader, leader.status().term(), tooManyCommands);
+    assertThat(recorder.results).hasSize(tooManyCommands.length).containsOnly("OVERLOADED");
+    assertThat(submit(leader, leader.status().term(), "y").results).isEmpty();
     cluster.settle();
     assertThat(cluster.node(2).machine().commands()).endsWith("y").doesNotContain("x");
   }

@@ -16,7 +16,7 @@ class CatchUpUnderLoadTest {
 
   private final TestCluster cluster = new TestCluster(5, 3);
   private final Node leader = cluster.node(1);
-  private final Node wiped = cluster.node(3);
+  private final Node wipedFollower = cluster.node(3);
 
   CatchUpUnderLoadTest() {
     cluster.groups = group -> group.withCompaction(20, LOG_BYTES, 4);
@@ -24,9 +24,9 @@ class CatchUpUnderLoadTest {
         config -> config.withTransfer(new SnapshotTransfer(64, 640, 5, TIMEOUT_TICKS));
     cluster.statesWriteThrough = true;
     cluster.start().elect(1);
-    load(200);
-    wiped.loseData();
-    wiped.start();
+    runUnderLoad(200);
+    wipedFollower.loseData();
+    wipedFollower.start();
   }
 
   @Test
@@ -40,18 +40,18 @@ class CatchUpUnderLoadTest {
 
   @Test
   void installationOutlastsTheTimeout() {
-    wiped.machine().beforeRestore = () -> wiped.disk.stalled = true;
-    loadUntil(() -> wiped.disk.stalled);
-    load(5 * TIMEOUT_TICKS);
-    wiped.disk.stalled = false;
+    wipedFollower.machine().beforeRestore = () -> wipedFollower.disk.stalled = true;
+    loadUntil(() -> wipedFollower.disk.stalled);
+    runUnderLoad(5 * TIMEOUT_TICKS);
+    wipedFollower.disk.stalled = false;
     assertCatchesUpFromOneSnapshot();
   }
 
   @Test
   void backlogOutlastsTheTimeout() {
     awaitTransfer();
-    cluster.lost = message -> message instanceof Message.AppendRequest && message.to() == wiped.id;
-    load(5 * TIMEOUT_TICKS);
+    cluster.lost = message -> message instanceof Message.AppendRequest && message.to() == wipedFollower.id;
+    runUnderLoad(5 * TIMEOUT_TICKS);
     assertThat(leader.machine().viewsClosed).as("the installed snapshot is released").isEqualTo(1);
     cluster.lost = _ -> false;
     assertCatchesUpFromOneSnapshot();
@@ -60,7 +60,7 @@ class CatchUpUnderLoadTest {
   @Test
   void writingTheSnapshotOutlastsTheTimeout() {
     leader.machine().delaysViews = true;
-    load(5 * TIMEOUT_TICKS);
+    runUnderLoad(5 * TIMEOUT_TICKS);
     leader.machine().delaysViews = false;
     leader.machine().delayedViews.forEach(Runnable::run);
     assertCatchesUpFromOneSnapshot();
@@ -69,10 +69,10 @@ class CatchUpUnderLoadTest {
   @Test
   void transferSurvivesAShortPartition() {
     awaitTransfer();
-    wiped.isolated = true;
-    leader.driver().unreachable(wiped.id);
-    load(TIMEOUT_TICKS / 2);
-    wiped.isolated = false;
+    wipedFollower.isolated = true;
+    leader.driver().unreachable(wipedFollower.id);
+    runUnderLoad(TIMEOUT_TICKS / 2);
+    wipedFollower.isolated = false;
     assertCatchesUpFromOneSnapshot();
   }
 
@@ -84,7 +84,7 @@ class CatchUpUnderLoadTest {
         .received(
             TestCluster.GROUP,
             new Message.AppendAccepted(
-                wiped.id, leader.id, leader.status().term() - 1, leader.status().lastIndex()));
+                wipedFollower.id, leader.id, leader.status().term() - 1, leader.status().lastIndex()));
     assertCatchesUpFromOneSnapshot();
   }
 
@@ -92,7 +92,7 @@ class CatchUpUnderLoadTest {
   void membersAddedDuringATransferCatchUpToo() {
     awaitTransfer();
     leader.change(ConfChange.simple(ConfChange.Kind.ADD_LEARNER, 4));
-    load(3);
+    runUnderLoad(3);
     leader.change(ConfChange.simple(ConfChange.Kind.ADD_LEARNER, 5));
     loadUntil(() -> cluster.all().stream().allMatch(this::isCaughtUp));
     assertThat(cluster.all()).allMatch(node -> node.machine().stagings <= 1);
@@ -101,32 +101,32 @@ class CatchUpUnderLoadTest {
   @Test
   void deadFollowerReleasesTheLogOfAnIdleLeader() {
     awaitTransfer();
-    wiped.crash();
-    load(TIMEOUT_TICKS - 5);
-    assertThat(leader.group().transfers().followers()).containsExactly(wiped.id);
+    wipedFollower.crash();
+    runUnderLoad(TIMEOUT_TICKS - 5);
+    assertThat(leader.group().transfers().followers()).containsExactly(wipedFollower.id);
     assertThat(leader.group().transfers().heldLogBytes()).isGreaterThan(LOG_BYTES);
     cluster.ticks(10);
     assertLogIsReleased();
     assertThat(leader.machine().viewsClosed).isEqualTo(1);
     assertThat(leader.group().transfers().abandoned()).isEqualTo(1);
-    assertThat(leader.group().transfers().failures().get(wiped.id)).contains("stopped responding");
+    assertThat(leader.group().transfers().failures().get(wipedFollower.id)).contains("stopped responding");
   }
 
   @Test
   void lowDiskSpaceAbandonsTheTransferAndIsReportedUntilTheFollowerCatchesUp() {
     awaitTransfer();
-    wiped.applyStalled = true;
-    load(100);
+    wipedFollower.applyStalled = true;
+    runUnderLoad(100);
     leader.disk.maxHeldBytes = 4 * LOG_BYTES;
     loadUntil(() -> leader.group().transfers().abandoned() == 1);
     assertThat(logEntries()).isLessThan(25);
-    load(10);
-    assertThat(leader.group().transfers().failures().get(wiped.id)).contains("disk space");
+    runUnderLoad(10);
+    assertThat(leader.group().transfers().failures().get(wipedFollower.id)).contains("disk space");
 
     leader.disk.maxHeldBytes = Long.MAX_VALUE;
-    wiped.applyStalled = false;
-    loadUntil(() -> isCaughtUp(wiped));
-    load(1);
+    wipedFollower.applyStalled = false;
+    loadUntil(() -> isCaughtUp(wipedFollower));
+    runUnderLoad(1);
     assertThat(leader.group().transfers().failures()).isEmpty();
   }
 
@@ -141,10 +141,10 @@ class CatchUpUnderLoadTest {
   @Test
   void removedFollowerReleasesTheLog() {
     awaitTransfer();
-    wiped.applyStalled = true;
-    load(100);
-    leader.change(ConfChange.simple(ConfChange.Kind.REMOVE, wiped.id));
-    load(2);
+    wipedFollower.applyStalled = true;
+    runUnderLoad(100);
+    leader.change(ConfChange.simple(ConfChange.Kind.REMOVE, wipedFollower.id));
+    runUnderLoad(2);
     assertLogIsReleased();
     assertThat(leader.group().transfers().abandoned()).isZero();
   }
@@ -152,14 +152,14 @@ class CatchUpUnderLoadTest {
   @Test
   void formerLeaderReleasesTheLog() {
     awaitTransfer();
-    wiped.applyStalled = true;
-    load(100);
+    wipedFollower.applyStalled = true;
+    runUnderLoad(100);
     leader.group().transferLeadership(2);
     cluster.ticks(5);
     assertLogIsReleased();
   }
 
-  private void load(int ticks) {
+  private void runUnderLoad(int ticks) {
     for (int i = 0; i < ticks; i++) {
       leader.propose("a command of the continuous load");
       cluster.ticks(1);
@@ -169,12 +169,12 @@ class CatchUpUnderLoadTest {
   private void loadUntil(BooleanSupplier done) {
     for (int ticks = 0; !done.getAsBoolean(); ticks++) {
       assertThat(ticks).as("ticks under load").isLessThan(1_000);
-      load(1);
+      runUnderLoad(1);
     }
   }
 
   private void awaitTransfer() {
-    loadUntil(() -> wiped.machine().stagings == 1);
+    loadUntil(() -> wipedFollower.machine().stagings == 1);
   }
 
   private boolean isCaughtUp(Node node) {
@@ -186,10 +186,10 @@ class CatchUpUnderLoadTest {
   }
 
   private void assertCatchesUpFromOneSnapshot() {
-    loadUntil(() -> isCaughtUp(wiped));
-    assertThat(wiped.machine().stagings).as("snapshots received").isEqualTo(1);
+    loadUntil(() -> isCaughtUp(wipedFollower));
+    assertThat(wipedFollower.machine().stagings).as("snapshots received").isEqualTo(1);
     assertThat(leader.machine().viewsOpened).as("snapshots created").isEqualTo(1);
-    load(2 * TIMEOUT_TICKS);
+    runUnderLoad(2 * TIMEOUT_TICKS);
     assertLogIsReleased();
   }
 

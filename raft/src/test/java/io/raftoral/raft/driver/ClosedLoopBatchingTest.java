@@ -12,7 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Simulates the clients of a leader whose rounds have a constant duration, dominated by the disk.
+ * Tests {@link ClosedLoopBatching} by simulating the clients of a leader whose rounds have a constant duration, dominated by the disk.
  */
 class ClosedLoopBatchingTest {
   private static final long WRITE_NANOS = 300_000;
@@ -22,13 +22,13 @@ class ClosedLoopBatchingTest {
   private static final long NEVER = -1;
 
   private final ManualClockHost clock = new ManualClockHost();
-  private final BatchPacer pace = new BatchPacer(clock);
+  private final BatchPacer pacer = new BatchPacer(clock);
   private final Random random = new Random(1);
 
   /** The arrival times of the commands that have not been proposed yet. */
-  private final PriorityQueue<Long> coming = new PriorityQueue<>();
+  private final PriorityQueue<Long> arrivalTimes = new PriorityQueue<>();
 
-  private long number;
+  private long roundNumber;
 
   /** A completed round. It was delayed if its commands waited while no round was in flight. */
   private record Round(int commands, boolean delayed) {}
@@ -37,26 +37,26 @@ class ClosedLoopBatchingTest {
    * Returns a fast client's delay after a round: 0.1 ms for the first, and slightly more for each
    * further one.
    */
-  private static long atOnce(int place) {
-    return 100_000 + place * 15_000L;
+  private static long fastClientDelay(int position) {
+    return 100_000 + position * 15_000L;
   }
 
-  /** Runs {@code count} rounds. {@code back} gives each client's delay until it submits again. */
-  private List<Round> rounds(int count, IntToLongFunction back) {
+  /** Runs {@code count} rounds. {@code resubmitDelay} gives each client's delay until it submits again. */
+  private List<Round> rounds(int count, IntToLongFunction resubmitDelay) {
     List<Round> rounds = new ArrayList<>();
     while (rounds.size() < count) {
       boolean delayed = false;
-      while (waiting() == 0 || holds()) {
+      while (waiting() == 0 || shouldDelay()) {
         delayed |= waiting() > 0;
         clock.nanos += STEP_NANOS;
       }
       int commands = waiting();
-      coming.removeIf(at -> at <= clock.nanos);
+      arrivalTimes.removeIf(at -> at <= clock.nanos);
       round(commands);
-      for (int place = 0; place < commands; place++) {
-        long afterNanos = back.applyAsLong(place);
+      for (int position = 0; position < commands; position++) {
+        long afterNanos = resubmitDelay.applyAsLong(position);
         if (afterNanos != NEVER) {
-          coming.add(clock.nanos + afterNanos);
+          arrivalTimes.add(clock.nanos + afterNanos);
         }
       }
       rounds.add(new Round(commands, delayed));
@@ -67,33 +67,33 @@ class ClosedLoopBatchingTest {
   /**
    * Checks that every delay schedules a wake-up, since nothing else wakes the loop between rounds.
    */
-  private boolean holds() {
+  private boolean shouldDelay() {
     clock.wakesWithinNanos = 0;
-    boolean holds = pace.holds(waiting());
-    if (holds) {
-      assertThat(clock.wakesWithinNanos).isBetween(1L, BatchPacer.PATIENCE_ROUNDS * ROUND_NANOS);
+    boolean delayCommands = pacer.shouldDelay(waiting());
+    if (delayCommands) {
+      assertThat(clock.wakesWithinNanos).isBetween(1L, BatchPacer.CLIENT_WAIT_ROUNDS * ROUND_NANOS);
     }
-    return holds;
+    return delayCommands;
   }
 
   private void round(int commands) {
-    pace.proposed(++number, commands);
+    pacer.proposed(++roundNumber, commands);
     clock.nanos += WRITE_NANOS;
-    pace.written(number);
+    pacer.written(roundNumber);
     clock.nanos += ROUND_NANOS - WRITE_NANOS;
     if (waiting() > 0) {
-      var _ = pace.holds(waiting());
+      var _ = pacer.shouldDelay(waiting());
     }
-    pace.ended(number);
+    pacer.ended(roundNumber);
   }
 
   private int waiting() {
-    return (int) coming.stream().filter(at -> at <= clock.nanos).count();
+    return (int) arrivalTimes.stream().filter(at -> at <= clock.nanos).count();
   }
 
-  private void join(int clients) {
+  private void addClients(int clients) {
     for (int i = 0; i < clients; i++) {
-      coming.add(clock.nanos + random.nextLong(10 * ROUND_NANOS));
+      arrivalTimes.add(clock.nanos + random.nextLong(10 * ROUND_NANOS));
     }
   }
 
@@ -104,40 +104,40 @@ class ClosedLoopBatchingTest {
   @ParameterizedTest
   @ValueSource(ints = {2, 4, 16, 30})
   void fastSequentialClientsConvergeOnSharedRounds(int clients) {
-    join(clients);
-    rounds(3 * ClosedLoopBatching.TRY_EVERY, ClosedLoopBatchingTest::atOnce);
-    assertThat(rounds(100, ClosedLoopBatchingTest::atOnce))
+    addClients(clients);
+    rounds(3 * ClosedLoopBatching.PROBE_INTERVAL_ROUNDS, ClosedLoopBatchingTest::fastClientDelay);
+    assertThat(rounds(100, ClosedLoopBatchingTest::fastClientDelay))
         .extracting(Round::commands)
         .containsOnly(clients);
   }
 
   @Test
   void aLoneClientNeverWaits() {
-    join(1);
-    assertThat(delayed(rounds(ROUNDS, ClosedLoopBatchingTest::atOnce))).isZero();
+    addClients(1);
+    assertThat(delayed(rounds(ROUNDS, ClosedLoopBatchingTest::fastClientDelay))).isZero();
   }
 
   @Test
   void departedClientCausesOneDelayOfAtMostTwoRounds() {
-    join(16);
-    rounds(3 * ClosedLoopBatching.TRY_EVERY, ClosedLoopBatchingTest::atOnce);
-    rounds(1, place -> place == 15 ? NEVER : atOnce(place));
+    addClients(16);
+    rounds(3 * ClosedLoopBatching.PROBE_INTERVAL_ROUNDS, ClosedLoopBatchingTest::fastClientDelay);
+    rounds(1, position -> position == 15 ? NEVER : fastClientDelay(position));
     long before = clock.nanos;
-    assertThat(rounds(1, ClosedLoopBatchingTest::atOnce))
+    assertThat(rounds(1, ClosedLoopBatchingTest::fastClientDelay))
         .extracting(Round::commands)
         .containsExactly(15);
     assertThat(clock.nanos - before).isBetween(2 * ROUND_NANOS, 3 * ROUND_NANOS);
     before = clock.nanos;
-    assertThat(rounds(1, ClosedLoopBatchingTest::atOnce))
+    assertThat(rounds(1, ClosedLoopBatchingTest::fastClientDelay))
         .extracting(Round::commands)
         .containsExactly(15);
-    assertThat(clock.nanos - before).isEqualTo(atOnce(14) + ROUND_NANOS);
+    assertThat(clock.nanos - before).isEqualTo(fastClientDelay(14) + ROUND_NANOS);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {4, 16, 64, 256})
   void slowClientsAreRarelyDelayed(int clients) {
-    join(clients);
+    addClients(clients);
     assertThat(delayed(rounds(ROUNDS, _ -> random.nextLong(40 * ROUND_NANOS))))
         .isLessThan(ROUNDS / 25);
   }
@@ -145,22 +145,22 @@ class ClosedLoopBatchingTest {
   @ParameterizedTest
   @ValueSource(ints = {2, 16})
   void oneStragglerDoesNotKeepDelayingFastClients(int clients) {
-    join(clients);
-    rounds(3 * ClosedLoopBatching.TRY_EVERY, ClosedLoopBatchingTest::atOnce);
+    addClients(clients);
+    rounds(3 * ClosedLoopBatching.PROBE_INTERVAL_ROUNDS, ClosedLoopBatchingTest::fastClientDelay);
     List<Round> rounds =
         rounds(
-            ClosedLoopBatching.TRY_EVERY / 2,
-            place -> place == 0 ? 2 * ROUND_NANOS - 2 * STEP_NANOS : STEP_NANOS);
+            ClosedLoopBatching.PROBE_INTERVAL_ROUNDS / 2,
+            position -> position == 0 ? 2 * ROUND_NANOS - 2 * STEP_NANOS : STEP_NANOS);
     assertThat(delayed(rounds)).isLessThanOrEqualTo(ClosedLoopBatching.MAX_CREDIT);
   }
 
   @Test
   void stopsDelayingRoundsWhenClientsSlowDown() {
-    join(16);
-    rounds(3 * ClosedLoopBatching.TRY_EVERY, ClosedLoopBatchingTest::atOnce);
+    addClients(16);
+    rounds(3 * ClosedLoopBatching.PROBE_INTERVAL_ROUNDS, ClosedLoopBatchingTest::fastClientDelay);
     assertThat(
             delayed(
-                rounds(ClosedLoopBatching.TRY_EVERY / 2, _ -> random.nextLong(10 * ROUND_NANOS))))
+                rounds(ClosedLoopBatching.PROBE_INTERVAL_ROUNDS / 2, _ -> random.nextLong(10 * ROUND_NANOS))))
         .isLessThanOrEqualTo(ClosedLoopBatching.MAX_CREDIT);
   }
 }

@@ -11,10 +11,10 @@ import org.junit.jupiter.api.Test;
 class CommitNotificationsTest {
   private static final Message HEARTBEAT = new Message.Heartbeat(1, 2, 5, 7, 1);
 
-  private static final long GAP = 700_000;
+  private static final long ENTRY_INTERVAL_NANOS = 700_000;
 
   private final ManualClockHost clock = new ManualClockHost();
-  private final CommitNotifications news = new CommitNotifications(clock);
+  private final CommitNotifications commitNotifications = new CommitNotifications(clock);
 
   private static Message append(long to, long commit, Entry... entries) {
     return new Message.AppendRequest(1, to, 5, 9, 5, commit, List.of(entries));
@@ -28,75 +28,75 @@ class CommitNotificationsTest {
   private void entriesEvery(long gapNanos) {
     for (int i = 0; i < 100; i++) {
       clock.nanos += gapNanos;
-      news.sift(List.of(append(4, 7, entry())));
+      commitNotifications.filterOutgoing(List.of(append(4, 7, entry())));
     }
   }
 
   @Test
   void commitNotificationIsSentImmediatelyWhenEntriesAreRare() {
-    assertThat(news.sift(List.of(append(2, 8)))).containsExactly(append(2, 8));
-    entriesEvery(GAP);
+    assertThat(commitNotifications.filterOutgoing(List.of(append(2, 8)))).containsExactly(append(2, 8));
+    entriesEvery(ENTRY_INTERVAL_NANOS);
     entriesEvery(CommitNotifications.MAX_HELD_NANOS);
-    assertThat(news.sift(List.of(append(2, 8)))).containsExactly(append(2, 8));
-    assertThat(news.waits()).isFalse();
+    assertThat(commitNotifications.filterOutgoing(List.of(append(2, 8)))).containsExactly(append(2, 8));
+    assertThat(commitNotifications.hasDelayed()).isFalse();
   }
 
   @Test
   void commitNotificationIsDelayedWhenEntriesAreFrequent() {
-    entriesEvery(GAP);
-    assertThat(news.sift(List.of(append(2, 8), HEARTBEAT, append(3, 8))))
+    entriesEvery(ENTRY_INTERVAL_NANOS);
+    assertThat(commitNotifications.filterOutgoing(List.of(append(2, 8), HEARTBEAT, append(3, 8))))
         .containsExactly(HEARTBEAT);
-    assertThat(news.due()).isEmpty();
-    assertThat(clock.wakesWithinNanos).isCloseTo(2 * GAP, within(10L));
+    assertThat(commitNotifications.due()).isEmpty();
+    assertThat(clock.wakesWithinNanos).isCloseTo(2 * ENTRY_INTERVAL_NANOS, within(10L));
     clock.nanos += clock.wakesWithinNanos;
-    assertThat(news.due()).containsExactly(append(2, 8), append(3, 8));
-    assertThat(news.waits()).isFalse();
+    assertThat(commitNotifications.due()).containsExactly(append(2, 8), append(3, 8));
+    assertThat(commitNotifications.hasDelayed()).isFalse();
   }
 
   @Test
   void newerNotificationReplacesTheOlderWithoutExtendingTheDelay() {
-    entriesEvery(GAP);
-    assertThat(news.sift(List.of(append(2, 7)))).isEmpty();
-    assertThat(news.due()).isEmpty();
+    entriesEvery(ENTRY_INTERVAL_NANOS);
+    assertThat(commitNotifications.filterOutgoing(List.of(append(2, 7)))).isEmpty();
+    assertThat(commitNotifications.due()).isEmpty();
     clock.nanos += clock.wakesWithinNanos - 1;
-    assertThat(news.sift(List.of(append(2, 8)))).isEmpty();
+    assertThat(commitNotifications.filterOutgoing(List.of(append(2, 8)))).isEmpty();
     clock.nanos++;
-    assertThat(news.due()).containsExactly(append(2, 8));
+    assertThat(commitNotifications.due()).containsExactly(append(2, 8));
   }
 
   @Test
   void onlyAWaitingFollowerIsNotifiedImmediately() {
-    entriesEvery(GAP);
-    news.await(2, 8);
-    news.await(2, 10);
-    assertThat(news.sift(List.of(append(2, 7), append(3, 7)))).as("of others' commands").isEmpty();
-    assertThat(news.sift(List.of(append(2, 8), append(3, 8)))).containsExactly(append(2, 8));
-    assertThat(news.sift(List.of(append(2, 10), append(3, 10)))).containsExactly(append(2, 10));
-    assertThat(news.sift(List.of(append(2, 11))))
-        .as("it has been told all that it waited for")
+    entriesEvery(ENTRY_INTERVAL_NANOS);
+    commitNotifications.await(2, 8);
+    commitNotifications.await(2, 10);
+    assertThat(commitNotifications.filterOutgoing(List.of(append(2, 7), append(3, 7)))).as("no follower waits for index 7").isEmpty();
+    assertThat(commitNotifications.filterOutgoing(List.of(append(2, 8), append(3, 8)))).containsExactly(append(2, 8));
+    assertThat(commitNotifications.filterOutgoing(List.of(append(2, 10), append(3, 10)))).containsExactly(append(2, 10));
+    assertThat(commitNotifications.filterOutgoing(List.of(append(2, 11))))
+        .as("node 2 has been notified of every commit that it waited for")
         .isEmpty();
     clock.nanos += CommitNotifications.MAX_HELD_NANOS;
-    assertThat(news.due()).containsExactly(append(2, 11), append(3, 10));
+    assertThat(commitNotifications.due()).containsExactly(append(2, 11), append(3, 10));
   }
 
   @Test
   void followerStopsWaitingAfterAnAppendReportsTheCommitOrTheTermChanges() {
-    entriesEvery(GAP);
-    news.await(2, 8);
-    assertThat(news.sift(List.of(append(2, 8, entry())))).hasSize(1);
-    assertThat(news.sift(List.of(append(2, 9)))).isEmpty();
-    news.await(3, 9);
-    news.reset();
-    assertThat(news.sift(List.of(append(3, 9)))).isEmpty();
+    entriesEvery(ENTRY_INTERVAL_NANOS);
+    commitNotifications.await(2, 8);
+    assertThat(commitNotifications.filterOutgoing(List.of(append(2, 8, entry())))).hasSize(1);
+    assertThat(commitNotifications.filterOutgoing(List.of(append(2, 9)))).isEmpty();
+    commitNotifications.await(3, 9);
+    commitNotifications.reset();
+    assertThat(commitNotifications.filterOutgoing(List.of(append(3, 9)))).isEmpty();
   }
 
   @Test
   void appendSupersedesTheFollowersDelayedNotification() {
-    entriesEvery(GAP);
-    assertThat(news.sift(List.of(append(2, 8), append(3, 8)))).isEmpty();
+    entriesEvery(ENTRY_INTERVAL_NANOS);
+    assertThat(commitNotifications.filterOutgoing(List.of(append(2, 8), append(3, 8)))).isEmpty();
     Message entries = append(2, 8, entry());
-    assertThat(news.sift(List.of(entries))).containsExactly(entries);
+    assertThat(commitNotifications.filterOutgoing(List.of(entries))).containsExactly(entries);
     clock.nanos += CommitNotifications.MAX_HELD_NANOS;
-    assertThat(news.due()).containsExactly(append(3, 8));
+    assertThat(commitNotifications.due()).containsExactly(append(3, 8));
   }
 }

@@ -8,7 +8,9 @@ import org.junit.jupiter.api.Test;
 
 /** Tests how much of the log compaction retains. */
 class CompactionTest {
-  private static final long NOBODY = Long.MAX_VALUE;
+
+/** Indicates that no follower needs the log to be retained; see {@link LogHolds}. */
+  private static final long NO_FOLLOWER_HOLD = Long.MAX_VALUE;
 
   /** Compacts after 1 000 entries or 1 600 bytes, and keeps 100 entries. */
   private final Compaction compaction =
@@ -30,13 +32,13 @@ class CompactionTest {
   @Test
   void tailOfSmallEntriesIsLimitedByCount() {
     apply(1, 1_000, 1);
-    assertThat(compaction.compactTo(NOBODY)).isEqualTo(900);
+    assertThat(compaction.compactTo(NO_FOLLOWER_HOLD)).isEqualTo(900);
   }
 
   @Test
   void tailOfLargeEntriesIsLimitedByBytes() {
     apply(1, 64, 100);
-    assertThat(compaction.compactTo(NOBODY)).isEqualTo(48);
+    assertThat(compaction.compactTo(NO_FOLLOWER_HOLD)).isEqualTo(48);
   }
 
   @Test
@@ -47,11 +49,11 @@ class CompactionTest {
         compaction.flushed(2);
       }
     }
-    assertThat(compaction.compactTo(NOBODY)).as("a small step").isEqualTo(0);
+    assertThat(compaction.compactTo(NO_FOLLOWER_HOLD)).as("two entries are too few to compact").isEqualTo(0);
     compaction.durable(32);
-    assertThat(compaction.compactTo(NOBODY)).isEqualTo(32);
+    assertThat(compaction.compactTo(NO_FOLLOWER_HOLD)).isEqualTo(32);
     compaction.durable(34);
-    assertThat(compaction.compactTo(NOBODY)).as("another small step").isEqualTo(0);
+    assertThat(compaction.compactTo(NO_FOLLOWER_HOLD)).as("two further entries are too few to compact").isEqualTo(0);
   }
 
   @Test
@@ -60,7 +62,7 @@ class CompactionTest {
     assertThat(compaction.bytesAfter(50_000)).isBetween(5_000_000L, 5_050_000L);
     assertThat(compaction.holdsTooMuch(10, 10_000_000)).isFalse();
     assertThat(compaction.holdsTooMuch(10, 9_000_000)).isTrue();
-    assertThat(compaction.compactTo(NOBODY)).isEqualTo(100_000 - 16);
-    assertThat(compaction.holdsTooMuch(NOBODY, 0)).isFalse();
+    assertThat(compaction.compactTo(NO_FOLLOWER_HOLD)).isEqualTo(100_000 - 16);
+    assertThat(compaction.holdsTooMuch(NO_FOLLOWER_HOLD, 0)).isFalse();
   }
 }

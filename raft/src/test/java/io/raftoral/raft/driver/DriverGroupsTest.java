@@ -102,16 +102,16 @@ class DriverGroupsTest {
     Node node = cluster.node(1);
     RaftDriver driver = new RaftDriver(DriverConfig.defaults(1), node.disk, node, node);
     ListMachine machine = new ListMachine(List.of(1L));
-    GroupConfig mine = GroupConfig.defaults(1, List.of(1L), new Random(1));
-    driver.open(5, mine, machine);
-    assertThatThrownBy(() -> driver.open(5, mine, machine))
+    GroupConfig localConfig = GroupConfig.defaults(1, List.of(1L), new Random(1));
+    driver.open(5, localConfig, machine);
+    assertThatThrownBy(() -> driver.open(5, localConfig, machine))
         .hasMessageContaining("group 5 is already open");
-    assertThatThrownBy(() -> driver.open(0, mine, machine)).hasMessageContaining("not positive");
-    GroupConfig foreign = GroupConfig.of(RaftConfig.defaults(2), List.of(1L), new Random(1));
-    assertThatThrownBy(() -> driver.open(6, foreign, machine))
+    assertThatThrownBy(() -> driver.open(0, localConfig, machine)).hasMessageContaining("not positive");
+    GroupConfig otherNodeConfig = GroupConfig.of(RaftConfig.defaults(2), List.of(1L), new Random(1));
+    assertThatThrownBy(() -> driver.open(6, otherNodeConfig, machine))
         .hasMessageContaining("configured for node 2");
     driver.pump();
-    assertThatThrownBy(() -> driver.open(6, mine, machine)).hasMessageContaining("too late");
+    assertThatThrownBy(() -> driver.open(6, localConfig, machine)).hasMessageContaining("too late");
   }
 
   private static TestCluster withGroups() {

@@ -23,7 +23,7 @@ class DriverOverloadTest {
 
   @Test
   void rejectsCommandsOverTheCountLimitAndRecovers() {
-    TestCluster cluster = with(DriverLimits.DEFAULTS.withProposals(10, 1 << 20));
+    TestCluster cluster = startCluster(DriverLimits.DEFAULTS.withProposals(10, 1 << 20));
     Node leader = cluster.elect(1);
     List<Outcome> outcomes = IntStream.range(0, 15).mapToObj(i -> leader.submit("c" + i)).toList();
     assertThat(outcomes.subList(10, 15))
@@ -38,7 +38,7 @@ class DriverOverloadTest {
 
   @Test
   void rejectsCommandsOverTheByteLimit() {
-    TestCluster cluster = with(DriverLimits.DEFAULTS.withProposals(1000, 1000));
+    TestCluster cluster = startCluster(DriverLimits.DEFAULTS.withProposals(1000, 1000));
     Node leader = cluster.elect(1);
     List<Outcome> outcomes =
         IntStream.range(0, 15).mapToObj(i -> leader.submit("x".repeat(100))).toList();
@@ -51,7 +51,7 @@ class DriverOverloadTest {
 
   @Test
   void applyLagRejectsNewCommandsButKeepsAcceptedOnes() {
-    TestCluster cluster = with(DriverLimits.DEFAULTS.withEntryBytes(100).withApply(200, 2000));
+    TestCluster cluster = startCluster(DriverLimits.DEFAULTS.withEntryBytes(100).withApply(200, 2000));
     Node leader = cluster.elect(1);
     leader.applyStalled = true;
     int accepted = 0;
@@ -100,7 +100,7 @@ class DriverOverloadTest {
 
   @Test
   void slowFollowerAppliesItsBacklogInBoundedBatches() {
-    TestCluster cluster = with(DriverLimits.DEFAULTS.withEntryBytes(100).withApply(200, 2000));
+    TestCluster cluster = startCluster(DriverLimits.DEFAULTS.withEntryBytes(100).withApply(200, 2000));
     Node leader = cluster.elect(1);
     Node slow = cluster.node(3);
     slow.applyStalled = true;
@@ -116,7 +116,7 @@ class DriverOverloadTest {
 
   @Test
   void dropsMessagesOfPeersBeyondTheBoundAndRecovers() {
-    TestCluster cluster = with(DriverLimits.DEFAULTS.withPeers(5, 10_000));
+    TestCluster cluster = startCluster(DriverLimits.DEFAULTS.withPeers(5, 10_000));
     Node leader = cluster.elect(1);
     Node follower = cluster.node(2);
     long term = leader.status().term();
@@ -131,7 +131,7 @@ class DriverOverloadTest {
 
   @Test
   void dropsForwardedCommandsBeforeTheyReachTheInbox() {
-    TestCluster cluster = with(DriverLimits.DEFAULTS.withPeers(5, 10_000));
+    TestCluster cluster = startCluster(DriverLimits.DEFAULTS.withPeers(5, 10_000));
     Node leader = cluster.elect(1);
     cluster.ticks(1);
     leader
@@ -150,7 +150,7 @@ class DriverOverloadTest {
 
   @Test
   void failsReadsBeyondTheBound() {
-    TestCluster cluster = with(DriverLimits.DEFAULTS.withReads(3));
+    TestCluster cluster = startCluster(DriverLimits.DEFAULTS.withReads(3));
     Node leader = cluster.elect(1);
     List<ReadOutcome> reads = IntStream.range(0, 5).mapToObj(i -> leader.read()).toList();
     assertThat(reads.subList(3, 5)).allMatch(read -> read.failed && read.notifications == 1);
@@ -165,23 +165,23 @@ class DriverOverloadTest {
   @Test
   void limitsInputsPerPumpAndProcessesTheRestLater() {
     TestCluster cluster = new TestCluster(3);
-    DriverLimits some = DriverLimits.DEFAULTS;
+    DriverLimits defaults = DriverLimits.DEFAULTS;
     cluster.drivers =
         config ->
             config.withLimits(
                 new DriverLimits(
                     7,
-                    some.maxPeerMessages(),
-                    some.maxPeerBytes(),
-                    some.maxProposals(),
-                    some.maxProposalBytes(),
-                    some.maxReads(),
-                    some.maxCommandBytes(),
-                    some.maxEntryBytes(),
-                    some.maxWritesInFlight(),
-                    some.maxWriteBytes(),
-                    some.maxApplyBatchBytes(),
-                    some.maxApplyLagBytes()));
+                    defaults.maxPeerMessages(),
+                    defaults.maxPeerBytes(),
+                    defaults.maxProposals(),
+                    defaults.maxProposalBytes(),
+                    defaults.maxReads(),
+                    defaults.maxCommandBytes(),
+                    defaults.maxEntryBytes(),
+                    defaults.maxWritesInFlight(),
+                    defaults.maxWriteBytes(),
+                    defaults.maxApplyBatchBytes(),
+                    defaults.maxApplyLagBytes()));
     Node leader = cluster.start().elect(1);
     DriverStats before = leader.driver().stats();
     IntStream.range(0, 70).forEach(i -> leader.submit("c" + i));
@@ -191,7 +191,7 @@ class DriverOverloadTest {
     assertThat(leader.driver().stats().commands() - before.commands()).isEqualTo(70);
   }
 
-  private static TestCluster with(DriverLimits limits) {
+  private static TestCluster startCluster(DriverLimits limits) {
     TestCluster cluster = new TestCluster(3);
     cluster.drivers = config -> config.withLimits(limits);
     return cluster.start();

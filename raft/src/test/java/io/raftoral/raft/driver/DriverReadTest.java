@@ -15,7 +15,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Linearizable reads and the lease. */
+/** Tests the driver's linearizable reads, leader lease and leadership confirmations. */
 @Timeout(60)
 class DriverReadTest {
   private static final long TICK = DriverConfig.defaults(1).tickNanos();
@@ -57,13 +57,13 @@ class DriverReadTest {
     assertThat(early.notifications).isEqualTo(1);
     assertThat(early.failed).isFalse();
     cluster.all().forEach(node -> node.isolated = true);
-    ReadOutcome hopeless = cluster.node(2).read();
+    ReadOutcome isolatedRead = cluster.node(2).read();
     cluster.settle();
     cluster.ticks(99);
-    assertThat(hopeless.notifications).isZero();
+    assertThat(isolatedRead.notifications).isZero();
     cluster.ticks(1);
-    assertThat(hopeless.notifications).isEqualTo(1);
-    assertThat(hopeless.failed).isTrue();
+    assertThat(isolatedRead.notifications).isEqualTo(1);
+    assertThat(isolatedRead.failed).isTrue();
   }
 
   @Test
@@ -88,13 +88,13 @@ class DriverReadTest {
     cluster.drivers = config -> config.withReads(100, 2);
     cluster.start().elect(1);
     // Each response takes five ticks, during which the request is retried twice.
-    List<Message> late = new ArrayList<>();
-    cluster.lost = message -> message instanceof Message.ReadIndexResponse && late.add(message);
+    List<Message> delayedResponses = new ArrayList<>();
+    cluster.lost = message -> message instanceof Message.ReadIndexResponse && delayedResponses.add(message);
     ReadOutcome read = cluster.node(2).read();
     cluster.ticks(5);
-    assertThat(late).hasSizeGreaterThan(1);
+    assertThat(delayedResponses).hasSizeGreaterThan(1);
     assertThat(read.notifications).isZero();
-    cluster.node(2).driver().received(TestCluster.GROUP, late.getFirst());
+    cluster.node(2).driver().received(TestCluster.GROUP, delayedResponses.getFirst());
     cluster.node(2).pump();
     assertThat(read.notifications).isEqualTo(1);
     assertThat(read.failed).isFalse();
@@ -120,7 +120,7 @@ class DriverReadTest {
 
     leader.wallAheadMs += 60_000;
     assertThat(leader.leaseUntilNanos())
-        .as("before any turn of the loop")
+        .as("before the next loop iteration")
         .isEqualTo(Long.MIN_VALUE);
     leader.isolated = true;
     cluster.ticks(3);
@@ -151,7 +151,7 @@ class DriverReadTest {
     long term = leader.status().term();
     leader.group().transferLeadership(1);
     cluster.ticks(3);
-    assertThat(leader.status().term()).as("another node votes").isEqualTo(term);
+    assertThat(leader.status().term()).as("a transfer to itself starts no term while there is another voter").isEqualTo(term);
 
     leader.change(ConfChange.simple(ConfChange.Kind.REMOVE, 2));
     cluster.ticks(15);
@@ -167,7 +167,7 @@ class DriverReadTest {
     leader.group().transferLeadership(1);
     cluster.ticks(3);
     assertThat(leader.status().term())
-        .as("it has a lease, and nothing to gain")
+        .as("a leader that has a lease starts no new term")
         .isEqualTo(term + 1);
   }
 
@@ -201,17 +201,17 @@ class DriverReadTest {
   @Test
   void deposedLeaderIgnoresATransferRequest() {
     TestCluster cluster = TestCluster.ofThree();
-    Node old = cluster.elect(1);
-    old.paused = true;
-    while (cluster.all().stream().noneMatch(node -> node != old && node.leads())) {
+    Node oldLeader = cluster.elect(1);
+    oldLeader.paused = true;
+    while (cluster.all().stream().noneMatch(node -> node != oldLeader && node.leads())) {
       cluster.ticks(1);
     }
     Node successor = cluster.node(2).leads() ? cluster.node(2) : cluster.node(3);
     cluster.ticks(2);
     // The request arrives in the pump in which the node learns of its successor, before it reports
     // the role change.
-    old.group().transferLeadership(successor.id == 2 ? 3 : 2);
-    old.paused = false;
+    oldLeader.group().transferLeadership(successor.id == 2 ? 3 : 2);
+    oldLeader.paused = false;
     cluster.ticks(5);
     assertThat(successor.leads()).isTrue();
   }
@@ -292,8 +292,8 @@ class DriverReadTest {
     ReadOutcome read = leader.read();
     cluster.settle();
     cluster.ticks(2);
-    assertThat(before.refusal).as("what came before is not cut off").isNull();
-    assertThat(read.failed).as("reads go on").isFalse();
+    assertThat(before.refusal).as("a command submitted before the shutdown is accepted").isNull();
+    assertThat(read.failed).as("reads continue during the shutdown").isFalse();
     assertThat(leader.leads()).isFalse();
     assertThat(cluster.all()).anyMatch(Node::leads);
   }
@@ -311,11 +311,11 @@ class DriverReadTest {
     long term = leader.status().term();
     leader.nanos += 100 * TICK;
     cluster.node(3).isolated = true;
-    ReadOutcome still = confirm(leader, term);
+    ReadOutcome confirmation = confirm(leader, term);
     cluster.settle();
-    assertThat(still.notifications).isEqualTo(1);
-    assertThat(still.failed).isFalse();
-    assertThat(still.index).isEqualTo(leader.status().commit());
+    assertThat(confirmation.notifications).isEqualTo(1);
+    assertThat(confirmation.failed).isFalse();
+    assertThat(confirmation.index).isEqualTo(leader.status().commit());
   }
 
   @Test
@@ -325,11 +325,11 @@ class DriverReadTest {
     Node leader = cluster.start().elect(1);
     long term = leader.status().term();
     List<ReadOutcome> reads = List.of(leader.read(), leader.read(), leader.read());
-    ReadOutcome still = confirm(leader, term);
+    ReadOutcome confirmation = confirm(leader, term);
     cluster.settle();
     assertThat(reads.getLast().failed).isTrue();
-    assertThat(still.notifications).isEqualTo(1);
-    assertThat(still.failed).isFalse();
+    assertThat(confirmation.notifications).isEqualTo(1);
+    assertThat(confirmation.failed).isFalse();
   }
 
   @Test
@@ -346,15 +346,15 @@ class DriverReadTest {
     cluster.ticks(3);
     cluster.lost = _ -> true;
     ReadOutcome read = leader.read();
-    ReadOutcome still = confirm(leader, leader.status().term());
+    ReadOutcome confirmation = confirm(leader, leader.status().term());
     ReadOutcome later = leader.read();
     cluster.settle();
-    assertThat(List.of(read.notifications, still.notifications, later.notifications))
+    assertThat(List.of(read.notifications, confirmation.notifications, later.notifications))
         .containsExactly(1, 0, 1);
     cluster.ticks(15);
     assertThat(leader.leads()).isFalse();
-    assertThat(still.failed).isTrue();
-    assertThat(still.notifications).isEqualTo(1);
+    assertThat(confirmation.failed).isTrue();
+    assertThat(confirmation.notifications).isEqualTo(1);
   }
 
   @Test
@@ -375,7 +375,7 @@ class DriverReadTest {
     Node leader = cluster.elect(1);
     long term = leader.status().term();
     leader.isolated = true;
-    ReadOutcome still = confirm(leader, term);
+    ReadOutcome confirmation = confirm(leader, term);
     Node successor = cluster.elect();
     leader.isolated = false;
     cluster.ticks(15);
@@ -383,8 +383,8 @@ class DriverReadTest {
     cluster.ticks(3);
     assertThat(leader.leads()).isTrue();
     assertThat(leader.status().term()).isGreaterThan(term);
-    assertThat(still.notifications).isEqualTo(1);
-    assertThat(still.failed).isTrue();
+    assertThat(confirmation.notifications).isEqualTo(1);
+    assertThat(confirmation.failed).isTrue();
   }
 
   @Test
@@ -412,7 +412,7 @@ class DriverReadTest {
     leader.nanos += 1_000_000 * TICK;
     leader.wallAheadMs += 1_000_000;
     assertThat(leader.leaseUntilNanos() - leader.nanos)
-        .as("before any turn of the loop")
+        .as("before the next loop iteration")
         .isGreaterThan(1_000 * TICK);
 
     leader.change(ConfChange.simple(ConfChange.Kind.ADD_VOTER, 2));

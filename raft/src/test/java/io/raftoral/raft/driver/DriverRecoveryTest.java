@@ -153,31 +153,31 @@ class DriverRecoveryTest {
   void resetsTheLogAfterACrashBetweenSnapshotInstallationAndLogWrite() {
     TestCluster cluster = compacting(new TestCluster(3)).start();
     Node leader = cluster.elect(1);
-    Node late = cluster.node(3);
+    Node laggingFollower = cluster.node(3);
     leader.propose("known to all");
     cluster.ticks(1);
-    late.crash();
+    laggingFollower.crash();
     propose(cluster, leader, 100);
-    late.start();
+    laggingFollower.start();
     cluster.settle();
     cluster.lost = message -> message instanceof Message.InstallSnapshot;
     cluster.ticks(5);
-    late.disk.stalled = true;
+    laggingFollower.disk.stalled = true;
     cluster.lost = _ -> false;
     leader.driver().snapshotLost(TestCluster.GROUP, 3);
     cluster.ticks(5);
-    assertThat(late.machine().events).anyMatch(event -> event.startsWith("restored "));
+    assertThat(laggingFollower.machine().events).anyMatch(event -> event.startsWith("restored "));
     // The snapshot is installed, but the following log write is not durable.
-    late.crash();
-    late.disk.stalled = false;
-    long restored = late.machine().appliedIndex();
-    assertThat(late.disk.image(TestCluster.GROUP).lastIndex()).isLessThan(restored);
-    late.start();
+    laggingFollower.crash();
+    laggingFollower.disk.stalled = false;
+    long restored = laggingFollower.machine().appliedIndex();
+    assertThat(laggingFollower.disk.image(TestCluster.GROUP).lastIndex()).isLessThan(restored);
+    laggingFollower.start();
     cluster.settle();
-    assertThat(late.disk.image(TestCluster.GROUP).firstIndex()).isEqualTo(restored + 1);
+    assertThat(laggingFollower.disk.image(TestCluster.GROUP).firstIndex()).isEqualTo(restored + 1);
     leader.propose("afterwards");
     cluster.ticks(5);
-    assertThat(late.machine().commands())
+    assertThat(laggingFollower.machine().commands())
         .isEqualTo(leader.machine().commands())
         .endsWith("afterwards");
     // The recovered node counts towards a quorum again.

@@ -239,7 +239,7 @@ class DriverReplicationTest {
         .as("two of three hold it durably")
         .containsExactly("parallel");
     assertThat(leader.disk.image(TestCluster.GROUP).lastIndex()).isLessThan(outcome.index);
-    assertThat(leader.machine().commands()).as("not durable here").isEmpty();
+    assertThat(leader.machine().commands()).as("the entry is not durable on the leader").isEmpty();
     leader.disk.stalled = false;
     cluster.settle();
     assertThat(leader.machine().commands()).containsExactly("parallel");
@@ -256,7 +256,7 @@ class DriverReplicationTest {
       leader.propose("c" + i);
     }
     cluster.ticks(2);
-    assertThat(leader.machine().commands()).as("node 2 is enough").hasSize(20);
+    assertThat(leader.machine().commands()).as("the leader and node 2 form a quorum").hasSize(20);
     assertThat(cluster.node(3).machine().commands()).isEmpty();
     assertThat(cluster.sent)
         .noneMatch(message -> message.to() == 3 && message instanceof Message.AppendRequest)

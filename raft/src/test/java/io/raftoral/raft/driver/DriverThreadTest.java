@@ -43,7 +43,7 @@ import org.junit.jupiter.api.Timeout;
 class DriverThreadTest {
   private static final List<Long> MEMBERS = List.of(1L, 2L, 3L);
 
-  private final SortedMap<Long, Live> nodes = new ConcurrentSkipListMap<>();
+  private final SortedMap<Long, ThreadedNode> nodes = new ConcurrentSkipListMap<>();
 
   @AfterEach
   void stopAll() {
@@ -53,15 +53,15 @@ class DriverThreadTest {
   @Test
   void replicatesAndSurvivesTheDeathOfTheLeader() throws Exception {
     startAll();
-    Live leader = awaitLeader();
+    ThreadedNode leader = awaitLeader();
     int total = 5_000;
     proposeAndAwait(leader, 0, total);
     leader.host.kill();
     int sentWhenDead = leader.sends.get();
     nodes.remove(leader.id);
-    Live successor = awaitLeader();
+    ThreadedNode successor = awaitLeader();
     proposeAndAwait(successor, total, total + 1000);
-    for (Live node : nodes.values()) {
+    for (ThreadedNode node : nodes.values()) {
       await(() -> node.machine.commands.size() == total + 1000);
       assertThat(node.machine.commands).startsWith("0", "1", "2").endsWith("" + (total + 999));
     }
@@ -72,12 +72,12 @@ class DriverThreadTest {
   @Test
   void handsLeadershipOverWhenItIsClosed() throws Exception {
     startAll();
-    Live leader = awaitLeader();
+    ThreadedNode leader = awaitLeader();
     proposeAndAwait(leader, 0, 10);
     leader.host.close();
     assertThat(leader.transferredLeadership).isTrue();
     nodes.remove(leader.id);
-    Live successor = awaitLeader();
+    ThreadedNode successor = awaitLeader();
     assertThat(successor.id).isNotEqualTo(leader.id);
     proposeAndAwait(successor, 10, 20);
     CompletableFuture<ProposalResult.Reason> refused = new CompletableFuture<>();
@@ -87,22 +87,22 @@ class DriverThreadTest {
 
   @Test
   void tellsItsOwnerWhenTheDriverFails() throws Exception {
-    Live alone = new Live(1, List.of(1L));
-    nodes.put(1L, alone);
-    alone.host.start(alone.driver);
+    ThreadedNode soleVoter = new ThreadedNode(1, List.of(1L));
+    nodes.put(1L, soleVoter);
+    soleVoter.host.start(soleVoter.driver);
     awaitLeader();
-    alone.failWrites = true;
-    alone.group.propose(new byte[1], ProposalListener.IGNORE);
-    assertThat(alone.failed.await(60, TimeUnit.SECONDS)).isTrue();
-    assertThat(alone.failures.getFirst()).hasMessageContaining("writing the log failed");
-    alone.host.close();
+    soleVoter.failWrites = true;
+    soleVoter.group.propose(new byte[1], ProposalListener.IGNORE);
+    assertThat(soleVoter.failed.await(60, TimeUnit.SECONDS)).isTrue();
+    assertThat(soleVoter.failures.getFirst()).hasMessageContaining("writing the log failed");
+    soleVoter.host.close();
   }
 
   @Test
   void lentThreadRunsTheLoopIterationItself() throws Exception {
-    Live alone = new Live(1, List.of(1L));
-    nodes.put(1L, alone);
-    alone.host.start(alone.driver);
+    ThreadedNode soleVoter = new ThreadedNode(1, List.of(1L));
+    nodes.put(1L, soleVoter);
+    soleVoter.host.start(soleVoter.driver);
     awaitLeader();
     Set<Thread> appendedOn = ConcurrentHashMap.newKeySet();
     LentThread lent = LentThread.current();
@@ -110,7 +110,7 @@ class DriverThreadTest {
     await(
         () -> {
           lent.lend();
-          alone.group.propose(
+          soleVoter.group.propose(
               new byte[1], appendedListener(() -> appendedOn.add(Thread.currentThread())));
           lent.giveBack();
           return appendedOn.contains(Thread.currentThread());
@@ -120,8 +120,8 @@ class DriverThreadTest {
   @Test
   void lentThreadsShareTheLoopWithTheDedicatedThread() throws Exception {
     startAll();
-    Live leader = awaitLeader();
-    int each = 2_000;
+    ThreadedNode leader = awaitLeader();
+    int commandsPerClient = 2_000;
     List<Thread> clients = new ArrayList<>();
     for (int client = 0; client < 4; client++) {
       boolean lends = client % 2 == 0;
@@ -129,7 +129,7 @@ class DriverThreadTest {
           Thread.ofPlatform()
               .start(
                   () -> {
-                    for (int i = 0; i < each; i++) {
+                    for (int i = 0; i < commandsPerClient; i++) {
                       if (lends) {
                         LentThread.current().lend();
                       }
@@ -141,8 +141,8 @@ class DriverThreadTest {
     for (Thread client : clients) {
       client.join();
     }
-    for (Live node : nodes.values()) {
-      await(() -> node.machine.commands.size() == clients.size() * each);
+    for (ThreadedNode node : nodes.values()) {
+      await(() -> node.machine.commands.size() == clients.size() * commandsPerClient);
     }
     assertThat(nodes.values()).allMatch(node -> node.failures.isEmpty());
     leader.host.kill();
@@ -160,17 +160,17 @@ class DriverThreadTest {
    */
   private void startAll() throws InterruptedException {
     for (long id : MEMBERS) {
-      nodes.put(id, new Live(id, MEMBERS));
+      nodes.put(id, new ThreadedNode(id, MEMBERS));
     }
     nodes.values().forEach(node -> node.host.start(node.driver));
-    await(() -> nodes.values().stream().allMatch(Live::hasVote));
+    await(() -> nodes.values().stream().allMatch(ThreadedNode::mayVote));
   }
 
-  private Live awaitLeader() throws InterruptedException {
-    Live[] leader = new Live[1];
+  private ThreadedNode awaitLeader() throws InterruptedException {
+    ThreadedNode[] leader = new ThreadedNode[1];
     await(
         () -> {
-          for (Live node : nodes.values()) {
+          for (ThreadedNode node : nodes.values()) {
             if (node.machine.leads) {
               leader[0] = node;
             }
@@ -181,7 +181,7 @@ class DriverThreadTest {
   }
 
   /** Proposes numbers as commands, and waits until the node has applied them. */
-  private static void proposeAndAwait(Live node, int from, int to) throws Exception {
+  private static void proposeAndAwait(ThreadedNode node, int from, int to) throws Exception {
     for (int i = from; i < to; i++) {
       CompletableFuture<ProposalResult.Reason> refused = new CompletableFuture<>();
       node.group.propose(("" + i).getBytes(UTF_8), refusedListener(refused));
@@ -221,13 +221,13 @@ class DriverThreadTest {
     CountDownLatch never = new CountDownLatch(1);
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
     while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).as("in time").isLessThan(deadline);
+      assertThat(System.nanoTime()).as("the condition holds before the deadline").isLessThan(deadline);
       never.await(1, TimeUnit.MILLISECONDS);
     }
   }
 
   /** One node with real threads. */
-  private final class Live implements Transport, LogStore {
+  private final class ThreadedNode implements Transport, LogStore {
     final long id;
     final DriverThread host;
     final RaftDriver driver;
@@ -240,7 +240,7 @@ class DriverThreadTest {
     volatile boolean failWrites;
     volatile boolean transferredLeadership;
 
-    Live(long id, List<Long> members) {
+    ThreadedNode(long id, List<Long> members) {
       this.id = id;
       DriverConfig config = DriverConfig.defaults(id).withTick(Duration.ofMillis(5));
       this.host =
@@ -254,13 +254,12 @@ class DriverThreadTest {
               });
       this.driver = new RaftDriver(config, this, this, host);
       this.machine = new CountingMachine();
-      // A delayed thread drops its missed ticks, so a pause of the process does not count towards
-      // these.
+      // A delayed thread drops its missed ticks, so a pause of the process does not count towards the election timeout.
       RaftConfig raft = RaftConfig.defaults(id).withTicks(400, 3).withLeaderLease(true);
       this.group = driver.open(1, GroupConfig.of(raft, members, new Random(id)), machine);
     }
 
-    boolean hasVote() {
+    boolean mayVote() {
       CompletableFuture<Status> status = new CompletableFuture<>();
       group.status(status::complete);
       return !status.join().amnesic();
@@ -273,7 +272,7 @@ class DriverThreadTest {
         if (message instanceof Message.TimeoutNow) {
           transferredLeadership = true;
         }
-        Live to = nodes.get(message.to());
+        ThreadedNode to = nodes.get(message.to());
         if (to != null) {
           to.driver.received(group, message);
         }
@@ -311,8 +310,8 @@ class DriverThreadTest {
     @Override
     public void apply(List<Committed> batch) {
       for (Committed entry : batch) {
-        if (entry instanceof Committed.Commands some) {
-          some.commands().forEach(command -> commands.add(new String(command, UTF_8)));
+        if (entry instanceof Committed.Commands commandEntry) {
+          commandEntry.commands().forEach(command -> commands.add(new String(command, UTF_8)));
         }
       }
     }

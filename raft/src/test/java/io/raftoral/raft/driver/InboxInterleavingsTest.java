@@ -32,7 +32,7 @@ class InboxInterleavingsTest {
               () -> inbox.post(new Item()),
               () -> {
                 taken.set(takeAll(inbox));
-                inbox.rest();
+                inbox.endIteration();
               });
           check(
               taken.get() == 2 || wakeups.get() == 2,

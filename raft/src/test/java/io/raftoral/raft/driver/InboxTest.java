@@ -16,10 +16,10 @@ import org.junit.jupiter.api.Timeout;
 
 class InboxTest {
 
-  private static final class Numbered extends Input {
+  private static final class NumberedInput extends Input {
     private final long number;
 
-    Numbered(long number) {
+    NumberedInput(long number) {
       this.number = number;
     }
 
@@ -32,7 +32,7 @@ class InboxTest {
   @Test
   void returnsInputsInFifoOrder() {
     Inbox inbox = new Inbox(() -> {});
-    List<Input> inputs = List.of(new Numbered(1), new Numbered(2), new Numbered(3));
+    List<Input> inputs = List.of(new NumberedInput(1), new NumberedInput(2), new NumberedInput(3));
     inputs.forEach(inbox::post);
     assertThat(List.of(next(inbox), next(inbox), next(inbox))).isEqualTo(inputs);
     assertThat(inbox.poll()).isNull();
@@ -44,16 +44,16 @@ class InboxTest {
     int[] wakes = {0};
     Inbox inbox = new Inbox(() -> wakes[0]++);
     for (int i = 0; i < 100; i++) {
-      inbox.post(new Numbered(0));
+      inbox.post(new NumberedInput(0));
     }
     assertThat(wakes[0]).isEqualTo(1);
     while (inbox.poll() != null) {
-      inbox.post(new Numbered(1));
+      inbox.post(new NumberedInput(1));
       inbox.poll();
     }
     assertThat(wakes[0]).as("wakes while the loop is busy").isEqualTo(1);
-    inbox.rest();
-    inbox.post(new Numbered(0));
+    inbox.endIteration();
+    inbox.post(new NumberedInput(0));
     assertThat(wakes[0]).isEqualTo(2);
   }
 
@@ -61,18 +61,18 @@ class InboxTest {
   void wakesAgainIfAnIterationEndsWithInputsLeft() {
     int[] wakes = {0};
     Inbox inbox = new Inbox(() -> wakes[0]++);
-    inbox.post(new Numbered(0));
-    inbox.rest();
+    inbox.post(new NumberedInput(0));
+    inbox.endIteration();
     assertThat(wakes[0]).isEqualTo(2);
   }
 
   @Test
   void closedInboxRejectsNewInputsButKeepsQueuedOnes() {
     Inbox inbox = new Inbox(() -> {});
-    Input before = new Numbered(0);
+    Input before = new NumberedInput(0);
     assertThat(inbox.post(before)).isTrue();
     inbox.shut();
-    assertThat(inbox.post(new Numbered(0))).isFalse();
+    assertThat(inbox.post(new NumberedInput(0))).isFalse();
     assertThat(next(inbox)).isSameAs(before);
     assertThat(inbox.poll()).isNull();
     assertThat(inbox.hasMore()).isFalse();
@@ -82,7 +82,7 @@ class InboxTest {
   @Timeout(120)
   void losesNothingThatManyThreadsPost() throws InterruptedException {
     int threads = 4;
-    int each = 20_000;
+    int inputsPerThread = 20_000;
     Semaphore awake = new Semaphore(0);
     Inbox inbox = new Inbox(awake::release);
     List<Thread> posters = new ArrayList<>();
@@ -92,23 +92,23 @@ class InboxTest {
           Thread.ofPlatform()
               .start(
                   () -> {
-                    for (int i = 0; i < each; i++) {
-                      inbox.post(new Numbered(thread * each + i));
+                    for (int i = 0; i < inputsPerThread; i++) {
+                      inbox.post(new NumberedInput(thread * inputsPerThread + i));
                     }
                   }));
     }
     Map<Long, Long> lastOfThread = new HashMap<>();
     int taken = 0;
-    while (taken < threads * each) {
+    while (taken < threads * inputsPerThread) {
       awake.acquire();
       for (Input input = inbox.poll(); input != null; input = inbox.poll()) {
-        long value = ((Numbered) input).number;
-        Long before = lastOfThread.put(value / each, value);
-        assertThat(before == null ? value % each : value - before)
+        long value = ((NumberedInput) input).number;
+        Long before = lastOfThread.put(value / inputsPerThread, value);
+        assertThat(before == null ? value % inputsPerThread : value - before)
             .isEqualTo(before == null ? 0 : 1);
         taken++;
       }
-      inbox.rest();
+      inbox.endIteration();
     }
     for (Thread poster : posters) {
       poster.join();

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class ListMachine implements StateMachine {
 
   /** State at one index. */
-  private record State(SnapshotMetadata at, List<String> commands) {}
+  private record State(SnapshotMetadata position, List<String> commands) {}
 
   private final ConfState bootstrap;
   private State durable;
@@ -63,11 +63,11 @@ final class ListMachine implements StateMachine {
   }
 
   long appliedIndex() {
-    return state.at.index();
+    return state.position.index();
   }
 
   ConfState confState() {
-    return state.at.confState();
+    return state.position.confState();
   }
 
   /** Makes the applied state durable. */
@@ -84,7 +84,7 @@ final class ListMachine implements StateMachine {
 
   @Override
   public SnapshotMetadata applied() {
-    return state.at;
+    return state.position;
   }
 
   @Override
@@ -93,15 +93,15 @@ final class ListMachine implements StateMachine {
       throw failure;
     }
     List<String> commands = new ArrayList<>(state.commands);
-    SnapshotMetadata at = state.at;
+    SnapshotMetadata position = state.position;
     for (Committed entry : batch) {
-      if (entry.index() != at.index() + 1) {
-        throw new AssertionError("entry " + entry.index() + " was applied after " + at.index());
+      if (entry.index() != position.index() + 1) {
+        throw new AssertionError("entry " + entry.index() + " was applied after " + position.index());
       }
-      ConfState confState = at.index() == 0 ? bootstrap : at.confState();
+      ConfState confState = position.index() == 0 ? bootstrap : position.confState();
       switch (entry) {
-        case Committed.Commands some -> {
-          for (byte[] command : some.commands()) {
+        case Committed.Commands commandEntry -> {
+          for (byte[] command : commandEntry.commands()) {
             commands.add(new String(command, UTF_8));
             events.add(new String(command, UTF_8));
           }
@@ -111,9 +111,9 @@ final class ListMachine implements StateMachine {
           events.add("voters " + confState.voters());
         }
       }
-      at = new SnapshotMetadata(entry.index(), entry.term(), confState);
+      position = new SnapshotMetadata(entry.index(), entry.term(), confState);
     }
-    state = new State(at, commands);
+    state = new State(position, commands);
     batches.add(batch.size());
     if (writesThrough) {
       flush();
@@ -140,7 +140,7 @@ final class ListMachine implements StateMachine {
     ImageStaging image = (ImageStaging) staging;
     String text = new String(image.image(), UTF_8);
     state = new State(image.metadata(), text.isEmpty() ? List.of() : List.of(text.split("\n", -1)));
-    events.add("restored " + state.at.index());
+    events.add("restored " + state.position.index());
     flush();
   }
 
@@ -157,7 +157,7 @@ final class ListMachine implements StateMachine {
   @Override
   public SnapshotView view() {
     viewsOpened++;
-    ImageView image = new ImageView(state.at, String.join("\n", state.commands).getBytes(UTF_8));
+    ImageView image = new ImageView(state.position, String.join("\n", state.commands).getBytes(UTF_8));
     return new SnapshotView() {
       @Override
       public SnapshotMetadata metadata() {
@@ -185,6 +185,6 @@ final class ListMachine implements StateMachine {
 
   @Override
   public long durableIndex() {
-    return durable.at.index();
+    return durable.position.index();
   }
 }

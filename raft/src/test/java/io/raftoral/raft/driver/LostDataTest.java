@@ -15,17 +15,20 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests nodes that restart with an empty disk and their previous node ID. */
+/** Tests nodes that restart with an empty disk and their previous node ID.
+ *
+ * <p>Such a node may not vote until a leader has readmitted it and it has caught up; {@code DataLossRecovery} describes the protocol.
+ */
 @Timeout(60)
 class LostDataTest {
 
-  private static void hasRecovered(TestCluster cluster, Node node) {
+  private static void assertRecovered(TestCluster cluster, Node node) {
     assertThat(node.failure).isNull();
     assertThat(node.machine().commands())
         .isEqualTo(cluster.elect().machine().commands())
         .isNotEmpty();
     assertThat(node.disk.image(TestCluster.GROUP).hardState().amnesic())
-        .as("it has no vote")
+        .as("whether the node is still barred from voting")
         .isFalse();
   }
 
@@ -35,16 +38,16 @@ class LostDataTest {
     Node leader = cluster.elect(1);
     long term = leader.status().term();
     leader.propose("one");
-    Node lost = cluster.node(3);
-    lost.loseData();
+    Node wipedNode = cluster.node(3);
+    wipedNode.loseData();
     leader.propose("two");
-    lost.start();
+    wipedNode.start();
     for (int i = 0; i < 20; i++) {
       leader.submit("more " + i);
       cluster.ticks(1);
     }
     cluster.ticks(5);
-    hasRecovered(cluster, lost);
+    assertRecovered(cluster, wipedNode);
     assertThat(leader.status().term()).as("nobody else was elected").isEqualTo(term);
     cluster.node(2).crash();
     leader.propose("by the one that is back");
@@ -54,15 +57,15 @@ class LostDataTest {
   @Test
   void wipedLeaderRecoversAsAFollower() {
     TestCluster cluster = TestCluster.ofThree();
-    Node lost = cluster.elect(1);
-    lost.propose("one");
-    lost.loseData();
-    lost.start();
+    Node wipedNode = cluster.elect(1);
+    wipedNode.propose("one");
+    wipedNode.loseData();
+    wipedNode.start();
     Node leader = cluster.elect();
-    assertThat(leader).isNotSameAs(lost);
+    assertThat(leader).isNotSameAs(wipedNode);
     leader.propose("two");
     cluster.ticks(5);
-    hasRecovered(cluster, lost);
+    assertRecovered(cluster, wipedNode);
   }
 
   @Test
@@ -73,14 +76,14 @@ class LostDataTest {
     cluster.settle();
     leader.propose("one");
     cluster.ticks(2);
-    Node lost = cluster.node(4);
-    assertThat(lost.machine().commands()).containsExactly("one");
-    lost.loseData();
+    Node wipedNode = cluster.node(4);
+    assertThat(wipedNode.machine().commands()).containsExactly("one");
+    wipedNode.loseData();
     cluster.groups = config -> config.withMayHaveLostData(true);
-    lost.start();
+    wipedNode.start();
     leader.propose("two");
     cluster.ticks(5);
-    hasRecovered(cluster, lost);
+    assertRecovered(cluster, wipedNode);
   }
 
   @Test
@@ -95,11 +98,11 @@ class LostDataTest {
     Node leader = cluster.elect();
     assertThat(leader.id).isEqualTo(4);
     leader.propose("one");
-    Node lost = cluster.node(2);
-    lost.loseData();
-    lost.start();
+    Node wipedNode = cluster.node(2);
+    wipedNode.loseData();
+    wipedNode.start();
     cluster.ticks(10);
-    hasRecovered(cluster, lost);
+    assertRecovered(cluster, wipedNode);
   }
 
   @Test
@@ -111,12 +114,12 @@ class LostDataTest {
     for (int i = 0; i < 50; i++) {
       leader.propose("command " + i);
     }
-    Node lost = cluster.node(2);
-    lost.loseData();
-    lost.start();
+    Node wipedNode = cluster.node(2);
+    wipedNode.loseData();
+    wipedNode.start();
     cluster.ticks(60);
-    hasRecovered(cluster, lost);
-    assertThat(lost.machine().stagings).isPositive();
+    assertRecovered(cluster, wipedNode);
+    assertThat(wipedNode.machine().stagings).isPositive();
   }
 
   @Test
@@ -129,21 +132,21 @@ class LostDataTest {
     for (int i = 0; i < 50; i++) {
       leader.propose("command " + i);
     }
-    Node lost = cluster.node(2);
-    lost.loseData();
-    lost.wallAheadMs = 0;
-    lost.start();
-    while (lost.machine().events.stream().noneMatch(event -> event.startsWith("restored"))) {
-      if (!cluster.moved()) {
+    Node wipedNode = cluster.node(2);
+    wipedNode.loseData();
+    wipedNode.wallAheadMs = 0;
+    wipedNode.start();
+    while (wipedNode.machine().events.stream().noneMatch(event -> event.startsWith("restored"))) {
+      if (!cluster.tryStep()) {
         cluster.all().forEach(Node::tick);
       }
     }
-    assertThat(lost.disk.image(TestCluster.GROUP).lastIndex())
+    assertThat(wipedNode.disk.image(TestCluster.GROUP).lastIndex())
         .as("the log is not written yet")
         .isZero();
-    lost.crashAndRestart();
+    wipedNode.crashAndRestart();
     cluster.ticks(60);
-    hasRecovered(cluster, lost);
+    assertRecovered(cluster, wipedNode);
   }
 
   @Test
@@ -156,31 +159,31 @@ class LostDataTest {
     cluster.ticks(5);
     leader.propose("two");
     cluster.ticks(2);
-    hasRecovered(cluster, cluster.node(2));
+    assertRecovered(cluster, cluster.node(2));
   }
 
   @Test
   void wipedNodeDoesNotElectACandidateThatLacksAcknowledgedEntries() {
     TestCluster cluster = TestCluster.ofThree();
     Node leader = cluster.elect(1);
-    Node behind = cluster.node(2);
-    behind.propose("known to everybody");
+    Node laggingNode = cluster.node(2);
+    laggingNode.propose("known to everybody");
     leader.propose("known to everybody");
     cluster.ticks(2);
-    behind.isolated = true;
+    laggingNode.isolated = true;
     leader.propose("acknowledged by two");
     assertThat(leader.machine().commands()).endsWith("acknowledged by two");
     leader.isolated = true;
-    behind.isolated = false;
-    Node lost = cluster.node(3);
-    lost.loseData();
-    lost.start();
+    laggingNode.isolated = false;
+    Node wipedNode = cluster.node(3);
+    wipedNode.loseData();
+    wipedNode.start();
     cluster.ticks(20 * TestCluster.ELECTION);
-    assertThat(cluster.leader()).as("nobody who can be reached has everything").isNull();
+    assertThat(cluster.leader()).as("no reachable node has all committed entries").isNull();
     leader.isolated = false;
     cluster.ticks(TestCluster.ELECTION);
-    hasRecovered(cluster, lost);
-    assertThat(lost.machine().commands()).endsWith("acknowledged by two");
+    assertRecovered(cluster, wipedNode);
+    assertThat(wipedNode.machine().commands()).endsWith("acknowledged by two");
   }
 
   @Test
@@ -196,18 +199,18 @@ class LostDataTest {
     Node leader = cluster.start().elect(1);
     leader.propose("one");
     leader.propose("two");
-    Node lost = cluster.node(3);
-    lost.loseData();
-    lost.start();
+    Node wipedNode = cluster.node(3);
+    wipedNode.loseData();
+    wipedNode.start();
     cluster.lost =
-        message -> message.to() == 3 && lost.disk.image(TestCluster.GROUP).lastIndex() > 0;
+        message -> message.to() == 3 && wipedNode.disk.image(TestCluster.GROUP).lastIndex() > 0;
     cluster.ticks(5);
-    HardState stored = lost.disk.image(TestCluster.GROUP).hardState();
-    assertThat(stored.amnesic()).as("it holds something, but cannot know that it is all").isTrue();
+    HardState stored = wipedNode.disk.image(TestCluster.GROUP).hardState();
+    assertThat(stored.amnesic()).as("a node with a partial log is still recovering").isTrue();
     cluster.lost = _ -> false;
-    lost.crashAndRestart();
+    wipedNode.crashAndRestart();
     cluster.ticks(5);
-    hasRecovered(cluster, lost);
+    assertRecovered(cluster, wipedNode);
   }
 
   @Test
@@ -216,22 +219,22 @@ class LostDataTest {
     cluster.oldRelease.addAll(List.of(1L, 2L));
     Node leader = cluster.elect(1);
     leader.propose("one");
-    Node lost = cluster.node(3);
-    lost.loseData();
-    lost.start();
+    Node wipedNode = cluster.node(3);
+    wipedNode.loseData();
+    wipedNode.start();
     cluster.ticks(5 * TestCluster.ELECTION);
-    assertThat(lost.failure).isNull();
-    assertThat(lost.machine().commands()).as("this leader believes that it has them").isEmpty();
+    assertThat(wipedNode.failure).isNull();
+    assertThat(wipedNode.machine().commands()).as("the leader assumes that the wiped node still has the entries").isEmpty();
     leader.group().transferLeadership(2);
     cluster.ticks(TestCluster.ELECTION);
     Node successor = cluster.elect();
     successor.propose("two");
     cluster.ticks(5);
-    hasRecovered(cluster, lost);
+    assertRecovered(cluster, wipedNode);
   }
 
   @Test
-  void initialMemberThatStartsLateIsAdmitted() {
+  void initialMemberThatStartsLateCatchesUpWithoutANewElection() {
     TestCluster cluster = new TestCluster(3);
     cluster.node(1).start();
     cluster.node(2).start();
@@ -240,7 +243,7 @@ class LostDataTest {
     leader.propose("one");
     cluster.node(3).start();
     cluster.ticks(5);
-    hasRecovered(cluster, cluster.node(3));
+    assertRecovered(cluster, cluster.node(3));
     assertThat(leader.status().term()).isEqualTo(term);
   }
 
@@ -281,7 +284,7 @@ class LostDataTest {
     leader.start();
     cluster.elect();
     cluster.ticks(5);
-    hasRecovered(cluster, rival);
+    assertRecovered(cluster, rival);
   }
 
   @Test
@@ -298,11 +301,11 @@ class LostDataTest {
     cluster.elect(1).propose("payment");
     cluster.node(1).propose("invoice");
     cluster.ticks(2);
-    loseFirstTwo(cluster);
+    wipeAndBootstrapNodes1And2(cluster);
     return cluster;
   }
 
-  private static void loseFirstTwo(TestCluster cluster) {
+  private static void wipeAndBootstrapNodes1And2(TestCluster cluster) {
     cluster.node(3).isolated = true;
     for (long id = 1; id <= 2; id++) {
       cluster.node(id).loseData();
@@ -337,7 +340,7 @@ class LostDataTest {
     cluster.node(3).loseData();
     cluster.node(3).start();
     cluster.ticks(5);
-    hasRecovered(cluster, cluster.node(3));
+    assertRecovered(cluster, cluster.node(3));
   }
 
   @Test
@@ -360,7 +363,7 @@ class LostDataTest {
     TestCluster cluster = TestCluster.ofThree();
     cluster.elect(3).propose("payment");
     cluster.node(3).propose("invoice");
-    loseFirstTwo(cluster);
+    wipeAndBootstrapNodes1And2(cluster);
     assertStaysSeparate(cluster);
   }
 
@@ -390,7 +393,7 @@ class LostDataTest {
     }
     cluster.elect();
     cluster.ticks(2 * TestCluster.ELECTION);
-    loseFirstTwo(cluster);
+    wipeAndBootstrapNodes1And2(cluster);
     assertStaysSeparate(cluster);
   }
 
@@ -403,14 +406,14 @@ class LostDataTest {
           .change(new ConfChange(Transition.AUTO, List.of(new Change(Kind.ADD_VOTER, id))));
       cluster.ticks(5);
     }
-    Node lost = cluster.node(1);
-    lost.propose("payment");
-    lost.loseData();
+    Node wipedNode = cluster.node(1);
+    wipedNode.propose("payment");
+    wipedNode.loseData();
     Node leader = cluster.elect();
-    lost.start();
-    lost.propose("by itself");
+    wipedNode.start();
+    wipedNode.propose("by itself");
     cluster.ticks(2 * TestCluster.ELECTION);
-    assertThat(lost.failure).hasMessageContaining("node " + leader.id + " leads a group");
+    assertThat(wipedNode.failure).hasMessageContaining("node " + leader.id + " leads a group");
     leader.propose("invoice");
     assertThat(leader.failure).isNull();
     assertThat(leader.machine().commands()).containsExactly("payment", "invoice");

@@ -27,7 +27,7 @@ class LostDisksTest {
     for (int seed = 0; seed < SEEDS; seed++) {
       stopped += new Trial(seed).run();
     }
-    assertThat(stopped).as("nodes that would not follow another founding").isPositive();
+    assertThat(stopped).as("nodes that stopped on contact with another bootstrap").isPositive();
   }
 
   private static final class Trial {
@@ -37,10 +37,10 @@ class LostDisksTest {
     private int commands;
 
     /** Whether a majority has ever had a log. */
-    private boolean begun;
+    private boolean majorityHadLog;
 
     /** Whether a majority later had no log, so that the group may have been bootstrapped again. */
-    private boolean lostMost;
+    private boolean majorityLostLog;
 
     Trial(int seed) {
       this.random = new Random(seed);
@@ -51,8 +51,8 @@ class LostDisksTest {
     /** Returns how many nodes have stopped. */
     private int run() {
       if (random.nextBoolean()) {
-        int kept = random.nextInt(4);
-        cluster.groups = config -> config.withCompaction(8, 1 << 20, kept);
+        int keepEntries = random.nextInt(4);
+        cluster.groups = config -> config.withCompaction(8, 1 << 20, keepEntries);
       }
       cluster.statesWriteThrough = random.nextBoolean();
       cluster.start();
@@ -66,19 +66,19 @@ class LostDisksTest {
           node.start();
         }
       }
-      boolean canDecide = canDecide();
+      boolean quorumExists = hasQuorum();
       for (int i = 0; i < 10; i++) {
         cluster.ticks(TestCluster.ELECTION / 2);
         propose();
         check(i > 5);
       }
-      if (canDecide) {
+      if (quorumExists) {
         assertThat(cluster.leader()).as("%s: a leader", history).isNotNull();
       }
       List<Node> stopped = cluster.all().stream().filter(node -> node.failure != null).toList();
       for (Node node : stopped) {
         assertThat(node.failure).as("%s", history).hasMessageContaining("founded anew");
-        assertThat(lostMost)
+        assertThat(majorityLostLog)
             .as("%s: node %s had a reason to stop: %s", history, node.id, node.failure)
             .isTrue();
       }
@@ -141,24 +141,24 @@ class LostDisksTest {
      * Checks that, of any two nodes, one has applied a prefix of the other's commands. Before they
      * have reconnected, or without a leader, their commands may instead be disjoint.
      */
-    private void check(boolean met) {
-      long blank =
+    private void check(boolean reconnected) {
+      long emptyNodes =
           cluster.all().stream()
               .filter(node -> node.disk.image(TestCluster.GROUP).lastIndex() == 0)
               .count();
-      boolean most = blank > cluster.nodes.size() / 2;
-      lostMost |= begun && most;
-      begun |= !most;
-      boolean together = met && cluster.leader() != null;
+      boolean majorityIsEmpty = emptyNodes > cluster.nodes.size() / 2;
+      majorityLostLog |= majorityHadLog && majorityIsEmpty;
+      majorityHadLog |= !majorityIsEmpty;
+      boolean mustAgree = reconnected && cluster.leader() != null;
       for (Node one : cluster.all()) {
         for (Node other : cluster.all()) {
           if (isUp(one) && isUp(other)) {
             List<String> shorter = one.machine().commands();
             List<String> longer = other.machine().commands();
             if (shorter.size() <= longer.size()
-                && (together || !Collections.disjoint(shorter, longer))) {
+                && (mustAgree || !Collections.disjoint(shorter, longer))) {
               assertThat(shorter)
-                  .as("%s: node %s, beside node %s", history, one.id, other.id)
+                  .as("%s: node %s compared with node %s", history, one.id, other.id)
                   .isEqualTo(longer.subList(0, shorter.size()));
             }
           }
@@ -169,7 +169,7 @@ class LostDisksTest {
     /**
      * Returns whether a majority has data from one bootstrap and is not recovering from data loss.
      */
-    private boolean canDecide() {
+    private boolean hasQuorum() {
       Map<Long, Integer> nodes = new HashMap<>();
       for (Node node : cluster.all()) {
         HardState state = node.disk.image(TestCluster.GROUP).hardState();

@@ -16,9 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Node 3 loses power between two writes while the members change. It holds the entry that leaves
- * the joint configuration; if it had forgotten that the entry before it, which enters it, is
- * committed, it would be elected by the old voters while the new ones have a leader of their own.
+ * Tests that a crash during a membership change cannot cause a split brain. Node 3 loses power between two writes, after storing the entry that leaves the joint configuration. It must still know that the preceding entry, which enters the joint configuration, is committed. Otherwise the old voters could elect node 3 while the new voters have a leader of their own.
  */
 @Timeout(60)
 class MembershipCrashTest {
@@ -42,41 +40,41 @@ class MembershipCrashTest {
       TestCluster cluster, Set<Long> leadersSide, Change... changes) {
     cluster.drivers = config -> config.withLimits(DriverLimits.DEFAULTS.withWrites(1, 3_000));
     Node leader = cluster.start().elect(1);
-    Node crashing = cluster.node(3);
+    Node crashingNode = cluster.node(3);
     leader.propose("before");
     cluster.ticks(5);
     // Stall node 3's disk, so that the following writes queue up.
-    crashing.disk.stalled = true;
+    crashingNode.disk.stalled = true;
     leader.propose("in flight");
     leader.change(new ConfChange(Transition.JOINT_IMPLICIT, List.of(changes)));
     cluster.settle();
     cluster.ticks(5);
-    long left = leader.status().lastIndex();
-    assertThat(leader.status().commit()).as("the change is through").isEqualTo(left);
+    long leaveJointIndex = leader.status().lastIndex();
+    assertThat(leader.status().commit()).as("the membership change is committed").isEqualTo(leaveJointIndex);
     assertThat(leader.status().confState().votersOutgoing()).isEmpty();
     // One more entry, which reaches the crashing node alone, and is too large to be written with
     // the others.
     cluster.lost = message -> message instanceof Message.AppendRequest && message.to() != 3;
     Outcome contested = leader.propose("x".repeat(4_000));
-    assertThat(contested.index).isEqualTo(left + 1);
-    crashing.disk.stalled = false;
-    while (crashing.disk.image(TestCluster.GROUP).lastIndex() < left) {
-      crashing.disk.finishOne();
-      crashing.pump();
+    assertThat(contested.index).isEqualTo(leaveJointIndex + 1);
+    crashingNode.disk.stalled = false;
+    while (crashingNode.disk.image(TestCluster.GROUP).lastIndex() < leaveJointIndex) {
+      crashingNode.disk.finishOne();
+      crashingNode.pump();
     }
-    assertThat(crashing.disk.image(TestCluster.GROUP).lastIndex()).isEqualTo(left);
-    crashing.crash();
+    assertThat(crashingNode.disk.image(TestCluster.GROUP).lastIndex()).isEqualTo(leaveJointIndex);
+    crashingNode.crash();
 
     cluster.lost =
         message -> leadersSide.contains(message.from()) != leadersSide.contains(message.to());
-    crashing.start();
+    crashingNode.start();
     cluster.ticks(10 * TestCluster.ELECTION);
     assertThat(leader.machine().commands()).as("acknowledged by the new majority").hasSize(3);
     for (Node node : cluster.all()) {
       if (!leadersSide.contains(node.id)) {
         assertThat(node.status().commit())
             .as("committed by node " + node.id)
-            .isLessThanOrEqualTo(left);
+            .isLessThanOrEqualTo(leaveJointIndex);
       }
     }
   }

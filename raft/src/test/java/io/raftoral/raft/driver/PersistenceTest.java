@@ -146,16 +146,16 @@ class PersistenceTest {
   void writesTheCommitIndexNoLaterThanTheEntriesThatCameAfterIt() {
     persistence.add(ready(1, new HardState(1, 1, 7), null, List.of()));
     for (int i = 8; i <= 10; i++) {
-      persistence.add(ready(i - 6, null, null, large(1, i)));
+      persistence.add(ready(i - 6, null, null, largeEntry(1, i)));
     }
     assertThat(persistence.next().write.hardState()).isEqualTo(new HardState(1, 1, 7));
-    assertThat(persistence.next().write.hardState()).as("on its way already").isNull();
+    assertThat(persistence.next().write.hardState()).as("the hard state is already being written").isNull();
   }
 
   @Test
   void storedCommitIndexNeverExceedsTheStoredLog() {
     for (int i = 1; i <= 5; i++) {
-      persistence.add(ready(i, i == 1 ? new HardState(1, 1, 0) : null, null, large(1, i), ack(i)));
+      persistence.add(ready(i, i == 1 ? new HardState(1, 1, 0) : null, null, largeEntry(1, i), ack(i)));
     }
     persistence.add(ready(6, new HardState(1, 1, 5), null, List.of()));
     assertThat(persistence.next().write.hardState()).isEqualTo(new HardState(1, 1, 2));
@@ -165,22 +165,22 @@ class PersistenceTest {
 
   @Test
   void remembersTheCommitIndexWhenANewVoteFollows() {
-    persistence.add(ready(1, null, null, large(1, 1)));
-    persistence.add(ready(2, null, null, large(1, 2)));
-    persistence.add(ready(3, null, null, large(1, 3)));
+    persistence.add(ready(1, null, null, largeEntry(1, 1)));
+    persistence.add(ready(2, null, null, largeEntry(1, 2)));
+    persistence.add(ready(3, null, null, largeEntry(1, 3)));
     persistence.add(ready(4, new HardState(1, 1, 3), null, List.of()));
     persistence.add(ready(5, new HardState(2, 3, 3), null, List.of(), ack(5)));
     assertThat(persistence.next().write.hardState())
-        .as("not the later vote")
+        .as("the first write does not include the later vote")
         .isEqualTo(new HardState(1, 1, 2));
     assertThat(persistence.next().write.hardState()).isEqualTo(new HardState(2, 3, 3));
   }
 
   @Test
   void keepsTheNewestTermAndVoteWhenOnlyTheCommitIndexFollows() {
-    persistence.add(ready(1, new HardState(1, 1, 0), null, large(1, 1), ack(1)));
-    persistence.add(ready(2, new HardState(2, 3, 0), null, large(1, 2), ack(2)));
-    persistence.add(ready(3, null, null, large(2, 3)));
+    persistence.add(ready(1, new HardState(1, 1, 0), null, largeEntry(1, 1), ack(1)));
+    persistence.add(ready(2, new HardState(2, 3, 0), null, largeEntry(1, 2), ack(2)));
+    persistence.add(ready(3, null, null, largeEntry(2, 3)));
     persistence.add(ready(4, new HardState(2, 3, 3), null, List.of()));
     assertThat(persistence.next().write.hardState()).isEqualTo(new HardState(2, 3, 2));
     assertThat(persistence.next().write.hardState()).isEqualTo(new HardState(2, 3, 3));
@@ -188,9 +188,9 @@ class PersistenceTest {
 
   @Test
   void neverCommitsEntriesThatALaterWriteReplaces() {
-    persistence.add(ready(1, new HardState(1, 1, 0), null, large(1, 1), ack(1)));
-    persistence.add(ready(2, null, null, large(1, 2)));
-    persistence.add(ready(3, new HardState(2, 3, 2), null, large(2, 2), ack(3)));
+    persistence.add(ready(1, new HardState(1, 1, 0), null, largeEntry(1, 1), ack(1)));
+    persistence.add(ready(2, null, null, largeEntry(1, 2)));
+    persistence.add(ready(3, new HardState(2, 3, 2), null, largeEntry(2, 2), ack(3)));
     assertThat(persistence.next().write.hardState())
         .as("entry 2 of term 1 is not committed")
         .isEqualTo(new HardState(1, 1, 1));
@@ -207,8 +207,8 @@ class PersistenceTest {
     assertThat(persistence.next().write.hardState()).isEqualTo(new HardState(2, 0, 52));
   }
 
-  /** One entry, of which two fit into a write. */
-  private static List<Entry> large(long term, long index) {
+  /** Returns an entry so large that only two fit into one write. */
+  private static List<Entry> largeEntry(long term, long index) {
     return List.of(new Entry.Normal(term, index, new byte[4000]));
   }
 

@@ -12,8 +12,8 @@ class RoundCoordinatorTest {
 
   private final ManualClockHost clock = new ManualClockHost();
   private final RoundCoordinator rounds = new RoundCoordinator(clock);
-  private final RoundCoordinator.Share one = rounds.new Share();
-  private final RoundCoordinator.Share other = rounds.new Share();
+  private final RoundCoordinator.Share firstGroup = rounds.new Share();
+  private final RoundCoordinator.Share secondGroup = rounds.new Share();
   private long index;
 
   @BeforeEach
@@ -23,8 +23,8 @@ class RoundCoordinatorTest {
 
   private void quickRounds() {
     for (int i = 0; i < 50; i++) {
-      propose(one);
-      end(one);
+      propose(firstGroup);
+      end(firstGroup);
     }
   }
 
@@ -44,103 +44,103 @@ class RoundCoordinatorTest {
   }
 
   /** Returns whether a new command for the group would be delayed. */
-  private boolean holds(RoundCoordinator.Share group) {
-    group.waits(1);
+  private boolean shouldDelay(RoundCoordinator.Share group) {
+    group.addQueuedCommands(1);
     rounds.decide();
-    boolean holds = group.holds();
-    group.waits(-1);
-    return holds;
+    boolean delayCommands = group.shouldDelay();
+    group.addQueuedCommands(-1);
+    return delayCommands;
   }
 
   @Test
   void aGroupWaitsForTheRoundOfAnother() {
-    propose(one);
-    assertThat(holds(other)).isTrue();
+    propose(firstGroup);
+    assertThat(shouldDelay(secondGroup)).isTrue();
 
-    end(one);
+    end(firstGroup);
 
-    assertThat(holds(other)).isFalse();
+    assertThat(shouldDelay(secondGroup)).isFalse();
   }
 
   @Test
   void roundEndsOnlyWhenAllOfItsGroupsHaveFinished() {
-    propose(one, other);
-    end(one);
-    assertThat(holds(one)).isTrue();
+    propose(firstGroup, secondGroup);
+    end(firstGroup);
+    assertThat(shouldDelay(firstGroup)).isTrue();
 
-    end(other);
+    end(secondGroup);
 
-    assertThat(holds(one)).isFalse();
+    assertThat(shouldDelay(firstGroup)).isFalse();
   }
 
   @Test
   void batchThresholdCountsTheCommandsOfAllGroups() {
-    propose(one);
-    other.waits(BatchPacer.ENOUGH_COMMANDS - 2);
-    assertThat(holds(one)).isTrue();
+    propose(firstGroup);
+    secondGroup.addQueuedCommands(BatchPacer.ENOUGH_COMMANDS - 2);
+    assertThat(shouldDelay(firstGroup)).isTrue();
 
-    other.waits(1);
+    secondGroup.addQueuedCommands(1);
 
-    assertThat(holds(one)).isFalse();
-    assertThat(other.holds()).isFalse();
+    assertThat(shouldDelay(firstGroup)).isFalse();
+    assertThat(secondGroup.shouldDelay()).isFalse();
   }
 
   @Test
   void stalledGroupDelaysOthersOnlyUpToTheLimit() {
-    propose(one);
-    assertThat(holds(other)).isTrue();
+    propose(firstGroup);
+    assertThat(shouldDelay(secondGroup)).isTrue();
 
     clock.nanos += clock.wakesWithinNanos;
 
     assertThat(clock.wakesWithinNanos).isEqualTo(RoundCoordinator.MAX_WAIT_FOR_OTHERS_NANOS);
-    assertThat(holds(other)).isFalse();
-    assertThat(holds(one)).as("its own commands could not be committed sooner").isTrue();
+    assertThat(shouldDelay(secondGroup)).isFalse();
+    assertThat(shouldDelay(firstGroup)).as("its own commands could not be committed sooner").isTrue();
   }
 
   @Test
   void afterItsOwnRoundAGroupDoesNotWaitAgainForOneThatCannotCommit() {
-    propose(one);
+    propose(firstGroup);
     clock.nanos += RoundCoordinator.MAX_WAIT_FOR_OTHERS_NANOS;
-    propose(other);
-    assertThat(holds(other)).isTrue();
+    propose(secondGroup);
+    assertThat(shouldDelay(secondGroup)).isTrue();
 
-    end(other);
+    end(secondGroup);
 
-    assertThat(holds(other)).isFalse();
+    assertThat(shouldDelay(secondGroup)).isFalse();
   }
 
   @Test
   void continuouslyBusyGroupDelaysOthersOnlyUpToTheLimit() {
-    other.waits(1);
+    secondGroup.addQueuedCommands(1);
     for (long waited = 0;
         waited <= RoundCoordinator.MAX_WAIT_FOR_OTHERS_NANOS;
         waited += 1_000_000) {
-      propose(one);
+      propose(firstGroup);
       rounds.decide();
-      assertThat(other.holds()).isEqualTo(waited < RoundCoordinator.MAX_WAIT_FOR_OTHERS_NANOS);
+      assertThat(secondGroup.shouldDelay()).isEqualTo(waited < RoundCoordinator.MAX_WAIT_FOR_OTHERS_NANOS);
       clock.nanos += 1_000_000;
     }
   }
 
   @Test
   void roundDoesNotStartIfItsOnlyGroupWasReset() {
-    one.proposed(++index, 1);
-    one.reset();
+    firstGroup.proposed(++index, 1);
+    firstGroup.reset();
     rounds.begin();
 
-    assertThat(holds(one)).isFalse();
+    assertThat(shouldDelay(firstGroup)).isFalse();
   }
 
   @Test
   void entriesOfAnEarlierTermDoNotDelayCommands() {
-    propose(one);
+    propose(firstGroup);
     clock.nanos += 1_000_000_000;
 
-    one.reset();
+    firstGroup.reset();
 
-    assertThat(holds(one)).isFalse();
+    assertThat(shouldDelay(firstGroup)).isFalse();
     quickRounds();
-    propose(one);
-    assertThat(holds(one)).isTrue();
+    propose(firstGroup);
+    assertThat(shouldDelay(firstGroup)).isTrue();
   }
 }

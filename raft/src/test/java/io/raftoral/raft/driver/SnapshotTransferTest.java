@@ -18,13 +18,13 @@ class SnapshotTransferTest {
   /** Node 1 leads; node 3 is down and needs a snapshot of several dozen chunks. */
   private final TestCluster cluster = new TestCluster(3);
 
-  private final Node late = cluster.node(3);
+  private final Node laggingFollower = cluster.node(3);
 
-  private Node leaderAhead() {
+  private Node startWithLaggingFollower() {
     cluster.groups = group -> group.withCompaction(20, 1 << 30, 5);
     cluster.statesWriteThrough = true;
     Node leader = cluster.start().elect(1);
-    late.crash();
+    laggingFollower.crash();
     propose(leader, COMMANDS);
     return leader;
   }
@@ -41,18 +41,18 @@ class SnapshotTransferTest {
         .toList();
   }
 
-  private static int restored(Node node) {
+  private static int restoreCount(Node node) {
     return (int)
         node.machine().events.stream().filter(event -> event.startsWith("restored")).count();
   }
 
   @Test
   void snapshotIsSentInBoundedChunks() {
-    Node leader = leaderAhead();
-    late.start();
+    Node leader = startWithLaggingFollower();
+    laggingFollower.start();
     cluster.ticks(40);
-    assertThat(late.machine().commands()).isEqualTo(leader.machine().commands());
-    assertThat(restored(late)).isEqualTo(1);
+    assertThat(laggingFollower.machine().commands()).isEqualTo(leader.machine().commands());
+    assertThat(restoreCount(laggingFollower)).isEqualTo(1);
     assertThat(parts())
         .hasSizeGreaterThan(40)
         .allMatch(part -> part.data().length <= TestCluster.PART_BYTES);
@@ -63,12 +63,12 @@ class SnapshotTransferTest {
 
   @Test
   void transferRespectsTheRateLimit() {
-    Node leader = leaderAhead();
+    Node leader = startWithLaggingFollower();
     int bytes = String.join("\n", leader.machine().commands()).length();
-    late.start();
+    laggingFollower.start();
     int perTick = 0;
     int ticks = 0;
-    while (restored(late) == 0) {
+    while (restoreCount(laggingFollower) == 0) {
       int before = parts().size();
       cluster.ticks(1);
       perTick = Math.max(perTick, parts().size() - before);
@@ -80,47 +80,47 @@ class SnapshotTransferTest {
 
   @Test
   void transferResumesAfterAReconnection() {
-    Node leader = leaderAhead();
-    late.start();
+    Node leader = startWithLaggingFollower();
+    laggingFollower.start();
     cluster.ticks(4);
     int before = parts().size();
     assertThat(before).isPositive();
-    assertThat(restored(late)).isZero();
-    late.isolated = true;
+    assertThat(restoreCount(laggingFollower)).isZero();
+    laggingFollower.isolated = true;
     leader.driver().snapshotLost(TestCluster.GROUP, 3);
     leader.driver().unreachable(3);
     cluster.ticks(8);
-    late.isolated = false;
+    laggingFollower.isolated = false;
     cluster.ticks(40);
-    assertThat(restored(late)).isEqualTo(1);
-    assertThat(late.machine().commands()).isEqualTo(leader.machine().commands());
-    assertThat(late.machine().stagings).as("begun once").isEqualTo(1);
+    assertThat(restoreCount(laggingFollower)).isEqualTo(1);
+    assertThat(laggingFollower.machine().commands()).isEqualTo(leader.machine().commands());
+    assertThat(laggingFollower.machine().stagings).as("the transfer was started only once").isEqualTo(1);
     assertThat(leader.machine().viewsOpened).isEqualTo(1);
-    long different =
+    long distinctChunks =
         parts().stream()
             .map(part -> List.of(part.cursor().length, part.data().length, part.crc()))
             .distinct()
             .count();
-    assertThat(parts().size() - different).as("parts sent twice").isLessThanOrEqualTo(2);
+    assertThat(parts().size() - distinctChunks).as("parts sent twice").isLessThanOrEqualTo(2);
   }
 
   @Test
   void lostChunkIsRequestedAgain() {
-    Node leader = leaderAhead();
+    Node leader = startWithLaggingFollower();
     int[] count = {0};
     cluster.lost =
         message ->
             (message instanceof Message.SnapshotPart || message instanceof Message.SnapshotRequest)
                 && ++count[0] % 3 == 0;
-    late.start();
+    laggingFollower.start();
     cluster.ticks(400);
-    assertThat(late.machine().commands()).isEqualTo(leader.machine().commands());
-    assertThat(late.machine().stagings).isEqualTo(1);
+    assertThat(laggingFollower.machine().commands()).isEqualTo(leader.machine().commands());
+    assertThat(laggingFollower.machine().stagings).isEqualTo(1);
   }
 
   @Test
   void dropsCorruptAndUnexpectedChunks() {
-    Node leader = leaderAhead();
+    Node leader = startWithLaggingFollower();
     List<Message.SnapshotPart> damaged = new ArrayList<>();
     cluster.lost =
         message -> {
@@ -138,17 +138,17 @@ class SnapshotTransferTest {
                     data,
                     part.crc());
             damaged.add(bad);
-            late.driver().received(TestCluster.GROUP, bad);
+            laggingFollower.driver().received(TestCluster.GROUP, bad);
             return true;
           }
           return false;
         };
-    late.start();
+    laggingFollower.start();
     cluster.ticks(100);
     assertThat(damaged).hasSize(3);
-    assertThat(late.machine().commands()).isEqualTo(leader.machine().commands());
+    assertThat(laggingFollower.machine().commands()).isEqualTo(leader.machine().commands());
     // Late chunks and invalid requests are harmless.
-    late.driver().received(TestCluster.GROUP, damaged.getFirst());
+    laggingFollower.driver().received(TestCluster.GROUP, damaged.getFirst());
     leader
         .driver()
         .received(
@@ -161,46 +161,46 @@ class SnapshotTransferTest {
             new Message.SnapshotRequest(3, 1, damaged.getFirst().index(), 1, new byte[77]));
     cluster.ticks(1);
     assertThat(leader.failure).isNull();
-    assertThat(late.failure).isNull();
+    assertThat(laggingFollower.failure).isNull();
   }
 
   @Test
   void transferRestartsAfterALeaderChange() {
-    Node leader = leaderAhead();
-    late.start();
+    Node leader = startWithLaggingFollower();
+    laggingFollower.start();
     cluster.ticks(4);
-    assertThat(late.machine().stagings).isEqualTo(1);
-    assertThat(restored(late)).isZero();
+    assertThat(laggingFollower.machine().stagings).isEqualTo(1);
+    assertThat(restoreCount(laggingFollower)).isZero();
     leader.crash();
     Node next = cluster.elect();
     cluster.ticks(100);
-    assertThat(late.machine().stagings).isEqualTo(2);
-    assertThat(late.machine().commands()).isEqualTo(next.machine().commands()).hasSize(COMMANDS);
+    assertThat(laggingFollower.machine().stagings).isEqualTo(2);
+    assertThat(laggingFollower.machine().commands()).isEqualTo(next.machine().commands()).hasSize(COMMANDS);
   }
 
   @Test
   void transferRestartsAfterTheReceiverCrashes() {
-    Node leader = leaderAhead();
-    late.start();
+    Node leader = startWithLaggingFollower();
+    laggingFollower.start();
     cluster.ticks(4);
-    late.crash();
-    late.start();
+    laggingFollower.crash();
+    laggingFollower.start();
     cluster.ticks(100);
-    assertThat(late.machine().stagings).isEqualTo(2);
-    assertThat(late.machine().commands()).isEqualTo(leader.machine().commands());
+    assertThat(laggingFollower.machine().stagings).isEqualTo(2);
+    assertThat(laggingFollower.machine().commands()).isEqualTo(leader.machine().commands());
   }
 
   @Test
   void retainsTheLogAfterTheSnapshotUntilTheFollowerCatchesUp() {
-    Node leader = leaderAhead();
-    late.start();
+    Node leader = startWithLaggingFollower();
+    laggingFollower.start();
     cluster.ticks(3);
     propose(leader, 100);
     long first = leader.disk.image(TestCluster.GROUP).firstIndex();
-    assertThat(restored(late)).as("still under way").isZero();
+    assertThat(restoreCount(laggingFollower)).as("the transfer is still in progress").isZero();
     cluster.ticks(60);
-    assertThat(restored(late)).as("one snapshot was enough").isEqualTo(1);
-    assertThat(late.machine().commands())
+    assertThat(restoreCount(laggingFollower)).as("one snapshot was enough").isEqualTo(1);
+    assertThat(laggingFollower.machine().commands())
         .isEqualTo(leader.machine().commands())
         .hasSize(COMMANDS + 100);
     propose(leader, 30);
@@ -210,10 +210,10 @@ class SnapshotTransferTest {
   @Test
   void closesAnUnusedSnapshotView() {
     cluster.drivers = config -> config.withTransfer(TestCluster.transfer(60));
-    Node leader = leaderAhead();
-    late.start();
+    Node leader = startWithLaggingFollower();
+    laggingFollower.start();
     cluster.ticks(40);
-    assertThat(restored(late)).isEqualTo(1);
+    assertThat(restoreCount(laggingFollower)).isEqualTo(1);
     assertThat(leader.machine().viewsClosed).isZero();
     cluster.ticks(60);
     assertThat(leader.machine().viewsClosed).isEqualTo(1);
@@ -224,19 +224,19 @@ class SnapshotTransferTest {
 
   @Test
   void servesSeveralFollowersFromOneView() {
-    TestCluster five = new TestCluster(5);
-    five.groups = group -> group.withCompaction(20, 1 << 30, 5);
-    five.statesWriteThrough = true;
-    Node leader = five.start().elect(1);
-    five.node(4).crash();
-    five.node(5).crash();
+    TestCluster fiveNodeCluster = new TestCluster(5);
+    fiveNodeCluster.groups = group -> group.withCompaction(20, 1 << 30, 5);
+    fiveNodeCluster.statesWriteThrough = true;
+    Node leader = fiveNodeCluster.start().elect(1);
+    fiveNodeCluster.node(4).crash();
+    fiveNodeCluster.node(5).crash();
     IntStream.range(0, COMMANDS).forEach(i -> leader.propose("command number " + i));
-    five.ticks(1);
-    five.node(4).start();
-    five.node(5).start();
-    five.ticks(100);
+    fiveNodeCluster.ticks(1);
+    fiveNodeCluster.node(4).start();
+    fiveNodeCluster.node(5).start();
+    fiveNodeCluster.ticks(100);
     assertThat(leader.machine().viewsOpened).isEqualTo(1);
-    assertThat(five.node(4).machine().commands()).isEqualTo(leader.machine().commands());
-    assertThat(five.node(5).machine().commands()).isEqualTo(leader.machine().commands());
+    assertThat(fiveNodeCluster.node(4).machine().commands()).isEqualTo(leader.machine().commands());
+    assertThat(fiveNodeCluster.node(5).machine().commands()).isEqualTo(leader.machine().commands());
   }
 }

@@ -43,7 +43,7 @@ final class TestCluster {
   static final int ELECTION = 60;
 
   final SortedMap<Long, Node> nodes = new TreeMap<>();
-  private final Queue<Sent> network = new ArrayDeque<>();
+  private final Queue<InFlightMessage> network = new ArrayDeque<>();
   private final List<Long> members = new ArrayList<>();
 
   /** Selects the messages to drop. */
@@ -72,9 +72,9 @@ final class TestCluster {
     return new SnapshotTransfer(PART_BYTES, 10 * PART_BYTES, 5, timeoutTicks);
   }
 
-  private record Sent(long group, Message message) {}
+  private record InFlightMessage(long group, Message message) {}
 
-  private record Applying(long group, Runnable task) {}
+  private record ApplyTask(long group, Runnable task) {}
 
   /** Nodes 1 to {@code size}, not started. */
   TestCluster(int size) {
@@ -171,27 +171,27 @@ final class TestCluster {
 
   /** Runs until all messages are delivered and all writes and apply tasks have completed. */
   void settle() {
-    for (int steps = 0; moved(); steps++) {
+    for (int steps = 0; tryStep(); steps++) {
       assertThat(steps).as("steps until the cluster settles").isLessThan(100_000);
     }
   }
 
   /** Runs one step on each node and delivers the queued messages. Fails if no work was pending. */
   void step() {
-    assertThat(moved()).as("something is under way").isTrue();
+    assertThat(tryStep()).as("work is pending").isTrue();
   }
 
   /** Runs one step, and returns whether any work was pending. */
-  boolean moved() {
-    boolean moved = false;
+  boolean tryStep() {
+    boolean didWork = false;
     for (Node node : nodes.values()) {
-      moved |= node.moved();
+      didWork |= node.tryStep();
     }
     for (int n = network.size(); n > 0; n--) {
-      Sent next = network.remove();
+      InFlightMessage next = network.remove();
       Node to = nodes.get(next.message.to());
       Node from = nodes.get(next.message.from());
-      moved = true;
+      didWork = true;
       if (to != null
           && to.running
           && !to.isolated
@@ -201,7 +201,7 @@ final class TestCluster {
         to.driver().received(next.group, asUnderstoodBy(next.message.to(), next.message));
       }
     }
-    return moved;
+    return didWork;
   }
 
   private Message asUnderstoodBy(long node, Message message) {
@@ -210,16 +210,16 @@ final class TestCluster {
         : message;
   }
 
-  /** One node: what survives a crash, and while it runs also a driver. */
+  /** One node. Its disk and state machines survive a crash, and each start creates a new driver. */
   final class Node implements DriverHost, Transport {
     final long id;
     final TestDisk disk = new TestDisk();
     final SortedMap<Long, ListMachine> machines = new TreeMap<>();
     final SortedMap<Long, Group> groupsById = new TreeMap<>();
-    private final List<Applying> applying = new ArrayList<>();
+    private final List<ApplyTask> applyTasks = new ArrayList<>();
     private @Nullable RaftDriver driver;
     private boolean awake;
-    private boolean expected;
+    private boolean timedWakeUpDue;
     private int generation;
 
     boolean running;
@@ -283,7 +283,7 @@ final class TestCluster {
         }
       }
       awake = false;
-      applying.clear();
+      applyTasks.clear();
       disk.powerCut();
       machines.values().forEach(ListMachine::powerCut);
     }
@@ -385,25 +385,25 @@ final class TestCluster {
       driver().pump();
     }
 
-    boolean moved() {
-      boolean moved = false;
-      if (running && (awake || expected) && !paused && failure == null) {
-        expected = false;
+    boolean tryStep() {
+      boolean didWork = false;
+      if (running && (awake || timedWakeUpDue) && !paused && failure == null) {
+        timedWakeUpDue = false;
         pump();
-        moved = true;
+        didWork = true;
       }
       if (running && disk.hasWork()) {
         disk.finishOne();
-        moved = true;
+        didWork = true;
       }
-      boolean applied = applies();
-      return moved || applied;
+      boolean applied = runNextApplyTask();
+      return didWork || applied;
     }
 
-    private boolean applies() {
-      for (int i = 0; running && !applyStalled && i < applying.size(); i++) {
-        if (applying.get(i).group != stalledGroup) {
-          applying.remove(i).task.run();
+    private boolean runNextApplyTask() {
+      for (int i = 0; running && !applyStalled && i < applyTasks.size(); i++) {
+        if (applyTasks.get(i).group != stalledGroup) {
+          applyTasks.remove(i).task.run();
           return true;
         }
       }
@@ -414,7 +414,7 @@ final class TestCluster {
     @Override
     public void wakeWithin(long atMost) {
       nanos += atMost;
-      expected = true;
+      timedWakeUpDue = true;
     }
 
     @Override
@@ -426,7 +426,7 @@ final class TestCluster {
 
     @Override
     public void runApply(long group, Runnable task) {
-      applying.add(new Applying(group, task));
+      applyTasks.add(new ApplyTask(group, task));
     }
 
     @Override
@@ -452,7 +452,7 @@ final class TestCluster {
           .isTrue();
       for (Message message : messages) {
         sent.add(message);
-        network.add(new Sent(group, message));
+        network.add(new InFlightMessage(group, message));
       }
     }
   }
