@@ -5,8 +5,9 @@ import com.google.protobuf.WireFormat;
 import java.io.IOException;
 
 /**
- * Reads and validates the fields of one protobuf message, called a record here to distinguish it from a Raft message. Unknown fields are skipped, as in proto3. A known
- * field with the wrong wire type is an error.
+ * Reads and validates the fields of one protobuf message, called a record here to distinguish it
+ * from a Raft message. Unknown fields are skipped, as in proto3. A known field with the wrong wire
+ * type is an error.
  */
 final class FieldReader {
   private final CodedInputStream in;

@@ -3,7 +3,8 @@ package io.raftoral.proto;
 import io.raftoral.raft.message.Message;
 
 /**
- * The kinds of {@link Message}, each with the field number of its body in the protobuf message {@code RaftMessage}. Codecs and message counters use this enum.
+ * The kinds of {@link Message}, each with the field number of its body in the protobuf message
+ * {@code RaftMessage}. Codecs and message counters use this enum.
  */
 public enum MessageKind {
   APPEND_REQUEST(4),

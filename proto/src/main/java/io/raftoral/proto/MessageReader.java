@@ -110,7 +110,8 @@ final class MessageReader {
   }
 
   /** Reads a non-numeric field. Returns false if {@code field} is not one. */
-  private boolean readNonNumericField(int field, FieldReader in) throws IOException, DecodeException {
+  private boolean readNonNumericField(int field, FieldReader in)
+      throws IOException, DecodeException {
     if (kind == MessageKind.APPEND_REQUEST && field == 4) {
       entries = entries == null ? new ArrayList<>() : entries;
       checkCount(entries.size());
@@ -157,7 +158,8 @@ final class MessageReader {
     }
   }
 
-  private Message build(MessageKind messageKind, long from, long to, long term) throws DecodeException {
+  private Message build(MessageKind messageKind, long from, long to, long term)
+      throws DecodeException {
     return switch (messageKind) {
       case APPEND_REQUEST -> append(from, to, term);
       case APPEND_ACCEPTED -> new Message.AppendAccepted(from, to, term, field1);
@@ -175,7 +177,15 @@ final class MessageReader {
       case HEARTBEAT_RESPONSE -> new Message.HeartbeatResponse(from, to, term, field1);
       case VOTE_REQUEST ->
           new Message.VoteRequest(
-              from, to, term, field1, lastTerm(term), field3, field4, toBoolean(field5), bootstrapId);
+              from,
+              to,
+              term,
+              field1,
+              lastTerm(term),
+              field3,
+              field4,
+              toBoolean(field5),
+              bootstrapId);
       case VOTE_RESPONSE ->
           new Message.VoteResponse(from, to, term, toBoolean(field1), field2, field3, field4);
       case PRE_VOTE_REQUEST ->

@@ -200,7 +200,10 @@ public final class RaftCodec {
     out.flag(5, state.autoLeave());
   }
 
-  /** Writes IDs as an unpacked repeated field: the lists are short, and a reader of the schema accepts both forms. */
+  /**
+   * Writes IDs as an unpacked repeated field: the lists are short, and a reader of the schema
+   * accepts both forms.
+   */
   private static void ids(int field, List<Long> ids, Fields out) throws IOException {
     for (long id : ids) {
       out.number(field, id);
@@ -277,7 +280,10 @@ public final class RaftCodec {
       number(field, value ? 1 : 0);
     }
 
-    /** Writes a bytes field even if it is empty: presence has a meaning in a {@code oneof} and in a repeated field. */
+    /**
+     * Writes a bytes field even if it is empty: presence has a meaning in a {@code oneof} and in a
+     * repeated field.
+     */
     void bytes(int field, byte[] value) throws IOException {
       if (out != null) {
         out.writeByteArray(field, value);

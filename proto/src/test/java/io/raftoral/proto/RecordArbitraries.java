@@ -10,7 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** Generates valid random Raft messages and their parts for codec tests. The same seed gives the same values. */
+/**
+ * Generates valid random Raft messages and their parts for codec tests. The same seed gives the
+ * same values.
+ */
 public final class RecordArbitraries {
   private final RandomGenerator random;
 

@@ -24,7 +24,9 @@ import io.raftoral.raft.message.Message;
  *
  * <ul>
  *   <li>The node with the older log stops on a message from a leader of the later bootstrap, unless
- *       its own leader is alive. Most initial members have then lost the older log, and an operator must choose which log to keep. The node keeps running if the membership has changed, because the members that still have the older log may form a quorum.
+ *       its own leader is alive. Most initial members have then lost the older log, and an operator
+ *       must choose which log to keep. The node keeps running if the membership has changed,
+ *       because the members that still have the older log may form a quorum.
  *   <li>The node with the later log stops if a leader of the older bootstrap stays active for
  *       longer than it could without a quorum. The original group has then grown since its
  *       bootstrap, and works without this node.
@@ -33,7 +35,9 @@ import io.raftoral.raft.message.Message;
  * <p>A log from a release without bootstrap IDs counts as bootstrapped no later than when a newer
  * release first opened it.
  *
- * <p>An ID consists of a time and random bits; see {@link HardState}, which calls it {@code founding}. It is <em>exact</em> if its random bits are not 0. Otherwise it is only an upper bound on the time of the bootstrap.
+ * <p>An ID consists of a time and random bits; see {@link HardState}, which calls it {@code
+ * founding}. It is <em>exact</em> if its random bits are not 0. Otherwise it is only an upper bound
+ * on the time of the bootstrap.
  */
 final class BootstrapLineage {
   private static final long RANDOM_BITS_MASK = (1L << HardState.FOUNDING_BITS) - 1;
@@ -132,7 +136,8 @@ final class BootstrapLineage {
         message instanceof Message.AppendRequest
             || message instanceof Message.Heartbeat
             || message instanceof Message.InstallSnapshot;
-    boolean followsAnotherLeader = core.leader() != Message.NOBODY && core.leader() != message.from();
+    boolean followsAnotherLeader =
+        core.leader() != Message.NOBODY && core.leader() != message.from();
     if (senderIsLeader && bootstrapId > peerBootstrapId && olderLeaderStaysActive()) {
       throw core.violation(
           "node "
@@ -141,7 +146,10 @@ final class BootstrapLineage {
               + " again) by mistake. Writes that this node acknowledged since then are not in that group."
               + " Start this node with an empty directory");
     }
-    if (senderIsLeader && bootstrapId < peerBootstrapId && !followsAnotherLeader && !membersChanged) {
+    if (senderIsLeader
+        && bootstrapId < peerBootstrapId
+        && !followsAnotherLeader
+        && !membersChanged) {
       throw core.violation(
           "node "
               + message.from()
@@ -176,7 +184,8 @@ final class BootstrapLineage {
       firstContactTick = now;
     }
     lastContactTick = now;
-    return now - firstContactTick > (long) QUORUM_PROOF_ELECTION_TIMEOUTS * core.config().electionTicks();
+    return now - firstContactTick
+        > (long) QUORUM_PROOF_ELECTION_TIMEOUTS * core.config().electionTicks();
   }
 
   /** Returns whether two IDs cannot belong to the same bootstrap. */

@@ -80,8 +80,8 @@ final class DataLossRecovery {
   /**
    * Handles a message from the current term's leader.
    *
-   * @param assumedCommitIndex the index that the leader considers committed on this node; beyond the end of the
-   *     log if it relies on lost entries
+   * @param assumedCommitIndex the index that the leader considers committed on this node; beyond
+   *     the end of the log if it relies on lost entries
    * @return whether this node may respond
    */
   boolean mayAnswer(long leader, long assumedCommitIndex) {
@@ -98,8 +98,7 @@ final class DataLossRecovery {
     return false;
   }
 
-
-/** Returns whether this node has been readmitted, and the leader relies on no lost entries. */
+  /** Returns whether this node has been readmitted, and the leader relies on no lost entries. */
   private boolean isTakenIn(long assumedCommitIndex) {
     return catchUpIndex > 0 && assumedCommitIndex <= core.log().lastIndex();
   }

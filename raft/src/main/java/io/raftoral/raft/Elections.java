@@ -100,7 +100,7 @@ final class Elections {
   }
 
   /** Sets a fixed election timeout, for tests. */
-  void fixPatience(int ticks) {
+  void setFixedTimeout(int ticks) {
     fixedTimeoutTicks = ticks;
   }
 
@@ -206,7 +206,9 @@ final class Elections {
   void tick() {
     elapsed++;
     boolean timerExpired = elapsed >= timeoutTicks() && core.ticks() >= yieldUntilTick;
-    if ((elapsed >= core.config().electionTicks() || isFastFailover()) && isPromotable() && timerExpired) {
+    if ((elapsed >= core.config().electionTicks() || isFastFailover())
+        && isPromotable()
+        && timerExpired) {
       elapsed = 0;
       start();
     }
@@ -436,8 +438,8 @@ final class Elections {
   }
 
   /**
-   * Rejects a pre-vote request. The response carries this node's term, so that a candidate that has fallen behind
-   * catches up.
+   * Rejects a pre-vote request. The response carries this node's term, so that a candidate that has
+   * fallen behind catches up.
    */
   void refuse(Message.PreVoteRequest request) {
     long commit = core.log().committed();

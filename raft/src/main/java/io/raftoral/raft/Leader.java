@@ -47,7 +47,8 @@ final class Leader implements Role {
    * section 8).
    */
   void begin() {
-    core.endDataLossRecovery(); // If this node had no data, its election has bootstrapped the group.
+    // If this node had no data, its election has bootstrapped the group.
+    core.endDataLossRecovery();
     append(List.of(Entry.Normal.blank(core.term(), core.log().lastIndex() + 1)));
     replication.broadcastAppend();
     if (core.config().usesLease()) {
@@ -198,8 +199,10 @@ final class Leader implements Role {
     return reads.request(core.id(), context);
   }
 
-
-/** Returns whether an earlier membership change is not applied yet, or the change does not fit the configuration: a joint configuration can only be left, and only a joint one can be left. */
+  /**
+   * Returns whether an earlier membership change is not applied yet, or the change does not fit the
+   * configuration: a joint configuration can only be left, and only a joint one can be left.
+   */
   private boolean comesTooEarly(ConfChange change) {
     boolean pending = pendingConfIndex > core.log().applied();
     return pending || core.membership().isJoint() != ConfChanger.leavesJoint(change);

@@ -97,7 +97,9 @@ final class MessageGate {
   /**
    * Tells the sender of a stale message about the current term, where necessary. A previously
    * partitioned leader may reach only nodes that do not campaign against it, and a pre-candidate
-   * must not wait forever for responses. This applies whatever this node's settings: peers with check-quorum ignore this node's campaigns, so without this response this node could be excluded permanently.
+   * must not wait forever for responses. This applies whatever this node's settings: peers with
+   * check-quorum ignore this node's campaigns, so without this response this node could be excluded
+   * permanently.
    */
   private void respondToStaleMessage(Message message) {
     switch (message) {
@@ -151,7 +153,8 @@ final class MessageGate {
               && isPosition(m.lastIndex(), m.lastTerm(), m.term())
               && isInRange(m.commit())
               && isInRange(m.commitTerm());
-      case Message.VoteResponse m -> m.term() > 0 && isInRange(m.commit()) && isInRange(m.commitTerm());
+      case Message.VoteResponse m ->
+          m.term() > 0 && isInRange(m.commit()) && isInRange(m.commitTerm());
       case Message.PreVoteResponse m ->
           m.term() > 0 && isInRange(m.commit()) && isInRange(m.commitTerm());
       case Message.InstallSnapshot m ->
@@ -172,7 +175,9 @@ final class MessageGate {
   }
 
   private static boolean isPosition(long index, long term, long messageTerm) {
-    return index == 0 ? term == 0 : index > 0 && isInRange(index) && term > 0 && term <= messageTerm;
+    return index == 0
+        ? term == 0
+        : index > 0 && isInRange(index) && term > 0 && term <= messageTerm;
   }
 
   private static boolean hasConsecutiveEntries(Message.AppendRequest m) {

@@ -66,7 +66,7 @@ final class RaftCore {
             config.maxCommittedSizePerReadyBytes(),
             config.asyncStorage());
     // A new node, or one that is recovering from data loss and has no log, has no record of
-// having confirmed a lease, so it does not count as restarted.
+    // having confirmed a lease, so it does not count as restarted.
     boolean restarted =
         !hardState.equals(HardState.EMPTY) && !(hardState.amnesic() && log.lastIndex() == 0);
     this.outbox = new Outbox(config.node(), restarted);
@@ -102,8 +102,7 @@ final class RaftCore {
     return dataLossRecovery;
   }
 
-
-/** Returns the tracker of the bootstrap from which this node's log descends. */
+  /** Returns the tracker of the bootstrap from which this node's log descends. */
   BootstrapLineage founding() {
     return founding;
   }
@@ -150,8 +149,7 @@ final class RaftCore {
     return ticks;
   }
 
-
-/** Returns a new ID with which to match a read index request to its response. */
+  /** Returns a new ID with which to match a read index request to its response. */
   long nextReadTicket() {
     return ++readTicket;
   }
@@ -359,7 +357,10 @@ final class RaftCore {
     }
   }
 
-  /** Records that all Readys up to this number are durable, and delivers the votes and acknowledgements that this node addressed to itself in them. */
+  /**
+   * Records that all Readys up to this number are durable, and delivers the votes and
+   * acknowledgements that this node addressed to itself in them.
+   */
   void persisted(long number) {
     SnapshotMetadata installed = log.persisted(number);
     if (installed != null) {

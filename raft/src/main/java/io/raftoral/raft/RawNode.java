@@ -426,6 +426,6 @@ public final class RawNode {
    * control which node campaigns.
    */
   public void fixElectionTimeout(int ticks) {
-    core.elections().fixPatience(ticks);
+    core.elections().setFixedTimeout(ticks);
   }
 }

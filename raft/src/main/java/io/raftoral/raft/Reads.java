@@ -119,7 +119,9 @@ final class Reads {
   private void ask(Request request) {
     long index = core.log().committed();
     boolean byLease =
-        !request.requiresHeartbeatRound && core.config().readMode() == ReadMode.LEASE && leaseTicks() > 0;
+        !request.requiresHeartbeatRound
+            && core.config().readMode() == ReadMode.LEASE
+            && leaseTicks() > 0;
     if (byLease || core.membership().isOnlyVoter(core.id())) {
       answer(request, index);
       return;
@@ -158,7 +160,8 @@ final class Reads {
    */
   void readmit(Message.ReadIndexRequest m) {
     Readmission existingReadmission = readmissions.get(m.from());
-    if (!core.membership().contains(m.from()) || existingReadmission != null && existingReadmission.context == m.context()) {
+    if (!core.membership().contains(m.from())
+        || existingReadmission != null && existingReadmission.context == m.context()) {
       return;
     }
     leader.replication().forget(m.from());
@@ -176,7 +179,12 @@ final class Reads {
         members.remove();
         core.send(
             new Message.ReadIndexResponse(
-                core.id(), member.getKey(), core.term(), readmission.context, readmission.index, true));
+                core.id(),
+                member.getKey(),
+                core.term(),
+                readmission.context,
+                readmission.index,
+                true));
       }
     }
   }
@@ -189,11 +197,13 @@ final class Reads {
   private long heldWithout(long member) {
     long lowestMatch = Long.MAX_VALUE;
     for (long voter : core.membership().voters()) {
-      lowestMatch = voter == member ? lowestMatch : Math.min(lowestMatch, leader.replication().match(voter));
+      lowestMatch =
+          voter == member ? lowestMatch : Math.min(lowestMatch, leader.replication().match(voter));
     }
     long lowestMatchOfOthers = lowestMatch;
     return core.membership()
-        .committed(voter -> voter == member ? lowestMatchOfOthers : leader.replication().match(voter));
+        .committed(
+            voter -> voter == member ? lowestMatchOfOthers : leader.replication().match(voter));
   }
 
   /** Returns the last round that a quorum has acknowledged. */

@@ -235,7 +235,10 @@ final class Replication {
     }
   }
 
-  /** Handles a heartbeat response, which proves that the member followed this leader after the heartbeat's round began. */
+  /**
+   * Handles a heartbeat response, which proves that the member followed this leader after the
+   * heartbeat's round began.
+   */
   void heartbeatAnswered(Message.HeartbeatResponse m) {
     Progress progress = members.get(m.from());
     if (progress == null) {

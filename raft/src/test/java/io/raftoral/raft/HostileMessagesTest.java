@@ -21,9 +21,9 @@ import org.junit.jupiter.params.provider.EnumSource;
  * fields, from members, non-members and invalid IDs. Each must be rejected and counted, or
  * processed if a correct node could have sent it, without violating an invariant.
  *
- * <p>There is one deliberate exception (scenario 41 in {@code raft/scenarios.md}): a leader's commit index beyond this node's
- * log proves that the log has lost entries. {@code LogScenariosTest} and a golden file cover that
- * case.
+ * <p>There is one deliberate exception (scenario 41 in {@code raft/scenarios.md}): a leader's
+ * commit index beyond this node's log proves that the log has lost entries. {@code
+ * LogScenariosTest} and a golden file cover that case.
  */
 class HostileMessagesTest {
   private static final int SEEDS = Integer.getInteger("raftoral.hostile.seeds", 40);
@@ -243,7 +243,8 @@ class HostileMessagesTest {
           new Message.VoteRequest(
               from, to, term, index, indexTerm, other, number(random, status.term()), randomFlag);
       case 6 ->
-          new Message.VoteResponse(from, to, term, randomFlag, other, number(random, status.lastTerm()));
+          new Message.VoteResponse(
+              from, to, term, randomFlag, other, number(random, status.lastTerm()));
       case 7 ->
           new Message.PreVoteRequest(
               from, to, term, index, indexTerm, other, number(random, status.term()));

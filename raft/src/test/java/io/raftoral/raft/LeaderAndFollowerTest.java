@@ -241,7 +241,9 @@ class LeaderAndFollowerTest {
     node.raw().transferLeader(2);
     assertThat(node.status().transferee()).as("the later transfer request wins").isEqualTo(2);
     node.raw().transferLeader(1);
-    assertThat(node.status().transferee()).as("a transfer to the leader itself aborts the pending transfer").isZero();
+    assertThat(node.status().transferee())
+        .as("a transfer to the leader itself aborts the pending transfer")
+        .isZero();
   }
 
   @Test

@@ -12,7 +12,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that a leader lease never outlasts the followers' promises not to vote. Scenario numbers refer to {@code raft/scenarios.md}. */
+/**
+ * Tests that a leader lease never outlasts the followers' promises not to vote. Scenario numbers
+ * refer to {@code raft/scenarios.md}.
+ */
 class LeaseTest {
 
   private static TestNode node(boolean lease) {
@@ -65,7 +68,9 @@ class LeaseTest {
     leader.tick(1);
     assertThat(leader.raw().leaseTicks()).isZero();
     leader.step(new Message.HeartbeatResponse(2, 1, 1, 3));
-    assertThat(leader.raw().leaseTicks()).as("a duplicate response does not renew the lease").isZero();
+    assertThat(leader.raw().leaseTicks())
+        .as("a duplicate response does not renew the lease")
+        .isZero();
   }
 
   @Test
@@ -84,10 +89,14 @@ class LeaseTest {
     node.storage.write(first.hardState(), first.snapshot(), first.entries());
     node.raw().persisted(first.number());
     node.raw().step(new Message.Heartbeat(3, 1, 2, 0, 1));
-    assertThat(node.raw().ready().messages()).as("responses are immediate once a term is durable").hasSize(1);
+    assertThat(node.raw().ready().messages())
+        .as("responses are immediate once a term is durable")
+        .hasSize(1);
     TestNode restarted =
         new TestNode(1, node.storage, config -> config.withPreVote(false).withLeaderLease(true));
-    assertThat(restarted.step(voteRequest(3, 5, false))).as("the restarted node honours the lease that it confirmed").isEmpty();
+    assertThat(restarted.step(voteRequest(3, 5, false)))
+        .as("the restarted node honours the lease that it confirmed")
+        .isEmpty();
   }
 
   @Test
@@ -197,7 +206,7 @@ class LeaseTest {
     follower.step(new Message.Heartbeat(2, 1, 1, 0, 1));
     // The leader measures its lease by a real clock, which may be slow by a tenth; two ticks may
     // reach the follower at once, and the leader's heartbeat belongs to a tick that was due up to
-// one tick length earlier.
+    // one tick length earlier.
     int duration = follower.raw().leaseDurationTicks();
     follower.tick(
         duration == 0 ? 0 : (duration + 1) * (100 + RawNode.MAX_CLOCK_DRIFT_PERCENT) / 100 + 2);

@@ -16,7 +16,8 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /**
- * Regression tests for bugs that real Raft implementations had with changes of the membership. Each test name contains the bug's number in {@code raft/scenarios.md}.
+ * Regression tests for bugs that real Raft implementations had with changes of the membership. Each
+ * test name contains the bug's number in {@code raft/scenarios.md}.
  */
 class MembershipScenariosTest {
   private static final ConfState THREE_VOTERS = ConfState.ofVoters(List.of(1L, 2L, 3L));
@@ -55,7 +56,8 @@ class MembershipScenariosTest {
     // A completed joint change removed nodes 2 and 3. Node 1 has all entries, but does not know
     // that the change is committed. Node 4 knows but has a shorter log, so node 1 must reject it,
     // and only node 1 can win.
-    ConfState joint = new ConfState(List.of(1L, 4L), List.of(), THREE_VOTERS.voters(), List.of(), false);
+    ConfState joint =
+        new ConfState(List.of(1L, 4L), List.of(), THREE_VOTERS.voters(), List.of(), false);
     MemoryLogStorage storage = new MemoryLogStorage(joint);
     storage.append(
         List.of(
@@ -129,9 +131,13 @@ class MembershipScenariosTest {
   void scenario37membershipChangeCoveredByASnapshotIsIgnored() {
     RawNode node =
         new RawNode(
-            RaftConfig.defaults(1).withPreVote(false), new MemoryLogStorage(THREE_VOTERS), new Random(1));
+            RaftConfig.defaults(1).withPreVote(false),
+            new MemoryLogStorage(THREE_VOTERS),
+            new Random(1));
     Entry.Membership supersededChange = new Entry.Membership(1, 2, add(4));
-    node.step(new Message.AppendRequest(2, 1, 1, 0, 0, 2, List.of(Entry.Normal.blank(1, 1), supersededChange)));
+    node.step(
+        new Message.AppendRequest(
+            2, 1, 1, 0, 0, 2, List.of(Entry.Normal.blank(1, 1), supersededChange)));
     ConfState newer = ConfState.ofVoters(List.of(1L, 2L, 5L));
     node.step(
         new Message.InstallSnapshot(

@@ -15,7 +15,8 @@ class ProgressTest {
   }
 
   private static Progress progress(long next, int maxMessages, long maxBytes) {
-    return new Progress(next, RaftConfig.defaults(1).withMaxInFlight(maxMessages, maxBytes), VIOLATIONS);
+    return new Progress(
+        next, RaftConfig.defaults(1).withMaxInFlight(maxMessages, maxBytes), VIOLATIONS);
   }
 
   private static Progress replicating(long match) {
@@ -131,7 +132,9 @@ class ProgressTest {
   void rejectionWhileProbingFollowsTheHintDownToTheMatchIndex() {
     Progress progress = progress(10);
     progress.sentEntries(1, 1);
-    assertThat(progress.maybeDecrease(7, 3)).as("the rejection is not for the probe in flight").isFalse();
+    assertThat(progress.maybeDecrease(7, 3))
+        .as("the rejection is not for the probe in flight")
+        .isFalse();
     assertThat(progress.isPaused()).isTrue();
     assertThat(progress.maybeDecrease(9, 4)).isTrue();
     assertThat(progress.next()).isEqualTo(5);
@@ -152,14 +155,18 @@ class ProgressTest {
     assertThat(progress.canBumpCommit(3)).isFalse();
     assertThat(progress.canBumpCommit(4)).isTrue();
     progress.sentCommit(4);
-    assertThat(progress.canBumpCommit(9)).as("the member was sent no entry after index 4").isFalse();
+    assertThat(progress.canBumpCommit(9))
+        .as("the member was sent no entry after index 4")
+        .isFalse();
     progress.sentEntries(5, 1);
     assertThat(progress.canBumpCommit(9)).isTrue();
     progress.sentCommit(9);
     progress.maybeDecrease(9, 4);
     progress.becomeProbe();
     progress.maybeUpdate(8);
-    assertThat(progress.canBumpCommit(8)).as("the commit index sent earlier may have been lost").isTrue();
+    assertThat(progress.canBumpCommit(8))
+        .as("the commit index sent earlier may have been lost")
+        .isTrue();
   }
 
   @Test

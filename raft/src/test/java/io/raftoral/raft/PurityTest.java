@@ -93,7 +93,8 @@ class PurityTest {
   }
 
   private static boolean isNondeterministic(String owner, String method) {
-    return NONDETERMINISTIC_CALLS.contains(owner + "." + method) || NONDETERMINISTIC_CALLS.contains(owner + ".*");
+    return NONDETERMINISTIC_CALLS.contains(owner + "." + method)
+        || NONDETERMINISTIC_CALLS.contains(owner + ".*");
   }
 
   @Test
@@ -121,7 +122,8 @@ class PurityTest {
   }
 
   /**
-   * Checks that {@code from} uses only the packages {@code to} and the public root classes {@code rootClasses}.
+   * Checks that {@code from} uses only the packages {@code to} and the public root classes {@code
+   * rootClasses}.
    */
   private static void assertDependsOnlyOn(String from, List<String> to, String... rootClasses) {
     DescribedPredicate<JavaClass> inside = resideInAPackage(ROOT + "." + from);

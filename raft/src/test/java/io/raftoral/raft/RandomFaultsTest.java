@@ -22,12 +22,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests Raft cores without a driver under random faults: messages are lost, repeated, reordered and very late, disks and
- * state machines are slow, nodes crash and lose what was not durable, clocks differ a little,
- * leadership is transferred, members change. After every event the safety properties of the Raft
- * paper's figure 3 hold, and once the faults stop the group makes progress.
+ * Tests Raft cores without a driver under random faults: messages are lost, repeated, reordered and
+ * very late, disks and state machines are slow, nodes crash and lose what was not durable, clocks
+ * differ a little, leadership is transferred, members change. After every event the safety
+ * properties of the Raft paper's figure 3 hold, and once the faults stop the group makes progress.
  *
- * <p>The project's simulator does the same with the production driver and disks; this test finds bugs earlier, because it is in the same module as the core. {@code -Dsurefire.extra=-Draftoral.seeds=500} runs more seeds.
+ * <p>The project's simulator does the same with the production driver and disks; this test finds
+ * bugs earlier, because it is in the same module as the core. {@code
+ * -Dsurefire.extra=-Draftoral.seeds=500} runs more seeds.
  */
 class RandomFaultsTest {
   private static final int TICK = 100;
@@ -106,7 +108,11 @@ class RandomFaultsTest {
         ConfState initialMembers = ConfState.ofVoters(ids);
         AsyncNode node =
             new AsyncNode(
-                config, initialMembers, new Random(seed * 31 + id), recording.tracer(), this::applied);
+                config,
+                initialMembers,
+                new Random(seed * 31 + id),
+                recording.tracer(),
+                this::applied);
         recording.starts(id, List.of());
         node.nextTick = random.nextInt(TICK);
         // With leases, clock drift stays within the documented bound. Without them, it is much

@@ -18,7 +18,9 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the contract of {@link Ready}: votes and entries count only once they are durable, no work is handed out twice, and size limits are respected. Scenario numbers refer to {@code raft/scenarios.md}.
+ * Tests the contract of {@link Ready}: votes and entries count only once they are durable, no work
+ * is handed out twice, and size limits are respected. Scenario numbers refer to {@code
+ * raft/scenarios.md}.
  */
 class ReadyContractTest {
 

@@ -41,7 +41,10 @@ class RoleChangesAndResponsesTest {
     return new TestNode(1, storage, configure);
   }
 
-  /** Returns node 1 as the leader, after the smallest possible majority has acknowledged its first entry. */
+  /**
+   * Returns node 1 as the leader, after the smallest possible majority has acknowledged its first
+   * entry.
+   */
   private static TestNode leader(int voters, UnaryOperator<RaftConfig> configure, long... terms) {
     TestNode node = node(voters, configure, terms);
     node.raw().campaign();
@@ -160,7 +163,9 @@ class RoleChangesAndResponsesTest {
     node.step(new Message.VoteResponse(2, 1, 2, false, 1, 1));
     assertThat(node.status().role()).isEqualTo(RoleName.CANDIDATE);
     node.step(new Message.VoteResponse(3, 1, 2, false, 2, 1));
-    assertThat(node.status().commit()).as("a voter's commit index is adopted only if it commits a membership change").isZero();
+    assertThat(node.status().commit())
+        .as("a voter's commit index is adopted only if it commits a membership change")
+        .isZero();
     assertThat(node.status().role()).as("two of three refused").isEqualTo(RoleName.FOLLOWER);
   }
 
@@ -211,7 +216,9 @@ class RoleChangesAndResponsesTest {
     node.raw().reportUnreachable(2);
     assertThat(peer(node, 2).replication()).isEqualTo(Status.Replication.PROBE);
     acknowledgeAppend(node, 2, 0);
-    assertThat(peer(node, 2).replication()).as("a stale acknowledgement does not end probing").isEqualTo(Status.Replication.PROBE);
+    assertThat(peer(node, 2).replication())
+        .as("a stale acknowledgement does not end probing")
+        .isEqualTo(Status.Replication.PROBE);
     acknowledgeAppend(node, 2, 1);
     assertThat(peer(node, 2).replication()).isEqualTo(Status.Replication.REPLICATE);
   }
@@ -279,7 +286,9 @@ class RoleChangesAndResponsesTest {
     assertThat(node.reads).as("two of four voters are not a quorum").isEmpty();
     acknowledgeAppend(node, 2, 2);
     acknowledgeAppend(node, 3, 2);
-    assertThat(node.reads).as("two of three voters are a quorum").containsExactly(new ReadState(7, 1));
+    assertThat(node.reads)
+        .as("two of three voters are a quorum")
+        .containsExactly(new ReadState(7, 1));
   }
 
   @Test
@@ -359,7 +368,8 @@ class RoleChangesAndResponsesTest {
   @Test
   void applyConfChangeReturnsTheNewConfiguration() {
     ConfChange change = ConfChange.simple(ConfChange.Kind.ADD_VOTER, 4);
-    assertThat(node(3, RoleChangesAndResponsesTest::basicRaft).raw().applyConfChange(change).voters())
+    assertThat(
+            node(3, RoleChangesAndResponsesTest::basicRaft).raw().applyConfChange(change).voters())
         .containsExactly(1L, 2L, 3L, 4L);
   }
 }

@@ -22,8 +22,9 @@ import java.util.function.UnaryOperator;
 final class TestCluster {
   final SortedMap<Long, TestNode> nodes = new TreeMap<>();
 
-/** The messages that have been sent but not yet delivered. */
+  /** The messages that have been sent but not yet delivered. */
   final Deque<Message> wire = new ArrayDeque<>();
+
   private final List<Predicate<Message>> dropFilters = new ArrayList<>();
 
   /** Creates a cluster of voters 1 to {@code size}, whose settings {@code configure} adjusts. */

@@ -10,7 +10,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Regression tests for bugs that real Raft implementations had with votes and elections. Each test name contains the bug's number in {@code raft/scenarios.md}.
+ * Regression tests for bugs that real Raft implementations had with votes and elections. Each test
+ * name contains the bug's number in {@code raft/scenarios.md}.
  */
 class VoteScenariosTest {
   private static final ConfState THREE_VOTERS = ConfState.ofVoters(List.of(1L, 2L, 3L));
@@ -54,7 +55,8 @@ class VoteScenariosTest {
   @Test
   void scenario26preVoteDoesNotCountAsAVote() {
     TestNode node =
-        new TestNode(1, new MemoryLogStorage(THREE_VOTERS), config -> config.withCheckQuorum(false));
+        new TestNode(
+            1, new MemoryLogStorage(THREE_VOTERS), config -> config.withCheckQuorum(false));
     node.raw().campaign();
     node.handleReadys();
     node.step(new Message.VoteResponse(2, 1, 1, true, 0, 0));

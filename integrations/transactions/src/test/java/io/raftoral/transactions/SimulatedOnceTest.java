@@ -15,8 +15,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests transactional steps ({@link Transactions#once}) on a simulated cluster with a node failure at each step. The database
- * stays up.
+ * Tests transactional steps ({@link Transactions#once}) on a simulated cluster with a node failure
+ * at each step. The database stays up.
  */
 class SimulatedOnceTest {
   record Order(String id, int cents) {}

@@ -50,9 +50,11 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the guarantees of transactional workflow starts on every database.
+/**
+ * Tests the guarantees of transactional workflow starts on every database.
  *
- * <p>A transaction records a start in the outbox table {@code raftoral_starts}, and a {@link StartDispatcher} sends it to the cluster after the commit. Each subclass supplies one database.
+ * <p>A transaction records a start in the outbox table {@code raftoral_starts}, and a {@link
+ * StartDispatcher} sends it to the cluster after the commit. Each subclass supplies one database.
  */
 @Timeout(120)
 @TestInstance(
@@ -97,7 +99,8 @@ abstract class StartsContract {
                           "step",
                           Integer.class,
                           effect ->
-                              Objects.requireNonNull(stepTransactions).once(Integer.class, connection -> 1))
+                              Objects.requireNonNull(stepTransactions)
+                                  .once(Integer.class, connection -> 1))
                       .call();
             }
             if (!wait.isEmpty()) {
@@ -457,9 +460,13 @@ abstract class StartsContract {
     await().until(() -> database.number("SELECT count(*) FROM raftoral_steps") == 6);
     database.execute(
         "INSERT INTO raftoral_steps (operation_key, outcome, recorded_ms) VALUES ('other-1f/over/1/1/1', '1', 1)");
-    assertThat(transactions.purgeSteps(client, Instant.now())).as("the steps were recorded too recently").isZero();
+    assertThat(transactions.purgeSteps(client, Instant.now()))
+        .as("the steps were recorded too recently")
+        .isZero();
     database.execute("UPDATE raftoral_steps SET recorded_ms = 1");
-    assertThat(transactions.purgeSteps(client, Instant.now())).as("the run ended too recently").isZero();
+    assertThat(transactions.purgeSteps(client, Instant.now()))
+        .as("the run ended too recently")
+        .isZero();
     assertThat(
             database.number("SELECT count(*) FROM raftoral_steps WHERE run_ended_ms IS NOT NULL"))
         .isEqualTo(3);

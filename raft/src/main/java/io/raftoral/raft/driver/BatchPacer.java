@@ -124,7 +124,9 @@ final class BatchPacer {
     long sinceNanos = nowNanos - endedNanos;
     long queuedNanos = roundNanos - quickest;
     long pauseNanos =
-        queuedNanos < quickest || arrivalsDuringRound == 0 ? 0 : Math.min(MAX_PAUSE_NANOS, queuedNanos);
+        queuedNanos < quickest || arrivalsDuringRound == 0
+            ? 0
+            : Math.min(MAX_PAUSE_NANOS, queuedNanos);
     long clientWaitNanos = Math.min(MAX_PAUSE_NANOS, CLIENT_WAIT_ROUNDS * roundNanos);
     if (sinceNanos < clientWaitNanos && closedLoop.waits(waiting, nowNanos)) {
       pauseNanos = clientWaitNanos;
@@ -142,7 +144,8 @@ final class BatchPacer {
 
   /** Records the start of a round with the given number of commands. */
   void proposed(long round, int commands) {
-    closedLoop.proposed(commands, expectedCommands(), arrivalsDuringRound, roundNanos, host.nanoTime());
+    closedLoop.proposed(
+        commands, expectedCommands(), arrivalsDuringRound, roundNanos, host.nanoTime());
     lastProposedRound = round;
     commandsInRound = commands;
     arrivalsDuringRound = 0;

@@ -8,13 +8,17 @@ package io.raftoral.raft.driver;
  *
  * <p>The leader cannot know which clients will submit again, and waiting in vain only adds latency.
  * It therefore probes periodically, and keeps waiting while that succeeds: all expected commands
- * arrive in quick succession, and few others arrive during the following round. Confined to the event loop of {@link RaftDriver}.
+ * arrive in quick succession, and few others arrive during the following round. Confined to the
+ * event loop of {@link RaftDriver}.
  */
 final class ClosedLoopBatching {
   /** The probe interval, counted in rounds that could have waited. */
   static final int PROBE_INTERVAL_ROUNDS = 100;
 
-  /** The maximum credit. Rounds wait while the credit is positive, and each successful wait adds one to it. */
+  /**
+   * The maximum credit. Rounds wait while the credit is positive, and each successful wait adds one
+   * to it.
+   */
   static final int MAX_CREDIT = 8;
 
   /**
@@ -45,8 +49,8 @@ final class ClosedLoopBatching {
   private int gatheredCommands;
 
   /**
-   * The number of commands waiting since {@code lastUpdateNanos}. {@code waitedNanos} is the sum of all
-   * delays before that.
+   * The number of commands waiting since {@code lastUpdateNanos}. {@code waitedNanos} is the sum of
+   * all delays before that.
    */
   private int waiting;
 
@@ -77,7 +81,8 @@ final class ClosedLoopBatching {
    * @param arrivalsDuringRound the number of commands that arrived during the previous round
    * @param roundNanos the average round duration
    */
-  void proposed(int commands, int expected, int arrivalsDuringRound, long roundNanos, long nowNanos) {
+  void proposed(
+      int commands, int expected, int arrivalsDuringRound, long roundNanos, long nowNanos) {
     accumulateWaitTime(0, nowNanos);
     if (gatheredCommands > 0) {
       count(COMMANDS_PER_LATE_ARRIVAL * arrivalsDuringRound <= gatheredCommands);

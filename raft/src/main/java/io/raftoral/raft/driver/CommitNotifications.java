@@ -13,7 +13,8 @@ import java.util.TreeMap;
  * notification is sent immediately if entries are rare, or if the follower is waiting for the
  * committed commands, since the delay would add to each of its steps.
  *
- * <p>To Raft, this looks like an occasionally slow network. Confined to the event loop of {@link RaftDriver}.
+ * <p>To Raft, this looks like an occasionally slow network. Confined to the event loop of {@link
+ * RaftDriver}.
  */
 final class CommitNotifications {
   /**
@@ -57,7 +58,9 @@ final class CommitNotifications {
   /** Records that a follower is waiting for the entry at {@code index} to commit. */
   void await(long follower, long index) {
     awaitedRanges.merge(
-        follower, new IndexRange(index, index), (previous, next) -> new IndexRange(previous.first, next.last));
+        follower,
+        new IndexRange(index, index),
+        (previous, next) -> new IndexRange(previous.first, next.last));
   }
 
   /** Forgets the waiting followers after a change of term or role. */

@@ -17,7 +17,10 @@ import java.util.Iterator;
  * tail has {@code keepEntries} entries, up to a size of {@code snapshotBytes}.
  */
 final class Compaction {
-  /** The number of {@linkplain Mark size samples} above which older ones are thinned out. They accumulate while the log is retained for a follower. */
+  /**
+   * The number of {@linkplain Mark size samples} above which older ones are thinned out. They
+   * accumulate while the log is retained for a follower.
+   */
   private static final int MAX_MARKS = 1024;
 
   /**
@@ -182,7 +185,10 @@ final class Compaction {
     return bytes - bytesUpTo(index);
   }
 
-  /** Returns whether retaining the log for followers ({@link LogHolds}) prevents compaction, and keeps more than {@code maxBytes}. */
+  /**
+   * Returns whether retaining the log for followers ({@link LogHolds}) prevents compaction, and
+   * keeps more than {@code maxBytes}.
+   */
   boolean holdsTooMuch(long heldFrom, long maxBytes) {
     return heldFrom < Math.min(targetIndex(), durableIndex) && bytesAfter(heldFrom) > maxBytes;
   }
@@ -200,7 +206,8 @@ final class Compaction {
   }
 
   private long targetIndex() {
-    return Math.max(flushRequestIndex - keepEntries, Math.min(flushRequestIndex, newestBefore(snapshotBytes)));
+    return Math.max(
+        flushRequestIndex - keepEntries, Math.min(flushRequestIndex, newestBefore(snapshotBytes)));
   }
 
   /**

@@ -60,7 +60,8 @@ public final class DriverThread implements DriverHost, AutoCloseable {
   private volatile @Nullable Thread thread;
 
   /**
-   * Whether an input is waiting. A waking thread writes this flag and then reads {@code asleep}, while the loop writes {@code asleep} and then reads this flag, so no wake-up is lost.
+   * Whether an input is waiting. A waking thread writes this flag and then reads {@code asleep},
+   * while the loop writes {@code asleep} and then reads this flag, so no wake-up is lost.
    */
   private volatile boolean woken;
 
@@ -156,7 +157,9 @@ public final class DriverThread implements DriverHost, AutoCloseable {
     // Reading a log on a thread that was interrupted would close its file.
     Thread.interrupted();
     boolean sleepsTooLong = false;
-    for (int iterations = 0; woken && iterations < MAX_LENT_ITERATIONS && loopLock.tryLock(); iterations++) {
+    for (int iterations = 0;
+        woken && iterations < MAX_LENT_ITERATIONS && loopLock.tryLock();
+        iterations++) {
       try {
         woken = false;
         longestSleepNanos = Long.MAX_VALUE;
@@ -369,8 +372,9 @@ public final class DriverThread implements DriverHost, AutoCloseable {
   /**
    * Lets a node's I/O thread run the next iteration of the driver loop itself, instead of waking
    * the loop thread. This applies when the thread delivers an input, such as a received frame or a
-   * completed write. Each input would otherwise cost a thread handoff. Replicating one workflow assignment needs thirty handoffs across three nodes, and on a virtual machine they take longer than all of the
-   * computation.
+   * completed write. Each input would otherwise cost a thread handoff. Replicating one workflow
+   * assignment needs thirty handoffs across three nodes, and on a virtual machine they take longer
+   * than all of the computation.
    *
    * <pre>{@code
    * LentThread lent = LentThread.current();

@@ -16,7 +16,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The thread-safe facade of a group. It checks limits, posts to the inbox, and exposes the state that its {@link GroupLoop} has published.
+ * The thread-safe facade of a group. It checks limits, posts to the inbox, and exposes the state
+ * that its {@link GroupLoop} has published.
  */
 final class GroupHandle implements Group {
   /** The maximum number of pending status requests per group. */
@@ -44,7 +45,8 @@ final class GroupHandle implements Group {
   private final Quota statusRequests = new Quota(MAX_STATUS_REQUESTS, Long.MAX_VALUE);
 
   /** A requested transfer of leadership that the loop has not picked up yet. */
-  private final AtomicReference<@Nullable TransferRequest> pendingTransfer = new AtomicReference<>();
+  private final AtomicReference<@Nullable TransferRequest> pendingTransfer =
+      new AtomicReference<>();
 
   /**
    * A transfer to {@code node}; only if this node leads {@code term}, unless that is {@link
@@ -95,11 +97,14 @@ final class GroupHandle implements Group {
     commands.forEach(this::checkSize);
     int admittedCommands = 0;
     long bytes = 0;
-    while (admittedCommands < commands.size() && proposals.tryAcquire(commands.get(admittedCommands).length)) {
+    while (admittedCommands < commands.size()
+        && proposals.tryAcquire(commands.get(admittedCommands).length)) {
       bytes += commands.get(admittedCommands++).length;
     }
     Reason refusal =
-        driver.isLeaving() ? Reason.STOPPED : admittedCommands < commands.size() ? Reason.OVERLOADED : null;
+        driver.isLeaving()
+            ? Reason.STOPPED
+            : admittedCommands < commands.size() ? Reason.OVERLOADED : null;
     if (refusal == null
         && !driver.inbox.post(new Proposals.Bundle(loop, commands, term, listener))) {
       refusal = Reason.STOPPED;
@@ -196,7 +201,9 @@ final class GroupHandle implements Group {
     if (currentLease.term != term || driver.host.nowMs() >= currentLease.untilMs) {
       return Long.MIN_VALUE;
     }
-    return currentLease.untilMs == ENDLESS ? driver.host.nanoTime() + ENDLESS_NANOS : currentLease.untilNanos;
+    return currentLease.untilMs == ENDLESS
+        ? driver.host.nanoTime() + ENDLESS_NANOS
+        : currentLease.untilNanos;
   }
 
   @Override
@@ -253,7 +260,9 @@ final class GroupHandle implements Group {
 
   void publishLease(long term, long untilNanos, long untilMs) {
     Lease currentLease = lease;
-    if (currentLease.term != term || currentLease.untilNanos != untilNanos || currentLease.untilMs != untilMs) {
+    if (currentLease.term != term
+        || currentLease.untilNanos != untilNanos
+        || currentLease.untilMs != untilMs) {
       lease = new Lease(term, untilNanos, untilMs);
     }
   }

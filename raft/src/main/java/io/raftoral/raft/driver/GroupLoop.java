@@ -25,8 +25,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one Raft group on the event loop of {@link RaftDriver}, whose iterations are called pumps. It passes inputs to its core, and dispatches the core's output to the
- * disk, network and state machine.
+ * Runs one Raft group on the event loop of {@link RaftDriver}, whose iterations are called pumps.
+ * It passes inputs to its core, and dispatches the core's output to the disk, network and state
+ * machine.
  *
  * <p>Durability depends on the core and on the ordering here. A Ready's {@code messages} are sent
  * immediately, so a leader replicates in parallel with its own write. Its {@code
@@ -469,7 +470,8 @@ final class GroupLoop {
       if (entry instanceof Entry.Membership membership) {
         ConfState confState = core.applyConfChange(membership);
         soleVoter = isSoleVoter(confState);
-        applyQueue.configuration(new Committed.Configuration(entry.index(), entry.term(), confState));
+        applyQueue.configuration(
+            new Committed.Configuration(entry.index(), entry.term(), confState));
       }
     }
     proposals.rounds.ended(committed.getLast().index());

@@ -8,8 +8,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The only input queue of the {@link RaftDriver} loop: a linked list to which any thread appends without a lock, and which
- * the loop consumes. It is Dmitry Vyukov's intrusive queue, with a tail that can be closed.
+ * The only input queue of the {@link RaftDriver} loop: a linked list to which any thread appends
+ * without a lock, and which the loop consumes. It is Dmitry Vyukov's intrusive queue, with a tail
+ * that can be closed.
  *
  * <p>The inbox itself is unbounded. Inputs that peers or callers can generate without limit must
  * acquire a {@link Quota} first.

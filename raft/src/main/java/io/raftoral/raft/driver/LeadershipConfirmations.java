@@ -73,7 +73,8 @@ final class LeadershipConfirmations {
 
   /** Fails the requests for any term other than {@code term}. */
   void failAllBut(long term) {
-    for (Iterator<PendingConfirmation> iterator = pendingRequests.iterator(); iterator.hasNext(); ) {
+    for (Iterator<PendingConfirmation> iterator = pendingRequests.iterator();
+        iterator.hasNext(); ) {
       PendingConfirmation request = iterator.next();
       if (request.term != term) {
         iterator.remove();

@@ -6,10 +6,11 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Tracks the log entries that a leader must keep for followers that catch up from a snapshot. Each such follower has a <em>hold</em>, which prevents compaction of the entries that it needs. A hold lasts
- * through the transfer, the installation and the backlog, until the follower reaches the tail that
- * compaction retains anyway. It is abandoned only if the follower stops responding, or the disk
- * runs low. Confined to the event loop of {@link RaftDriver}.
+ * Tracks the log entries that a leader must keep for followers that catch up from a snapshot. Each
+ * such follower has a <em>hold</em>, which prevents compaction of the entries that it needs. A hold
+ * lasts through the transfer, the installation and the backlog, until the follower reaches the tail
+ * that compaction retains anyway. It is abandoned only if the follower stops responding, or the
+ * disk runs low. Confined to the event loop of {@link RaftDriver}.
  */
 final class LogHolds {
   /** The result of {@link #heldFrom()} if there are no holds. */

@@ -151,7 +151,8 @@ final class Persistence implements LogStorage {
     this.hardState = stored.amnesic() ? recoveredState.withAmnesia() : recoveredState;
     this.confState = applied.index() == 0 ? initialMembers : applied.confState();
     this.restart = logMatchesState ? null : applied;
-    this.restartWrite = logMatchesState ? null : new LogWrite(group, hardState, applied, List.of(), true);
+    this.restartWrite =
+        logMatchesState ? null : new LogWrite(group, hardState, applied, List.of(), true);
     // A group with an empty log may still be bootstrapped later.
     long bootstrapId = log.lastIndex() == 0 ? hardState.founding() : stored.founding();
     this.written = hardState.withCommit(log.hardState().commit()).withFounding(bootstrapId);

@@ -35,7 +35,8 @@ final class Proposals {
   /**
    * Creates an empty queue. A command releases its {@code quota} when it is proposed or rejected.
    */
-  Proposals(DriverContext driver, RawNode core, CommitNotifications commitNotifications, Quota quota) {
+  Proposals(
+      DriverContext driver, RawNode core, CommitNotifications commitNotifications, Quota quota) {
     this.driver = driver;
     this.core = core;
     this.commitNotifications = commitNotifications;
@@ -160,7 +161,9 @@ final class Proposals {
     if (!wrongTermProposals.isEmpty()) {
       waiting.removeAll(wrongTermProposals);
       rounds.addQueuedCommands(-wrongTermProposals.size());
-      refuse(wrongTermProposals, new ProposalResult.Refused(ProposalResult.Reason.NOT_LEADER, Message.NOBODY));
+      refuse(
+          wrongTermProposals,
+          new ProposalResult.Refused(ProposalResult.Reason.NOT_LEADER, Message.NOBODY));
     }
   }
 

@@ -4,9 +4,10 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Aligns the replication rounds (see {@link BatchPacer}) of all groups that a node leads. Their entries then share one write
- * on each node, and one frame to each follower. If they were paced separately, sixteen groups would
- * occupy the disks and network with sixteen small concurrent rounds.
+ * Aligns the replication rounds (see {@link BatchPacer}) of all groups that a node leads. Their
+ * entries then share one write on each node, and one frame to each follower. If they were paced
+ * separately, sixteen groups would occupy the disks and network with sixteen small concurrent
+ * rounds.
  *
  * <p>A round ends when it has ended for every group with a {@link Share} in it. A group waits at
  * most {@link #MAX_WAIT_FOR_OTHERS_NANOS} for other groups, whose followers may be distant or down.

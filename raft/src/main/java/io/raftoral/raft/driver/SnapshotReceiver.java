@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * different snapshot or leader restarts it. Announcements are dropped while the core holds a
  * snapshot or the state machine installs one; the leader repeats them.
  *
- * <p>Confined to the event loop of {@link RaftDriver}, except for the tasks passed to {@link DriverContext#runBackground}.
+ * <p>Confined to the event loop of {@link RaftDriver}, except for the tasks passed to {@link
+ * DriverContext#runBackground}.
  */
 final class SnapshotReceiver {
   private final GroupLoop group;
@@ -51,7 +52,10 @@ final class SnapshotReceiver {
   private long retryTick;
   private long deadline;
 
-  /** The staging area for the chunks. Only background tasks use it until it is handed to the state machine. */
+  /**
+   * The staging area for the chunks. Only background tasks use it until it is handed to the state
+   * machine.
+   */
   private @Nullable SnapshotStaging staging;
 
   private enum Stage {

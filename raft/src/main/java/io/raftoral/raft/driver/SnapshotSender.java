@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * requests a snapshot, and closed once no follower needs it or has recently requested a chunk.
  *
  * <p>Chunks are read outside the loop, one at a time per follower, and no faster than {@link
- * SnapshotTransfer#bytesPerTick()}. Confined to the event loop of {@link RaftDriver}, except for the tasks passed to {@link
- * DriverContext#runBackground}.
+ * SnapshotTransfer#bytesPerTick()}. Confined to the event loop of {@link RaftDriver}, except for
+ * the tasks passed to {@link DriverContext#runBackground}.
  */
 final class SnapshotSender {
   private static final byte[] NO_DATA = {};
@@ -50,8 +50,8 @@ final class SnapshotSender {
   private long budget;
 
   /**
-   * The index after which the log is retained for a snapshot that the core has asked for but not announced yet. Opening a view
-   * may take long.
+   * The index after which the log is retained for a snapshot that the core has asked for but not
+   * announced yet. Opening a view may take long.
    */
   private long reservedFrom = NONE;
 
@@ -279,7 +279,8 @@ final class SnapshotSender {
         followerTransfers.remove(peer.node());
       }
     }
-    for (Iterator<Map.Entry<Long, FollowerTransfer>> each = followerTransfers.entrySet().iterator(); each.hasNext(); ) {
+    for (Iterator<Map.Entry<Long, FollowerTransfer>> each = followerTransfers.entrySet().iterator();
+        each.hasNext(); ) {
       Map.Entry<Long, FollowerTransfer> follower = each.next();
       if (follower.getValue().deadline <= tick || !holds.contains(follower.getKey())) {
         each.remove();

@@ -92,7 +92,9 @@ public final class RaftLog {
     if (committed > last) {
       throw violations.of(
           committed,
-          "entries that were committed or applied are missing; the log ends at " + last + LOST_ENTRIES_ADVICE);
+          "entries that were committed or applied are missing; the log ends at "
+              + last
+              + LOST_ENTRIES_ADVICE);
     }
   }
 
@@ -149,7 +151,8 @@ public final class RaftLog {
    */
   public boolean isUpToDate(long theirLastIndex, long theirLastTerm) {
     long localTerm = lastTerm();
-    return theirLastTerm > localTerm || (theirLastTerm == localTerm && theirLastIndex >= lastIndex());
+    return theirLastTerm > localTerm
+        || (theirLastTerm == localTerm && theirLastIndex >= lastIndex());
   }
 
   /**
@@ -240,7 +243,7 @@ public final class RaftLog {
       append(entries.subList(matchingEntries, entries.size()));
     }
     // Commit only the entries that were just verified: later entries in this log may differ from
-// the leader's.
+    // the leader's.
     commitTo(Math.min(leaderCommit, lastNew));
     return lastNew;
   }

@@ -101,7 +101,8 @@ class BundleTest {
     TestCluster cluster = TestCluster.ofThree();
     Node leader = cluster.elect(1);
     int maxProposals = DriverConfig.defaults(1).limits().maxProposals();
-    String[] tooManyCommands = Stream.generate(() -> "x").limit(maxProposals + 1L).toArray(String[]::new);
+    String[] tooManyCommands =
+        Stream.generate(() -> "x").limit(maxProposals + 1L).toArray(String[]::new);
     ResultRecorder recorder = submit(leader, leader.status().term(), tooManyCommands);
     assertThat(recorder.results).hasSize(tooManyCommands.length).containsOnly("OVERLOADED");
     assertThat(submit(leader, leader.status().term(), "y").results).isEmpty();

@@ -50,7 +50,8 @@ class CatchUpUnderLoadTest {
   @Test
   void backlogOutlastsTheTimeout() {
     awaitTransfer();
-    cluster.lost = message -> message instanceof Message.AppendRequest && message.to() == wipedFollower.id;
+    cluster.lost =
+        message -> message instanceof Message.AppendRequest && message.to() == wipedFollower.id;
     runUnderLoad(5 * TIMEOUT_TICKS);
     assertThat(leader.machine().viewsClosed).as("the installed snapshot is released").isEqualTo(1);
     cluster.lost = _ -> false;
@@ -84,7 +85,10 @@ class CatchUpUnderLoadTest {
         .received(
             TestCluster.GROUP,
             new Message.AppendAccepted(
-                wipedFollower.id, leader.id, leader.status().term() - 1, leader.status().lastIndex()));
+                wipedFollower.id,
+                leader.id,
+                leader.status().term() - 1,
+                leader.status().lastIndex()));
     assertCatchesUpFromOneSnapshot();
   }
 
@@ -109,7 +113,8 @@ class CatchUpUnderLoadTest {
     assertLogIsReleased();
     assertThat(leader.machine().viewsClosed).isEqualTo(1);
     assertThat(leader.group().transfers().abandoned()).isEqualTo(1);
-    assertThat(leader.group().transfers().failures().get(wipedFollower.id)).contains("stopped responding");
+    assertThat(leader.group().transfers().failures().get(wipedFollower.id))
+        .contains("stopped responding");
   }
 
   @Test

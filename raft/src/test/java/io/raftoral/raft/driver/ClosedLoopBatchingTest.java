@@ -12,7 +12,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests {@link ClosedLoopBatching} by simulating the clients of a leader whose rounds have a constant duration, dominated by the disk.
+ * Tests {@link ClosedLoopBatching} by simulating the clients of a leader whose rounds have a
+ * constant duration, dominated by the disk.
  */
 class ClosedLoopBatchingTest {
   private static final long WRITE_NANOS = 300_000;
@@ -41,7 +42,10 @@ class ClosedLoopBatchingTest {
     return 100_000 + position * 15_000L;
   }
 
-  /** Runs {@code count} rounds. {@code resubmitDelay} gives each client's delay until it submits again. */
+  /**
+   * Runs {@code count} rounds. {@code resubmitDelay} gives each client's delay until it submits
+   * again.
+   */
   private List<Round> rounds(int count, IntToLongFunction resubmitDelay) {
     List<Round> rounds = new ArrayList<>();
     while (rounds.size() < count) {
@@ -160,7 +164,9 @@ class ClosedLoopBatchingTest {
     rounds(3 * ClosedLoopBatching.PROBE_INTERVAL_ROUNDS, ClosedLoopBatchingTest::fastClientDelay);
     assertThat(
             delayed(
-                rounds(ClosedLoopBatching.PROBE_INTERVAL_ROUNDS / 2, _ -> random.nextLong(10 * ROUND_NANOS))))
+                rounds(
+                    ClosedLoopBatching.PROBE_INTERVAL_ROUNDS / 2,
+                    _ -> random.nextLong(10 * ROUND_NANOS))))
         .isLessThanOrEqualTo(ClosedLoopBatching.MAX_CREDIT);
   }
 }

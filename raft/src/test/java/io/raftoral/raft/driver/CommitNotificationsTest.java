@@ -34,10 +34,12 @@ class CommitNotificationsTest {
 
   @Test
   void commitNotificationIsSentImmediatelyWhenEntriesAreRare() {
-    assertThat(commitNotifications.filterOutgoing(List.of(append(2, 8)))).containsExactly(append(2, 8));
+    assertThat(commitNotifications.filterOutgoing(List.of(append(2, 8))))
+        .containsExactly(append(2, 8));
     entriesEvery(ENTRY_INTERVAL_NANOS);
     entriesEvery(CommitNotifications.MAX_HELD_NANOS);
-    assertThat(commitNotifications.filterOutgoing(List.of(append(2, 8)))).containsExactly(append(2, 8));
+    assertThat(commitNotifications.filterOutgoing(List.of(append(2, 8))))
+        .containsExactly(append(2, 8));
     assertThat(commitNotifications.hasDelayed()).isFalse();
   }
 
@@ -69,9 +71,13 @@ class CommitNotificationsTest {
     entriesEvery(ENTRY_INTERVAL_NANOS);
     commitNotifications.await(2, 8);
     commitNotifications.await(2, 10);
-    assertThat(commitNotifications.filterOutgoing(List.of(append(2, 7), append(3, 7)))).as("no follower waits for index 7").isEmpty();
-    assertThat(commitNotifications.filterOutgoing(List.of(append(2, 8), append(3, 8)))).containsExactly(append(2, 8));
-    assertThat(commitNotifications.filterOutgoing(List.of(append(2, 10), append(3, 10)))).containsExactly(append(2, 10));
+    assertThat(commitNotifications.filterOutgoing(List.of(append(2, 7), append(3, 7))))
+        .as("no follower waits for index 7")
+        .isEmpty();
+    assertThat(commitNotifications.filterOutgoing(List.of(append(2, 8), append(3, 8))))
+        .containsExactly(append(2, 8));
+    assertThat(commitNotifications.filterOutgoing(List.of(append(2, 10), append(3, 10))))
+        .containsExactly(append(2, 10));
     assertThat(commitNotifications.filterOutgoing(List.of(append(2, 11))))
         .as("node 2 has been notified of every commit that it waited for")
         .isEmpty();

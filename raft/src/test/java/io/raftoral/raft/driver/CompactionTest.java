@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 /** Tests how much of the log compaction retains. */
 class CompactionTest {
 
-/** Indicates that no follower needs the log to be retained; see {@link LogHolds}. */
+  /** Indicates that no follower needs the log to be retained; see {@link LogHolds}. */
   private static final long NO_FOLLOWER_HOLD = Long.MAX_VALUE;
 
   /** Compacts after 1 000 entries or 1 600 bytes, and keeps 100 entries. */
@@ -49,11 +49,15 @@ class CompactionTest {
         compaction.flushed(2);
       }
     }
-    assertThat(compaction.compactTo(NO_FOLLOWER_HOLD)).as("two entries are too few to compact").isEqualTo(0);
+    assertThat(compaction.compactTo(NO_FOLLOWER_HOLD))
+        .as("two entries are too few to compact")
+        .isEqualTo(0);
     compaction.durable(32);
     assertThat(compaction.compactTo(NO_FOLLOWER_HOLD)).isEqualTo(32);
     compaction.durable(34);
-    assertThat(compaction.compactTo(NO_FOLLOWER_HOLD)).as("two further entries are too few to compact").isEqualTo(0);
+    assertThat(compaction.compactTo(NO_FOLLOWER_HOLD))
+        .as("two further entries are too few to compact")
+        .isEqualTo(0);
   }
 
   @Test

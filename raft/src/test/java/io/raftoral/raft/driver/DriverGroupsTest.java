@@ -106,8 +106,10 @@ class DriverGroupsTest {
     driver.open(5, localConfig, machine);
     assertThatThrownBy(() -> driver.open(5, localConfig, machine))
         .hasMessageContaining("group 5 is already open");
-    assertThatThrownBy(() -> driver.open(0, localConfig, machine)).hasMessageContaining("not positive");
-    GroupConfig otherNodeConfig = GroupConfig.of(RaftConfig.defaults(2), List.of(1L), new Random(1));
+    assertThatThrownBy(() -> driver.open(0, localConfig, machine))
+        .hasMessageContaining("not positive");
+    GroupConfig otherNodeConfig =
+        GroupConfig.of(RaftConfig.defaults(2), List.of(1L), new Random(1));
     assertThatThrownBy(() -> driver.open(6, otherNodeConfig, machine))
         .hasMessageContaining("configured for node 2");
     driver.pump();

@@ -51,7 +51,8 @@ class DriverOverloadTest {
 
   @Test
   void applyLagRejectsNewCommandsButKeepsAcceptedOnes() {
-    TestCluster cluster = startCluster(DriverLimits.DEFAULTS.withEntryBytes(100).withApply(200, 2000));
+    TestCluster cluster =
+        startCluster(DriverLimits.DEFAULTS.withEntryBytes(100).withApply(200, 2000));
     Node leader = cluster.elect(1);
     leader.applyStalled = true;
     int accepted = 0;
@@ -100,7 +101,8 @@ class DriverOverloadTest {
 
   @Test
   void slowFollowerAppliesItsBacklogInBoundedBatches() {
-    TestCluster cluster = startCluster(DriverLimits.DEFAULTS.withEntryBytes(100).withApply(200, 2000));
+    TestCluster cluster =
+        startCluster(DriverLimits.DEFAULTS.withEntryBytes(100).withApply(200, 2000));
     Node leader = cluster.elect(1);
     Node slow = cluster.node(3);
     slow.applyStalled = true;

@@ -89,7 +89,8 @@ class DriverReadTest {
     cluster.start().elect(1);
     // Each response takes five ticks, during which the request is retried twice.
     List<Message> delayedResponses = new ArrayList<>();
-    cluster.lost = message -> message instanceof Message.ReadIndexResponse && delayedResponses.add(message);
+    cluster.lost =
+        message -> message instanceof Message.ReadIndexResponse && delayedResponses.add(message);
     ReadOutcome read = cluster.node(2).read();
     cluster.ticks(5);
     assertThat(delayedResponses).hasSizeGreaterThan(1);
@@ -151,7 +152,9 @@ class DriverReadTest {
     long term = leader.status().term();
     leader.group().transferLeadership(1);
     cluster.ticks(3);
-    assertThat(leader.status().term()).as("a transfer to itself starts no term while there is another voter").isEqualTo(term);
+    assertThat(leader.status().term())
+        .as("a transfer to itself starts no term while there is another voter")
+        .isEqualTo(term);
 
     leader.change(ConfChange.simple(ConfChange.Kind.REMOVE, 2));
     cluster.ticks(15);

@@ -221,7 +221,9 @@ class DriverThreadTest {
     CountDownLatch never = new CountDownLatch(1);
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
     while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).as("the condition holds before the deadline").isLessThan(deadline);
+      assertThat(System.nanoTime())
+          .as("the condition holds before the deadline")
+          .isLessThan(deadline);
       never.await(1, TimeUnit.MILLISECONDS);
     }
   }
@@ -254,7 +256,8 @@ class DriverThreadTest {
               });
       this.driver = new RaftDriver(config, this, this, host);
       this.machine = new CountingMachine();
-      // A delayed thread drops its missed ticks, so a pause of the process does not count towards the election timeout.
+      // A delayed thread drops its missed ticks, so a pause of the process does not count towards
+      // the election timeout.
       RaftConfig raft = RaftConfig.defaults(id).withTicks(400, 3).withLeaderLease(true);
       this.group = driver.open(1, GroupConfig.of(raft, members, new Random(id)), machine);
     }

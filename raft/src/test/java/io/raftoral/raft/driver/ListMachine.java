@@ -96,7 +96,8 @@ final class ListMachine implements StateMachine {
     SnapshotMetadata position = state.position;
     for (Committed entry : batch) {
       if (entry.index() != position.index() + 1) {
-        throw new AssertionError("entry " + entry.index() + " was applied after " + position.index());
+        throw new AssertionError(
+            "entry " + entry.index() + " was applied after " + position.index());
       }
       ConfState confState = position.index() == 0 ? bootstrap : position.confState();
       switch (entry) {
@@ -157,7 +158,8 @@ final class ListMachine implements StateMachine {
   @Override
   public SnapshotView view() {
     viewsOpened++;
-    ImageView image = new ImageView(state.position, String.join("\n", state.commands).getBytes(UTF_8));
+    ImageView image =
+        new ImageView(state.position, String.join("\n", state.commands).getBytes(UTF_8));
     return new SnapshotView() {
       @Override
       public SnapshotMetadata metadata() {

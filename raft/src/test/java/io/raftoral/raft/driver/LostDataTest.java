@@ -15,9 +15,11 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests nodes that restart with an empty disk and their previous node ID.
+/**
+ * Tests nodes that restart with an empty disk and their previous node ID.
  *
- * <p>Such a node may not vote until a leader has readmitted it and it has caught up; {@code DataLossRecovery} describes the protocol.
+ * <p>Such a node may not vote until a leader has readmitted it and it has caught up; {@code
+ * DataLossRecovery} describes the protocol.
  */
 @Timeout(60)
 class LostDataTest {
@@ -224,7 +226,9 @@ class LostDataTest {
     wipedNode.start();
     cluster.ticks(5 * TestCluster.ELECTION);
     assertThat(wipedNode.failure).isNull();
-    assertThat(wipedNode.machine().commands()).as("the leader assumes that the wiped node still has the entries").isEmpty();
+    assertThat(wipedNode.machine().commands())
+        .as("the leader assumes that the wiped node still has the entries")
+        .isEmpty();
     leader.group().transferLeadership(2);
     cluster.ticks(TestCluster.ELECTION);
     Node successor = cluster.elect();

@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests that a crash during a membership change cannot cause a split brain. Node 3 loses power between two writes, after storing the entry that leaves the joint configuration. It must still know that the preceding entry, which enters the joint configuration, is committed. Otherwise the old voters could elect node 3 while the new voters have a leader of their own.
+ * Tests that a crash during a membership change cannot cause a split brain. Node 3 loses power
+ * between two writes, after storing the entry that leaves the joint configuration. It must still
+ * know that the preceding entry, which enters the joint configuration, is committed. Otherwise the
+ * old voters could elect node 3 while the new voters have a leader of their own.
  */
 @Timeout(60)
 class MembershipCrashTest {
@@ -50,7 +53,9 @@ class MembershipCrashTest {
     cluster.settle();
     cluster.ticks(5);
     long leaveJointIndex = leader.status().lastIndex();
-    assertThat(leader.status().commit()).as("the membership change is committed").isEqualTo(leaveJointIndex);
+    assertThat(leader.status().commit())
+        .as("the membership change is committed")
+        .isEqualTo(leaveJointIndex);
     assertThat(leader.status().confState().votersOutgoing()).isEmpty();
     // One more entry, which reaches the crashing node alone, and is too large to be written with
     // the others.

@@ -149,13 +149,16 @@ class PersistenceTest {
       persistence.add(ready(i - 6, null, null, largeEntry(1, i)));
     }
     assertThat(persistence.next().write.hardState()).isEqualTo(new HardState(1, 1, 7));
-    assertThat(persistence.next().write.hardState()).as("the hard state is already being written").isNull();
+    assertThat(persistence.next().write.hardState())
+        .as("the hard state is already being written")
+        .isNull();
   }
 
   @Test
   void storedCommitIndexNeverExceedsTheStoredLog() {
     for (int i = 1; i <= 5; i++) {
-      persistence.add(ready(i, i == 1 ? new HardState(1, 1, 0) : null, null, largeEntry(1, i), ack(i)));
+      persistence.add(
+          ready(i, i == 1 ? new HardState(1, 1, 0) : null, null, largeEntry(1, i), ack(i)));
     }
     persistence.add(ready(6, new HardState(1, 1, 5), null, List.of()));
     assertThat(persistence.next().write.hardState()).isEqualTo(new HardState(1, 1, 2));

@@ -94,7 +94,9 @@ class RoundCoordinatorTest {
 
     assertThat(clock.wakesWithinNanos).isEqualTo(RoundCoordinator.MAX_WAIT_FOR_OTHERS_NANOS);
     assertThat(shouldDelay(secondGroup)).isFalse();
-    assertThat(shouldDelay(firstGroup)).as("its own commands could not be committed sooner").isTrue();
+    assertThat(shouldDelay(firstGroup))
+        .as("its own commands could not be committed sooner")
+        .isTrue();
   }
 
   @Test
@@ -117,7 +119,8 @@ class RoundCoordinatorTest {
         waited += 1_000_000) {
       propose(firstGroup);
       rounds.decide();
-      assertThat(secondGroup.shouldDelay()).isEqualTo(waited < RoundCoordinator.MAX_WAIT_FOR_OTHERS_NANOS);
+      assertThat(secondGroup.shouldDelay())
+          .isEqualTo(waited < RoundCoordinator.MAX_WAIT_FOR_OTHERS_NANOS);
       clock.nanos += 1_000_000;
     }
   }

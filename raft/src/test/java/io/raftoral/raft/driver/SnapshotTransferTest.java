@@ -94,7 +94,9 @@ class SnapshotTransferTest {
     cluster.ticks(40);
     assertThat(restoreCount(laggingFollower)).isEqualTo(1);
     assertThat(laggingFollower.machine().commands()).isEqualTo(leader.machine().commands());
-    assertThat(laggingFollower.machine().stagings).as("the transfer was started only once").isEqualTo(1);
+    assertThat(laggingFollower.machine().stagings)
+        .as("the transfer was started only once")
+        .isEqualTo(1);
     assertThat(leader.machine().viewsOpened).isEqualTo(1);
     long distinctChunks =
         parts().stream()
@@ -175,7 +177,9 @@ class SnapshotTransferTest {
     Node next = cluster.elect();
     cluster.ticks(100);
     assertThat(laggingFollower.machine().stagings).isEqualTo(2);
-    assertThat(laggingFollower.machine().commands()).isEqualTo(next.machine().commands()).hasSize(COMMANDS);
+    assertThat(laggingFollower.machine().commands())
+        .isEqualTo(next.machine().commands())
+        .hasSize(COMMANDS);
   }
 
   @Test
