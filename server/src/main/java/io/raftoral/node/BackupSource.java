@@ -15,14 +15,14 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Derives the identity and the Raft log of a node that is restored from a backup.
+ * Derives the identity and the Raft log of a node that is restored from a backup. A cluster's <em>origin</em> is the ID of the backup that it was restored from, or empty if it was never restored.
  *
  * @param id the backup's ID
  * @param origin the origin of the cluster that was backed up
  * @param index the log index of the restored state
  */
 public record BackupSource(String id, String origin, long term, long index) {
-  /** Terms serve as fencing tokens, and the old cluster may have continued after the backup. */
+  /** How many terms a restored cluster skips. Terms serve as fencing tokens, and the old cluster may have continued after the backup. */
   private static final long TERM_GAP = 1_000_000;
 
   /**
@@ -57,7 +57,7 @@ public record BackupSource(String id, String origin, long term, long index) {
     try {
       writeLog(store, hardState, applied).join();
     } catch (CompletionException e) {
-      throw e.getCause() instanceof StorageException known ? known : e;
+      throw e.getCause() instanceof StorageException storageFailure ? storageFailure : e;
     } finally {
       store.close();
     }

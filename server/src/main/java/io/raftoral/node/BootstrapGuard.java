@@ -39,7 +39,7 @@ public final class BootstrapGuard implements BootstrapControl, HandshakeObserver
   private final Map<Long, String> initialMembers = new TreeMap<>();
   private final AtomicBoolean evidence = new AtomicBoolean();
   private final AtomicBoolean handshakeFailed = new AtomicBoolean();
-  private final CountDownLatch listened;
+  private final CountDownLatch initialWaitEnded;
   private volatile boolean empty = true;
   private volatile boolean handshakePending;
   private volatile @Nullable ClusterLocator locator;
@@ -75,10 +75,10 @@ public final class BootstrapGuard implements BootstrapControl, HandshakeObserver
     this.members = members;
     this.settings = settings;
     identity.initialMembers().forEach((name, id) -> initialMembers.put(id, name));
-    listened = new CountDownLatch(settings.initialWait().isZero() ? 0 : 1);
+    initialWaitEnded = new CountDownLatch(settings.initialWait().isZero() ? 0 : 1);
   }
 
-  /** Sets the receiver of evidence. Must be called before the transport starts. */
+  /** Sets the locator that is told about signs of an existing cluster. Must be called before the transport starts. */
   public void reportTo(ClusterLocator newLocator) {
     locator = newLocator;
   }
@@ -90,8 +90,7 @@ public final class BootstrapGuard implements BootstrapControl, HandshakeObserver
   }
 
   /**
-   * A pending handshake may carry evidence, and TLS can take seconds in a cold JVM. One that times
-   * out is retried, so the wait continues until its sender has had time to redial.
+   * Ends the initial wait once no handshake is pending. A pending handshake may reveal an existing cluster, and TLS can take seconds in a cold JVM. A handshake that times out is retried, so the wait continues until its sender has had time to redial.
    */
   private void endWaitAfterHandshakes(NodeTimer timer, long extendedMs, long plannedMs) {
     boolean pending = handshakePending;
@@ -99,7 +98,7 @@ public final class BootstrapGuard implements BootstrapControl, HandshakeObserver
     boolean awaitRedial = handshakeFailed.getAndSet(false) && extendedMs > 0;
     long untilMs = awaitRedial ? extendedMs + Settings.DEFAULT_WAIT_MS : plannedMs;
     if (extendedMs >= MAX_EXTENSION_MS || (!pending && extendedMs >= untilMs)) {
-      listened.countDown();
+      initialWaitEnded.countDown();
     } else {
       timer.schedule(
           HANDSHAKE_POLL_MS,
@@ -128,7 +127,7 @@ public final class BootstrapGuard implements BootstrapControl, HandshakeObserver
         && settings.policy() != BootstrapPolicy.NEVER) {
       try {
         var ignored =
-            listened.await(
+            initialWaitEnded.await(
                 settings.initialWait().toMillis() + MAX_EXTENSION_MS, TimeUnit.MILLISECONDS);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
@@ -163,7 +162,7 @@ public final class BootstrapGuard implements BootstrapControl, HandshakeObserver
 
   @Override
   public BootstrapPolicy policy() {
-    return listened.getCount() > 0 || hasEvidence() ? BootstrapPolicy.NEVER : settings.policy();
+    return initialWaitEnded.getCount() > 0 || hasEvidence() ? BootstrapPolicy.NEVER : settings.policy();
   }
 
   private boolean hasEvidence() {
@@ -219,7 +218,7 @@ public final class BootstrapGuard implements BootstrapControl, HandshakeObserver
 
   private void noteEvidence(String what) {
     boolean first = !evidence.getAndSet(true);
-    listened.countDown();
+    initialWaitEnded.countDown();
     if (first && settings.policy() != BootstrapPolicy.NEVER) {
       log.info(
           "Node {} has no data, but will not bootstrap cluster {}: {}",

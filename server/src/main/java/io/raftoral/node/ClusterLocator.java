@@ -16,8 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Fetches the roster from a node that knows other members than this one, and either adopts it or
- * stops this node. A node with data accepts only a roster that a quorum confirms, so a leftover
+ * Resolves a disagreement about the cluster's members. When a handshake shows that another node, the <em>sender</em>, knows different members, this class fetches the sender's roster (its member list), and either adopts that roster or stops this node. A node with data accepts only a roster that a quorum confirms, so a leftover
  * node of an earlier cluster cannot affect it. Thread-safe.
  */
 public final class ClusterLocator {
@@ -69,27 +68,26 @@ public final class ClusterLocator {
     this.environment = environment;
   }
 
-  /** Starts a lookup. One that fails is not retried, because a refused sender dials again. */
-  void locate(String sender, List<NetworkAddress> addresses, BooleanSupplier empty) {
+  /** Starts a lookup. A failed lookup is not retried, because a refused sender dials again. */
+  void locate(String sender, List<NetworkAddress> addresses, BooleanSupplier hasNoData) {
     if (!addresses.isEmpty() && pending.size() < MemberChanges.MAX_MEMBERS && pending.add(sender)) {
-      timer.schedule(0, () -> new Lookup(sender, addresses, empty).fetch(0, true));
+      timer.schedule(0, () -> new Lookup(sender, addresses, hasNoData).fetch(0, true));
     }
   }
 
   /**
    * Tries each address of a sender. A node without data falls back to an unconfirmed roster,
-   * because the others may have no quorum without it. By then, the leader of a healthy cluster has
-   * contacted it.
+   * because the others may have no quorum without it. If the cluster is healthy, its leader has contacted this node before that fallback.
    */
   private final class Lookup {
     private final String sender;
     private final List<NetworkAddress> addresses;
-    private final BooleanSupplier empty;
+    private final BooleanSupplier hasNoData;
 
-    Lookup(String sender, List<NetworkAddress> addresses, BooleanSupplier empty) {
+    Lookup(String sender, List<NetworkAddress> addresses, BooleanSupplier hasNoData) {
       this.sender = sender;
       this.addresses = addresses;
-      this.empty = empty;
+      this.hasNoData = hasNoData;
     }
 
     void fetch(int address, boolean linearizable) {
@@ -107,7 +105,7 @@ public final class ClusterLocator {
 
     private void fetched(NodeIdentity.ClusterInfo info, boolean linearizable) {
       finish();
-      if (empty.getAsBoolean()) {
+      if (hasNoData.getAsBoolean()) {
         join(sender, info);
       } else if (linearizable) {
         compare(sender, info);
@@ -117,7 +115,7 @@ public final class ClusterLocator {
     private void failed(int address, boolean linearizable, Throwable failure) {
       if (address + 1 < addresses.size()) {
         fetch(address + 1, linearizable);
-      } else if (linearizable && empty.getAsBoolean()) {
+      } else if (linearizable && hasNoData.getAsBoolean()) {
         fetch(0, false);
       } else {
         finish();
@@ -196,9 +194,8 @@ public final class ClusterLocator {
 
   /**
    * Handles a linearizable response on a node with data. Usually this node has just missed a
-   * membership change. If it belongs to another bootstrap, adopting the roster admits the other
-   * leader, and the Raft core detects the conflict within a few election timeouts. The read detects
-   * it at once: within one cluster, a later linearizable read cannot return an older roster.
+   * membership change. If this node instead belongs to a separately bootstrapped cluster, adopting the roster admits the other
+   * leader, and the Raft core detects the conflict within a few election timeouts. A linearizable read in this node's own cluster detects the conflict at once: within one cluster, a later linearizable read cannot return an older roster.
    */
   private void compare(String sender, NodeIdentity.ClusterInfo info) {
     if (info.roster().revision() == 0 || conflict(sender, info) != null) {
@@ -212,7 +209,7 @@ public final class ClusterLocator {
             var ignored =
                 state
                     .whenApplied(index)
-                    .thenRun(() -> timer.schedule(0, () -> stopIfUnchanged(sender)));
+                    .thenRun(() -> timer.schedule(0, () -> stopIfRosterUnchanged(sender)));
           }
 
           @Override
@@ -223,10 +220,9 @@ public final class ClusterLocator {
   }
 
   /**
-   * Of two clusters, the one whose quorum is a majority of the initial members is the later one: a
-   * bootstrap needs such a majority to be empty.
+   * Stops this node if its cluster still has the initial roster, although the sender's roster has changed. There are then two clusters, and this node's is the later one: its quorum is a majority of the initial members, and a bootstrap needs such a majority to have no data.
    */
-  private void stopIfUnchanged(String sender) {
+  private void stopIfRosterUnchanged(String sender) {
     if (state.roster().revision() == 0) {
       String reason =
           identity.node()

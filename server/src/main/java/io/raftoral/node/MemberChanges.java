@@ -35,7 +35,7 @@ import org.slf4j.Logger;
  *
  * <p>Names can be reused, so a request carries a {@code memberId}: the {@linkplain Roster#latestId
  * latest ID} with that name when the request was first made, or 0 if there was none or the sender's
- * release predates this. A late retry then cannot affect a successor.
+ * release predates that field. A late retry then cannot affect a newer member with the same name.
  */
 public final class MemberChanges {
   private static final Logger log = QueuedLog.of(MemberChanges.class);
@@ -53,7 +53,7 @@ public final class MemberChanges {
    * How long voters have to prove that they are responsive: many times the usual replication
    * latency.
    */
-  private static final long ANSWER_MS = 500;
+  private static final long RESPONSE_TIMEOUT_MS = 500;
 
   private static final long POLL_MS = 10;
 
@@ -125,13 +125,13 @@ public final class MemberChanges {
   private CompletableFuture<@Nullable Void> addLearner(
       String name, long memberId, String address, boolean voter) {
     Roster roster = rosterWith(memberId);
-    Optional<Roster.Node> known = roster.member(name);
-    if (known.isPresent() && !known.get().address().equals(address)) {
+    Optional<Roster.Node> existingMember = roster.member(name);
+    if (existingMember.isPresent() && !existingMember.get().address().equals(address)) {
       throw refused(
           Kind.BAD_REQUEST,
           name
               + " is a member at "
-              + known.get().address()
+              + existingMember.get().address()
               + "; change its address with updateAddress or `raftoral cluster move`");
     }
     if (wasRemoved(roster, name)) {
@@ -144,26 +144,26 @@ public final class MemberChanges {
       }
     }
     requireUsableAddress(roster, name, address);
-    if (known.isEmpty() && roster.nodes().size() == 1) {
+    if (existingMember.isEmpty() && roster.nodes().size() == 1) {
       log.warn(
           "Cluster {} grows from one member. Set the bootstrap policy of {} to NEVER: if it loses its data while the others"
               + " are unreachable, it would otherwise create a second cluster",
           members.cluster(),
           members.self().name());
     }
-    if (known.isEmpty() && roster.members().size() >= MAX_MEMBERS) {
+    if (existingMember.isEmpty() && roster.members().size() >= MAX_MEMBERS) {
       throw refused(
           Kind.BAD_REQUEST, "the cluster has " + MAX_MEMBERS + " nodes, which is the limit");
     }
     Roster.Node node =
-        known.orElseGet(
+        existingMember.orElseGet(
             () ->
                 new Roster.Node(
                     roster.nextId(), name, address, voter ? Standing.VOTER : Standing.LEARNER));
-    // All members have to know its address before one has to talk to it.
-    return (known.isPresent() ? done() : enroll(roster.with(node)))
+    // Update the roster first, so that members know the address before they need it.
+    return (existingMember.isPresent() ? done() : commitRoster(roster.with(node)))
         .thenCompose(
-            enrolled ->
+            rosterCommitted ->
                 isMember(node.id()) ? done() : configure(ConfChange.Kind.ADD_LEARNER, node));
   }
 
@@ -185,7 +185,7 @@ public final class MemberChanges {
     return (inUse || voters.size() == 1
             ? done()
             : requireMajority(voters, node.id(), "while " + name + " moves"))
-        .thenCompose(safe -> enroll(roster.with(moved)));
+        .thenCompose(safe -> commitRoster(roster.with(moved)));
   }
 
   /** Returns the roster, unless it is older than the one that the sender has seen. */
@@ -243,7 +243,7 @@ public final class MemberChanges {
             status -> {
               Status.Peer peer = peer(status, node.id());
               if (peer == null
-                  || isSilent(peer)
+                  || isUnresponsive(peer)
                   // A new learner counts as active before its first response.
                   || peer.match() == 0
                   || status.lastIndex() - peer.match() > CAUGHT_UP_ENTRIES) {
@@ -255,7 +255,7 @@ public final class MemberChanges {
                         + " of "
                         + status.lastIndex()
                         + " entries"
-                        + (isSilent(peer) ? " and is unresponsive; is it running?" : ""));
+                        + (isUnresponsive(peer) ? " and is unresponsive; is it running?" : ""));
               }
               List<Long> voters = new ArrayList<>(state.configuration().voters());
               voters.add(node.id());
@@ -267,7 +267,7 @@ public final class MemberChanges {
               Roster roster = roster();
               Roster.Node current = roster.node(node.id()).orElse(node);
               return current.standing() == Standing.LEARNER
-                  ? enroll(roster.with(current.withStanding(Standing.VOTER)))
+                  ? commitRoster(roster.with(current.withStanding(Standing.VOTER)))
                   : done();
             });
   }
@@ -279,7 +279,7 @@ public final class MemberChanges {
     }
     Roster.Node node = member(name);
     if (!isMember(node.id())) {
-      return dismiss(node);
+      return markRemoved(node);
     }
     return requireMajorityWithout(node)
         .thenCompose(safe -> status())
@@ -293,7 +293,7 @@ public final class MemberChanges {
               }
               return configure(ConfChange.Kind.REMOVE, node);
             })
-        .thenCompose(gone -> dismiss(node));
+        .thenCompose(gone -> markRemoved(node));
   }
 
   private static boolean wasRemoved(Roster roster, String name) {
@@ -306,50 +306,48 @@ public final class MemberChanges {
     if (!configuration.voters().contains(node.id())) {
       return done();
     }
-    List<Long> left = configuration.voters().stream().filter(voter -> voter != node.id()).toList();
-    if (left.isEmpty()) {
+    List<Long> remainingVoters = configuration.voters().stream().filter(voter -> voter != node.id()).toList();
+    if (remainingVoters.isEmpty()) {
       throw refused(Kind.BAD_REQUEST, node.name() + " is the last voter and cannot be removed");
     }
-    return requireMajority(left, Message.NOBODY, "without " + node.name());
+    return requireMajority(remainingVoters, Message.NOBODY, "without " + node.name());
   }
 
   /**
-   * Completes when a majority of {@code voters} holds an entry that is newer than this call. What
-   * the leader remembers of a node's last answer may be older than the node's death, and a change
-   * that is committed without a majority behind it cannot be taken back.
+   * Completes when a majority of {@code voters} holds an entry that is newer than this call. Earlier responses are no proof, because a node may have failed since, and a change that leaves no responsive majority cannot be undone.
    *
    * @param excluded a voter that counts as unresponsive, or {@link Message#NOBODY}
    */
   private CompletableFuture<@Nullable Void> requireMajority(
-      List<Long> voters, long excluded, String how) {
-    long untilNs = timer.nanoTime() + TimeUnit.MILLISECONDS.toNanos(ANSWER_MS);
-    // The roster that is in force already: nothing changes.
+      List<Long> voters, long excluded, String changeDescription) {
+    long untilNs = timer.nanoTime() + TimeUnit.MILLISECONDS.toNanos(RESPONSE_TIMEOUT_MS);
+    // Proposing the current roster appends an entry that changes nothing.
     return append(listener -> group.propose(state.rosterCommand(state.roster()), listener))
-        .thenCompose(index -> awaitMajority(voters, excluded, how, index, untilNs));
+        .thenCompose(index -> awaitMajority(voters, excluded, changeDescription, index, untilNs));
   }
 
   private CompletableFuture<@Nullable Void> awaitMajority(
-      List<Long> voters, long excluded, String how, long index, long untilNs) {
+      List<Long> voters, long excluded, String changeDescription, long index, long untilNs) {
     return status()
         .thenCompose(
             status -> {
               if (status.role() != RoleName.LEADER) {
                 throw refused(Kind.NO_LEADER, members.self().name() + " is no longer the leader");
               }
-              List<Long> silent =
+              List<Long> unresponsiveVoters =
                   voters.stream()
-                      .filter(voter -> voter == excluded || !holds(status, voter, index))
+                      .filter(voter -> voter == excluded || !hasReplicated(status, voter, index))
                       .toList();
-              if (voters.size() - silent.size() > voters.size() / 2) {
+              if (voters.size() - unresponsiveVoters.size() > voters.size() / 2) {
                 return done();
               }
               if (timer.nanoTime() - untilNs > 0) {
-                // Final: the caller should not wait for nodes that an operator has to start.
+                // Not retryable, because an operator has to start the missing nodes.
                 throw refused(
                     Kind.BAD_REQUEST,
-                    how
+                    changeDescription
                         + " there would be no majority, because "
-                        + silent.stream().map(members::nameOf).toList()
+                        + unresponsiveVoters.stream().map(members::nameOf).toList()
                         + " of the "
                         + voters.size()
                         + (excluded == Message.NOBODY
@@ -359,11 +357,11 @@ public final class MemberChanges {
               CompletableFuture<Boolean> paused = new CompletableFuture<>();
               timer.schedule(POLL_MS, () -> paused.complete(true));
               return paused.thenCompose(
-                  later -> awaitMajority(voters, excluded, how, index, untilNs));
+                  later -> awaitMajority(voters, excluded, changeDescription, index, untilNs));
             });
   }
 
-  private static boolean holds(Status status, long voter, long index) {
+  private static boolean hasReplicated(Status status, long voter, long index) {
     Status.Peer peer = peer(status, voter);
     return peer != null && peer.match() >= index;
   }
@@ -380,13 +378,13 @@ public final class MemberChanges {
         .ifPresent(best -> state.transferLeadership(best.node()));
   }
 
-  private CompletableFuture<@Nullable Void> dismiss(Roster.Node node) {
-    return enroll(roster().with(node.withStanding(Standing.REMOVED)))
-        .thenCompose(dismissed -> completeRemoval(node.name()));
+  private CompletableFuture<@Nullable Void> markRemoved(Roster.Node node) {
+    return commitRoster(roster().with(node.withStanding(Standing.REMOVED)))
+        .thenCompose(marked -> completeRemoval(node.name()));
   }
 
-  private CompletableFuture<@Nullable Void> enroll(Roster next) {
-    return committed(listener -> group.propose(state.rosterCommand(next), listener))
+  private CompletableFuture<@Nullable Void> commitRoster(Roster next) {
+    return proposeAndAwaitApply(listener -> group.propose(state.rosterCommand(next), listener))
         .thenCompose(
             applied -> {
               if (!state.roster().equals(next)) {
@@ -401,17 +399,17 @@ public final class MemberChanges {
     if (wouldUndoRemoval(kind, node.id())) {
       throw refused(Kind.UNAVAILABLE, node.name() + " was removed concurrently");
     }
-    return committed(listener -> group.proposeChange(ConfChange.simple(kind, node.id()), listener))
+    return proposeAndAwaitApply(listener -> group.proposeChange(ConfChange.simple(kind, node.id()), listener))
         .thenCompose(
             applied -> {
               ConfState now = state.configuration();
-              boolean there =
+              boolean tookEffect =
                   switch (kind) {
                     case ADD_VOTER -> now.voters().contains(node.id());
                     case ADD_LEARNER -> now.learners().contains(node.id());
                     case REMOVE -> !isMember(node.id());
                   };
-              if (!there) {
+              if (!tookEffect) {
                 throw refused(
                     Kind.UNAVAILABLE,
                     "the membership change for " + node.name() + " was lost in a leader change");
@@ -420,8 +418,8 @@ public final class MemberChanges {
             });
   }
 
-  /** Completes when what was proposed, or whatever has taken its place, is applied here. */
-  private CompletableFuture<@Nullable Void> committed(Consumer<ProposalListener> propose) {
+  /** Completes when this node has applied the proposal's log index, which may hold another entry after a leader change. */
+  private CompletableFuture<@Nullable Void> proposeAndAwaitApply(Consumer<ProposalListener> propose) {
     return append(propose).thenCompose(index -> state.whenApplied(index));
   }
 
@@ -470,29 +468,29 @@ public final class MemberChanges {
     return status.peers().stream().filter(peer -> peer.node() == id).findFirst().orElse(null);
   }
 
-  private static boolean isSilent(Status.@Nullable Peer peer) {
+  private static boolean isUnresponsive(Status.@Nullable Peer peer) {
     return peer == null || !peer.recentlyActive();
   }
 
   /**
-   * Raft adds a node that is not in the configuration, even if the change was meant as a promotion.
+   * Returns whether the change would add a removed member again. Raft adds a node that is not in the configuration, even if the change was meant as a promotion.
    */
   private boolean wouldUndoRemoval(ConfChange.Kind kind, long id) {
     return switch (kind) {
-      case ADD_VOTER -> !isMember(id) || isDismissed(id);
-      case ADD_LEARNER -> isDismissed(id);
+      case ADD_VOTER -> !isMember(id) || isMarkedRemoved(id);
+      case ADD_LEARNER -> isMarkedRemoved(id);
       case REMOVE -> false;
     };
   }
 
-  private boolean isDismissed(long id) {
+  private boolean isMarkedRemoved(long id) {
     return roster().node(id).filter(node -> node.standing() == Standing.REMOVED).isPresent();
   }
 
   /** Takes a removed member out of the configuration, if a concurrent change has put it back. */
   private CompletableFuture<@Nullable Void> completeRemoval(String name) {
     for (Roster.Node node : roster().nodes()) {
-      if (node.name().equals(name) && isDismissed(node.id()) && isMember(node.id())) {
+      if (node.name().equals(name) && isMarkedRemoved(node.id()) && isMember(node.id())) {
         return configure(ConfChange.Kind.REMOVE, node);
       }
     }

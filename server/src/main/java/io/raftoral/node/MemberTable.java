@@ -24,7 +24,7 @@ public class MemberTable {
   /** The roster without this node's address settings. */
   private volatile Roster replicated;
 
-  /** Replaced as a whole. */
+  /** The roster with this node's address settings applied. It is replaced, never modified. */
   private volatile Roster roster;
 
   private volatile SortedMap<Long, ClusterMember> byId;
@@ -71,8 +71,8 @@ public class MemberTable {
 
   private @Nullable NetworkAddress configuredAddress(Roster.Node node) {
     // The initial members have the IDs 1 to n.
-    boolean listed = node.id() <= addresses.size() && !node.moved();
-    return listed && !overrides.containsKey(node.name())
+    boolean inPeerList = node.id() <= addresses.size() && !node.moved();
+    return inPeerList && !overrides.containsKey(node.name())
         ? addresses.get(node.name())
         : overrides.get(node.name());
   }
@@ -83,11 +83,11 @@ public class MemberTable {
         from.nodes().stream()
             .map(
                 node -> {
-                  NetworkAddress own = configuredAddress(node);
-                  return own == null
+                  NetworkAddress configured = configuredAddress(node);
+                  return configured == null
                       ? node
                       : new Roster.Node(
-                          node.id(), node.name(), own.toString(), node.standing(), node.moved());
+                          node.id(), node.name(), configured.toString(), node.standing(), node.moved());
                 })
             .toList());
   }
@@ -142,14 +142,14 @@ public class MemberTable {
     for (ClusterMember member : all()) {
       String found = corrections.apply(member.id());
       if (found != null) {
-        String wrong =
+        String problem =
             member.name() + " is not reachable at " + member.address() + ", but at " + found;
         warnings.add(
             overrides.containsKey(member.name())
-                ? wrong + ": correct this node's address overrides and restart it"
+                ? problem + ": correct this node's address overrides and restart it"
                 : roster.node(member.id()).map(this::configuredAddress).isPresent()
-                    ? wrong + ": correct this node's peer list and restart it"
-                    : wrong
+                    ? problem + ": correct this node's peer list and restart it"
+                    : problem
                         + ", though it was added with the first address: correct it with `raftoral cluster move`");
       }
     }
@@ -169,12 +169,11 @@ public class MemberTable {
   }
 
   /**
-   * Returns the roster for a linearizable response. The table may be ahead of the {@code applied}
-   * one, but only on another node's word.
+   * Returns the roster for a linearizable response. This table may hold a newer roster than {@code applied}, fetched from another node; such a roster is unconfirmed and is not returned.
    */
   public Roster confirmedRoster(Roster applied) {
-    Roster known = roster;
-    return known.revision() == applied.revision() ? known : withOverrides(applied);
+    Roster current = roster;
+    return current.revision() == applied.revision() ? current : withOverrides(applied);
   }
 
   /** Returns the roster without the address overrides, for storing it. */
@@ -188,13 +187,13 @@ public class MemberTable {
       // This node knows its own name even when it is no member any more.
       if (node.standing() != Roster.Standing.REMOVED || node.id() == self) {
         NetworkAddress address = NetworkAddress.parse(node.name(), node.address());
-        boolean picked = node.id() == self && address.port() == 0;
+        boolean usesEphemeralPort = node.id() == self && address.port() == 0;
         members.put(
             node.id(),
             new ClusterMember(
                 node.id(),
                 node.name(),
-                picked ? new NetworkAddress(address.host(), ownPort) : address));
+                usesEphemeralPort ? new NetworkAddress(address.host(), ownPort) : address));
       }
     }
     return Collections.unmodifiableSortedMap(members);

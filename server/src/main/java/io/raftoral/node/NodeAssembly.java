@@ -180,7 +180,7 @@ public final class NodeAssembly {
   }
 
   /**
-   * Returns the request channel to a member. If it has just been removed, every request on the
+   * Returns the request channel to a member. If the member has just been removed, every request on the
    * channel fails as unreachable.
    */
   public static RequestChannel requestChannel(NettyTransport transport, long node) {
@@ -197,14 +197,14 @@ public final class NodeAssembly {
   private static RequestChannel channelOrUnreachable(Supplier<RequestChannel> channel) {
     try {
       return channel.get();
-    } catch (TransportException gone) {
+    } catch (TransportException unknownPeer) {
       return new RequestChannel() {
         @Override
         public CompletableFuture<byte[]> request(byte[] body, Duration timeout) {
           return CompletableFuture.failedFuture(
               new RequestFailedException(
                   RequestFailedException.Reason.UNREACHABLE,
-                  String.valueOf(gone.getMessage()),
+                  String.valueOf(unknownPeer.getMessage()),
                   false));
         }
 

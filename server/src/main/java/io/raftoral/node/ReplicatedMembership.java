@@ -35,8 +35,7 @@ public interface ReplicatedMembership {
   void transferLeadership(long node);
 
   /**
-   * Returns whether every member is known to run release 0.5.0 or later, which moves and reused
-   * names require.
+   * Returns whether every member is known to run release 0.5.0 or later, which is required to change a member's address or to reuse a removed member's name.
    */
   boolean supportsMovesAndReuse();
 }

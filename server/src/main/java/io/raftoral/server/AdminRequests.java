@@ -20,7 +20,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Membership changes and leadership transfers. The server that receives one sends it to the current
+ * Executes requests for membership changes and leadership transfers. The server that receives a request sends it to the current
  * leader until it succeeds, is rejected as invalid, or times out. All of them are idempotent.
  * Thread-safe.
  */
@@ -144,7 +144,7 @@ final class AdminRequests {
         return;
       }
       if (needsMemberId) {
-        var ignored = currentRoster(leader).whenComplete(this::resolved);
+        var ignored = currentRoster(leader).whenComplete(this::onRosterFetched);
         return;
       }
       CompletableFuture<ServerProto.PeerResponse> sent =
@@ -157,10 +157,10 @@ final class AdminRequests {
                       ATTEMPT_TIMEOUT_MS);
       var ignored =
           sent.exceptionally(failure -> failed(failure, PeerClient.maybeExecuted(failure)))
-              .thenAccept(response -> host.schedule(0, () -> responded(response, executedBefore)));
+              .thenAccept(response -> host.schedule(0, () -> onResponse(response, executedBefore)));
     }
 
-    private void resolved(Roster roster, @Nullable Throwable failure) {
+    private void onRosterFetched(Roster roster, @Nullable Throwable failure) {
       if (failure == null) {
         request = request.toBuilder().setMemberId(roster.latestId(request.getName())).build();
         needsMemberId = false;
@@ -170,7 +170,7 @@ final class AdminRequests {
       host.schedule(failure == null ? 0 : RETRY_MS, this::attempt);
     }
 
-    private void responded(ServerProto.PeerResponse response, boolean executedBefore) {
+    private void onResponse(ServerProto.PeerResponse response, boolean executedBefore) {
       switch (response.getCode()) {
         case CODE_OK -> {
           if (remove(this)) {
@@ -196,12 +196,12 @@ final class AdminRequests {
     }
 
     void giveUp(Reason reason, String problem) {
-      boolean unknown;
+      boolean outcomeUnknown;
       synchronized (AdminRequests.this) {
         if (!pending.remove(this)) {
           return;
         }
-        unknown = maybeExecuted;
+        outcomeUnknown = maybeExecuted;
       }
       String message =
           "the request concerning "
@@ -209,7 +209,7 @@ final class AdminRequests {
               + " is incomplete and may be retried: "
               + problem;
       future.completeExceptionally(
-          unknown
+          outcomeUnknown
               ? new UnknownOutcomeException(message)
               : new NotAppliedException(reason, message));
     }

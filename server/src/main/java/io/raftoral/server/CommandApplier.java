@@ -114,13 +114,13 @@ final class CommandApplier {
   }
 
   /**
-   * Applies the next command of the log, and adds its outcome to {@code own} if this process
+   * Applies the next command of the log, and adds its outcome to {@code ownOutcomes} if this process
    * submitted it.
    *
    * @return the node that submitted it; {@link Message#NOBODY} for an internal or resent command
    */
   long apply(
-      long index, long term, byte[] bytes, int offset, int length, List<AppliedCommand> own) {
+      long index, long term, byte[] bytes, int offset, int length, List<AppliedCommand> ownOutcomes) {
     position = index == entryIndex ? position + 1 : 0;
     entryIndex = index;
     int start = offset;
@@ -140,7 +140,7 @@ final class CommandApplier {
     CommandOutcome outcome =
         execute(command, Arrays.copyOfRange(bytes, command.payloadOffset(), end), term);
     if (command.session() == session) {
-      own.add(new AppliedCommand(command.sequence(), outcome.copy()));
+      ownOutcomes.add(new AppliedCommand(command.sequence(), outcome.copy()));
     }
     return command.node();
   }

@@ -189,7 +189,7 @@ final class CommandQueue {
     while (!backlog.isEmpty() && size < window.limit()) {
       addToWindow(backlog.remove());
     }
-    if (stopReason != null || role.leader() == Message.NOBODY || waitsForTime()) {
+    if (stopReason != null || role.leader() == Message.NOBODY || waitsForTimestamps()) {
       return;
     }
     if (role.leads()) {
@@ -201,8 +201,8 @@ final class CommandQueue {
     }
   }
 
-  /** A state machine that uses the time must not receive new commands without one. */
-  private boolean waitsForTime() {
+  /** Returns whether sending must wait because the state machine uses {@link CommandContext}, but the cluster's format does not yet give commands a timestamp. */
+  private boolean waitsForTimestamps() {
     return state.usesContext && state.settings().isLegacy();
   }
 
@@ -383,13 +383,13 @@ final class CommandQueue {
     List<Pending> expired;
     List<Pending> shed;
     boolean overloaded;
-    boolean noTime;
+    boolean timestampsUnavailable;
     synchronized (this) {
       expired = removeWhile(timedOut);
       expired.addAll(removeFromBacklog(backlog, timedOut));
       shed = removeFromBacklog(backlog.reversed(), each -> isBacklogTooLong(size(), nowNanos));
       overloaded = leaderOverloaded;
-      noTime = waitsForTime() && role.leader() != Message.NOBODY;
+      timestampsUnavailable = waitsForTimestamps() && role.leader() != Message.NOBODY;
       backingOff = false;
       window.advance(nowNanos);
       send();
@@ -400,7 +400,7 @@ final class CommandQueue {
       fail(
           expired,
           overloaded ? Reason.OVERLOADED : Reason.UNAVAILABLE,
-          noTime
+          timestampsUnavailable
               ? "the state machine uses CommandContext, which is unavailable because "
                   + format.describeObstacle()
               : (overloaded

@@ -17,7 +17,7 @@ import org.slf4j.Logger;
  * On the leader, raises the cluster's format once every member supports it, replicates the leader's
  * settings, and proposes commands in the current format. Thread-safe.
  *
- * <p>A new cluster raises its format before the first command, without waiting long for members
+ * <p>The format is the version of the log and snapshot encoding; see {@link ReplicatedSettings}. The legacy format is that of release 0.4.0, whose commands have no timestamp. A new cluster raises its format before the first command, without waiting long for members
  * that have not started.
  */
 final class FormatNegotiation {
@@ -25,7 +25,7 @@ final class FormatNegotiation {
 
   /**
    * How many election timeouts a new cluster waits for the format of a member that replicates its
-   * log. It waits one for the others.
+   * log. For any other member, it waits one election timeout.
    */
   private static final int RUNNING_MEMBER_TIMEOUTS = 5;
 
@@ -79,7 +79,7 @@ final class FormatNegotiation {
       group.propose(commands.stream().map(byte[]::clone).toList(), term, listener);
     } else {
       // The format may have been raised by an entry that is not applied yet, and commands after
-      // that entry need a time.
+      // that entry need a timestamp.
       commands.forEach(
           command -> listener.refused(ProposalResult.Reason.NO_LEADER, Message.NOBODY));
     }
@@ -132,7 +132,7 @@ final class FormatNegotiation {
     }
   }
 
-  /** A member that is down counts as old, because it may be in the middle of a rollback. */
+  /** Returns the members that are not known to support the newest format. That includes any member that is down, because it may be in the middle of a rollback. */
   private List<Long> unconfirmedMembers() {
     return probes.others().stream()
         .filter(node -> !probes.get(node).responsive() || probes.get(node).isLegacy())

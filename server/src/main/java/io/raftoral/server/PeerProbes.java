@@ -24,7 +24,7 @@ import org.slf4j.Logger;
 final class PeerProbes {
   private static final Logger log = QueuedLog.of(PeerProbes.class);
 
-  /** What a member of release 0.4.0 implies by rejecting the request. */
+  /** The status assumed for a member of release 0.4.0, which rejects status requests. */
   private static final ServerProto.ProbeResult LEGACY =
       ServerProto.ProbeResult.newBuilder()
           .setNewestFormat(ReplicatedSettings.LEGACY.format())

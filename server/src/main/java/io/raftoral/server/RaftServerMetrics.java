@@ -173,8 +173,7 @@ public final class RaftServerMetrics implements MeterBinder {
     }
 
     /**
-     * A registry keeps the first meter with an ID, which would go on measuring a server that has
-     * been restarted.
+     * Removes any existing meter with this name and these tags, and returns the full name. A registry would otherwise keep the old meter, which measures the server instance from before a restart.
      */
     private String replace(String name, Tags tags) {
       var ignored =

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Linearizable reads by read index (Raft thesis, 6.4), on any server: the leader confirms its
  * commit index, this server waits until it has applied that index, and the read then runs on the
- * apply thread. A local read names the index itself. Thread-safe.
+ * apply thread. A local read skips the leader, and waits for a position that its caller supplies. Thread-safe.
  */
 final class ReadQueue {
   /**
@@ -34,7 +34,7 @@ final class ReadQueue {
   private final NodeTimer timer;
   private final RequestLimits limits;
 
-  /** Oldest first. Removing a read confers the right to complete it. */
+  /** The unfinished reads, oldest first. Only the thread that removes a read may complete it. */
   private final Set<PendingRead> pending = new LinkedHashSet<>();
 
   /** The pending reads that wait only for the apply thread, in execution order. */

@@ -65,7 +65,7 @@ public final class ServerReplica {
   private final MemberTable members;
   final Group group;
   private final ReplicaHost host;
-  private final Applied applied = new Applied();
+  private final AppliedState applied = new AppliedState();
   private final MembershipRefresher refresher;
   private final PeerProbes probes;
   private final StallDetector stalls;
@@ -146,8 +146,7 @@ public final class ServerReplica {
 
   /** Starts the periodic tasks. */
   public void start() {
-    // Reads do not use the lease, and without it a leader whose process has ended is replaced at
-    // once.
+    // Reads do not need the leader lease, and waiving it speeds up failover after a crash.
     group.waiveLease();
     host.schedule(SWEEP_MS, this::sweep);
     monitorAfter(SWEEP_MS);
@@ -311,7 +310,7 @@ public final class ServerReplica {
   }
 
   /** Connects the applied state to the queues and to the shared membership code. */
-  private final class Applied implements StateMachineAdapter.Observer, ReplicatedMembership {
+  private final class AppliedState implements StateMachineAdapter.Observer, ReplicatedMembership {
     private long lastLeader = Message.NOBODY;
 
     @Override

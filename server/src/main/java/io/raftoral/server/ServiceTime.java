@@ -4,7 +4,7 @@ package io.raftoral.server;
  * Estimates how long the state machine needs for one request. One thread records, and any thread
  * may read.
  *
- * <p>The estimate is the lower mean of the last two samples, so that a single garbage collection or
+ * <p>Calls are grouped into samples. The estimate is the lower of the last two samples' means, so that a single garbage collection or
  * cold call does not count.
  */
 final class ServiceTime {

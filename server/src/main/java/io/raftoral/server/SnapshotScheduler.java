@@ -12,9 +12,9 @@ import java.util.function.Consumer;
  * Starts periodic snapshots so that one member writes at a time, and retries failed ones. Runs on
  * the timer.
  *
- * <p>A server first claims the turn, and then asks the other members. It backs off if one of them
+ * <p>A server first marks in its own status that it claims the next snapshot, and then requests the status of the other members. It backs off if one of them
  * has a claim too, or is waiting with an older snapshot. Of two concurrent claims, at least one
- * sees the other. Only availability depends on this, so members that do not respond are ignored.
+ * sees the other. Overlapping snapshots affect only availability, so members that do not respond are ignored.
  */
 final class SnapshotScheduler {
   private static final long FIRST_RETRY_MS = 1_000;
@@ -32,7 +32,7 @@ final class SnapshotScheduler {
   private final boolean staggered;
   private volatile SnapshotTurn turn = SnapshotTurn.SNAPSHOT_TURN_NONE;
 
-  /** From when a snapshot is due until it has been stored. */
+  /** True from when a snapshot is due until it has been stored. */
   private boolean active;
 
   private long waitingSinceNanos;

@@ -40,7 +40,7 @@ import org.slf4j.Logger;
  *
  * <p>Commands, queries and restores run on the driver's apply thread, and snapshots are captured on
  * the snapshot thread. {@code lock} keeps the two apart; a snapshot is synced to disk after the
- * lock has been released.
+ * lock has been released. <p>A <em>checkpoint</em> here is a snapshot without the application's data, for an application that {@linkplain RaftStateMachine#flush keeps its state on disk}. <em>Legacy</em> refers to the format of release 0.4.0.
  */
 final class StateMachineAdapter implements StateMachine {
   private static final Logger log = QueuedLog.of(StateMachineAdapter.class);
@@ -266,11 +266,11 @@ final class StateMachineAdapter implements StateMachine {
 
   @Override
   public void apply(List<Committed> batch) {
-    List<CommandApplier.AppliedCommand> own = new ArrayList<>();
+    List<CommandApplier.AppliedCommand> ownOutcomes = new ArrayList<>();
     boolean wasLegacy = settings.isLegacy();
     lock.lock();
     try {
-      enter();
+      beforeApplicationCall();
       broken = true;
       ConfState configuration = applied.confState();
       for (Committed entry : batch) {
@@ -278,7 +278,7 @@ final class StateMachineAdapter implements StateMachine {
           case Committed.Configuration change -> configuration = change.confState();
           case Committed.Commands commands -> {
             commands.read(
-                (bytes, offset, length) -> applyCommand(entry, bytes, offset, length, own));
+                (bytes, offset, length) -> applyCommand(entry, bytes, offset, length, ownOutcomes));
             bytesSinceSnapshot.addAndGet(commands.sizeBytes());
           }
         }
@@ -293,8 +293,8 @@ final class StateMachineAdapter implements StateMachine {
       broken = false;
     } finally {
       lock.unlock();
-      if (!own.isEmpty()) {
-        observer().applied(own);
+      if (!ownOutcomes.isEmpty()) {
+        observer().applied(ownOutcomes);
       }
     }
     long nowNanos = timer.nanoTime();
@@ -307,9 +307,9 @@ final class StateMachineAdapter implements StateMachine {
       byte[] bytes,
       int offset,
       int length,
-      List<CommandApplier.AppliedCommand> own) {
+      List<CommandApplier.AppliedCommand> ownOutcomes) {
     long startNanos = timer.nanoTime();
-    long origin = applier.apply(entry.index(), entry.term(), bytes, offset, length, own);
+    long origin = applier.apply(entry.index(), entry.term(), bytes, offset, length, ownOutcomes);
     progress.incrementAndGet();
     if (origin != Message.NOBODY) {
       applyTime.record(timer.nanoTime() - startNanos);
@@ -335,7 +335,7 @@ final class StateMachineAdapter implements StateMachine {
   byte[] query(byte[] query) {
     lock.lock();
     try {
-      enter();
+      beforeApplicationCall();
       long startNanos = timer.nanoTime();
       try {
         return Objects.requireNonNullElse(application.query(query), EMPTY).clone();
@@ -351,7 +351,7 @@ final class StateMachineAdapter implements StateMachine {
   }
 
   /** Precedes each call to the application, under the lock. */
-  private void enter() {
+  private void beforeApplicationCall() {
     if (broken || closed) {
       throw new NotAppliedException(
           Reason.STOPPED, broken ? "the state machine has failed" : "the server is closed");
@@ -423,8 +423,7 @@ final class StateMachineAdapter implements StateMachine {
   }
 
   /**
-   * Has a new snapshot written: the stored one may predate the addition of the follower that needs
-   * it, which would reject it.
+   * Requests a new snapshot for a follower. The stored snapshot may predate that follower's membership, and the follower would then reject it.
    */
   @Override
   public void openView(Consumer<SnapshotView> opened) {
@@ -447,7 +446,7 @@ final class StateMachineAdapter implements StateMachine {
     lock.lock();
     try {
       snapshotCalls.incrementAndGet();
-      enter();
+      beforeApplicationCall();
       PendingSnapshot pending = onDisk && !export ? captureCheckpointOrStop() : captureFullState();
       if (!export) {
         bytesSinceSnapshot.set(0);
@@ -480,7 +479,7 @@ final class StateMachineAdapter implements StateMachine {
     return pending;
   }
 
-  /** A failed sync may have lost writes although a second one succeeds, so it is not retried. */
+  /** Captures a checkpoint, and stops the server if the flush fails. A retry is unsafe, because it could succeed although the failed sync lost writes. */
   private PendingSnapshot captureCheckpointOrStop() {
     try {
       return captureCheckpoint();
@@ -527,7 +526,7 @@ final class StateMachineAdapter implements StateMachine {
   }
 
   /**
-   * A periodic snapshot and one received from the leader may finish in either order; the newer one
+   * Makes {@code blob} the stored snapshot. A periodic snapshot and one received from the leader may finish in either order; the newer one
    * wins.
    */
   void commit(SnapshotStore.Blob blob, long index) throws IOException {
@@ -580,7 +579,7 @@ final class StateMachineAdapter implements StateMachine {
     lock.lock();
     try (ReceivedSnapshot received = (ReceivedSnapshot) staging) {
       snapshotCalls.incrementAndGet();
-      enter();
+      beforeApplicationCall();
       broken = true;
       releaseSnapshot();
       install(received.blob());

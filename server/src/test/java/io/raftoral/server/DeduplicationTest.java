@@ -7,10 +7,10 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that a command which a server resends is applied only once, in order. */
 class DeduplicationTest {
-  private final Deduplication tables = new Deduplication(List.of());
+  private final Deduplication deduplication = new Deduplication(List.of());
 
   private boolean advance(long session, long sequence, long oldestPending) {
-    return tables.advance(new LogCommand(1, session, sequence, oldestPending, null, 0));
+    return deduplication.advance(new LogCommand(1, session, sequence, oldestPending, null, 0));
   }
 
   @Test
@@ -29,13 +29,13 @@ class DeduplicationTest {
     for (long session = 0; session <= Deduplication.MAX_SESSIONS_PER_NODE; session++) {
       assertThat(advance(session, 1, 1)).isTrue();
     }
-    assertThat(tables.lastSequence(1, 0)).isZero();
-    assertThat(tables.lastSequence(1, 1)).isOne();
+    assertThat(deduplication.lastSequence(1, 0)).isZero();
+    assertThat(deduplication.lastSequence(1, 1)).isOne();
   }
 
   @Test
   void sessionsSurviveASnapshot() {
     assertThat(advance(7, 1, 1)).isTrue();
-    assertThat(new Deduplication(tables.encode()).lastSequence(1, 7)).isOne();
+    assertThat(new Deduplication(deduplication.encode()).lastSequence(1, 7)).isOne();
   }
 }

@@ -27,7 +27,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A state machine that keeps its state in its own file. */
+/** Tests a server whose state machine keeps its state in its own file. */
 class OnDiskStateTest {
   @TempDir Path root;
 

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The API of a single server, and of one without a quorum. */
+/** Tests the API of a single server, and of one without a quorum. */
 class RaftServerTest {
   @TempDir Path root;
 

@@ -9,7 +9,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 class RequestIdTableTest {
-  private static final ReplicatedSettings TIMED =
+  private static final ReplicatedSettings ONE_SECOND_RETENTION =
       new ReplicatedSettings(2, 1_000, ReplicaOptions.MAX_REQUEST_ID_BYTES);
 
   private RequestIdTable table = new RequestIdTable(List.of());
@@ -42,20 +42,20 @@ class RequestIdTableTest {
   @Test
   void expiredIdsAreEvictedOnlyBeyondTheLegacyCount() {
     for (int i = 0; i < RequestIdTable.LEGACY_MAX_IDS + 10; i++) {
-      store("id" + i, 1, 0, TIMED);
+      store("id" + i, 1, 0, ONE_SECOND_RETENTION);
     }
-    store("just in time", 1, 1_000, TIMED);
+    store("just in time", 1, 1_000, ONE_SECOND_RETENTION);
     assertThat(table.get("id0")).isNotNull();
-    store("late", 1, 1_001, TIMED);
+    store("late", 1, 1_001, ONE_SECOND_RETENTION);
     assertThat(table.get("id0")).isNull();
     assertThat(table.entries()).hasSize(RequestIdTable.LEGACY_MAX_IDS);
   }
 
   @Test
   void largeResultsDoNotDisplaceSmallOnes() {
-    store("small", 8, 0, TIMED);
-    store("large", 100, 0, TIMED);
-    store("huge", 33 << 20, 0, TIMED);
+    store("small", 8, 0, ONE_SECOND_RETENTION);
+    store("large", 100, 0, ONE_SECOND_RETENTION);
+    store("huge", 33 << 20, 0, ONE_SECOND_RETENTION);
     assertThat(table.entries())
         .extracting(StoredRequest::resultBytes)
         .containsExactly(8, 0, 33 << 20);

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Recovery from the loss of a majority, on real servers. */
+/** Tests backup and restore after the loss of a majority, on real servers. */
 class ServerBackupTest {
   @TempDir Path root;
 

@@ -32,7 +32,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Replication between three servers over real sockets. */
+/** Tests replication between servers over real sockets. */
 class ServerClusterTest {
   @TempDir Path root;
 

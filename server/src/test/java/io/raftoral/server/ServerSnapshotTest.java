@@ -23,7 +23,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Snapshots on real threads and files: on request, on close, concurrent and failing. */
+/** Tests snapshots on real threads and files: on request, on close, concurrent and failing. */
 class ServerSnapshotTest {
   @TempDir Path root;
 
@@ -31,7 +31,7 @@ class ServerSnapshotTest {
       new CompletableFuture<Boolean>().orTimeout(2, TimeUnit.MINUTES);
   private final AtomicInteger writing = new AtomicInteger();
 
-  /** A later release, in which commands have another effect. */
+  /** A later version of the application, in which commands have another effect. */
   private static final class ChangedJournal extends Journal {
     @Override
     public byte[] apply(byte[] command) {

@@ -29,11 +29,11 @@ final class TestServers implements AutoCloseable {
   private final Map<String, RaftServer> running = new TreeMap<>();
   private final Map<String, String> addresses = new TreeMap<>();
   private final Path root;
-  private final List<String> initial;
+  private final List<String> initialMembers;
 
   TestServers(Path root, int size) {
     this.root = root;
-    initial = IntStream.rangeClosed(1, size).mapToObj(number -> "n" + number).toList();
+    initialMembers = IntStream.rangeClosed(1, size).mapToObj(number -> "n" + number).toList();
   }
 
   String address(String name) {
@@ -50,14 +50,14 @@ final class TestServers implements AutoCloseable {
             .electionTimeout(Duration.ofMillis(500))
             .requestTimeout(Duration.ofSeconds(30))
             .listener(new EventRecorder(name, events));
-    return initial.contains(name)
+    return initialMembers.contains(name)
         ? builder.peers(
-            initial.stream()
+            initialMembers.stream()
                 .map(peer -> peer + "=" + address(peer))
                 .collect(Collectors.joining(",")))
         : builder
             .listen(address(name))
-            .join(initial.stream().map(this::address).toArray(String[]::new));
+            .join(initialMembers.stream().map(this::address).toArray(String[]::new));
   }
 
   private record EventRecorder(String name, List<String> events) implements RaftServerListener {
@@ -88,7 +88,7 @@ final class TestServers implements AutoCloseable {
   }
 
   void startAll(UnaryOperator<RaftServerBuilder> options) {
-    initial.forEach(name -> start(name, options));
+    initialMembers.forEach(name -> start(name, options));
   }
 
   RaftServer get(String name) {
@@ -110,7 +110,7 @@ final class TestServers implements AutoCloseable {
 
   List<String> followers() {
     String leader = leader();
-    return initial.stream().filter(name -> !name.equals(leader)).toList();
+    return initialMembers.stream().filter(name -> !name.equals(leader)).toList();
   }
 
   /**

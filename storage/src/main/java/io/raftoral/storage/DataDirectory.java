@@ -38,8 +38,8 @@ public final class DataDirectory implements AutoCloseable {
   static final String LOCK = "lock";
   private static final String IDENTITY = "identity";
   private static final String IDENTITY_TEMPORARY = "identity.new";
-  private static final String LIFE = "life";
-  private static final String LIFE_TEMPORARY = "life.new";
+  private static final String GENERATION = "life";
+  private static final String GENERATION_TEMPORARY = "life.new";
   private static final String LOG = "log";
   private static final String STATE = "state";
   private static final String SUPERSEDED = "superseded";
@@ -54,7 +54,7 @@ public final class DataDirectory implements AutoCloseable {
    * Files allowed in a directory without an identity: retired data, and leftovers of an interrupted
    * first start or of mkfs.
    */
-  private static final Set<String> HARMLESS =
+  private static final Set<String> IGNORED_FILES =
       Set.of(LOCK, IDENTITY_TEMPORARY, "lost+found", RetiredData.DIRECTORY);
 
   private final Path directory;
@@ -64,13 +64,13 @@ public final class DataDirectory implements AutoCloseable {
   /**
    * The lock file's file key, used to detect its replacement. Null if the file system has no keys.
    */
-  private final @Nullable Object key;
+  private final @Nullable Object lockFileKey;
 
   private DataDirectory(Path directory, Identity identity, DirectoryLock lock) {
     this.directory = directory;
     this.identity = identity;
     this.lock = lock;
-    key = key(directory.resolve(LOCK));
+    lockFileKey = key(directory.resolve(LOCK));
   }
 
   /**
@@ -110,13 +110,13 @@ public final class DataDirectory implements AutoCloseable {
       try (DirectoryLock lock = DirectoryLock.acquire(directory, directory.resolve(LOCK))) {
         if (Files.exists(marker)) {
           clear(directory);
-        } else if (!strangers(directory).isEmpty()) {
+        } else if (!contentFileNames(directory).isEmpty()) {
           throw new StorageException(
               StorageException.Kind.FOREIGN,
               "directory "
                   + directory
                   + " is not empty (it holds '"
-                  + strangers(directory).getFirst()
+                  + contentFileNames(directory).getFirst()
                   + "'), and will not be overwritten; choose an empty or new directory, or empty it first");
         }
         Files.write(marker, new byte[0]);
@@ -133,7 +133,7 @@ public final class DataDirectory implements AutoCloseable {
 
   /** Removes the leftovers of an interrupted restore, but keeps the lock and the marker. */
   private static void clear(Path directory) throws IOException {
-    for (String name : strangers(directory)) {
+    for (String name : contentFileNames(directory)) {
       if (!name.equals(FILLING)) {
         try (Stream<Path> all = Files.walk(directory.resolve(name))) {
           for (Path each : all.sorted(Comparator.reverseOrder()).toList()) {
@@ -186,7 +186,7 @@ public final class DataDirectory implements AutoCloseable {
    * directory was cleared or replaced keeps running, and loses all its data when it exits.
    */
   public boolean isThere() {
-    return isOwned(directory) && Objects.equals(key, key(directory.resolve(LOCK)));
+    return isOwned(directory) && Objects.equals(lockFileKey, key(directory.resolve(LOCK)));
   }
 
   private static @Nullable Object key(Path file) {
@@ -221,14 +221,13 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Allocates a process generation greater than all of this node's earlier ones. The stored value
-   * covers a clock that was set back, and the clock covers a new directory.
+   * Allocates a process generation: a number for this start of the node that is greater than those of all earlier starts. The stored generation ensures that if the clock was set back, and the clock ensures it if the directory is new.
    *
    * @param nowMs the wall-clock time
    */
   public long nextLife(long nowMs) {
-    Path file = directory.resolve(LIFE);
-    Path temporary = directory.resolve(LIFE_TEMPORARY);
+    Path file = directory.resolve(GENERATION);
+    Path temporary = directory.resolve(GENERATION_TEMPORARY);
     try {
       long last = Files.exists(file) ? Long.parseLong(Files.readString(file).strip()) : 0;
       long next = Math.max(nowMs, last + 1);
@@ -331,11 +330,11 @@ public final class DataDirectory implements AutoCloseable {
     }
     Path file = directory.resolve(IDENTITY);
     if (Files.exists(file)) {
-      Identity there = Identity.read(file);
-      requireSame(directory, there, identity.withOrigin(there.origin()));
+      Identity stored = Identity.read(file);
+      requireSame(directory, stored, identity.withOrigin(stored.origin()));
       requireLog(directory);
       requireWritable(directory);
-      return there;
+      return stored;
     }
     List<String> names = names(directory);
     if (names.contains(LOG) || names.contains(STATE)) {
@@ -348,22 +347,23 @@ public final class DataDirectory implements AutoCloseable {
               + " is missing, so the node that owns it"
               + " is unknown; restore the file from a backup or choose an empty directory");
     }
-    List<String> strangers = strangers(directory);
-    if (!strangers.isEmpty()) {
+    List<String> unrelatedFiles = contentFileNames(directory);
+    if (!unrelatedFiles.isEmpty()) {
       throw new StorageException(
           StorageException.Kind.FOREIGN,
           "directory "
               + directory
               + " holds unrelated files (such as '"
-              + strangers.getFirst()
+              + unrelatedFiles.getFirst()
               + "'); choose an empty or new directory for the node's data");
     }
     identity.write(file);
     return identity;
   }
 
-  static List<String> strangers(Path directory) throws IOException {
-    return names(directory).stream().filter(name -> !HARMLESS.contains(name)).toList();
+/** Lists the directory's files, except for those that an empty data directory may contain. */
+  static List<String> contentFileNames(Path directory) throws IOException {
+    return names(directory).stream().filter(name -> !IGNORED_FILES.contains(name)).toList();
   }
 
   private static List<String> names(Path directory) throws IOException {
@@ -400,37 +400,37 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  private static void requireSame(Path directory, Identity there, Identity wanted) {
+  private static void requireSame(Path directory, Identity stored, Identity requested) {
     String owner =
         "data directory "
             + directory
             + " belongs to node '"
-            + there.node()
+            + stored.node()
             + "' of cluster '"
-            + there.cluster()
+            + stored.cluster()
             + "'";
-    if (!there.cluster().equals(wanted.cluster()) || !there.node().equals(wanted.node())) {
+    if (!stored.cluster().equals(requested.cluster()) || !stored.node().equals(requested.node())) {
       throw new StorageException(
           StorageException.Kind.FOREIGN,
           owner
               + ", not to node '"
-              + wanted.node()
+              + requested.node()
               + "' of cluster '"
-              + wanted.cluster()
+              + requested.cluster()
               + "'; give this node a directory of its own");
     }
-    if (!there.equals(wanted)) {
+    if (!stored.equals(requested)) {
       throw new StorageException(
           StorageException.Kind.FOREIGN,
           owner
               + ", which was bootstrapped with members "
-              + there.initialMembers()
+              + stored.initialMembers()
               + " and has node ID "
-              + there.nodeId()
+              + stored.nodeId()
               + "; now it was started with node ID "
-              + wanted.nodeId()
+              + requested.nodeId()
               + " and members "
-              + wanted.initialMembers()
+              + requested.initialMembers()
               + ". Start it with the initial members, or use an empty directory for another cluster");
     }
   }

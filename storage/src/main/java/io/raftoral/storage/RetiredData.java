@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 
 /**
  * Empties a data directory that may be a mount point, by moving its contents to {@code retired/N}
- * inside it. That is a valid data directory itself. After a crash in between, no node can open the
+ * inside it. The subdirectory is a valid data directory itself. After a crash during the move, no node can open the
  * directory until the move has been completed.
  */
 public final class RetiredData {
@@ -30,7 +30,7 @@ public final class RetiredData {
       Path incomplete = Files.createDirectories(incomplete(directory));
       Directories.sync(retired);
       Directories.sync(directory);
-      for (String name : DataDirectory.strangers(directory)) {
+      for (String name : DataDirectory.contentFileNames(directory)) {
         Files.move(
             directory.resolve(name), incomplete.resolve(name), StandardCopyOption.ATOMIC_MOVE);
       }

@@ -35,13 +35,13 @@ class DataDirectoryTest {
     return new Identity(cluster, node, id, new TreeMap<>(Map.of("n1", 1L, "n2", 2L, "n3", 3L)));
   }
 
-  private static void assertRefused(Kind kind, Path named, ThrowingCallable call) {
+  private static void assertRefused(Kind kind, Path pathInMessage, ThrowingCallable call) {
     assertThatThrownBy(call)
         .isInstanceOfSatisfying(
             StorageException.class,
             e -> {
               assertThat(e.kind()).isEqualTo(kind);
-              assertThat(e).hasMessageContaining(named.toString());
+              assertThat(e).hasMessageContaining(pathInMessage.toString());
             });
   }
 
@@ -109,7 +109,7 @@ class DataDirectoryTest {
   }
 
   @Test
-  void isRefusedToASecondNodeInThisProcess() throws IOException {
+  void aSecondNodeInThisProcessCannotOpenTheDirectory() throws IOException {
     Path link = temporary.resolve("link");
     try (DataDirectory data = DataDirectory.open(directory, N1)) {
       assertRefused(Kind.LOCKED, directory, () -> DataDirectory.open(directory, data.identity()));
@@ -123,13 +123,13 @@ class DataDirectoryTest {
   void noticesThatItWasRemovedOrReplaced() throws IOException {
     try (DataDirectory data = DataDirectory.open(directory, N1)) {
       assertThat(data.isThere()).isTrue();
-      Path away = Files.move(directory, temporary.resolve("away"));
+      Path movedDirectory = Files.move(directory, temporary.resolve("away"));
       assertThat(data.isThere()).isFalse();
       Files.createDirectory(directory);
       for (String file : List.of("identity", "lock")) {
-        Files.copy(away.resolve(file), directory.resolve(file));
+        Files.copy(movedDirectory.resolve(file), directory.resolve(file));
       }
-      assertThat(data.isThere()).as("a copy in its place").isFalse();
+      assertThat(data.isThere()).as("the directory was replaced by a copy").isFalse();
     }
   }
 
@@ -142,7 +142,7 @@ class DataDirectoryTest {
   }
 
   @Test
-  void isRefusedToAnotherNodeAndToAnotherCluster() {
+  void anotherNodeOrClusterCannotOpenTheDirectory() {
     DataDirectory.open(directory, N1).close();
     assertThatThrownBy(() -> DataDirectory.open(directory, identity("shop", "n2", 2)))
         .isInstanceOf(StorageException.class)
@@ -154,7 +154,7 @@ class DataDirectoryTest {
   }
 
   @Test
-  void isRefusedToANodeThatIsStartedWithOtherMembers() {
+  void aNodeWithOtherInitialMembersCannotOpenTheDirectory() {
     DataDirectory.open(directory, N1).close();
     Identity other = new Identity("shop", "n1", 1, new TreeMap<>(Map.of("n1", 1L, "n4", 2L)));
     assertThatThrownBy(() -> DataDirectory.open(directory, other))

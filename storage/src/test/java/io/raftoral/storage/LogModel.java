@@ -119,7 +119,7 @@ public final class LogModel {
     return startIndex + entries.size();
   }
 
-  /** Whether {@code log} holds what this model holds; a compaction may still be due. */
+  /** Whether {@code log} holds what this model holds; the log may still contain entries that the model has compacted. */
   public boolean matches(GroupLog log) {
     return (operations == 0 ? HardState.EMPTY : hardState()).equals(log.hardState())
         && log.lastIndex() == last()

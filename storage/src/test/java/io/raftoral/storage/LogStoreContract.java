@@ -74,9 +74,9 @@ public abstract class LogStoreContract {
   }
 
   private void write(LogWrite write) {
-    WriteCompletion answer = new WriteCompletion();
-    store.write(List.of(write), answer);
-    answer.await();
+    WriteCompletion completion = new WriteCompletion();
+    store.write(List.of(write), completion);
+    completion.await();
     log.persisted(write);
   }
 
@@ -122,10 +122,10 @@ public abstract class LogStoreContract {
 
     @Test
     void writesAreInvisibleUntilMarkedPersisted() {
-      WriteCompletion answer = new WriteCompletion();
+      WriteCompletion completion = new WriteCompletion();
       LogWrite write = append(GROUP, 1, 1, 2);
-      store.write(List.of(write), answer);
-      answer.await();
+      store.write(List.of(write), completion);
+      completion.await();
       assertThat(log.lastIndex()).isZero();
       assertThat(log.hardState()).isEqualTo(HardState.EMPTY);
       assertThatThrownBy(() -> log.entries(1, 2, 100))
@@ -174,11 +174,11 @@ public abstract class LogStoreContract {
     @Test
     void writesCompleteInSubmissionOrder() {
       List<Integer> order = Collections.synchronizedList(new ArrayList<>());
-      List<WriteCompletion> answers = new ArrayList<>();
+      List<WriteCompletion> completions = new ArrayList<>();
       for (int i = 1; i <= 200; i++) {
         int number = i;
-        WriteCompletion answer = new WriteCompletion();
-        answers.add(answer);
+        WriteCompletion completion = new WriteCompletion();
+        completions.add(completion);
         store.write(
             List.of(
                 new LogWrite(GROUP, new HardState(1, 0, 0), null, entries(1, i, i), i % 3 == 0)),
@@ -186,16 +186,16 @@ public abstract class LogStoreContract {
               @Override
               public void written() {
                 order.add(number);
-                answer.written();
+                completion.written();
               }
 
               @Override
               public void failed(Throwable cause) {
-                answer.failed(cause);
+                completion.failed(cause);
               }
             });
       }
-      answers.forEach(WriteCompletion::await);
+      completions.forEach(WriteCompletion::await);
       assertThat(order).hasSize(200).isSorted();
     }
 
@@ -205,8 +205,8 @@ public abstract class LogStoreContract {
       assertThatThrownBy(() -> store.write(List.of(append(GROUP, 1, 5, 6)), new WriteCompletion()))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining("entry 5");
-      LogWrite holed = new LogWrite(GROUP, null, null, List.of(entry(1, 4), entry(1, 6)), true);
-      assertThatThrownBy(() -> store.write(List.of(holed), new WriteCompletion()))
+      LogWrite writeWithGap = new LogWrite(GROUP, null, null, List.of(entry(1, 4), entry(1, 6)), true);
+      assertThatThrownBy(() -> store.write(List.of(writeWithGap), new WriteCompletion()))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining("entry 6");
     }
@@ -222,9 +222,9 @@ public abstract class LogStoreContract {
       assertThat(log.term(5)).isEqualTo(2);
       assertThatThrownBy(() -> log.term(6)).isInstanceOf(IndexOutOfBoundsException.class);
       harness.abandon();
-      GroupLog again = harness.open().open(GROUP);
-      assertThat(again.lastIndex()).isEqualTo(5);
-      assertThat(again.entries(3, 6, Long.MAX_VALUE))
+      GroupLog reopened = harness.open().open(GROUP);
+      assertThat(reopened.lastIndex()).isEqualTo(5);
+      assertThat(reopened.entries(3, 6, Long.MAX_VALUE))
           .containsExactly(entry(1, 3), entry(2, 4), entry(2, 5));
     }
 
@@ -234,9 +234,9 @@ public abstract class LogStoreContract {
       write(append(GROUP, 2, 2, 3));
       write(append(GROUP, 2, 4, 100));
       harness.abandon();
-      GroupLog again = harness.open().open(GROUP);
-      assertThat(again.lastIndex()).isEqualTo(100);
-      assertThat(again.entries(2, 101, Long.MAX_VALUE)).isEqualTo(entries(2, 2, 100));
+      GroupLog reopened = harness.open().open(GROUP);
+      assertThat(reopened.lastIndex()).isEqualTo(100);
+      assertThat(reopened.entries(2, 101, Long.MAX_VALUE)).isEqualTo(entries(2, 2, 100));
     }
 
     @Test
@@ -244,9 +244,9 @@ public abstract class LogStoreContract {
       LogWrite first = append(GROUP, 1, 1, 6);
       LogWrite second = append(GROUP, 2, 3, 4);
       LogWrite third = append(GROUP, 3, 4, 5);
-      WriteCompletion answer = new WriteCompletion();
-      store.write(List.of(first, second, third), answer);
-      answer.await();
+      WriteCompletion completion = new WriteCompletion();
+      store.write(List.of(first, second, third), completion);
+      completion.await();
       List.of(first, second, third).forEach(log::persisted);
       List<Entry> expected =
           List.of(entry(1, 1), entry(1, 2), entry(2, 3), entry(3, 4), entry(3, 5));
@@ -334,10 +334,10 @@ public abstract class LogStoreContract {
           .isInstanceOf(LogStorage.CompactedException.class);
       assertThat(all(log)).isEqualTo(entries(2, 8, 10));
       harness.close();
-      GroupLog again = harness.open().open(GROUP);
-      assertThat(again.firstIndex()).isEqualTo(8);
-      assertThat(again.term(7)).isEqualTo(2);
-      assertThat(all(again)).isEqualTo(entries(2, 8, 10));
+      GroupLog reopened = harness.open().open(GROUP);
+      assertThat(reopened.firstIndex()).isEqualTo(8);
+      assertThat(reopened.term(7)).isEqualTo(2);
+      assertThat(all(reopened)).isEqualTo(entries(2, 8, 10));
     }
 
     @Test
@@ -374,8 +374,8 @@ public abstract class LogStoreContract {
         store.compact(GROUP, round * 500L + 400);
       }
       harness.close();
-      GroupLog again = harness.open().open(GROUP);
-      assertThat(all(again)).isEqualTo(entries(1, 9_901, 10_000));
+      GroupLog reopened = harness.open().open(GROUP);
+      assertThat(all(reopened)).isEqualTo(entries(1, 9_901, 10_000));
     }
   }
 
@@ -390,10 +390,10 @@ public abstract class LogStoreContract {
       assertThat(log.confState()).isEqualTo(ConfState.ofVoters(List.of(1L, 2L, 3L)));
       assertThat(all(log)).isEqualTo(entries(3, 6, 7));
       harness.abandon();
-      GroupLog again = harness.open().open(GROUP);
-      assertThat(all(again)).isEqualTo(entries(3, 6, 7));
-      assertThat(again.hardState().commit()).isEqualTo(5);
-      assertThat(again.confState()).isEqualTo(ConfState.ofVoters(List.of(1L, 2L, 3L)));
+      GroupLog reopened = harness.open().open(GROUP);
+      assertThat(all(reopened)).isEqualTo(entries(3, 6, 7));
+      assertThat(reopened.hardState().commit()).isEqualTo(5);
+      assertThat(reopened.confState()).isEqualTo(ConfState.ofVoters(List.of(1L, 2L, 3L)));
     }
 
     @Test
@@ -417,42 +417,42 @@ public abstract class LogStoreContract {
       GroupLog two = store.open(2);
       LogWrite toOne = append(1, 1, 1, 5);
       LogWrite toTwo = append(2, 7, 1, 3);
-      WriteCompletion answer = new WriteCompletion();
-      store.write(List.of(toOne, toTwo), answer);
-      answer.await();
+      WriteCompletion completion = new WriteCompletion();
+      store.write(List.of(toOne, toTwo), completion);
+      completion.await();
       one.persisted(toOne);
       two.persisted(toTwo);
       store.compact(1, 4);
       harness.close();
-      LogStore again = harness.open();
-      assertThat(all(again.open(1))).isEqualTo(entries(1, 5, 5));
-      assertThat(all(again.open(2))).isEqualTo(entries(7, 1, 3));
-      assertThat(again.open(3).lastIndex()).isZero();
+      LogStore reopened = harness.open();
+      assertThat(all(reopened.open(1))).isEqualTo(entries(1, 5, 5));
+      assertThat(all(reopened.open(2))).isEqualTo(entries(7, 1, 3));
+      assertThat(reopened.open(3).lastIndex()).isZero();
     }
   }
 
   @Nested
-  class Ending {
+  class ClosingAndCrashing {
     @Test
     void writesAfterClosingAreRefused() {
       harness.close();
-      WriteCompletion answer = new WriteCompletion();
-      store.write(List.of(append(GROUP, 1, 1, 1)), answer);
-      assertThat(answer.awaitFailure())
+      WriteCompletion completion = new WriteCompletion();
+      store.write(List.of(append(GROUP, 1, 1, 1)), completion);
+      assertThat(completion.awaitFailure())
           .isInstanceOf(StorageException.class)
           .hasMessageContaining("closed");
     }
 
     @Test
     void closeCompletesQueuedWrites() {
-      List<WriteCompletion> answers = new ArrayList<>();
+      List<WriteCompletion> completions = new ArrayList<>();
       for (int i = 1; i <= 50; i++) {
-        answers.add(new WriteCompletion());
-        store.write(List.of(append(GROUP, 1, i, i)), answers.getLast());
+        completions.add(new WriteCompletion());
+        store.write(List.of(append(GROUP, 1, i, i)), completions.getLast());
       }
       harness.close();
-      assertThat(answers).allMatch(WriteCompletion::isDone);
-      answers.forEach(WriteCompletion::await);
+      assertThat(completions).allMatch(WriteCompletion::isDone);
+      completions.forEach(WriteCompletion::await);
       assertThat(harness.open().open(GROUP).lastIndex()).isEqualTo(50);
     }
 
@@ -460,24 +460,24 @@ public abstract class LogStoreContract {
     void noWriteCompletesAfterAKill() {
       write(append(GROUP, 1, 1, 1));
       harness.abandon();
-      WriteCompletion answer = new WriteCompletion();
-      store.write(List.of(append(GROUP, 1, 2, 2)), answer);
-      assertThat(answer.isDone()).isFalse();
+      WriteCompletion completion = new WriteCompletion();
+      store.write(List.of(append(GROUP, 1, 2, 2)), completion);
+      assertThat(completion.isDone()).isFalse();
       assertThat(harness.open().open(GROUP).lastIndex()).isEqualTo(1);
-      assertThat(answer.isDone()).isFalse();
+      assertThat(completion.isDone()).isFalse();
     }
 
     @Test
     void acknowledgedWritesSurviveAKill() {
-      List<WriteCompletion> answers = new ArrayList<>();
+      List<WriteCompletion> completions = new ArrayList<>();
       for (int i = 1; i <= 300; i++) {
-        answers.add(new WriteCompletion());
-        store.write(List.of(append(GROUP, 1, i, i)), answers.getLast());
+        completions.add(new WriteCompletion());
+        store.write(List.of(append(GROUP, 1, i, i)), completions.getLast());
       }
       harness.abandon();
-      long answered = answers.stream().filter(WriteCompletion::isDone).count();
-      assertThat(answers.subList(0, (int) answered)).allMatch(WriteCompletion::isDone);
-      assertThat(harness.open().open(GROUP).lastIndex()).isGreaterThanOrEqualTo(answered);
+      long completedCount = completions.stream().filter(WriteCompletion::isDone).count();
+      assertThat(completions.subList(0, (int) completedCount)).allMatch(WriteCompletion::isDone);
+      assertThat(harness.open().open(GROUP).lastIndex()).isGreaterThanOrEqualTo(completedCount);
     }
   }
 }

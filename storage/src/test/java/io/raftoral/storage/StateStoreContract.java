@@ -152,7 +152,7 @@ public abstract class StateStoreContract {
   }
 
   @Nested
-  class Walking {
+  class Scanning {
     @Test
     void keysAreOrderedAsUnsignedBytes() {
       Batch batch = store.newBatch();
@@ -379,7 +379,7 @@ public abstract class StateStoreContract {
         store.write(batch);
         store.flush();
         assertThat(scan(view)).containsExactly("a=1", "b=2");
-        assertThat(scan(view)).as("again").containsExactly("a=1", "b=2");
+        assertThat(scan(view)).as("a second scan of the view").containsExactly("a=1", "b=2");
       }
       assertThat(StateStoreContract.this.scan("a", "z")).containsExactly("a", "c");
     }

@@ -12,27 +12,27 @@ import java.util.concurrent.TimeoutException;
 /** Awaits a write's completion, and asserts that it completes only once. */
 public final class WriteCompletion implements LogStore.Completion {
   private static final long MAX_WAIT_SECONDS = 20;
-  private final CompletableFuture<Boolean> answer = new CompletableFuture<>();
+  private final CompletableFuture<Boolean> outcome = new CompletableFuture<>();
 
   @Override
   public void written() {
-    assertThat(answer.complete(true)).as("first answer").isTrue();
+    assertThat(outcome.complete(true)).as("the write completes only once").isTrue();
   }
 
   @Override
   public void failed(Throwable cause) {
-    assertThat(answer.completeExceptionally(cause)).as("first answer").isTrue();
+    assertThat(outcome.completeExceptionally(cause)).as("the write completes only once").isTrue();
   }
 
   /** Whether the write has completed. */
   public boolean isDone() {
-    return answer.isDone();
+    return outcome.isDone();
   }
 
   /** Waits for success. */
   public void await() {
     try {
-      answer.get(MAX_WAIT_SECONDS, TimeUnit.SECONDS);
+      outcome.get(MAX_WAIT_SECONDS, TimeUnit.SECONDS);
     } catch (ExecutionException e) {
       throw new AssertionError("write failed", e.getCause());
     } catch (InterruptedException | TimeoutException e) {
@@ -43,7 +43,7 @@ public final class WriteCompletion implements LogStore.Completion {
   /** Waits for failure. */
   public Throwable awaitFailure() {
     try {
-      answer.get(MAX_WAIT_SECONDS, TimeUnit.SECONDS);
+      outcome.get(MAX_WAIT_SECONDS, TimeUnit.SECONDS);
     } catch (ExecutionException e) {
       return Objects.requireNonNull(e.getCause());
     } catch (InterruptedException | TimeoutException e) {

@@ -32,8 +32,8 @@ final class ClientSession {
   private final InboundConnection connection;
   private final Channel channel;
   private final TransportLimits.Requests limits;
-  private final Map<Long, Outstanding> outstanding = new HashMap<>();
-  private final Queue<Outstanding> answered = new ConcurrentLinkedQueue<>();
+  private final Map<Long, OutstandingRequest> outstanding = new HashMap<>();
+  private final Queue<OutstandingRequest> readyResponses = new ConcurrentLinkedQueue<>();
   private final CoalescingTask flushTask;
   private boolean closed;
 
@@ -48,7 +48,7 @@ final class ClientSession {
     this.node = node;
     this.connection = connection;
     this.channel = connection.channel;
-    this.flushTask = new CoalescingTask(channel.eventLoop(), this::flushAnswers);
+    this.flushTask = new CoalescingTask(channel.eventLoop(), this::flushResponses);
     this.limits = node.config.limits().requests();
   }
 
@@ -58,7 +58,7 @@ final class ClientSession {
   }
 
   /** A request awaiting its response. */
-  private final class Outstanding implements RequestHandler.Reply {
+  private final class OutstandingRequest implements RequestHandler.Reply {
     private final long id;
     private final long deadlineNs;
     private final int reservedBytes;
@@ -66,7 +66,7 @@ final class ClientSession {
     private volatile byte[] answer = {};
     private boolean longPoll;
 
-    Outstanding(Frames.Request request) {
+    OutstandingRequest(Frames.Request request) {
       this.id = request.id();
       this.reservedBytes = request.body().length;
       this.deadlineNs =
@@ -81,7 +81,7 @@ final class ClientSession {
         throw new IllegalStateException("request " + id + " already has a response");
       }
       answer = body;
-      answered.add(this);
+      readyResponses.add(this);
       flushTask.schedule();
     }
 
@@ -145,7 +145,7 @@ final class ClientSession {
   }
 
   private void serve(Frames.Request request) {
-    Outstanding entry = new Outstanding(request);
+    OutstandingRequest entry = new OutstandingRequest(request);
     outstanding.put(request.id(), entry);
     try {
       node.requests.handle(request.body(), request.timeoutMs(), entry);
@@ -169,7 +169,7 @@ final class ClientSession {
     flushTask.schedule();
   }
 
-  private void release(Outstanding entry) {
+  private void release(OutstandingRequest entry) {
     memory().release(entry.reservedBytes);
     if (entry.longPoll) {
       node.longPolls.decrementAndGet();
@@ -179,12 +179,12 @@ final class ClientSession {
     }
   }
 
-  private void flushAnswers() {
-    for (Outstanding entry = answered.poll(); entry != null; entry = answered.poll()) {
+  private void flushResponses() {
+    for (OutstandingRequest entry = readyResponses.poll(); entry != null; entry = readyResponses.poll()) {
       if (outstanding.remove(entry.id, entry)) {
         release(entry);
         if (!node.stopped && !closed) {
-          answer(entry);
+          writeResponse(entry);
         }
       }
     }
@@ -193,7 +193,7 @@ final class ClientSession {
     }
   }
 
-  private void answer(Outstanding entry) {
+  private void writeResponse(OutstandingRequest entry) {
     if (entry.answer.length > limits.maxBodyBytes()) {
       node.stats.requestsRefused.add(RequestRefused.Code.CODE_FAILED, 1);
       write(
@@ -225,8 +225,8 @@ final class ClientSession {
   /** Expires timed-out requests, so that a handler that never responds does not leak capacity. */
   void tick() {
     long nowNs = System.nanoTime();
-    for (Iterator<Outstanding> each = outstanding.values().iterator(); each.hasNext(); ) {
-      Outstanding entry = each.next();
+    for (Iterator<OutstandingRequest> each = outstanding.values().iterator(); each.hasNext(); ) {
+      OutstandingRequest entry = each.next();
       if (nowNs - entry.deadlineNs > 0) {
         each.remove();
         release(entry);

@@ -25,8 +25,8 @@ final class TestDisk implements LogStore {
   /** A call of {@link #write} that is not finished. */
   private record Pending(List<LogWrite> writes, Completion done) {}
 
-  private final SortedMap<Long, LogImage> synced = new TreeMap<>();
-  private final SortedMap<Long, LogImage> open = new TreeMap<>();
+  private final SortedMap<Long, LogImage> durableLogs = new TreeMap<>();
+  private final SortedMap<Long, LogImage> openLogs = new TreeMap<>();
   private final List<LogWrite> unsynced = new ArrayList<>();
   private Queue<Pending> pending = new ArrayDeque<>();
 
@@ -39,7 +39,7 @@ final class TestDisk implements LogStore {
   /** Whether each write completes twice, which violates the log store's contract. */
   boolean answersTwice;
 
-  /** The number of write calls, and the number of groups in the last one. */
+  /** The number of calls to {@link #write}. */
   int writes;
 
   int groupsInLastWrite;
@@ -47,7 +47,7 @@ final class TestDisk implements LogStore {
   @Override
   public GroupLog open(long group) {
     LogImage copy = image(group).copy();
-    open.put(group, copy);
+    openLogs.put(group, copy);
     return copy;
   }
 
@@ -66,9 +66,9 @@ final class TestDisk implements LogStore {
   @Override
   public void compact(long group, long index) {
     image(group).compact(index);
-    LogImage read = open.get(group);
-    if (read != null) {
-      read.compact(index);
+    LogImage openLog = openLogs.get(group);
+    if (openLog != null) {
+      openLog.compact(index);
     }
   }
 
@@ -106,13 +106,13 @@ final class TestDisk implements LogStore {
   /** Erases the disk. */
   void wipe() {
     powerCut();
-    synced.clear();
-    open.clear();
+    durableLogs.clear();
+    openLogs.clear();
   }
 
   /** Returns the group's durable log, as a restart would find it. */
   LogImage image(long group) {
-    return synced.computeIfAbsent(group, _ -> new LogImage());
+    return durableLogs.computeIfAbsent(group, _ -> new LogImage());
   }
 
   private void sync() {
@@ -150,12 +150,12 @@ final class TestDisk implements LogStore {
         entries.clear();
       }
       if (!write.entries().isEmpty()) {
-        int keep = (int) (write.entries().getFirst().index() - startIndex - 1);
-        if (keep > entries.size() || keep < 0) {
+        int keptEntries = (int) (write.entries().getFirst().index() - startIndex - 1);
+        if (keptEntries > entries.size() || keptEntries < 0) {
           throw new AssertionError(
               "writing " + write.entries().getFirst() + " leaves a gap after " + lastIndex());
         }
-        entries.subList(keep, entries.size()).clear();
+        entries.subList(keptEntries, entries.size()).clear();
         entries.addAll(write.entries());
       }
     }

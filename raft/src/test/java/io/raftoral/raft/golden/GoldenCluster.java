@@ -21,7 +21,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Executes the commands of a golden file one line at a time, and returns their output.
+ * Executes the commands of a golden file one line at a time, and returns their output. A golden file is a script for a group of Raft nodes, with the expected output after each command; see {@link GoldenTest}. These are the commands:
  *
  * <pre>
  *   nodes 3 prevote checkquorum        voters 1 to 3; options: prevote checkquorum lease leasereads noforward
@@ -44,7 +44,7 @@ import java.util.TreeMap;
  */
 final class GoldenCluster {
   private final SortedMap<Long, GoldenNode> nodesById = new TreeMap<>();
-  private final List<Message> wire = new ArrayList<>();
+  private final List<Message> queuedMessages = new ArrayList<>();
   private final List<String> output = new ArrayList<>();
   private final Recording recording = new Recording();
   private RaftConfig template = RaftConfig.defaults(1).withPreVote(false).withCheckQuorum(false);
@@ -82,9 +82,9 @@ final class GoldenCluster {
       case "campaign" -> raw(args).campaign();
       case "tick" -> repeat(args, () -> raw(args).tick());
       case "propose" ->
-          result(raw(args).propose(List.of(args.get(1).getBytes(StandardCharsets.UTF_8))));
-      case "change" -> result(raw(args).proposeConfChange(change(args.subList(1, args.size()))));
-      case "leave" -> result(raw(args).proposeConfChange(ConfChange.leaveJoint()));
+          printResult(raw(args).propose(List.of(args.get(1).getBytes(StandardCharsets.UTF_8))));
+      case "change" -> printResult(raw(args).proposeConfChange(change(args.subList(1, args.size()))));
+      case "leave" -> printResult(raw(args).proposeConfChange(ConfChange.leaveJoint()));
       case "transfer" -> raw(args).transferLeader(Long.parseLong(args.get(1)));
       case "read" -> print(raw(args).readIndex(node(args).nextRead()) ? "asked" : "refused");
       case "forget" -> raw(args).forgetLeader();
@@ -96,7 +96,7 @@ final class GoldenCluster {
       case "persist" -> repeat(args, () -> persist(node(args)));
       case "apply" -> repeat(args, () -> node(args).apply());
       case "deliver" -> deliver(args);
-      case "drop" -> matching(args).forEach(m -> print("lost " + GoldenFormat.of(m)));
+      case "drop" -> takeMatchingMessages(args).forEach(m -> print("lost " + GoldenFormat.of(m)));
       case "settle" -> settle();
       case "quietly" -> {
         command(args.getFirst(), args.subList(1, args.size()));
@@ -171,13 +171,13 @@ final class GoldenCluster {
     return args.subList(1, args.size()).stream().map(Long::valueOf).toList();
   }
 
-  private static void fillLog(GoldenNode actor, List<Long> terms) {
+  private static void fillLog(GoldenNode goldenNode, List<Long> terms) {
     List<Entry> entries = new ArrayList<>();
     for (long term : terms) {
       entries.add(Entry.Normal.blank(term, entries.size() + 1));
     }
-    actor.storage.append(entries);
-    actor.storage.hardState(new HardState(terms.getLast(), Message.NOBODY, 0));
+    goldenNode.storage.append(entries);
+    goldenNode.storage.hardState(new HardState(terms.getLast(), Message.NOBODY, 0));
   }
 
   private static ConfChange change(List<String> words) {
@@ -203,11 +203,11 @@ final class GoldenCluster {
   }
 
   private GoldenNode node(List<String> args) {
-    GoldenNode actor = nodesById.get(Long.valueOf(args.getFirst()));
-    if (actor == null) {
+    GoldenNode goldenNode = nodesById.get(Long.valueOf(args.getFirst()));
+    if (goldenNode == null) {
       throw new IllegalArgumentException("no node " + args.getFirst());
     }
-    return actor;
+    return goldenNode;
   }
 
   private RawNode raw(List<String> args) {
@@ -221,7 +221,7 @@ final class GoldenCluster {
     }
   }
 
-  private void result(ProposalResult result) {
+  private void printResult(ProposalResult result) {
     switch (result) {
       case ProposalResult.Appended appended -> print("appended at " + appended.firstIndex());
       case ProposalResult.Forwarded forwarded -> print("forwarded to " + forwarded.leader());
@@ -229,18 +229,18 @@ final class GoldenCluster {
     }
   }
 
-  private void ready(GoldenNode actor, boolean atOnce) {
-    if (!actor.raw().hasReady()) {
+  private void ready(GoldenNode goldenNode, boolean persistAndApply) {
+    if (!goldenNode.raw().hasReady()) {
       print("nothing");
       return;
     }
-    Ready ready = actor.take();
+    Ready ready = goldenNode.take();
     describe(ready);
     send(ready.messages());
-    if (atOnce) {
-      persist(actor);
+    if (persistAndApply) {
+      persist(goldenNode);
       if (!ready.committedEntries().isEmpty()) {
-        actor.apply();
+        goldenNode.apply();
       }
     }
   }
@@ -276,62 +276,62 @@ final class GoldenCluster {
     ready.messagesAfterPersist().forEach(m -> print("send later " + GoldenFormat.of(m)));
   }
 
-  private void persist(GoldenNode actor) {
-    send(actor.persist());
+  private void persist(GoldenNode goldenNode) {
+    send(goldenNode.persist());
   }
 
   private void send(List<Message> messages) {
-    wire.addAll(messages);
+    queuedMessages.addAll(messages);
   }
 
-  private List<Message> matching(List<String> args) {
+  private List<Message> takeMatchingMessages(List<String> args) {
     String[] ends = args.getFirst().split("->", 2);
     long to = Long.parseLong(ends[ends.length - 1]);
     long from = ends.length == 2 ? Long.parseLong(ends[0]) : 0;
     long limit = args.size() > 1 ? Long.parseLong(args.get(1)) : Long.MAX_VALUE;
     List<Message> found =
-        wire.stream()
+        queuedMessages.stream()
             .filter(m -> m.to() == to && (from == 0 || m.from() == from))
             .limit(limit)
             .toList();
-    wire.removeAll(found);
+    queuedMessages.removeAll(found);
     return found;
   }
 
   private void deliver(List<String> args) {
-    matching(args).forEach(this::deliver);
+    takeMatchingMessages(args).forEach(this::deliver);
   }
 
   private void deliver(Message message) {
-    GoldenNode actor = nodesById.get(message.to());
-    boolean lost = actor == null || actor.down();
+    GoldenNode goldenNode = nodesById.get(message.to());
+    boolean lost = goldenNode == null || goldenNode.down();
     print((lost ? "lost " : "") + GoldenFormat.of(message));
-    if (actor != null && !lost) {
-      actor.raw().step(message);
+    if (goldenNode != null && !lost) {
+      goldenNode.raw().step(message);
     }
   }
 
   private void settle() {
-    boolean moved = true;
-    while (moved) {
-      moved = false;
-      for (GoldenNode actor : nodesById.values()) {
-        while (!actor.down() && actor.raw().hasReady()) {
-          Ready ready = actor.take();
+    boolean madeProgress = true;
+    while (madeProgress) {
+      madeProgress = false;
+      for (GoldenNode goldenNode : nodesById.values()) {
+        while (!goldenNode.down() && goldenNode.raw().hasReady()) {
+          Ready ready = goldenNode.take();
           ready
               .readStates()
-              .forEach(r -> print("%d read %d at %d".formatted(actor.id, r.context(), r.index())));
+              .forEach(r -> print("%d read %d at %d".formatted(goldenNode.id, r.context(), r.index())));
           send(ready.messages());
         }
-        while (!actor.down() && actor.hasWrites()) {
-          persist(actor);
+        while (!goldenNode.down() && goldenNode.hasWrites()) {
+          persist(goldenNode);
         }
-        actor.applyAll();
-        moved |= !actor.down() && actor.raw().hasReady();
+        goldenNode.applyAll();
+        madeProgress |= !goldenNode.down() && goldenNode.raw().hasReady();
       }
-      if (!wire.isEmpty()) {
-        moved = true;
-        deliver(wire.removeFirst());
+      if (!queuedMessages.isEmpty()) {
+        madeProgress = true;
+        deliver(queuedMessages.removeFirst());
       }
     }
   }

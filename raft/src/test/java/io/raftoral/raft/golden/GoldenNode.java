@@ -43,7 +43,7 @@ final class GoldenNode {
     configurations.put(0L, confState);
   }
 
-  /** Starts the core when it is first needed, so that a file can fill its log before. */
+  /** Returns the Raft core. It starts on first use, so that a golden file can fill the node's log first. */
   RawNode raw() {
     if (raw == null) {
       return start();
@@ -58,7 +58,7 @@ final class GoldenNode {
     recording.starts(id, logTerms());
     RawNode started =
         new RawNode(config.withAppliedIndex(applied), storage, new Random(id), recording.tracer());
-    // The node that should campaign is told to, or is the only one to tick.
+    // Timeouts need no randomness: a script names the candidate, or ticks only one node.
     started.fixElectionTimeout(config.electionTicks());
     raw = started;
     return started;

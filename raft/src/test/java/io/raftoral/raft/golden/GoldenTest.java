@@ -35,14 +35,14 @@ class GoldenTest {
   @ParameterizedTest
   @MethodSource("files")
   void outputMatchesTheGoldenFile(String file) throws IOException {
-    List<String> written = Files.readAllLines(FILES.resolve(file));
-    GoldenCluster stage = new GoldenCluster();
-    List<String> played = play(stage, written);
-    stage.recording().write(file.replace(".txt", "").replace('-', '_'));
+    List<String> fileLines = Files.readAllLines(FILES.resolve(file));
+    GoldenCluster cluster = new GoldenCluster();
+    List<String> transcript = play(cluster, fileLines);
+    cluster.recording().write(file.replace(".txt", "").replace('-', '_'));
     if ("write".equals(System.getProperty("raftoral.golden"))) {
-      Files.write(FILES.resolve(file), played);
+      Files.write(FILES.resolve(file), transcript);
     } else {
-      assertThat(String.join("\n", played)).isEqualTo(String.join("\n", written));
+      assertThat(String.join("\n", transcript)).isEqualTo(String.join("\n", fileLines));
     }
   }
 
@@ -55,16 +55,16 @@ class GoldenTest {
                 + " commit=0 applied=0 last=0@0 voters=(1)");
   }
 
-  private static List<String> play(GoldenCluster stage, List<String> written) {
-    List<String> played = new ArrayList<>();
-    for (String line : written) {
+  private static List<String> play(GoldenCluster cluster, List<String> fileLines) {
+    List<String> transcript = new ArrayList<>();
+    for (String line : fileLines) {
       if (line.isBlank() || line.startsWith("#")) {
-        played.add(line);
+        transcript.add(line);
       } else if (!line.startsWith(" ")) {
-        played.add(line);
-        stage.perform(line).forEach(told -> played.add(INDENT + told));
+        transcript.add(line);
+        cluster.perform(line).forEach(outputLine -> transcript.add(INDENT + outputLine));
       }
     }
-    return played;
+    return transcript;
   }
 }

@@ -69,7 +69,7 @@ class RaftLogTest {
     RaftLog log = log(1, 1, 2);
     log.append(entries(4, 3, 3));
     storage.compact(1);
-    assertThat(log.term(1)).as("the entry before the first is known by its term").isEqualTo(1);
+    assertThat(log.term(1)).as("the term of the last compacted entry is kept").isEqualTo(1);
     assertThat(log.term(3)).isEqualTo(2);
     assertThat(log.term(5)).isEqualTo(3);
     assertThat(log.term(6)).isEqualTo(RaftLog.UNKNOWN_TERM);
@@ -91,10 +91,10 @@ class RaftLogTest {
     "2, 5, 9, 3"
   })
   void readsRespectTheSizeLimitButReturnAtLeastOneEntry(
-      long from, long to, int fitting, int expected) {
+      long from, long to, int limitInEntries, int expected) {
     RaftLog log = log(1, 1, 2);
     log.append(entries(4, 3, 3));
-    List<Entry> found = log.entries(from, to, (long) fitting * ENTRY_BYTES);
+    List<Entry> found = log.entries(from, to, (long) limitInEntries * ENTRY_BYTES);
     assertThat(found).hasSize(expected);
     assertThat(found.getFirst().index()).isEqualTo(from);
     assertThat(found.getLast().index()).isEqualTo(from + expected - 1);
@@ -216,7 +216,7 @@ class RaftLogTest {
     assertThat(log.takeCommittedEntries()).hasSize(2);
     assertThat(log.takeCommittedEntries()).isEmpty();
     log.appliedTo(1);
-    assertThat(log.takeCommittedEntries()).as("the hand-out is acknowledged as a whole").isEmpty();
+    assertThat(log.takeCommittedEntries()).as("a partly applied batch frees no capacity").isEmpty();
     log.appliedTo(2);
     assertThat(log.takeCommittedEntries()).isEqualTo(entries(3, 1, 1));
     log.appliedTo(4);
@@ -258,7 +258,7 @@ class RaftLogTest {
     assertThat(log.hasCommittedEntries()).as("the window is exactly full").isFalse();
     log.appliedTo(1);
     log.commitTo(6);
-    assertThat(log.takeCommittedEntries()).as("room for one").isEqualTo(entries(4, 1));
+    assertThat(log.takeCommittedEntries()).as("the size limit admits one more entry").isEqualTo(entries(4, 1));
   }
 
   @Test

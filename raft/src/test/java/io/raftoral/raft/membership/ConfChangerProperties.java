@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
  * is valid.
  */
 class ConfChangerProperties {
-  private static final ConfState THREE = ConfState.ofVoters(List.of(1L, 2L, 3L));
+  private static final ConfState THREE_VOTERS = ConfState.ofVoters(List.of(1L, 2L, 3L));
 
   @Provide
   Arbitrary<List<Change>> changes() {
@@ -35,25 +35,25 @@ class ConfChangerProperties {
         .map(List::copyOf);
   }
 
-  private static ConfState start() {
+  private static ConfState initialConfiguration() {
     return new ConfState(List.of(1L, 2L, 9L), List.of(3L), List.of(), List.of(), false);
   }
 
   @Property(edgeCases = EdgeCasesMode.NONE)
   void aChainOfSimpleChangesEqualsOneJointChange(@ForAll("changes") List<Change> changes) {
-    ConfState chained = start();
+    ConfState chained = initialConfiguration();
     for (Change change : changes) {
       chained = ConfChanger.simple(chained, List.of(change));
     }
-    ConfState joint = ConfChanger.enterJoint(start(), true, changes);
+    ConfState joint = ConfChanger.enterJoint(initialConfiguration(), true, changes);
     assertThat(joint.autoLeave()).isTrue();
-    assertThat(joint.votersOutgoing()).isEqualTo(start().voters());
+    assertThat(joint.votersOutgoing()).isEqualTo(initialConfiguration().voters());
     assertThat(ConfChanger.leaveJoint(joint)).isEqualTo(chained);
   }
 
   @Property(edgeCases = EdgeCasesMode.NONE)
   void everyStepLeadsToAValidConfiguration(@ForAll("changes") List<Change> changes) {
-    ConfState joint = ConfChanger.enterJoint(start(), false, changes);
+    ConfState joint = ConfChanger.enterJoint(initialConfiguration(), false, changes);
     assertThat(Membership.isValid(joint)).isTrue();
     assertThat(Membership.isValid(ConfChanger.leaveJoint(joint))).isTrue();
     assertThatThrownBy(() -> ConfChanger.enterJoint(joint, false, changes))
@@ -64,14 +64,14 @@ class ConfChangerProperties {
 
   @Property(edgeCases = EdgeCasesMode.NONE)
   void aSimpleChangeMovesAtMostOneVoter(@ForAll("changes") List<Change> changes) {
-    ConfState joint = ConfChanger.leaveJoint(ConfChanger.enterJoint(start(), true, changes));
-    long moved =
-        start().voters().stream().filter(id -> !joint.voters().contains(id)).count()
-            + joint.voters().stream().filter(id -> !start().voters().contains(id)).count();
-    if (moved <= 1) {
-      assertThat(ConfChanger.simple(start(), changes)).isEqualTo(joint);
+    ConfState joint = ConfChanger.leaveJoint(ConfChanger.enterJoint(initialConfiguration(), true, changes));
+    long changedVoters =
+        initialConfiguration().voters().stream().filter(id -> !joint.voters().contains(id)).count()
+            + joint.voters().stream().filter(id -> !initialConfiguration().voters().contains(id)).count();
+    if (changedVoters <= 1) {
+      assertThat(ConfChanger.simple(initialConfiguration(), changes)).isEqualTo(joint);
     } else {
-      assertThatThrownBy(() -> ConfChanger.simple(start(), changes))
+      assertThatThrownBy(() -> ConfChanger.simple(initialConfiguration(), changes))
           .isInstanceOf(InvalidChangeException.class)
           .hasMessageContaining("more than one voter");
     }
@@ -81,7 +81,7 @@ class ConfChangerProperties {
   void aDemotedVoterWaitsInLearnersNextUntilTheJointConfigurationIsLeft() {
     ConfState joint =
         ConfChanger.apply(
-            THREE,
+            THREE_VOTERS,
             new ConfChange(
                 Transition.AUTO,
                 List.of(
@@ -96,26 +96,26 @@ class ConfChangerProperties {
 
   @Test
   void theTransitionModeSelectsASimpleOrJointChange() {
-    List<Change> one = List.of(new Change(Kind.ADD_VOTER, 4));
-    assertThat(ConfChanger.apply(THREE, new ConfChange(Transition.AUTO, one)).votersOutgoing())
+    List<Change> singleChange = List.of(new Change(Kind.ADD_VOTER, 4));
+    assertThat(ConfChanger.apply(THREE_VOTERS, new ConfChange(Transition.AUTO, singleChange)).votersOutgoing())
         .isEmpty();
-    assertThat(ConfChanger.apply(THREE, new ConfChange(Transition.JOINT_IMPLICIT, one)).autoLeave())
+    assertThat(ConfChanger.apply(THREE_VOTERS, new ConfChange(Transition.JOINT_IMPLICIT, singleChange)).autoLeave())
         .isTrue();
-    ConfState explicit = ConfChanger.apply(THREE, new ConfChange(Transition.JOINT_EXPLICIT, one));
+    ConfState explicit = ConfChanger.apply(THREE_VOTERS, new ConfChange(Transition.JOINT_EXPLICIT, singleChange));
     assertThat(explicit.autoLeave()).isFalse();
-    assertThat(explicit.votersOutgoing()).isEqualTo(THREE.voters());
+    assertThat(explicit.votersOutgoing()).isEqualTo(THREE_VOTERS.voters());
     assertThat(ConfChanger.leavesJoint(ConfChange.leaveJoint())).isTrue();
     assertThat(ConfChanger.leavesJoint(new ConfChange(Transition.JOINT_EXPLICIT, List.of())))
         .isFalse();
-    assertThat(ConfChanger.leavesJoint(new ConfChange(Transition.AUTO, one))).isFalse();
+    assertThat(ConfChanger.leavesJoint(new ConfChange(Transition.AUTO, singleChange))).isFalse();
   }
 
   @Test
   void aChangeHasASize() {
     assertThat(ConfChange.leaveJoint().sizeBytes()).isEqualTo(2);
-    ConfChange one = ConfChange.simple(Kind.REMOVE, 3);
-    assertThat(one.changes()).containsExactly(new Change(Kind.REMOVE, 3));
-    assertThat(one.sizeBytes()).isEqualTo(11);
+    ConfChange singleChange = ConfChange.simple(Kind.REMOVE, 3);
+    assertThat(singleChange.changes()).containsExactly(new Change(Kind.REMOVE, 3));
+    assertThat(singleChange.sizeBytes()).isEqualTo(11);
   }
 
   @Test
@@ -126,23 +126,23 @@ class ConfChangerProperties {
                     ConfState.ofVoters(List.of(1L)), List.of(new Change(Kind.REMOVE, 1))))
         .isInstanceOf(InvalidChangeException.class)
         .hasMessageContaining("no voter");
-    assertThatThrownBy(() -> ConfChanger.leaveJoint(THREE))
+    assertThatThrownBy(() -> ConfChanger.leaveJoint(THREE_VOTERS))
         .isInstanceOf(InvalidChangeException.class);
     assertThatThrownBy(() -> ConfChanger.enterJoint(ConfState.EMPTY, true, List.of()))
         .isInstanceOf(InvalidChangeException.class);
-    assertThatThrownBy(() -> ConfChanger.simple(THREE, List.of(new Change(Kind.ADD_VOTER, -1))))
+    assertThatThrownBy(() -> ConfChanger.simple(THREE_VOTERS, List.of(new Change(Kind.ADD_VOTER, -1))))
         .isInstanceOf(InvalidChangeException.class)
         .hasMessageContaining("positive");
   }
 
   @Test
   void changeForNodeZeroHasNoEffect() {
-    List<Change> nobody =
+    List<Change> changesForNodeZero =
         List.of(
             new Change(Kind.REMOVE, 0),
             new Change(Kind.ADD_VOTER, 0),
             new Change(Kind.ADD_LEARNER, 0));
-    assertThat(ConfChanger.simple(THREE, nobody)).isEqualTo(THREE);
+    assertThat(ConfChanger.simple(THREE_VOTERS, changesForNodeZero)).isEqualTo(THREE_VOTERS);
   }
 
   @Test
@@ -158,7 +158,7 @@ class ConfChangerProperties {
     assertThat(membership.contains(5)).isTrue();
     assertThat(membership.contains(4)).isFalse();
     assertThat(membership.isJoint()).isTrue();
-    assertThat(Membership.of(THREE).isJoint()).isFalse();
+    assertThat(Membership.of(THREE_VOTERS).isJoint()).isFalse();
   }
 
   @Test

@@ -23,7 +23,7 @@ class QuorumProperties {
     return Arbitraries.longs().between(1, MAX_ID).list().ofMinSize(1).ofMaxSize((int) MAX_ID);
   }
 
-  /** Empty outside a joint change. */
+  /** Generates the old voters of a joint configuration. An empty list means that the configuration is not joint. */
   @Provide
   Arbitrary<List<Long>> outgoing() {
     return Arbitraries.longs().between(1, MAX_ID).list().ofMaxSize((int) MAX_ID);
@@ -40,9 +40,9 @@ class QuorumProperties {
     return Membership.of(new ConfState(incoming, List.of(), outgoing, List.of(), false));
   }
 
-  private static boolean majority(List<Long> half, LongPredicate agrees) {
-    long voters = half.stream().distinct().count();
-    return voters == 0 || half.stream().distinct().filter(agrees::test).count() > voters / 2;
+  private static boolean majority(List<Long> voterSet, LongPredicate agrees) {
+    long voters = voterSet.stream().distinct().count();
+    return voters == 0 || voterSet.stream().distinct().filter(agrees::test).count() > voters / 2;
   }
 
   @Property(edgeCases = EdgeCasesMode.NONE)
@@ -69,10 +69,10 @@ class QuorumProperties {
 
   @Test
   void emptyConfigurationAlwaysHasAQuorum() {
-    Membership nobody = Membership.of(ConfState.EMPTY);
-    assertThat(nobody.committed(id -> 0)).isEqualTo(Long.MAX_VALUE);
-    assertThat(nobody.agree(id -> false)).isTrue();
-    assertThat(nobody.isOnlyVoter(1)).isFalse();
+    Membership emptyMembership = Membership.of(ConfState.EMPTY);
+    assertThat(emptyMembership.committed(id -> 0)).isEqualTo(Long.MAX_VALUE);
+    assertThat(emptyMembership.agree(id -> false)).isTrue();
+    assertThat(emptyMembership.isOnlyVoter(1)).isFalse();
   }
 
   @Test

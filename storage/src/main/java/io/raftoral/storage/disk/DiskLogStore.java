@@ -22,7 +22,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The on-disk logs of all of a node's groups, in either layout.
+ * The on-disk logs of all of a node's groups, in either {@link LogLayout}.
  *
  * <p>One platform thread, {@code raftoral-log}, writes and syncs; RocksDB calls would pin a virtual
  * thread's carrier. A single small write may run inline on the submitting thread, if that thread
@@ -33,24 +33,24 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
   /**
    * Larger writes go to the worker, because the submitting thread has other work to do meanwhile.
    */
-  private static final int MAX_LONE_BYTES = 16 << 10;
+  private static final int MAX_INLINE_BYTES = 16 << 10;
 
-  /** A slower inline write disables inline writes for {@link #WARY_TIMES} times its duration. */
+  /** A slower inline write disables inline writes for {@link #INLINE_BACKOFF_FACTOR} times its duration. */
   private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  private static final int WARY_TIMES = 20;
+  private static final int INLINE_BACKOFF_FACTOR = 20;
 
   private final Path directory;
   private final LogBackend backend;
   private final GroupCommitLog log;
   private final Thread worker;
-  private final Runnable writeHere = this::writeHere;
+  private final Runnable inlineWriteTask = this::writeInline;
 
   /** Held by the thread that writes. */
-  private final ReentrantLock writing = new ReentrantLock();
+  private final ReentrantLock writeLock = new ReentrantLock();
 
   /** Inline writes are disabled until this time. */
-  private volatile long waryUntilNanos = System.nanoTime();
+  private volatile long inlineDisabledUntilNanos = System.nanoTime();
 
   private volatile boolean stopping;
 
@@ -193,14 +193,14 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
     LockSupport.unpark(worker);
     // Joining from a completion callback would deadlock. The worker closes the database when it
     // exits.
-    if (Thread.currentThread() != worker && !writing.isHeldByCurrentThread()) {
+    if (Thread.currentThread() != worker && !writeLock.isHeldByCurrentThread()) {
       joinUninterruptibly(worker);
     }
   }
 
   /** Called when the queue becomes non-empty. */
   private void wake() {
-    if (System.nanoTime() - waryUntilNanos < 0 || !LentThread.takes(writeHere)) {
+    if (System.nanoTime() - inlineDisabledUntilNanos < 0 || !LentThread.takes(inlineWriteTask)) {
       LockSupport.unpark(worker);
     }
   }
@@ -209,10 +209,10 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
     try {
       while (true) {
         // Read the flag before polling, so that work queued before the stop is not missed.
-        boolean last = stopping;
-        writing.lock();
+        boolean stopRequested = stopping;
+        writeLock.lock();
         if (!writeAndUnlock()) {
-          if (last) {
+          if (stopRequested) {
             return;
           }
           if (!stopping) {
@@ -223,11 +223,11 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
         }
       }
     } finally {
-      writing.lock();
+      writeLock.lock();
       try {
         backend.close();
       } finally {
-        writing.unlock();
+        writeLock.unlock();
       }
     }
   }
@@ -235,27 +235,27 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
   /**
    * Writes the queued work on the calling thread if that will be fast; otherwise wakes the worker.
    */
-  private void writeHere() {
+  private void writeInline() {
     // Clear the interrupt flag: I/O on an interrupted thread closes the file channel.
     Thread.interrupted();
     long begin = System.nanoTime();
     // If the worker holds the lock, the unpark below makes it poll again.
-    boolean written = writing.tryLock() && writeLone();
+    boolean written = writeLock.tryLock() && writeIfSmall();
     if (!written || log.hasWaiting() || stopping) {
       LockSupport.unpark(worker);
     }
     long end = System.nanoTime();
     if (end - begin > SLOW_NANOS) {
-      waryUntilNanos = end + WARY_TIMES * (end - begin);
+      inlineDisabledUntilNanos = end + INLINE_BACKOFF_FACTOR * (end - begin);
     }
   }
 
   /** Writes the queued work if it is small. Requires the lock, and releases it. */
-  private boolean writeLone() {
-    if (log.waitingBytes() <= MAX_LONE_BYTES && backend.isReadyFor(MAX_LONE_BYTES)) {
+  private boolean writeIfSmall() {
+    if (log.waitingBytes() <= MAX_INLINE_BYTES && backend.isReadyFor(MAX_INLINE_BYTES)) {
       return writeAndUnlock();
     }
-    writing.unlock();
+    writeLock.unlock();
     return false;
   }
 
@@ -268,7 +268,7 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
     LentThread lent = LentThread.current();
     try {
       if (!log.appendWaiting()) {
-        rest();
+        runIdleWork();
         return false;
       }
       log.sync();
@@ -277,7 +277,7 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
       }
       log.answer();
     } finally {
-      writing.unlock();
+      writeLock.unlock();
       lent.giveBack();
     }
     return true;
@@ -286,7 +286,7 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
   /**
    * Runs the backend's idle work. No caller waits for it, so a failure must fail the next write.
    */
-  private void rest() {
+  private void runIdleWork() {
     try {
       backend.rest();
     } catch (RuntimeException | Error e) {

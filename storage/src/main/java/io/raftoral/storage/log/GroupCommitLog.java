@@ -141,8 +141,7 @@ public final class GroupCommitLog implements LogStore {
   }
 
   /**
-   * {@inheritDoc} Called on the loop's thread. The core stops seeing the entries at once; the disk
-   * follows.
+   * {@inheritDoc} Called on the loop's thread. The Raft core stops seeing the entries at once, and they are deleted from the disk later.
    */
   @Override
   public void compact(long group, long index) {
@@ -264,7 +263,7 @@ public final class GroupCommitLog implements LogStore {
     }
   }
 
-  /** Nothing is ever acknowledged after this. */
+  /** Marks the store as failed, so that it acknowledges no further writes. */
   public synchronized void fail(Throwable cause) {
     if (failure == null) {
       failure = cause;

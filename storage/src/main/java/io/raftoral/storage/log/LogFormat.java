@@ -4,7 +4,7 @@ import io.raftoral.storage.table.RawBatch;
 
 /** The version stamp of a log store, which also says where its newest records are. */
 public final class LogFormat {
-  /** The newest records are in the write-ahead log beside the database. */
+  /** The newest records are in segment files next to the RocksDB directory. */
   public static final byte SEGMENTS = 1;
 
   /**

@@ -25,15 +25,14 @@ public final class LogRecords {
   private static final byte VERSION = 1;
 
   /**
-   * Version of a hard state that is flagged as having lost data. Releases unaware of the flag must
-   * not vote from it.
+   * The record version for the hard state of a node that {@linkplain HardState#amnesic() may have lost its data} and must not vote. Releases that do not know this flag reject the version, and so cannot vote by mistake.
    */
-  private static final byte AMNESIC_VERSION = 2;
+  private static final byte LOST_DATA_VERSION = 2;
 
   private static final byte NORMAL = 1;
   private static final byte MEMBERSHIP = 2;
 
-  /** Version, kind, term. */
+  /** The size of an entry's version, kind and term. */
   private static final int ENTRY_HEADER_BYTES = 2 + Long.BYTES;
 
   /** The pseudo-group for store-wide records. Real group IDs are positive. */
@@ -55,14 +54,12 @@ public final class LogRecords {
   private static final byte SNAPSHOT = 3;
 
   /**
-   * Per-group record: the bootstrap that the log originates from. Separate from the hard state, so
-   * that older releases can still read that.
+   * Per-group record: the {@linkplain HardState#founding() bootstrap ID}, which identifies the cluster bootstrap that the log originates from. It has its own record, so that older releases can still read the hard state.
    */
-  private static final byte FOUNDING = 4;
+  private static final byte BOOTSTRAP_ID = 4;
 
   /**
-   * Up to this many entries are deleted one by one: every range tombstone costs later readers
-   * something.
+   * Up to this many entries are deleted one by one: every range tombstone slows down later reads.
    */
   private static final long MAX_SINGLE_DELETES = 256;
 
@@ -80,10 +77,10 @@ public final class LogRecords {
 
   /** What a batch changes in the log of a group. */
   public sealed interface Change {
-    /** An entry was written. Its key, value length and value start at position {@code place}. */
+    /** An entry was written. Its key, value length and value start at {@code place}, a byte position in the write-ahead log. */
     record Written(long group, long index, long place) implements Change {}
 
-    /** The entries {@code [from, to)} are gone. */
+    /** The entries {@code [from, to)} were deleted. */
     record Cut(long group, long from, long to) implements Change {}
 
     /** A metadata record was written. */
@@ -94,30 +91,30 @@ public final class LogRecords {
    * Decodes a batch's changes, in order.
    *
    * @param stored contains the batch in its first {@code size} bytes
-   * @param place the log position of the batch's first byte
+   * @param place the position of the batch's first byte in the write-ahead log
    */
   public static List<Change> changes(byte[] stored, int size, long place) {
     List<Change> changes = new ArrayList<>();
     ByteBuffer fields = ByteBuffer.wrap(stored);
-    for (RawBatch.Cursor at = new RawBatch.Cursor(stored, size); at.next(); ) {
-      long group = fields.getLong(at.keyAt());
-      if (at.family() == Family.META) {
-        changes.add(new Change.Other(group, fields.get(at.keyAt() + Long.BYTES), at.second()));
+    for (RawBatch.Cursor cursor = new RawBatch.Cursor(stored, size); cursor.next(); ) {
+      long group = fields.getLong(cursor.keyAt());
+      if (cursor.family() == Family.META) {
+        changes.add(new Change.Other(group, fields.get(cursor.keyAt() + Long.BYTES), cursor.second()));
       } else {
-        long index = fields.getLong(at.keyAt() + Long.BYTES);
+        long index = fields.getLong(cursor.keyAt() + Long.BYTES);
         changes.add(
-            switch (at.kind()) {
-              case PUT -> new Change.Written(group, index, place + at.keyAt());
+            switch (cursor.kind()) {
+              case PUT -> new Change.Written(group, index, place + cursor.keyAt());
               case DELETE -> new Change.Cut(group, index, index + 1);
               case DELETE_RANGE ->
-                  new Change.Cut(group, index, fields.getLong(at.secondAt() + Long.BYTES));
+                  new Change.Cut(group, index, fields.getLong(cursor.secondAt() + Long.BYTES));
             });
       }
     }
     return changes;
   }
 
-  /** Big-endian, so that the order of bytes is the order of (group, index). */
+  /** Returns an entry's key. It is big-endian, so that keys sort by group and then by index. */
   public static byte[] entryKey(long group, long index) {
     return ByteBuffer.allocate(2 * Long.BYTES).putLong(group).putLong(index).array();
   }
@@ -194,12 +191,13 @@ public final class LogRecords {
             .putLong(state.vote())
             .putLong(state.commit())
             .array();
-    putRecord(batch, group, HARD_STATE, state.amnesic() ? AMNESIC_VERSION : VERSION, payload);
+    putRecord(batch, group, HARD_STATE, state.amnesic() ? LOST_DATA_VERSION : VERSION, payload);
   }
 
-  static void putFounding(RawBatch batch, long group, long founding) {
+/** Adds the record of a group's bootstrap ID. */
+  static void putFounding(RawBatch batch, long group, long bootstrapId) {
     putRecord(
-        batch, group, FOUNDING, VERSION, ByteBuffer.allocate(Long.BYTES).putLong(founding).array());
+        batch, group, BOOTSTRAP_ID, VERSION, ByteBuffer.allocate(Long.BYTES).putLong(bootstrapId).array());
   }
 
   static void putStart(RawBatch batch, long group, long index, long term) {
@@ -255,11 +253,11 @@ public final class LogRecords {
    *
    * @param newest the newest supported version
    */
-  static byte format(StoredLogs stored, String where, byte newest) {
+  static byte format(StoredLogs stored, String storeName, byte newest) {
     byte[] value = stored.record(STORE, FORMAT);
     return value == null
         ? 0
-        : open(where, Family.META, recordKey(STORE, FORMAT), value, newest).get(0);
+        : verifyAndUnwrap(storeName, Family.META, recordKey(STORE, FORMAT), value, newest).get(0);
   }
 
   /** Stores the sequence number of the newest write-ahead log record that is no longer needed. */
@@ -274,9 +272,9 @@ public final class LogRecords {
     return value == null ? 0 : ByteBuffer.wrap(value).getLong();
   }
 
-  static Entry entry(String where, long group, long index, byte[] value) {
+  static Entry entry(String storeName, long group, long index, byte[] value) {
     byte[] key = entryKey(group, index);
-    ByteBuffer in = open(where, Family.LOG, key, value, VERSION);
+    ByteBuffer in = verifyAndUnwrap(storeName, Family.LOG, key, value, VERSION);
     try {
       byte kind = in.get();
       long term = in.getLong();
@@ -287,18 +285,18 @@ public final class LogRecords {
       } else if (kind == MEMBERSHIP) {
         return new Entry.Membership(term, index, confChange(in));
       }
-      throw damaged(where, Family.LOG, key, "it has the unknown kind " + kind);
+      throw damaged(storeName, Family.LOG, key, "it has the unknown kind " + kind);
     } catch (BufferUnderflowException | IndexOutOfBoundsException e) {
-      throw damaged(where, Family.LOG, key, "it is truncated");
+      throw damaged(storeName, Family.LOG, key, "it is truncated");
     }
   }
 
   /** Verifies an entry's checksum and returns its term, without decoding the payload. */
-  static long term(String where, long group, long index, byte[] value) {
+  static long term(String storeName, long group, long index, byte[] value) {
     byte[] key = entryKey(group, index);
-    ByteBuffer in = open(where, Family.LOG, key, value, VERSION);
+    ByteBuffer in = verifyAndUnwrap(storeName, Family.LOG, key, value, VERSION);
     if (in.remaining() < ENTRY_HEADER_BYTES - 1) {
-      throw damaged(where, Family.LOG, key, "it is truncated");
+      throw damaged(storeName, Family.LOG, key, "it is truncated");
     }
     in.get();
     return in.getLong();
@@ -313,15 +311,15 @@ public final class LogRecords {
     return new ConfChange(transition, changes);
   }
 
-  static HardState hardState(StoredLogs stored, String where, long group) {
-    long founding = read(stored, where, group, FOUNDING, 0L, ByteBuffer::getLong);
+  static HardState hardState(StoredLogs stored, String storeName, long group) {
+    long bootstrapId = read(stored, storeName, group, BOOTSTRAP_ID, 0L, ByteBuffer::getLong);
     return read(
         stored,
-        where,
+        storeName,
         group,
         HARD_STATE,
         HardState.EMPTY,
-        in -> new HardState(in.getLong(), in.getLong(), in.getLong(), founding));
+        in -> new HardState(in.getLong(), in.getLong(), in.getLong(), bootstrapId));
   }
 
   /**
@@ -331,15 +329,15 @@ public final class LogRecords {
    */
   record Start(long index, long term) {}
 
-  static Start start(StoredLogs stored, String where, long group) {
+  static Start start(StoredLogs stored, String storeName, long group) {
     return read(
-        stored, where, group, START, new Start(0, 0), in -> new Start(in.getLong(), in.getLong()));
+        stored, storeName, group, START, new Start(0, 0), in -> new Start(in.getLong(), in.getLong()));
   }
 
-  static SnapshotMetadata snapshot(StoredLogs stored, String where, long group) {
+  static SnapshotMetadata snapshot(StoredLogs stored, String storeName, long group) {
     return read(
         stored,
-        where,
+        storeName,
         group,
         SNAPSHOT,
         SnapshotMetadata.EMPTY,
@@ -366,7 +364,7 @@ public final class LogRecords {
 
   private static <T> T read(
       StoredLogs stored,
-      String where,
+      String storeName,
       long group,
       byte kind,
       T missing,
@@ -377,15 +375,15 @@ public final class LogRecords {
     }
     byte[] key = recordKey(group, kind);
     ByteBuffer in =
-        open(where, Family.META, key, value, kind == HARD_STATE ? AMNESIC_VERSION : VERSION);
+        verifyAndUnwrap(storeName, Family.META, key, value, kind == HARD_STATE ? LOST_DATA_VERSION : VERSION);
     try {
       T record = parser.apply(in);
       if (in.hasRemaining()) {
-        throw damaged(where, Family.META, key, "it is too long");
+        throw damaged(storeName, Family.META, key, "it is too long");
       }
       return record;
     } catch (BufferUnderflowException e) {
-      throw damaged(where, Family.META, key, "it is truncated");
+      throw damaged(storeName, Family.META, key, "it is truncated");
     }
   }
 
@@ -393,20 +391,20 @@ public final class LogRecords {
    * Checks the checksum, then the version: a record of a newer version has its checksum in the same
    * place.
    */
-  private static ByteBuffer open(
-      String where, Family family, byte[] key, byte[] value, byte newest) {
+  private static ByteBuffer verifyAndUnwrap(
+      String storeName, Family family, byte[] key, byte[] value, byte newest) {
     int length = value.length - RawBatch.CHECKSUM_BYTES;
     if (length < 1) {
-      throw damaged(where, family, key, "it has only " + value.length + " bytes");
+      throw damaged(storeName, family, key, "it has only " + value.length + " bytes");
     }
     if (!RawBatch.isSealed(key, value)) {
-      throw damaged(where, family, key, "its checksum does not match");
+      throw damaged(storeName, family, key, "its checksum does not match");
     }
     if (value[0] < 1 || value[0] > newest) {
       throw new StorageException(
           StorageException.Kind.NEWER_FORMAT,
           "log store "
-              + where
+              + storeName
               + " has format version "
               + value[0]
               + ", but this release supports versions up to "
@@ -416,20 +414,20 @@ public final class LogRecords {
     return ByteBuffer.wrap(value).limit(length).position(1);
   }
 
-  private static StorageException damaged(String where, Family family, byte[] key, String what) {
+  private static StorageException damaged(String storeName, Family family, byte[] key, String what) {
     String record =
         family == Family.LOG
             ? "entry " + indexOf(key) + " of group " + groupOf(key)
             : "record " + HexFormat.of().formatHex(key);
-    return damaged(where, record + " in family '" + family.storedName() + "': " + what);
+    return damaged(storeName, record + " in family '" + family.storedName() + "': " + what);
   }
 
   /** Creates the standard exception for a corrupt log. */
-  static StorageException damaged(String where, String what) {
+  static StorageException damaged(String storeName, String what) {
     return new StorageException(
         StorageException.Kind.DAMAGED,
         "log store "
-            + where
+            + storeName
             + " is damaged: "
             + what
             + ". The node must not vote or serve requests from it. Keep the directory"

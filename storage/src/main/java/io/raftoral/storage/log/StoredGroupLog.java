@@ -15,7 +15,7 @@ import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Raft core's view of one group's log. It contains exactly the writes acknowledged to the loop,
+ * The Raft core's view of one group's log. It contains exactly the writes acknowledged to the Raft driver's event loop,
  * even if the disk is further ahead.
  *
  * <p>The class tracks two sets of bounds. The <em>acknowledged</em> bounds (fields without a
@@ -54,7 +54,7 @@ final class StoredGroupLog implements GroupLog {
 
   private long queuedFirst;
   private long queuedLast;
-  private long queuedFounding;
+  private long queuedBootstrapId;
 
   /**
    * Loads and verifies a group's log: checksums match, entries are contiguous, terms do not
@@ -94,7 +94,7 @@ final class StoredGroupLog implements GroupLog {
     requireConsistent();
     this.queuedFirst = start + 1;
     this.queuedLast = last;
-    this.queuedFounding = hardState.founding();
+    this.queuedBootstrapId = hardState.founding();
   }
 
   private void recover(long index, long term) {
@@ -115,7 +115,7 @@ final class StoredGroupLog implements GroupLog {
               + ", older than the entry before it, of term "
               + termOf(last));
     }
-    follow(term);
+    extendByOneEntry(term);
   }
 
   private void requireConsistent() {
@@ -323,23 +323,23 @@ final class StoredGroupLog implements GroupLog {
     terms.tailMap(from, true).clear();
     last = from - 1;
     for (Entry entry : entries) {
-      follow(entry.term());
+      extendByOneEntry(entry.term());
       tail.add(entry);
       tailBytes += entry.sizeBytes();
     }
     if (tailBytes > maxTailBytes) {
       // Evict an extra quarter, to avoid shifting the list on every append.
-      long wanted = maxTailBytes - maxTailBytes / 4;
-      int gone = 0;
-      for (long left = tailBytes; left > wanted && gone < tail.size() - 1; gone++) {
-        left -= tail.get(gone).sizeBytes();
+      long targetBytes = maxTailBytes - maxTailBytes / 4;
+      int evicted = 0;
+      for (long remainingBytes = tailBytes; remainingBytes > targetBytes && evicted < tail.size() - 1; evicted++) {
+        remainingBytes -= tail.get(evicted).sizeBytes();
       }
-      forget(0, gone);
+      forget(0, evicted);
     }
   }
 
   /** Extends the log by one entry of the given term. */
-  private void follow(long term) {
+  private void extendByOneEntry(long term) {
     if (termOf(last) != term) {
       terms.put(last + 1, term);
     }
@@ -353,11 +353,11 @@ final class StoredGroupLog implements GroupLog {
 
   /** Evicts the cache positions {@code [from, to)}, which are list offsets, not log indexes. */
   private void forget(int from, int to) {
-    List<Entry> gone = tail.subList(from, to);
-    for (Entry entry : gone) {
+    List<Entry> evicted = tail.subList(from, to);
+    for (Entry entry : evicted) {
       tailBytes -= entry.sizeBytes();
     }
-    gone.clear();
+    evicted.clear();
   }
 
   /**
@@ -408,14 +408,14 @@ final class StoredGroupLog implements GroupLog {
     if (!entries.isEmpty()) {
       end = entries.getLast().index();
     }
-    // Entries before the old start may still be stored, and must not follow the new one.
+    // Compacted entries may still be on disk; delete any that lie after the snapshot's index.
     long voidFrom = installed != null ? Math.min(first, queuedFirst) : end + 1;
     long voidTo = queuedLast + 1;
     queuedFirst = first;
     queuedLast = end;
-    long founding = write.hardState() == null ? queuedFounding : write.hardState().founding();
-    boolean newFounding = founding != queuedFounding;
-    queuedFounding = founding;
+    long founding = write.hardState() == null ? queuedBootstrapId : write.hardState().founding();
+    boolean newFounding = founding != queuedBootstrapId;
+    queuedBootstrapId = founding;
     return new QueuedWrite(write, voidFrom, Math.max(voidFrom, voidTo), newFounding);
   }
 

@@ -78,7 +78,7 @@ public class TableBackend implements LogBackend, StoredLogs {
     return new ArrayList<>(groups);
   }
 
-  /** The index of the last entry of a group that is here, 0 if there is none. */
+  /** Returns the index of a group's last entry in the table, or 0 if there is none. */
   public long lastIndex(long group) {
     long[] last = new long[1];
     table.scanBackwards(

@@ -28,7 +28,7 @@ public final class MemoryDisk {
 
   private @Nullable SortedTree durable;
   private final Deque<Image> unsynced = new ArrayDeque<>();
-  private @Nullable OpenTable user;
+  private @Nullable OpenTable attachedTable;
   private @Nullable StorageException writeFault;
   private @Nullable StorageException syncFault;
   private long writes;
@@ -155,7 +155,7 @@ public final class MemoryDisk {
     }
   }
 
-  /** Above every key: families are numbered from 0. */
+  /** An upper bound for all keys, whose first byte is a small column family number. */
   private static final byte[] END = {(byte) 0xff};
 
   /**
@@ -167,14 +167,14 @@ public final class MemoryDisk {
   public synchronized Table attach() {
     detach();
     OpenTable table = new OpenTable();
-    user = table;
+    attachedTable = table;
     return table;
   }
 
   private void detach() {
-    if (user != null) {
-      user.closed = true;
-      user = null;
+    if (attachedTable != null) {
+      attachedTable.closed = true;
+      attachedTable = null;
     }
   }
 
@@ -197,13 +197,12 @@ public final class MemoryDisk {
   }
 
   /**
-   * A cached empty range {@code [from, to)}; a null {@code to} means the end of the family. Polling
-   * for work scans thousands of consecutive ranges, nearly all of which fall into a few gaps.
+   * A cached empty range {@code [from, to)}; a null {@code to} means the end of the family. The workflow engine's polling scans thousands of consecutive ranges, nearly all of which fall into a few gaps.
    */
   private record Gap(@Nullable SortedTree tree, Family family, byte[] from, byte @Nullable [] to) {
-    boolean holds(@Nullable SortedTree image, Family asked, byte[] rangeFrom, byte[] rangeTo) {
+    boolean holds(@Nullable SortedTree image, Family rangeFamily, byte[] rangeFrom, byte[] rangeTo) {
       return tree == image
-          && family == asked
+          && family == rangeFamily
           && Arrays.compareUnsigned(from, rangeFrom) <= 0
           && (to == null || Arrays.compareUnsigned(rangeTo, to) <= 0);
     }
@@ -222,8 +221,8 @@ public final class MemoryDisk {
     @Override
     public void scan(Family family, byte[] from, byte[] to, Visitor visitor) {
       SortedTree image = image();
-      Gap known = gap;
-      if (known != null && known.holds(image, family, from, to)) {
+      Gap cachedGap = gap;
+      if (cachedGap != null && cachedGap.holds(image, family, from, to)) {
         return;
       }
       byte[] start = key(family, from);
@@ -256,13 +255,13 @@ public final class MemoryDisk {
 
     @Override
     public StateStore.View view(Family family) {
-      SortedTree held = image();
+      SortedTree snapshot = image();
       OpenTable table = this;
       return new StateStore.View() {
         @Override
         public void scan(byte[] from, byte[] to, Visitor visitor) {
           requireOpen();
-          SortedTree.walk(held, key(family, from), key(family, to), walker(table, visitor));
+          SortedTree.walk(snapshot, key(family, from), key(family, to), walker(table, visitor));
         }
 
         @Override
@@ -307,7 +306,7 @@ public final class MemoryDisk {
     @Override
     public void close() {
       synchronized (MemoryDisk.this) {
-        if (user == this) {
+        if (attachedTable == this) {
           detach();
         }
       }

@@ -38,12 +38,12 @@ public final class MemoryFiles implements WalDirectory {
   private boolean failNextWrite;
   private boolean failNextSync;
   private boolean failed;
-  private int process;
+  private int processGeneration;
 
   /**
    * An empty directory.
    *
-   * @param random decides what a power cut leaves
+   * @param random decides which unsynced writes survive a power loss
    */
   public MemoryFiles(RandomGenerator random) {
     this.random = random;
@@ -61,7 +61,7 @@ public final class MemoryFiles implements WalDirectory {
 
   /** Simulates a process exit without a reboot. The process's open files become invalid. */
   public void endProcess() {
-    process++;
+    processGeneration++;
     failed = false;
     repair();
     if (random.nextInt(4) == 0) {
@@ -133,14 +133,14 @@ public final class MemoryFiles implements WalDirectory {
 
   @Override
   public Blocks open(String file) throws IOException {
-    return new Open(content(file));
+    return new FileHandle(content(file));
   }
 
   @Override
   public Blocks create(String file) {
     Content content = new Content();
     names.put(file, content);
-    return new Open(content);
+    return new FileHandle(content);
   }
 
   @Override
@@ -159,7 +159,7 @@ public final class MemoryFiles implements WalDirectory {
     private final BitSet dirty = new BitSet();
 
     /** Pages that stay empty on the disk whatever is written to them. */
-    private final BitSet lost = new BitSet();
+    private final BitSet unwritablePages = new BitSet();
 
     void write(ByteBuffer bytes, int at) {
       if (!dirty.isEmpty() && random.nextInt(WRITES_PER_WRITE_BACK) == 0) {
@@ -185,12 +185,12 @@ public final class MemoryFiles implements WalDirectory {
 
     private void store(int sector) {
       int at = sector * SECTOR_BYTES;
-      if (!lost.get(sector / PAGE_SECTORS) && at < stored.length) {
+      if (!unwritablePages.get(sector / PAGE_SECTORS) && at < stored.length) {
         System.arraycopy(cached, at, stored, at, Math.min(SECTOR_BYTES, stored.length - at));
       }
     }
 
-    /** Some pages are written, and none is dirty afterwards. */
+    /** Simulates a failed writeback: only some pages reach the disk, but all are marked clean. */
     void failToWriteBack() {
       int newPage =
           (stored.length + PAGE_SECTORS * SECTOR_BYTES - 1) / (PAGE_SECTORS * SECTOR_BYTES);
@@ -202,7 +202,7 @@ public final class MemoryFiles implements WalDirectory {
           page = sector / PAGE_SECTORS;
           written = random.nextInt(4) == 0;
           if (!written && page >= newPage) {
-            lost.set(page);
+            unwritablePages.set(page);
           }
         }
         if (written) {
@@ -234,22 +234,22 @@ public final class MemoryFiles implements WalDirectory {
         }
       }
       dirty.clear();
-      lost.clear();
+      unwritablePages.clear();
       cached = stored.clone();
     }
   }
 
   /** A process's handle to a file. */
-  private final class Open implements Blocks {
+  private final class FileHandle implements Blocks {
     private final Content content;
-    private final int owner = process;
+    private final int owner = processGeneration;
 
-    Open(Content content) {
+    FileHandle(Content content) {
       this.content = content;
     }
 
     private void requireAlive() throws IOException {
-      if (owner != process) {
+      if (owner != processGeneration) {
         throw new IOException("the process that opened this file is gone");
       }
     }

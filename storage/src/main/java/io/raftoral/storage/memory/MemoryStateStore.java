@@ -4,7 +4,7 @@ import io.raftoral.storage.table.TableStateStore;
 
 /**
  * A state store over a {@link MemoryDisk}. Each batch is one write to the disk, made at once; {@link #flush()} is a sync.
- * So a crash of the disk opens the state at any prefix of its batches that contains the flushed ones.
+ * After a simulated crash, the store contains some prefix of its batches, which includes all flushed ones.
  */
 public final class MemoryStateStore extends TableStateStore {
 

@@ -31,7 +31,7 @@ final class FileReplacement implements StateStore.Replacement {
   private @Nullable SstFileWriter writer;
   private int files;
   private long fileBytes;
-  private byte @Nullable [] last;
+  private byte @Nullable [] lastKey;
   private boolean closed;
 
   FileReplacement(
@@ -50,7 +50,7 @@ final class FileReplacement implements StateStore.Replacement {
 
   @Override
   public void put(byte[] key, byte[] value) {
-    TableStateStore.requireNext(key, last, range.from(), range.to());
+    TableStateStore.requireNext(key, lastKey, range.from(), range.to());
     requireOpen();
     try {
       SstFileWriter current = writer;
@@ -61,7 +61,7 @@ final class FileReplacement implements StateStore.Replacement {
         current.open(range.newFile(++files).toString());
       }
       current.put(key, RawBatch.sealed(key, value));
-      last = key.clone();
+      lastKey = key.clone();
       fileBytes += key.length + value.length;
       if (fileBytes >= FILE_BYTES) {
         finishFile();
@@ -87,7 +87,7 @@ final class FileReplacement implements StateStore.Replacement {
   @Override
   public void install() {
     IncomingRange complete = complete();
-    store.exclusively(() -> installDecided(rocks, name, complete));
+    store.exclusively(() -> installCommitted(rocks, name, complete));
     close();
   }
 
@@ -97,7 +97,7 @@ final class FileReplacement implements StateStore.Replacement {
     finishFile();
     try {
       verify(range.files());
-      range.decide();
+      range.commit();
       return range;
     } catch (RocksDBException e) {
       throw RocksErrors.translate(name, "cannot finish the incoming snapshot in " + range, e);
@@ -120,7 +120,7 @@ final class FileReplacement implements StateStore.Replacement {
    * Installs a committed range and removes its staging directory. Safe to repeat after a crash at
    * any point.
    */
-  static void installDecided(RocksTable rocks, String name, IncomingRange range) {
+  static void installCommitted(RocksTable rocks, String name, IncomingRange range) {
     try {
       rocks.replaceRange(range.from(), range.to(), range.offer());
       range.delete();

@@ -31,7 +31,7 @@ import java.util.stream.Stream;
  */
 final class IncomingRange {
   private static final String MAGIC = "raftoral-install 1";
-  private static final String NOTE = "install";
+  private static final String COMMIT_MARKER = "install";
   private static final String SUFFIX = ".sst";
 
   private final Path directory;
@@ -50,7 +50,7 @@ final class IncomingRange {
     return absolute.resolveSibling(absolute.getFileName() + ".incoming");
   }
 
-  /** An empty directory for a range. */
+  /** Creates an empty staging directory for a range, deleting any earlier one. */
   static IncomingRange create(Path state, byte[] from, byte[] to) throws IOException {
     Path directory = parent(state).resolve(HexFormat.of().formatHex(from));
     IncomingRange range = new IncomingRange(directory, from.clone(), to.clone());
@@ -69,7 +69,7 @@ final class IncomingRange {
       return ranges;
     }
     for (Path directory : list(parent)) {
-      if (Files.exists(directory.resolve(NOTE))) {
+      if (Files.exists(directory.resolve(COMMIT_MARKER))) {
         ranges.add(read(directory));
       } else {
         new IncomingRange(directory, new byte[0], new byte[0]).delete();
@@ -79,15 +79,15 @@ final class IncomingRange {
   }
 
   private static IncomingRange read(Path directory) throws IOException {
-    Path note = directory.resolve(NOTE);
-    List<String> lines = ChecksummedText.read(note).lines().toList();
+    Path marker = directory.resolve(COMMIT_MARKER);
+    List<String> lines = ChecksummedText.read(marker).lines().toList();
     if (lines.size() < 3) {
-      throw damaged(note, "its checksum does not match");
+      throw damaged(marker, "its checksum does not match");
     }
     if (!lines.getFirst().equals(MAGIC)) {
       throw new StorageException(
           Kind.NEWER_FORMAT,
-          note + " has an unsupported format; run the newer release that wrote it");
+          marker + " has an unsupported format; run the newer release that wrote it");
     }
     byte[] from = HexFormat.of().parseHex(lines.get(1).substring("from ".length()));
     byte[] to = HexFormat.of().parseHex(lines.get(2).substring("to ".length()));
@@ -120,7 +120,7 @@ final class IncomingRange {
     return to;
   }
 
-  /** A file that does not exist yet. */
+  /** Returns the path for the SST file with this number, without creating the file. */
   Path newFile(int number) {
     return directory.resolve(String.format(Locale.ROOT, "%06d", number) + SUFFIX);
   }
@@ -131,7 +131,7 @@ final class IncomingRange {
   }
 
   /** Writes the commit marker. All files must already be durable. */
-  void decide() throws IOException {
+  void commit() throws IOException {
     Directories.sync(directory);
     Directories.sync(parentOf(directory));
     Directories.sync(parentOf(parentOf(directory)));
@@ -142,7 +142,7 @@ final class IncomingRange {
     for (Path file : files()) {
       lines.add("file " + Files.size(file) + " " + file.getFileName());
     }
-    ChecksummedText.write(directory.resolve(NOTE), String.join("\n", lines) + "\n");
+    ChecksummedText.write(directory.resolve(COMMIT_MARKER), String.join("\n", lines) + "\n");
   }
 
   /**
@@ -170,16 +170,16 @@ final class IncomingRange {
         names.add(link.toString());
       }
       return new Offer(names, true);
-    } catch (UnsupportedOperationException | FileSystemException none) {
+    } catch (UnsupportedOperationException | FileSystemException linkFailure) {
       return new Offer(files().stream().map(Path::toString).toList(), false);
     }
   }
 
   /** Deletes the staging directory, starting with the commit marker. */
   void delete() throws IOException {
-    Path note = directory.resolve(NOTE);
-    if (Files.exists(note)) {
-      Files.delete(note);
+    Path marker = directory.resolve(COMMIT_MARKER);
+    if (Files.exists(marker)) {
+      Files.delete(marker);
       Directories.sync(directory);
     }
     deleteAll(directory);

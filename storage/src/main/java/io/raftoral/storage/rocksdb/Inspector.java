@@ -26,7 +26,7 @@ public final class Inspector implements AutoCloseable {
   private static final int MAX_ATTEMPTS = 5;
   private static final long ENTRIES_BETWEEN_REPORTS = 10_000;
 
-  /** Keys begin with a group, which is positive. */
+  /** An upper bound for all state keys, which begin with a positive group ID. */
   private static final byte[] LAST_KEY = {(byte) 0xff};
 
   private final Identity identity;
@@ -49,10 +49,10 @@ public final class Inspector implements AutoCloseable {
   @FunctionalInterface
   public interface Progress {
     /**
-     * Another piece was read and found to be in order.
+     * Reports that more records or files have passed verification.
      *
-     * @param what names the store and the piece, as in {@code log of group 1: entries}
-     * @param done how many so far
+     * @param what names the store and the kind of item, as in {@code log of group 1: entries}
+     * @param done the number of such items verified so far
      */
     void verified(String what, long done);
   }
@@ -179,7 +179,7 @@ public final class Inspector implements AutoCloseable {
    * Reads everything and compares it with its checksums: every record and every block of both
    * stores.
    *
-   * @param progress told now and then, on the calling thread
+   * @param progress called periodically, on the calling thread
    */
   public void verify(Progress progress) {
     for (long group : groups()) {

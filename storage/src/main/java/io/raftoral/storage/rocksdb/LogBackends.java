@@ -15,7 +15,7 @@ import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens a log store's backend, first migrating a directory that has the other layout.
+ * Opens a log store's backend, first migrating a directory that has the other {@link LogLayout}.
  *
  * <p>The format version in the SST files determines the layout. It changes only once all data is in
  * SST files, so an interrupted migration leaves the store unchanged and restarts at the next open.
@@ -76,8 +76,8 @@ public final class LogBackends {
     NewestWal.require(directory, name);
     return switch (type) {
       case SEGMENTS -> segments();
-      case ROCKSDB -> plain(false);
-      case null -> plain(created);
+      case ROCKSDB -> openRocksDbLayout(false);
+      case null -> openRocksDbLayout(created);
     };
   }
 
@@ -99,7 +99,7 @@ public final class LogBackends {
   }
 
   /** Opens the RocksDB layout. A log in segments is migrated, unless {@code keepSegments}. */
-  private LogBackend plain(boolean keepSegments) {
+  private LogBackend openRocksDbLayout(boolean keepSegments) {
     NewestWal newest = new NewestWal(directory, name);
     RocksTable rocks =
         open(RocksTuning.forLog(options).writingAhead(newest, options.maxWalBytes()));
@@ -125,12 +125,12 @@ public final class LogBackends {
 
   /** Moves all that the segments hold to {@code tables}. */
   void takeOverSegments(TableBackend tables) {
-    SegmentBackend before = segments(tables, segmentsOf(directory, true));
+    SegmentBackend segmentBackend = segments(tables, segmentsOf(directory, true));
     try {
-      LogFormat.check(before.stored(), name, !created);
-      before.dissolve();
+      LogFormat.check(segmentBackend.stored(), name, !created);
+      segmentBackend.dissolve();
     } catch (Throwable e) {
-      before.close();
+      segmentBackend.close();
       throw e;
     }
   }

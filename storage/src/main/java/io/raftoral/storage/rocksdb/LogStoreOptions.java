@@ -35,22 +35,22 @@ public record LogStoreOptions(
     return Math.toIntExact(Math.min(maxWalBytes / walSegmentBytes(), 1_000));
   }
 
-  /** A copy with another size of the in-memory tables. */
+  /** Returns a copy with the given memtable size. */
   LogStoreOptions withWriteBufferBytes(long bytes) {
     return new LogStoreOptions(bytes, maxWalBytes, tailCacheBytes, maxBatchBytes);
   }
 
-  /** A copy with another bound of the write-ahead log. */
+  /** Returns a copy with the given size limit for the write-ahead log. */
   LogStoreOptions withMaxWalBytes(long bytes) {
     return new LogStoreOptions(writeBufferBytes, bytes, tailCacheBytes, maxBatchBytes);
   }
 
-  /** A copy with another bound of the entries kept on the heap. */
+  /** Returns a copy with the given size of the entry cache. */
   LogStoreOptions withTailCacheBytes(long bytes) {
     return new LogStoreOptions(writeBufferBytes, maxWalBytes, bytes, maxBatchBytes);
   }
 
-  /** A copy with another bound of what one sync covers. */
+  /** Returns a copy with the given batch size limit. */
   LogStoreOptions withMaxBatchBytes(int bytes) {
     return new LogStoreOptions(writeBufferBytes, maxWalBytes, tailCacheBytes, bytes);
   }

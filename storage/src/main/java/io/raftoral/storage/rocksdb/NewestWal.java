@@ -32,7 +32,7 @@ final class NewestWal extends AbstractEventListener {
   private final Path directory;
   private final String store;
   private volatile boolean switched = true;
-  private long noted = NONE;
+  private long recordedNumber = NONE;
 
   NewestWal(Path directory, String store) {
     super(EnabledEventCallback.ON_MEMTABLE_SEALED);
@@ -54,13 +54,13 @@ final class NewestWal extends AbstractEventListener {
     switched = false;
     try {
       long newest = newest(directory);
-      if (newest != noted) {
-        ChecksummedText.write(note(directory), MAGIC + newest + "\n");
-        noted = newest;
+      if (newest != recordedNumber) {
+        ChecksummedText.write(numberFileOf(directory), MAGIC + newest + "\n");
+        recordedNumber = newest;
       }
     } catch (IOException e) {
       throw StorageException.of(
-          store, "cannot record its newest write-ahead log in " + note(directory), e);
+          store, "cannot record its newest write-ahead log in " + numberFileOf(directory), e);
     }
   }
 
@@ -68,15 +68,15 @@ final class NewestWal extends AbstractEventListener {
    * Checks that the last recorded WAL, if any, has not been lost. Call before opening the database.
    */
   static void require(Path directory, String store) {
-    Path note = note(directory);
+    Path numberFile = numberFileOf(directory);
     try {
-      if (!Files.exists(note)) {
+      if (!Files.exists(numberFile)) {
         return;
       }
-      String body = ChecksummedText.read(note);
+      String body = ChecksummedText.read(numberFile);
       String number = body.substring(Math.min(body.length(), MAGIC.length())).strip();
       if (!body.startsWith(MAGIC) || !number.matches("\\d{1,18}")) {
-        throw StorageException.damaged(store, note + " is corrupt");
+        throw StorageException.damaged(store, numberFile + " is corrupt");
       }
       if (newest(directory) < Long.parseLong(number)) {
         Path missing =
@@ -93,13 +93,13 @@ final class NewestWal extends AbstractEventListener {
   /** Deletes the recorded number, once the database no longer writes to its WAL. */
   static void forget(Path directory, String store) {
     try {
-      Files.deleteIfExists(note(directory));
+      Files.deleteIfExists(numberFileOf(directory));
     } catch (IOException e) {
-      throw StorageException.of(store, "cannot remove " + note(directory), e);
+      throw StorageException.of(store, "cannot remove " + numberFileOf(directory), e);
     }
   }
 
-  private static Path note(Path directory) {
+  private static Path numberFileOf(Path directory) {
     Path absolute = directory.toAbsolutePath();
     return absolute.resolveSibling(absolute.getFileName() + ".newest");
   }

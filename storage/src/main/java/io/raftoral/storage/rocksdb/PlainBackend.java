@@ -64,7 +64,7 @@ final class PlainBackend extends TableBackend {
     }
     newest.synced();
     if (obsolete != null) {
-      // From index 0, to include the files that an earlier deletion or process had to leave.
+      // Start at index 0, to include files that earlier deletions had to skip.
       rocks.deleteFilesWithin(
           Family.LOG,
           LogRecords.entryKey(obsolete.group(), 0),

@@ -83,7 +83,7 @@ final class RocksFiles {
    *
    * <pre>
    * manifest := block of 32 KiB*
-   * block    := (checksum:4 length:2 type:1 data)* and less than 7 bytes of nothing; little-endian
+   * block    := (checksum:4 length:2 type:1 data)* and less than 7 bytes of padding; little-endian
    * </pre>
    */
   private boolean manifestHoldsRecycledRecord() throws IOException {

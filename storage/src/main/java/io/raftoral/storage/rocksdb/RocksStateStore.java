@@ -26,10 +26,10 @@ public final class RocksStateStore extends TableStateStore {
   static final long WRITE_BUFFER_BYTES = 16L << 20;
 
   /** The garbage ratio above which blob garbage collection starts. */
-  static final double MUCH_GARBAGE = 0.5;
+  static final double GC_START_RATIO = 0.5;
 
   /** The garbage ratio at which blob garbage collection stops. */
-  private static final double LITTLE_GARBAGE = 0.25;
+  private static final double GC_STOP_RATIO = 0.25;
 
   private final RocksTable rocks;
   private final Path directory;
@@ -83,7 +83,7 @@ public final class RocksStateStore extends TableStateStore {
         TableStateStore.stamp(rocks);
       }
       for (IncomingRange range : IncomingRange.toInstall(directory)) {
-        FileReplacement.installDecided(rocks, name, range);
+        FileReplacement.installCommitted(rocks, name, range);
       }
       files.markCreated();
       ready = true;
@@ -109,12 +109,12 @@ public final class RocksStateStore extends TableStateStore {
    * disk failure.
    */
   private synchronized void collectGarbage() {
-    long garbage = rocks.property(Family.STATE, "rocksdb.live-blob-file-garbage-size");
-    long all = rocks.property(Family.STATE, "rocksdb.live-blob-file-size");
-    boolean wanted = garbage > (collecting ? LITTLE_GARBAGE : MUCH_GARBAGE) * all;
-    if (wanted != collecting) {
-      rocks.collectGarbage(Family.STATE, wanted);
-      collecting = wanted;
+    long garbageBytes = rocks.property(Family.STATE, "rocksdb.live-blob-file-garbage-size");
+    long totalBytes = rocks.property(Family.STATE, "rocksdb.live-blob-file-size");
+    boolean shouldCollect = garbageBytes > (collecting ? GC_STOP_RATIO : GC_START_RATIO) * totalBytes;
+    if (shouldCollect != collecting) {
+      rocks.collectGarbage(Family.STATE, shouldCollect);
+      collecting = shouldCollect;
     }
   }
 

@@ -49,7 +49,7 @@ final class RocksTable implements Table {
   private final WriteOptions logged = new WriteOptions();
 
   /** Views that were not closed. */
-  private final Set<HeldView> views = ConcurrentHashMap.newKeySet();
+  private final Set<SnapshotView> views = ConcurrentHashMap.newKeySet();
 
   private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
   private volatile boolean closed;
@@ -68,8 +68,8 @@ final class RocksTable implements Table {
    * Opens a database and takes over {@code tuning}, which is closed with it or if it cannot be
    * opened.
    *
-   * @param store names it in messages
-   * @param mode what may be done with it
+   * @param store the store's name in messages
+   * @param mode whether the database may be created or modified
    */
   static RocksTable open(Path directory, String store, RocksTuning tuning, Mode mode) {
     List<ColumnFamilyDescriptor> descriptors = tuning.families();
@@ -108,13 +108,13 @@ final class RocksTable implements Table {
 
   @Override
   public byte @Nullable [] get(Family family, byte[] key) {
-    enter();
+    lockIfOpen();
     try {
       return db.get(handle(family), key);
     } catch (RocksDBException e) {
       throw RocksErrors.translate(store, "cannot be read", e);
     } finally {
-      leave();
+      unlockAfterCall();
     }
   }
 
@@ -130,7 +130,7 @@ final class RocksTable implements Table {
 
   @Override
   public void skipScan(Family family, byte[] from, byte[] to, SeekingVisitor visitor) {
-    enter();
+    lockIfOpen();
     try (Slice upper = new Slice(to);
         ReadOptions options = new ReadOptions().setIterateUpperBound(upper);
         RocksIterator iterator = db.newIterator(handle(family), options)) {
@@ -152,7 +152,7 @@ final class RocksTable implements Table {
     } catch (RocksDBException e) {
       throw RocksErrors.translate(store, "cannot be read", e);
     } finally {
-      leave();
+      unlockAfterCall();
     }
   }
 
@@ -162,8 +162,8 @@ final class RocksTable implements Table {
       byte[] to,
       Visitor visitor,
       boolean backwards,
-      @Nullable Snapshot held) {
-    enter();
+      @Nullable Snapshot snapshot) {
+    lockIfOpen();
     // An iterator sees the database as it was when it was made; the bounds keep it from reading
     // blocks beyond them.
     try (Slice lower = new Slice(from);
@@ -171,7 +171,7 @@ final class RocksTable implements Table {
         ReadOptions options =
             new ReadOptions().setIterateLowerBound(lower).setIterateUpperBound(upper);
         RocksIterator iterator =
-            db.newIterator(handle(family), held == null ? options : options.setSnapshot(held))) {
+            db.newIterator(handle(family), snapshot == null ? options : options.setSnapshot(snapshot))) {
       if (backwards) {
         iterator.seekToLast();
       } else {
@@ -193,43 +193,43 @@ final class RocksTable implements Table {
     } catch (RocksDBException e) {
       throw RocksErrors.translate(store, "cannot be read", e);
     } finally {
-      leave();
+      unlockAfterCall();
     }
   }
 
   @Override
   public StateStore.View view(Family family) {
-    enter();
+    lockIfOpen();
     try {
-      HeldView view = new HeldView(family, db.getSnapshot());
+      SnapshotView view = new SnapshotView(family, db.getSnapshot());
       views.add(view);
       return view;
     } finally {
-      leave();
+      unlockAfterCall();
     }
   }
 
   /** A RocksDB snapshot. Closing the store releases any that are still open. */
-  private final class HeldView implements StateStore.View {
+  private final class SnapshotView implements StateStore.View {
     private final Family family;
-    private final Snapshot held;
+    private final Snapshot snapshot;
 
-    HeldView(Family family, Snapshot held) {
+    SnapshotView(Family family, Snapshot snapshot) {
       this.family = family;
-      this.held = held;
+      this.snapshot = snapshot;
     }
 
     @Override
     public void scan(byte[] from, byte[] to, Visitor visitor) {
-      enter();
+      lockIfOpen();
       try {
         if (!views.contains(this)) {
           throw new StorageException(
               StorageException.Kind.CLOSED, "a view of " + store + " is closed");
         }
-        walk(family, from, to, visitor, false, held);
+        walk(family, from, to, visitor, false, snapshot);
       } finally {
-        leave();
+        unlockAfterCall();
       }
     }
 
@@ -245,7 +245,7 @@ final class RocksTable implements Table {
 
     private void release() {
       if (views.remove(this)) {
-        db.releaseSnapshot(held);
+        db.releaseSnapshot(snapshot);
       }
     }
   }
@@ -334,13 +334,13 @@ final class RocksTable implements Table {
    * A number that RocksDB reports about one family, as in {@code rocksdb.estimate-live-data-size}.
    */
   long property(Family family, String name) {
-    enter();
+    lockIfOpen();
     try {
       return db.getLongProperty(handle(family), name);
     } catch (RocksDBException e) {
       throw RocksErrors.translate(store, "cannot report property " + name, e);
     } finally {
-      leave();
+      unlockAfterCall();
     }
   }
 
@@ -361,9 +361,9 @@ final class RocksTable implements Table {
   }
 
   /** Sets whether compaction relocates values out of the oldest blob files. */
-  void collectGarbage(Family family, boolean wanted) {
+  void collectGarbage(Family family, boolean enabled) {
     MutableColumnFamilyOptions changed =
-        MutableColumnFamilyOptions.builder().setEnableBlobGarbageCollection(wanted).build();
+        MutableColumnFamilyOptions.builder().setEnableBlobGarbageCollection(enabled).build();
     run("cannot be tuned", () -> db.setOptions(handle(family), changed));
   }
 
@@ -396,7 +396,7 @@ final class RocksTable implements Table {
       if (!db.isOwningHandle()) {
         return;
       }
-      List.copyOf(views).forEach(HeldView::release);
+      List.copyOf(views).forEach(SnapshotView::release);
       handles.values().forEach(ColumnFamilyHandle::close);
       db.close();
       unlogged.close();
@@ -423,20 +423,20 @@ final class RocksTable implements Table {
   /**
    * Runs an operation while keeping the database open.
    *
-   * @param failed the error text, as in {@code cannot be written}
+   * @param errorText the error text, as in {@code cannot be written}
    */
-  private void run(String failed, Work work) {
-    enter();
+  private void run(String errorText, Work work) {
+    lockIfOpen();
     try {
       work.run();
     } catch (RocksDBException e) {
-      throw RocksErrors.translate(store, failed, e);
+      throw RocksErrors.translate(store, errorText, e);
     } finally {
-      leave();
+      unlockAfterCall();
     }
   }
 
-  private void enter() {
+  private void lockIfOpen() {
     lock.readLock().lock();
     if (closed) {
       lock.readLock().unlock();
@@ -444,7 +444,7 @@ final class RocksTable implements Table {
     }
   }
 
-  private void leave() {
+  private void unlockAfterCall() {
     lock.readLock().unlock();
   }
 

@@ -76,7 +76,7 @@ final class RocksTuning implements AutoCloseable {
   static final String DIRECT_IO_PROBE = "direct-io.probe";
 
   /** Databases that are open in this process. */
-  private static final AtomicInteger OPEN = new AtomicInteger();
+  private static final AtomicInteger OPEN_DATABASES = new AtomicInteger();
 
   private final DBOptions options;
   private final List<ColumnFamilyDescriptor> families = new ArrayList<>();
@@ -89,12 +89,12 @@ final class RocksTuning implements AutoCloseable {
     // that queues behind other stores or nodes eventually stalls writes.
     Env.getDefault()
         .incBackgroundThreadsIfNeeded(
-            Math.min(OPEN.incrementAndGet(), MAX_FLUSHING_THREADS), Priority.HIGH);
+            Math.min(OPEN_DATABASES.incrementAndGet(), MAX_FLUSHING_THREADS), Priority.HIGH);
   }
 
   /** Options for the log: sequential writes, reads at the tail, and deletions at the head. */
-  static RocksTuning forLog(LogStoreOptions wanted) {
-    RocksTuning tuning = new RocksTuning(missingCompleteLogs());
+  static RocksTuning forLog(LogStoreOptions limits) {
+    RocksTuning tuning = new RocksTuning(optionsWithWalTracking());
     tuning.common();
     // Flush all column families together, so that SST files contain whole batches and define where
     // replay starts in our write-ahead log (see SegmentBackend) or RocksDB's. An idle family then
@@ -116,7 +116,7 @@ final class RocksTuning implements AutoCloseable {
         Family.LOG,
         tuning
             .own(new ColumnFamilyOptions())
-            .setWriteBufferSize(wanted.writeBufferBytes())
+            .setWriteBufferSize(limits.writeBufferBytes())
             .setMaxWriteBufferNumber(LOG_WRITE_BUFFERS)
             .setTableFormatConfig(table)
             // Entries are short-lived. Compacting early would rewrite data that is about to be
@@ -136,14 +136,14 @@ final class RocksTuning implements AutoCloseable {
    * Makes RocksDB track completed write-ahead logs and their sizes in its manifest, to detect
    * missing or truncated ones. The Java API has no setter for this option.
    */
-  private static DBOptions missingCompleteLogs() {
+  private static DBOptions optionsWithWalTracking() {
     Properties properties = new Properties();
     properties.setProperty("track_and_verify_wals_in_manifest", "true");
-    DBOptions made = DBOptions.getDBOptionsFromProps(properties);
-    if (made == null) {
+    DBOptions parsedOptions = DBOptions.getDBOptionsFromProps(properties);
+    if (parsedOptions == null) {
       throw new IllegalStateException("RocksDB rejected the options " + properties);
     }
-    return made;
+    return parsedOptions;
   }
 
   /**
@@ -176,7 +176,7 @@ final class RocksTuning implements AutoCloseable {
     tuning.family(
         Family.STATE,
         tuning
-            .own(valuesApart(insertedWhereTheLastOneWas()))
+            .own(withBlobFiles(optionsWithInsertHints()))
             .setWriteBufferSize(writeBufferBytes)
             .setMaxWriteBufferNumber(STATE_WRITE_BUFFERS)
             .setTableFormatConfig(table)
@@ -202,16 +202,16 @@ final class RocksTuning implements AutoCloseable {
    * doubles the speed of inserts, which otherwise make up 20% of a workflow step's cost. The Java
    * API has no setter for this option.
    */
-  private static ColumnFamilyOptions insertedWhereTheLastOneWas() {
+  private static ColumnFamilyOptions optionsWithInsertHints() {
     Properties properties = new Properties();
     properties.setProperty(
         "memtable_insert_with_hint_prefix_extractor",
         "rocksdb.FixedPrefix." + ORDERED_PREFIX_BYTES);
-    ColumnFamilyOptions made = ColumnFamilyOptions.getColumnFamilyOptionsFromProps(properties);
-    if (made == null) {
+    ColumnFamilyOptions parsedOptions = ColumnFamilyOptions.getColumnFamilyOptionsFromProps(properties);
+    if (parsedOptions == null) {
       throw new IllegalStateException("RocksDB rejected the options " + properties);
     }
-    return made;
+    return parsedOptions;
   }
 
   /**
@@ -221,14 +221,14 @@ final class RocksTuning implements AutoCloseable {
    * {@link RocksStateStore} enables garbage collection. Values too small to justify a reference
    * stay inline.
    */
-  private static ColumnFamilyOptions valuesApart(ColumnFamilyOptions options) {
+  private static ColumnFamilyOptions withBlobFiles(ColumnFamilyOptions options) {
     return options
         .setEnableBlobFiles(true)
         .setMinBlobSize(MIN_SEPARATE_VALUE_BYTES)
         .setBlobFileSize(VALUE_FILE_BYTES)
         // RocksStateStore turns it on when there is something to collect.
         .setEnableBlobGarbageCollection(false)
-        .setBlobGarbageCollectionForceThreshold(RocksStateStore.MUCH_GARBAGE);
+        .setBlobGarbageCollectionForceThreshold(RocksStateStore.GC_START_RATIO);
   }
 
   private BlockBasedTableConfig stateTable() {
@@ -279,7 +279,7 @@ final class RocksTuning implements AutoCloseable {
     }
   }
 
-  /** For families that hold next to nothing. */
+  /** Returns the options for a column family that holds very little data. */
   private ColumnFamilyOptions small(BlockBasedTableConfig table) {
     return own(new ColumnFamilyOptions())
         .setWriteBufferSize(SMALL_WRITE_BUFFER_BYTES)
@@ -339,9 +339,9 @@ final class RocksTuning implements AutoCloseable {
    */
   static boolean directIoIsPossible(Path directory) {
     Path file = directory.resolve(DIRECT_IO_PROBE);
-    try (EnvOptions past = new EnvOptions().setUseDirectWrites(true).setUseDirectReads(true);
+    try (EnvOptions directIo = new EnvOptions().setUseDirectWrites(true).setUseDirectReads(true);
         Options options = new Options().setUseDirectReads(true);
-        SstFileWriter writer = new SstFileWriter(past, options);
+        SstFileWriter writer = new SstFileWriter(directIo, options);
         SstFileReader reader = new SstFileReader(options)) {
       writer.open(file.toString());
       writer.put(new byte[] {1}, new byte[] {1});
@@ -373,7 +373,7 @@ final class RocksTuning implements AutoCloseable {
 
   @Override
   public void close() {
-    OPEN.decrementAndGet();
+    OPEN_DATABASES.decrementAndGet();
     options.close();
     owned.forEach(AbstractNativeReference::close);
   }

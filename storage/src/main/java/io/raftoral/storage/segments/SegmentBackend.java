@@ -16,8 +16,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ExecutorService;
 
 /**
- * A log backend that stores entries in a {@link WriteAheadLog} (WAL) and spills long-lived ones to
- * tables. Batches are written only to the WAL, and entries are read from it. When free segments run
+ * A log backend that stores entries in a {@link WriteAheadLog} (WAL) and spills long-lived ones to a {@link TableBackend}, "the tables", which is RocksDB in production. Batches are written only to the WAL, and entries are read from it. When free segments run
  * low, live entries in the oldest segments move to the tables. Raft has usually compacted them
  * already, so nearly every entry is written once.
  *
@@ -31,13 +30,13 @@ import java.util.concurrent.ExecutorService;
  */
 public final class SegmentBackend implements LogBackend {
   /** The number of changes indexed per batch during recovery. */
-  private static final int CHANGES_AT_ONCE = 10_000;
+  private static final int RECOVERY_BATCH_CHANGES = 10_000;
 
   /** The approximate chunk size for moving entries. Each chunk blocks other reads and writes. */
-  private static final int MOVED_BYTES = 256 << 10;
+  private static final int CHUNK_BYTES = 256 << 10;
 
   /** The tables are synced after this many chunks, before the database would stall writes. */
-  private static final int PORTIONS_BEFORE_SYNC = 32;
+  private static final int CHUNKS_BEFORE_SYNC = 32;
 
   private final String store;
   private final TableBackend tables;
@@ -65,7 +64,7 @@ public final class SegmentBackend implements LogBackend {
     this.tables = tables;
     this.mover = mover;
     this.spareFiles = Math.max(1, limits.maxSegments() / 4);
-    this.index = new SegmentIndex(store, tables, (place, into) -> files().read(place, into));
+    this.index = new SegmentIndex(store, tables, (position, into) -> files().read(position, into));
     long newest = LogRecords.newestRecord(tables);
     // Open an existing log even if the store's marker is missing, so that data is never discarded.
     if (created || newest > 0 || WriteAheadLog.exists(directory)) {
@@ -76,9 +75,9 @@ public final class SegmentBackend implements LogBackend {
               limits,
               this::fileEnded,
               newest,
-              (sequence, place, batch) -> {
-                unsynced.addAll(LogRecords.changes(batch, batch.length, place));
-                if (unsynced.size() >= CHANGES_AT_ONCE) {
+              (sequence, position, batch) -> {
+                unsynced.addAll(LogRecords.changes(batch, batch.length, position));
+                if (unsynced.size() >= RECOVERY_BATCH_CHANGES) {
                   index.take(unsynced);
                 }
               });
@@ -132,10 +131,10 @@ public final class SegmentBackend implements LogBackend {
         new SegmentIndex(
             store,
             tables,
-            (place, into) -> {
-              Map.Entry<Long, byte[]> record = records.floorEntry(place);
+            (position, into) -> {
+              Map.Entry<Long, byte[]> record = records.floorEntry(position);
               if (record != null) {
-                int at = (int) (place - record.getKey());
+                int at = (int) (position - record.getKey());
                 into.put(
                     record.getValue(),
                     at,
@@ -147,9 +146,9 @@ public final class SegmentBackend implements LogBackend {
           directory,
           store,
           LogRecords.newestRecord(tables),
-          (sequence, place, batch) -> {
-            records.put(place, batch);
-            index.take(LogRecords.changes(batch, batch.length, place));
+          (sequence, position, batch) -> {
+            records.put(position, batch);
+            index.take(LogRecords.changes(batch, batch.length, position));
           });
     } catch (IOException e) {
       throw StorageException.of(store, "cannot read its write-ahead log", e);
@@ -165,8 +164,8 @@ public final class SegmentBackend implements LogBackend {
   @Override
   public void append(RawBatch batch) {
     try {
-      long place = files.append(batch.stored(), batch.sizeBytes());
-      unsynced.addAll(LogRecords.changes(batch.stored(), batch.sizeBytes(), place));
+      long position = files.append(batch.stored(), batch.sizeBytes());
+      unsynced.addAll(LogRecords.changes(batch.stored(), batch.sizeBytes(), position));
     } catch (IOException e) {
       throw StorageException.of(store, "cannot be written", e);
     }
@@ -209,9 +208,9 @@ public final class SegmentBackend implements LogBackend {
             try {
               // Free an extra half of the spare count, to avoid running for every segment. This
               // never includes the newest full segment, whose content may not be indexed yet.
-              int wanted = spareFiles - files.spareFiles();
-              if (wanted > 0) {
-                free(wanted + spareFiles / 2);
+              int missingSpares = spareFiles - files.spareFiles();
+              if (missingSpares > 0) {
+                free(missingSpares + spareFiles / 2);
               }
             } catch (IOException | RuntimeException | Error e) {
               files.fail(e);
@@ -229,11 +228,11 @@ public final class SegmentBackend implements LogBackend {
     if (oldest == null) {
       return;
     }
-    int portions = 0;
+    int chunks = 0;
     for (SegmentIndex.Group group : index.all()) {
       for (long next = 0; next < Long.MAX_VALUE; ) {
         next = move(group, next, oldest.endPlace());
-        if (next < Long.MAX_VALUE && ++portions % PORTIONS_BEFORE_SYNC == 0) {
+        if (next < Long.MAX_VALUE && ++chunks % CHUNKS_BEFORE_SYNC == 0) {
           tables.sync();
         }
       }
@@ -259,23 +258,23 @@ public final class SegmentBackend implements LogBackend {
    * @return the index to continue from, or {@link Long#MAX_VALUE} when done
    */
   private long move(SegmentIndex.Group group, long from, long endPlace) throws IOException {
-    RawBatch moved = new RawBatch();
+    RawBatch chunk = new RawBatch();
     index.lock.lock();
     try {
-      group.settle(moved);
+      group.settle(chunk);
       long next = Math.max(from, group.first);
       int entries = 0;
       for (;
-          next < group.end && group.place(next) < endPlace && moved.sizeBytes() < MOVED_BYTES;
+          next < group.end && group.place(next) < endPlace && chunk.sizeBytes() < CHUNK_BYTES;
           next++) {
         if (group.place(next) != SegmentIndex.Group.NOWHERE) {
-          LogRecords.putEntry(moved, group.number, next, index.read(group, next));
+          LogRecords.putEntry(chunk, group.number, next, index.read(group, next));
           group.stored(next);
           entries++;
         }
       }
-      if (moved.count() > 0) {
-        tables.append(moved);
+      if (chunk.count() > 0) {
+        tables.append(chunk);
       }
       return entries == 0 ? Long.MAX_VALUE : next;
     } finally {

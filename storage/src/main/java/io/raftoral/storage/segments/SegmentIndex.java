@@ -16,9 +16,9 @@ import java.util.TreeMap;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/** Locates and reads records in the write-ahead log, in the tables, or pending in memory. */
+/** Locates and reads records in the write-ahead log, in the tables, or pending in memory, for a {@link SegmentBackend}. "The tables" are that backend's key-value store for older entries. A <em>place</em> is a byte position in the write-ahead log, and a <em>cut</em> is a deleted range of entries. */
 final class SegmentIndex implements StoredLogs {
-  private static final int AHEAD_BYTES = 64 << 10;
+  private static final int READ_AHEAD_BYTES = 64 << 10;
   private static final int KEY_BYTES = 2 * Long.BYTES;
   private static final int MAX_VARINT_BYTES = 5;
 
@@ -36,10 +36,10 @@ final class SegmentIndex implements StoredLogs {
   private final Source log;
 
   /** Read-ahead buffer. Consecutive entries are usually adjacent in the log. */
-  private final ByteBuffer ahead = ByteBuffer.allocateDirect(AHEAD_BYTES).limit(0);
+  private final ByteBuffer readAhead = ByteBuffer.allocateDirect(READ_AHEAD_BYTES).limit(0);
 
-  /** Where in the log the first byte of {@code ahead} is. */
-  private long aheadPlace;
+  /** Where in the log the first byte of {@code readAhead} is. */
+  private long readAheadPosition;
 
   /** Also aborts reads in progress. */
   private volatile boolean closed;
@@ -89,7 +89,7 @@ final class SegmentIndex implements StoredLogs {
     lock.lock();
     try {
       // The read-ahead buffer is now stale.
-      ahead.position(0).limit(0);
+      readAhead.position(0).limit(0);
       for (Change change : durable) {
         switch (change) {
           case Change.Written entry -> group(entry.group()).put(entry.index(), entry.place());
@@ -166,20 +166,20 @@ final class SegmentIndex implements StoredLogs {
   byte[] read(Group group, long index) throws IOException {
     seek(group.place(index), KEY_BYTES + MAX_VARINT_BYTES);
     boolean found =
-        ahead.remaining() > KEY_BYTES
-            && ahead.getLong() == group.number
-            && ahead.getLong() == index;
+        readAhead.remaining() > KEY_BYTES
+            && readAhead.getLong() == group.number
+            && readAhead.getLong() == index;
     int length = found ? varint() : -1;
     if (length < 0) {
       throw damaged(group, index);
     }
     byte[] value = new byte[length];
-    int here = Math.min(length, ahead.remaining());
-    long rest = aheadPlace + ahead.position() + here;
-    ahead.get(value, 0, here);
-    if (here < length) {
-      ByteBuffer into = ByteBuffer.wrap(value, here, length - here);
-      log.read(rest, into);
+    int bufferedBytes = Math.min(length, readAhead.remaining());
+    long remainderPosition = readAheadPosition + readAhead.position() + bufferedBytes;
+    readAhead.get(value, 0, bufferedBytes);
+    if (bufferedBytes < length) {
+      ByteBuffer into = ByteBuffer.wrap(value, bufferedBytes, length - bufferedBytes);
+      log.read(remainderPosition, into);
       if (into.hasRemaining()) {
         throw damaged(group, index);
       }
@@ -189,22 +189,22 @@ final class SegmentIndex implements StoredLogs {
 
   /** Seeks to {@code place} and buffers at least {@code bytes} bytes, if the file has that many. */
   private void seek(long place, int bytes) throws IOException {
-    long offset = place - aheadPlace;
-    if (offset < 0 || offset + bytes > ahead.limit()) {
-      aheadPlace = place;
-      ahead.clear();
-      log.read(place, ahead);
-      ahead.flip();
+    long offset = place - readAheadPosition;
+    if (offset < 0 || offset + bytes > readAhead.limit()) {
+      readAheadPosition = place;
+      readAhead.clear();
+      log.read(place, readAhead);
+      readAhead.flip();
       offset = 0;
     }
-    ahead.position((int) offset);
+    readAhead.position((int) offset);
   }
 
   /** A varint; -1 if there is none. */
   private int varint() {
     int value = 0;
-    for (int shift = 0; shift < 7 * MAX_VARINT_BYTES && ahead.hasRemaining(); shift += 7) {
-      byte next = ahead.get();
+    for (int shift = 0; shift < 7 * MAX_VARINT_BYTES && readAhead.hasRemaining(); shift += 7) {
+      byte next = readAhead.get();
       value |= (next & 0x7f) << shift;
       if (next >= 0) {
         return value;
@@ -243,7 +243,7 @@ final class SegmentIndex implements StoredLogs {
    * <p>Changes to the tables are buffered here until entries are next moved. Guarded by the lock.
    */
   static final class Group {
-    /** There is no such entry. */
+    /** The position of an entry that is not in the write-ahead log. */
     static final long NOWHERE = 0;
 
     private static final int MIN_SLOTS = 64;
@@ -267,7 +267,7 @@ final class SegmentIndex implements StoredLogs {
     private long storedTo;
 
     /** Compacted or overwritten ranges that have not yet been deleted from the tables. */
-    private final List<Cut> cuts = new ArrayList<>();
+    private final List<Cut> pendingDeletions = new ArrayList<>();
 
     /** Metadata records that have not yet been written to the tables. */
     private final Map<Byte, byte[]> records = new TreeMap<>();
@@ -314,7 +314,7 @@ final class SegmentIndex implements StoredLogs {
       }
       trim();
       if (from < storedTo && to > storedFrom) {
-        addCut(from, to);
+        addPendingDeletion(from, to);
         if (from <= storedFrom) {
           storedFrom = Math.min(to, storedTo);
         }
@@ -328,20 +328,20 @@ final class SegmentIndex implements StoredLogs {
      * Merges overlapping ranges. A log is truncated only at its ends, so there are rarely more than
      * two.
      */
-    private void addCut(long from, long to) {
+    private void addPendingDeletion(long from, long to) {
       Cut all = new Cut(from, to);
-      for (Cut before : List.copyOf(cuts)) {
+      for (Cut before : List.copyOf(pendingDeletions)) {
         if (before.from <= all.to && before.to >= all.from) {
-          cuts.remove(before);
+          pendingDeletions.remove(before);
           all = new Cut(Math.min(before.from, all.from), Math.max(before.to, all.to));
         }
       }
-      cuts.add(all);
+      pendingDeletions.add(all);
     }
 
     /** Whether an entry in the tables is pending deletion. */
     private boolean isCut(long index) {
-      for (Cut cut : cuts) {
+      for (Cut cut : pendingDeletions) {
         if (index >= cut.from && index < cut.to) {
           return true;
         }
@@ -351,17 +351,17 @@ final class SegmentIndex implements StoredLogs {
 
     /** Moves the pending deletions and metadata records into a batch. */
     void settle(RawBatch tables) {
-      cuts.forEach(cut -> LogRecords.cut(tables, number, cut.from, cut.to));
-      cuts.clear();
+      pendingDeletions.forEach(cut -> LogRecords.cut(tables, number, cut.from, cut.to));
+      pendingDeletions.clear();
       records.forEach((kind, value) -> LogRecords.putRecord(tables, number, kind, value));
       records.clear();
     }
 
     /** Records that the tables contain the entry. */
     void stored(long index) {
-      boolean none = storedFrom == storedTo;
-      storedFrom = none ? index : Math.min(storedFrom, index);
-      storedTo = none ? index + 1 : Math.max(storedTo, index + 1);
+      boolean tablesEmpty = storedFrom == storedTo;
+      storedFrom = tablesEmpty ? index : Math.min(storedFrom, index);
+      storedTo = tablesEmpty ? index + 1 : Math.max(storedTo, index + 1);
     }
 
     /** Switches the entries located before {@code place} to being read from the tables. */

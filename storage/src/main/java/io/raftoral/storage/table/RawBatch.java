@@ -249,7 +249,7 @@ public final class RawBatch {
   public static final class Cursor {
     private final byte[] bytes;
     private final int end;
-    private int left;
+    private int remainingChanges;
     private int at = HEADER_BYTES;
 
     private Kind kind = Kind.PUT;
@@ -265,19 +265,19 @@ public final class RawBatch {
     public Cursor(byte[] stored, int size) {
       this.bytes = stored;
       this.end = size;
-      this.left = (int) LITTLE_ENDIAN_INT.get(stored, COUNT_OFFSET);
+      this.remainingChanges = (int) LITTLE_ENDIAN_INT.get(stored, COUNT_OFFSET);
     }
 
     /** Goes to the next change; false if there is none. */
     public boolean next() {
-      if (left == 0) {
+      if (remainingChanges == 0) {
         if (at != end) {
           throw new IllegalStateException(
               "batch of " + end + " bytes was understood up to byte " + at);
         }
         return false;
       }
-      left--;
+      remainingChanges--;
       byte tag = bytes[at++];
       kind =
           switch (tag) {
@@ -366,9 +366,9 @@ public final class RawBatch {
 
   private void ensure(int more) {
     if (bytes.length - size < more) {
-      long wanted =
+      long newCapacity =
           Math.max((long) size + more, Math.min(2L * bytes.length, Integer.MAX_VALUE - 16));
-      bytes = Arrays.copyOf(bytes, Math.toIntExact(wanted));
+      bytes = Arrays.copyOf(bytes, Math.toIntExact(newCapacity));
     }
   }
 }

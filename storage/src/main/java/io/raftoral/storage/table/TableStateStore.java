@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A state store backed by a table, which subclasses supply.
  *
- * <p>A record is the applier's value followed by a big-endian CRC-32C (4 bytes) of key and value.
+ * <p>A record is the caller's value followed by a big-endian CRC-32C (4 bytes) of key and value.
  * It detects corruption in JVM or RocksDB memory, and records stored under the wrong key. The
  * format version is such a record, under the key {@code "format"} in the {@code meta} family.
  *
@@ -26,7 +26,7 @@ public class TableStateStore implements StateStore {
   private final String name;
   // Serializes the batches of different groups, which come from different threads. Syncs and
   // batches do not block each other.
-  private final ReentrantLock writing = new ReentrantLock();
+  private final ReentrantLock writeLock = new ReentrantLock();
   private volatile @Nullable RuntimeException failure;
   private volatile boolean closed;
 
@@ -58,7 +58,7 @@ public class TableStateStore implements StateStore {
               + " is damaged: the record of its format version is missing; let the node rejoin its cluster with an"
               + " empty data directory");
     }
-    byte[] version = open(store, FORMAT, stored);
+    byte[] version = verifyAndUnwrap(store, FORMAT, stored);
     if (version.length != 1 || version[0] != VERSION) {
       throw new StorageException(
           StorageException.Kind.NEWER_FORMAT,
@@ -71,7 +71,7 @@ public class TableStateStore implements StateStore {
     }
   }
 
-  private static byte[] open(String store, byte[] key, byte[] stored) {
+  private static byte[] verifyAndUnwrap(String store, byte[] key, byte[] stored) {
     if (!RawBatch.isSealed(key, stored)) {
       throw new StorageException(
           StorageException.Kind.DAMAGED,
@@ -86,25 +86,25 @@ public class TableStateStore implements StateStore {
   @Override
   public byte @Nullable [] get(byte[] key) {
     byte[] stored = table.get(Family.STATE, key);
-    return stored == null ? null : open(name, key, stored);
+    return stored == null ? null : verifyAndUnwrap(name, key, stored);
   }
 
   @Override
   public void write(Batch batch) {
-    if (!(batch instanceof TableBatch ours)) {
+    if (!(batch instanceof TableBatch tableBatch)) {
       throw new IllegalArgumentException(
           "the batch was made by another kind of store: " + batch.getClass().getName());
     }
-    if (ours.raw.count() == 0) {
+    if (tableBatch.raw.count() == 0) {
       return;
     }
-    writing.lock();
+    writeLock.lock();
     try {
-      guarded(() -> table.append(ours.raw));
+      runUnlessFailed(() -> table.append(tableBatch.raw));
     } finally {
-      writing.unlock();
+      writeLock.unlock();
     }
-    ours.raw.clear();
+    tableBatch.raw.clear();
   }
 
   @Override
@@ -114,18 +114,18 @@ public class TableStateStore implements StateStore {
 
   @Override
   public void scan(byte[] from, byte[] to, Visitor visitor) {
-    table.scan(Family.STATE, from, to, opening(visitor));
+    table.scan(Family.STATE, from, to, verifyingVisitor(visitor));
   }
 
   @Override
   public void scanBackwards(byte[] from, byte[] to, Visitor visitor) {
-    table.scanBackwards(Family.STATE, from, to, opening(visitor));
+    table.scanBackwards(Family.STATE, from, to, verifyingVisitor(visitor));
   }
 
   @Override
   public void skipScan(byte[] from, byte[] to, SeekingVisitor visitor) {
     table.skipScan(
-        Family.STATE, from, to, (key, stored) -> visitor.visit(key, open(name, key, stored)));
+        Family.STATE, from, to, (key, stored) -> visitor.visit(key, verifyAndUnwrap(name, key, stored)));
   }
 
   @Override
@@ -133,22 +133,22 @@ public class TableStateStore implements StateStore {
     return table.skipGap(Family.STATE, from);
   }
 
-  private Visitor opening(Visitor visitor) {
-    return (key, stored) -> visitor.visit(key, open(name, key, stored));
+  private Visitor verifyingVisitor(Visitor visitor) {
+    return (key, stored) -> visitor.visit(key, verifyAndUnwrap(name, key, stored));
   }
 
   @Override
   public View view() {
-    View held = table.view(Family.STATE);
+    View tableView = table.view(Family.STATE);
     return new View() {
       @Override
       public void scan(byte[] from, byte[] to, Visitor visitor) {
-        held.scan(from, to, opening(visitor));
+        tableView.scan(from, to, verifyingVisitor(visitor));
       }
 
       @Override
       public void close() {
-        held.close();
+        tableView.close();
       }
     };
   }
@@ -161,17 +161,17 @@ public class TableStateStore implements StateStore {
 
   /** Runs a store-wide change while blocking batches. If it fails, so does every later write. */
   public void exclusively(Runnable change) {
-    writing.lock();
+    writeLock.lock();
     try {
-      guarded(change);
+      runUnlessFailed(change);
     } finally {
-      writing.unlock();
+      writeLock.unlock();
     }
   }
 
   @Override
   public void flush() {
-    guarded(table::sync);
+    runUnlessFailed(table::sync);
   }
 
   /**
@@ -199,15 +199,15 @@ public class TableStateStore implements StateStore {
     table.close();
   }
 
-  private void guarded(Runnable work) {
-    RuntimeException before = failure;
-    if (before != null) {
+  private void runUnlessFailed(Runnable work) {
+    RuntimeException earlierFailure = failure;
+    if (earlierFailure != null) {
       StorageException.Kind kind =
-          before instanceof StorageException e ? e.kind() : StorageException.Kind.IO;
+          earlierFailure instanceof StorageException e ? e.kind() : StorageException.Kind.IO;
       throw new StorageException(
           kind,
-          name + " rejects writes because an earlier write failed: " + before.getMessage(),
-          before);
+          name + " rejects writes because an earlier write failed: " + earlierFailure.getMessage(),
+          earlierFailure);
     }
     try {
       work.run();

@@ -43,7 +43,7 @@ final class Segment implements AutoCloseable {
   private final ByteBuffer header = ByteBuffer.allocateDirect(HEADER_BYTES);
   private long allocatedBytes;
 
-  /** Written by the thread that writes the file; others may look. */
+  /** The end of the written data. Only the writer thread changes it; any thread may read it. */
   private volatile long position;
 
   /** Something was written since the last {@link #force()}. */
@@ -92,7 +92,7 @@ final class Segment implements AutoCloseable {
     return number;
   }
 
-  /** The newest record in it. */
+  /** Returns the sequence number of the segment's newest record. */
   long last() {
     return last;
   }

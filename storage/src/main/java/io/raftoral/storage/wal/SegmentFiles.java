@@ -30,17 +30,17 @@ import java.util.zip.CRC32C;
  * <p>The rewrite goes to a new file, so it does not depend on how the file system handles a second
  * write to a failed block. The file is synced through the descriptor that wrote it, and only then
  * renamed over the old one. This writes at most one segment, and nothing after a clean shutdown,
- * which leaves a seal.
+ * which leaves a seal: an empty record that reports the preceding one as durable.
  */
 final class SegmentFiles {
-  private static final String NOTE = "segments";
+  private static final String COUNT_FILE = "segments";
   private static final String MAGIC = "raftoral-wal 1\ncount ";
 
   /** The suffix of a temporary file until it is complete and renamed. */
-  private static final String UNFINISHED = ".new";
+  private static final String TEMPORARY_SUFFIX = ".new";
 
-  private static final int MAX_NOTE_BYTES = 1 << 10;
-  private static final int MAX_PORTION_BYTES = 256 << 10;
+  private static final int MAX_COUNT_FILE_BYTES = 1 << 10;
+  private static final int MAX_CHUNK_BYTES = 256 << 10;
 
   private final WalDirectory directory;
   private final String store;
@@ -60,7 +60,7 @@ final class SegmentFiles {
   }
 
   boolean exists() {
-    return directory.exists(NOTE);
+    return directory.exists(COUNT_FILE);
   }
 
   private static String file(int index) {
@@ -79,23 +79,23 @@ final class SegmentFiles {
 
   /** Durably records that {@code count} segment files must exist. */
   void note(int count) throws IOException {
-    replace(NOTE, ByteBuffer.wrap(ChecksummedText.sealed(MAGIC + count + "\n")));
+    replace(COUNT_FILE, ByteBuffer.wrap(ChecksummedText.sealed(MAGIC + count + "\n")));
   }
 
   /** Creates or replaces a file atomically and durably. */
   private void replace(String file, ByteBuffer... content) throws IOException {
-    try (Blocks blocks = directory.create(file + UNFINISHED)) {
+    try (Blocks blocks = directory.create(file + TEMPORARY_SUFFIX)) {
       long at = 0;
       for (ByteBuffer bytes : content) {
         for (int end = bytes.limit(); bytes.position() < end; ) {
           // Write in chunks: the JDK copies the data to a direct buffer, which it then caches per
           // thread.
-          at += blocks.write(bytes.limit(Math.min(end, bytes.position() + MAX_PORTION_BYTES)), at);
+          at += blocks.write(bytes.limit(Math.min(end, bytes.position() + MAX_CHUNK_BYTES)), at);
         }
       }
       blocks.force();
     }
-    directory.rename(file + UNFINISHED, file);
+    directory.rename(file + TEMPORARY_SUFFIX, file);
   }
 
   /**
@@ -114,14 +114,14 @@ final class SegmentFiles {
   /** Returns the recorded file count, after checking that each file exists. */
   private int count() throws IOException {
     if (!exists()) {
-      throw missing(NOTE);
+      throw missing(COUNT_FILE);
     }
     String body =
         ChecksummedText.body(
-            new String(directory.read(NOTE, MAX_NOTE_BYTES), StandardCharsets.UTF_8));
+            new String(directory.read(COUNT_FILE, MAX_COUNT_FILE_BYTES), StandardCharsets.UTF_8));
     String count = body.substring(Math.min(body.length(), MAGIC.length())).strip();
     if (!body.startsWith(MAGIC) || !count.matches("\\d{1,6}")) {
-      throw damaged(path(NOTE) + " is corrupt");
+      throw damaged(path(COUNT_FILE) + " is corrupt");
     }
     for (int index = 0; index < Integer.parseInt(count); index++) {
       if (!directory.exists(file(index))) {
@@ -150,10 +150,10 @@ final class SegmentFiles {
    * Passes the records after {@code after} to the visitor.
    *
    * @param segments all segments, in order
-   * @param settling whether to make in-doubt records durable first; if false, nothing is modified
+   * @param rewriteInDoubt whether to make in-doubt records durable first; if false, nothing is modified
    * @return the last sequence replayed, or {@code after} if there was none
    */
-  long replay(List<Found> segments, long after, WriteAheadLog.Visitor visitor, boolean settling)
+  long replay(List<Found> segments, long after, WriteAheadLog.Visitor visitor, boolean rewriteInDoubt)
       throws IOException {
     int start = segments.size() - 1;
     while (start > 0 && segments.get(start).first() > after + 1) {
@@ -173,9 +173,9 @@ final class SegmentFiles {
       Segment.Content content = read(segment);
       Segment.Extent extent;
       if (i == segments.size() - 1) {
-        extent = newest(segment, content, last, settling);
+        extent = newest(segment, content, last, rewriteInDoubt);
       } else {
-        extent = complete(segment, content, last, segments.get(i + 1));
+        extent = validateFullSegment(segment, content, last, segments.get(i + 1));
       }
       for (int at = Segment.HEADER_BYTES;
           at < extent.bytes();
@@ -191,7 +191,7 @@ final class SegmentFiles {
   }
 
   /** Validates a segment that has a successor. It was fully synced before the successor started. */
-  private Segment.Extent complete(Found segment, Segment.Content content, long last, Found next) {
+  private Segment.Extent validateFullSegment(Found segment, Segment.Content content, long last, Found next) {
     if (next.number() != segment.number() + 1) {
       throw damaged(
           "a segment between "
@@ -208,7 +208,7 @@ final class SegmentFiles {
   }
 
   /** Validates the newest segment, which may end in a torn write. */
-  private Segment.Extent newest(Found segment, Segment.Content content, long last, boolean settling)
+  private Segment.Extent newest(Found segment, Segment.Content content, long last, boolean rewriteInDoubt)
       throws IOException {
     Segment.Extent extent = content.extent(Long.MAX_VALUE);
     if (content.knowsDurable(Math.max(last + 1, extent.next()), extent.bytes())) {
@@ -217,7 +217,7 @@ final class SegmentFiles {
     // Without any record, not even the segment header is known to be durable.
     boolean inDoubt =
         extent.next() - 1 > extent.durable() || extent.bytes() == Segment.HEADER_BYTES;
-    if (settling && inDoubt) {
+    if (rewriteInDoubt && inDoubt) {
       writeAgain(segment, content, extent);
     }
     return extent;

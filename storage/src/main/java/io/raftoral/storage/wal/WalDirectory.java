@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  * here.
  */
 public interface WalDirectory {
-  /** Where it is, for messages. */
+  /** Returns the directory's path, for error messages. */
   Path path();
 
   /** Makes the directory, or empties it. */

@@ -42,8 +42,8 @@ public final class WriteAheadLog implements AutoCloseable {
 
   // Guarded by this. Only the appending thread changes current and count, so it reads them without
   // the lock.
-  private final Deque<Segment> free = new ArrayDeque<>();
-  private final Deque<Segment> ended = new ArrayDeque<>();
+  private final Deque<Segment> freeSegments = new ArrayDeque<>();
+  private final Deque<Segment> fullSegments = new ArrayDeque<>();
   private @Nullable RuntimeException failure;
   private int count;
 
@@ -145,7 +145,7 @@ public final class WriteAheadLog implements AutoCloseable {
   private void takeOver(List<SegmentFiles.Found> segments, long lastRecord) throws IOException {
     for (SegmentFiles.Found found : segments) {
       Segment segment = new Segment(files.open(found), stepBytes());
-      ended.add(segment);
+      fullSegments.add(segment);
       count++;
       segment.found(
           found.number(), count < segments.size() ? segments.get(count).first() - 1 : lastRecord);
@@ -211,14 +211,14 @@ public final class WriteAheadLog implements AutoCloseable {
    * @param place a position in an unreleased record
    */
   public void read(long place, ByteBuffer into) throws IOException {
-    holder(place >>> PLACE_BITS).read(into, place & (1L << PLACE_BITS) - 1);
+    findSegment(place >>> PLACE_BITS).read(into, place & (1L << PLACE_BITS) - 1);
   }
 
-  private synchronized Segment holder(long segment) {
+  private synchronized Segment findSegment(long segment) {
     if (current != null && current.number() == segment) {
       return current;
     }
-    for (Segment candidate : ended) {
+    for (Segment candidate : fullSegments) {
       if (candidate.number() == segment) {
         return candidate;
       }
@@ -230,7 +230,7 @@ public final class WriteAheadLog implements AutoCloseable {
    * How many files can be begun before one has to be {@linkplain #release released}. Any thread.
    */
   public synchronized int spareFiles() {
-    return limits.maxSegments() - count + free.size();
+    return limits.maxSegments() - count + freeSegments.size();
   }
 
   /**
@@ -248,7 +248,7 @@ public final class WriteAheadLog implements AutoCloseable {
   public synchronized @Nullable Oldest oldest(int files) {
     Segment newest = null;
     int taken = 0;
-    for (Segment segment : ended) {
+    for (Segment segment : fullSegments) {
       if (taken++ == files) {
         break;
       }
@@ -293,8 +293,8 @@ public final class WriteAheadLog implements AutoCloseable {
 
   /** Frees the segments whose records, up to {@code sequence}, are durable elsewhere. */
   public synchronized void release(long sequence) {
-    while (!ended.isEmpty() && ended.getFirst().last() <= sequence) {
-      free.add(ended.removeFirst());
+    while (!fullSegments.isEmpty() && fullSegments.getFirst().last() <= sequence) {
+      freeSegments.add(fullSegments.removeFirst());
     }
     notifyAll();
   }
@@ -303,8 +303,8 @@ public final class WriteAheadLog implements AutoCloseable {
   public synchronized void fail(Throwable cause) {
     if (failure == null) {
       failure =
-          cause instanceof RuntimeException known
-              ? known
+          cause instanceof RuntimeException unchecked
+              ? unchecked
               : new IllegalStateException(
                   "the write-ahead log cannot be flushed to the backing store: " + cause, cause);
     }
@@ -314,7 +314,7 @@ public final class WriteAheadLog implements AutoCloseable {
   /** Returns the size of the unreleased records. Thread-safe. */
   public synchronized long sizeBytes() {
     long bytes = current == null ? 0 : current.position();
-    for (Segment segment : ended) {
+    for (Segment segment : fullSegments) {
       bytes += segment.position();
     }
     return bytes;
@@ -345,13 +345,13 @@ public final class WriteAheadLog implements AutoCloseable {
       full.force();
       durable = last;
       synchronized (this) {
-        ended.add(full);
+        fullSegments.add(full);
         current = null;
       }
       segmentEnded.run();
     }
     Segment next = free();
-    boolean made = next == null;
+    boolean newFile = next == null;
     if (next != null) {
       next.begin(++number, first);
     } else {
@@ -362,7 +362,7 @@ public final class WriteAheadLog implements AutoCloseable {
       files.note(count + 1);
     }
     synchronized (this) {
-      if (made) {
+      if (newFile) {
         count++;
       }
       current = next;
@@ -373,7 +373,7 @@ public final class WriteAheadLog implements AutoCloseable {
   /** Returns a reusable segment, waiting if necessary, or null if a new file may be created. */
   private synchronized @Nullable Segment free() {
     boolean interrupted = false;
-    while (free.isEmpty() && count >= limits.maxSegments() && failure == null) {
+    while (freeSegments.isEmpty() && count >= limits.maxSegments() && failure == null) {
       try {
         wait();
       } catch (InterruptedException e) {
@@ -386,7 +386,7 @@ public final class WriteAheadLog implements AutoCloseable {
     if (failure != null) {
       throw failure;
     }
-    return free.poll();
+    return freeSegments.poll();
   }
 
   private int stepBytes() {
@@ -396,13 +396,13 @@ public final class WriteAheadLog implements AutoCloseable {
   /** Closes without syncing. Must not run concurrently with other calls. */
   @Override
   public synchronized void close() throws IOException {
-    List<Segment> all = new ArrayList<>(free);
-    all.addAll(ended);
+    List<Segment> all = new ArrayList<>(freeSegments);
+    all.addAll(fullSegments);
     if (current != null) {
       all.add(current);
     }
-    free.clear();
-    ended.clear();
+    freeSegments.clear();
+    fullSegments.clear();
     current = null;
     for (Segment segment : all) {
       segment.close();

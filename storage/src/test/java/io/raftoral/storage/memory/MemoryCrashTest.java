@@ -68,18 +68,18 @@ class MemoryCrashTest {
         }
       }
       disk.crash(random.nextInt(4));
-      MemoryLogStore again = new MemoryLogStore(disk, Runnable::run);
-      GroupLog recovered = again.open(1);
-      LogModel found = replay(acknowledged[0]);
-      while (!found.matches(recovered) && found.operations() < issued.operations()) {
-        found.next();
+      MemoryLogStore reopened = new MemoryLogStore(disk, Runnable::run);
+      GroupLog recovered = reopened.open(1);
+      LogModel recoveredModel = replay(acknowledged[0]);
+      while (!recoveredModel.matches(recovered) && recoveredModel.operations() < issued.operations()) {
+        recoveredModel.next();
       }
-      assertThat(found.matches(recovered))
+      assertThat(recoveredModel.matches(recovered))
           .as("seed %d, acknowledged %d, issued %s", seed, acknowledged[0], issued)
           .isTrue();
-      assertThat(found.operations()).isGreaterThanOrEqualTo(durable.operations());
-      durable = found;
-      return (int) (issued.operations() - found.operations());
+      assertThat(recoveredModel.operations()).isGreaterThanOrEqualTo(durable.operations());
+      durable = recoveredModel;
+      return (int) (issued.operations() - recoveredModel.operations());
     }
 
     private void issue(
@@ -183,7 +183,7 @@ class MemoryCrashTest {
     LogModel model = new LogModel(1, 3);
     for (int i = 0; i < 5; i++) {
       if (model.next() instanceof LogModel.Operation.Write write) {
-        store.write(List.of(write.write()), new IgnoredAnswer());
+        store.write(List.of(write.write()), new FailOnErrorCompletion());
       }
     }
     Random random = new Random(1);
@@ -197,7 +197,7 @@ class MemoryCrashTest {
     assertThat(new MemoryLogStore(disk, Runnable::run).open(1).lastIndex()).isPositive();
   }
 
-  private static final class IgnoredAnswer implements LogStore.Completion {
+  private static final class FailOnErrorCompletion implements LogStore.Completion {
     @Override
     public void written() {}
 
@@ -213,23 +213,23 @@ class MemoryCrashTest {
     MemoryLogStore store = new MemoryLogStore(disk, Runnable::run);
     store.open(1);
     disk.failSyncs(StorageException.Kind.IO);
-    List<String> answers = new ArrayList<>();
+    List<String> outcomes = new ArrayList<>();
     LogStore.Completion completion =
         new LogStore.Completion() {
           @Override
           public void written() {
-            answers.add("written");
+            outcomes.add("written");
           }
 
           @Override
           public void failed(Throwable cause) {
-            answers.add("failed");
+            outcomes.add("failed");
           }
         };
     store.write(List.of(append(1, 1, 1, 1)), completion);
     disk.repair();
     store.write(List.of(append(1, 1, 2, 2)), completion);
-    assertThat(answers).containsExactly("failed", "failed");
+    assertThat(outcomes).containsExactly("failed", "failed");
     disk.crash(0);
     assertThat(new MemoryLogStore(disk, Runnable::run).open(1).lastIndex()).isZero();
   }

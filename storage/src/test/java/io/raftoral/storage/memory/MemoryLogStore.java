@@ -34,7 +34,7 @@ final class MemoryLogStore implements LogStore, AutoCloseable {
   private final GroupCommitLog log;
   private final AtomicBoolean busy = new AtomicBoolean();
 
-  /** An empty log store with the usual bounds. */
+  /** Opens a store on {@code disk} with the default limits. */
   public MemoryLogStore(MemoryDisk disk, Executor worker) {
     this(disk, worker, MAX_BATCH_BYTES, TAIL_CACHE_BYTES);
   }

@@ -11,10 +11,10 @@ import org.junit.jupiter.api.io.TempDir;
 
 class BlobGarbageCollectionTest {
   private static final int VALUE_BYTES = 1_000;
-  private static final int ROUND = 500;
+  private static final int VALUES_PER_ROUND = 500;
 
   /** One value in this many is never deleted. */
-  private static final int KEPT = 20;
+  private static final int KEEP_ONE_IN = 20;
 
   private final Random random = new Random(3);
 
@@ -37,18 +37,18 @@ class BlobGarbageCollectionTest {
       write(store, round++, true);
     }
     assertThat(store.isCollectingGarbage()).isFalse();
-    long kept = (long) round * ROUND * VALUE_BYTES / KEPT + 20L * ROUND * VALUE_BYTES;
-    assertThat(store.sizeBytes()).isLessThan(3 * kept);
+    long liveBytes = (long) round * VALUES_PER_ROUND * VALUE_BYTES / KEEP_ONE_IN + 20L * VALUES_PER_ROUND * VALUE_BYTES;
+    assertThat(store.sizeBytes()).isLessThan(3 * liveBytes);
     store.close();
   }
 
   private void write(RocksStateStore store, int round, boolean deletes) {
     Batch batch = store.newBatch();
-    for (int i = 0; i < ROUND; i++) {
+    for (int i = 0; i < VALUES_PER_ROUND; i++) {
       byte[] value = new byte[VALUE_BYTES];
       random.nextBytes(value);
       batch.put(key(round, i), value);
-      if (deletes && i % KEPT != 0) {
+      if (deletes && i % KEEP_ONE_IN != 0) {
         batch.delete(key(round - 20, i));
       }
     }

@@ -22,8 +22,7 @@ final class CrashProcesses {
     String name = Environment.getJniLibraryFileName("rocksdb");
     try (InputStream library = RocksDB.class.getClassLoader().getResourceAsStream(name)) {
       if (library != null) {
-        // Under the name by which RocksDB looks for an installed library, before it unpacks its
-        // own.
+        // Use the name of an installed library, so that RocksDB does not extract its own copy.
         Files.copy(
             library,
             libraries.resolve(System.mapLibraryName(Environment.getSharedLibraryName("rocksdb"))));

@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Runs and crashes a sequence of writer processes on one directory, verifying it after each. */
+/** Runs and crashes a sequence of {@link CrashWriter} processes on one directory, verifying it after each. */
 final class CrashSequence {
   /** The maximum lifetime of a process that is killed at a random time. */
   private static final int MAX_LIFETIME_MS = 300;
@@ -29,23 +29,23 @@ final class CrashSequence {
   /** The other processes are killed after at most this many acknowledgements. */
   private static final int MAX_ACKNOWLEDGEMENTS = 200;
 
-  private final CrashProcesses victims;
+  private final CrashProcesses processes;
   private final Path directory;
   private final long seed;
-  private final List<LogLayout> types;
-  private final Ending ending;
+  private final List<LogLayout> layouts;
+  private final CrashMethod crashMethod;
   private final Random random;
-  private LogModel survived;
+  private LogModel recoveredLog;
   private long batches;
   private long acknowledged;
   private long flushed;
-  private long atRisk;
+  private long unacknowledgedCount;
 
   /** How a process ends. */
   @FunctionalInterface
-  interface Ending {
-    /** With SIGKILL. */
-    Ending KILL = CrashSequence::kill;
+  interface CrashMethod {
+    /** Kills the process with SIGKILL. */
+    CrashMethod KILL = CrashSequence::kill;
 
     /** Crashes the process. The next process recovers from the same directory. */
     void end(Process process) throws IOException, InterruptedException;
@@ -54,48 +54,48 @@ final class CrashSequence {
   /**
    * Starts with an empty directory.
    *
-   * @param types the layouts from which each process and each check picks one at random
+   * @param layouts the layouts from which each process and each check picks one at random
    */
   CrashSequence(
-      CrashProcesses victims, Path directory, long seed, List<LogLayout> types, Ending ending) {
-    this.victims = victims;
+      CrashProcesses processes, Path directory, long seed, List<LogLayout> layouts, CrashMethod crashMethod) {
+    this.processes = processes;
     this.directory = directory;
     this.seed = seed;
-    this.types = types;
-    this.ending = ending;
+    this.layouts = layouts;
+    this.crashMethod = crashMethod;
     random = new Random(seed);
-    survived = new LogModel(1, seed);
+    recoveredLog = new LogModel(1, seed);
   }
 
   /** Starts a process, ends it, and checks what is left. */
-  void endOnce(int number) throws IOException, InterruptedException {
-    acknowledged = survived.operations();
+  void crashAndVerify(int number) throws IOException, InterruptedException {
+    acknowledged = recoveredLog.operations();
     flushed = batches;
-    endOne(survived.operations());
-    String when =
+    runAndCrashWriter(recoveredLog.operations());
+    String description =
         "seed "
             + seed
             + ", end "
             + number
             + ", found "
-            + survived.operations()
+            + recoveredLog.operations()
             + ", then acknowledged "
             + acknowledged;
     try (DataDirectory data = DataDirectory.open(directory, CrashWriter.IDENTITY)) {
-      survived = checkLog(data, when);
-      batches = checkState(data, when);
+      recoveredLog = checkLog(data, description);
+      batches = checkState(data, description);
     }
-    atRisk += survived.operations() - acknowledged;
+    unacknowledgedCount += recoveredLog.operations() - acknowledged;
   }
 
-  /** Operations that are in the log. */
+  /** Returns the number of log operations that survived all crashes so far. */
   long survived() {
-    return survived.operations();
+    return recoveredLog.operations();
   }
 
-  /** How many of them were not acknowledged when their process ended. */
-  long atRisk() {
-    return atRisk;
+  /** Returns how many surviving operations were not acknowledged when their process ended. */
+  long recoveredUnacknowledged() {
+    return unacknowledgedCount;
   }
 
   void remove() throws IOException {
@@ -106,35 +106,35 @@ final class CrashSequence {
     }
   }
 
-  private void endOne(long operations) throws IOException, InterruptedException {
+  private void runAndCrashWriter(long operations) throws IOException, InterruptedException {
     Process process =
-        victims.start(CrashWriter.class, directory, seed, operations, batches, type());
+        processes.start(CrashWriter.class, directory, seed, operations, batches, randomLayout());
     try (BufferedReader lines = lines(process)) {
       // One process in four is killed at a random time, possibly during recovery.
-      boolean anywhere =
+      boolean killAtRandomTime =
           random.nextInt(4) == 0
               && !process.waitFor(random.nextInt(MAX_LIFETIME_MS), TimeUnit.MILLISECONDS);
-      int acknowledgements = anywhere ? 0 : 1 + random.nextInt(MAX_ACKNOWLEDGEMENTS);
-      for (int left = acknowledgements; left > 0; left--) {
+      int acknowledgements = killAtRandomTime ? 0 : 1 + random.nextInt(MAX_ACKNOWLEDGEMENTS);
+      for (int remaining = acknowledgements; remaining > 0; remaining--) {
         String line = lines.readLine();
         assertThat(line).as("the process died by itself").isNotNull();
-        note(line);
+        recordOutputLine(line);
       }
-      ending.end(process);
+      crashMethod.end(process);
       // Drain the output left in the pipe. The last line may be truncated.
       for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-        note(line);
+        recordOutputLine(line);
       }
     } finally {
       kill(process);
     }
   }
 
-  private LogLayout type() {
-    return types.get(random.nextInt(types.size()));
+  private LogLayout randomLayout() {
+    return layouts.get(random.nextInt(layouts.size()));
   }
 
-  private void note(@Nullable String line) {
+  private void recordOutputLine(@Nullable String line) {
     if (line == null || line.length() < 3 || line.charAt(1) != ' ') {
       return;
     }
@@ -147,8 +147,8 @@ final class CrashSequence {
     }
   }
 
-  private LogModel checkLog(DataDirectory data, String when) {
-    DiskLogStore store = DiskLogStore.open(data.logPath(), type(), CrashWriter.LOG_OPTIONS);
+  private LogModel checkLog(DataDirectory data, String description) {
+    DiskLogStore store = DiskLogStore.open(data.logPath(), randomLayout(), CrashWriter.LOG_OPTIONS);
     try {
       GroupLog log = store.open(1);
       LogModel model = new LogModel(1, seed);
@@ -161,7 +161,7 @@ final class CrashSequence {
         model.next();
       }
       assertThat(model.matches(log))
-          .as("%s: log ends at %d with %s", when, log.lastIndex(), log.hardState())
+          .as("%s: log ends at %d with %s", description, log.lastIndex(), log.hardState())
           .isTrue();
       return model;
     } finally {
@@ -169,23 +169,23 @@ final class CrashSequence {
     }
   }
 
-  private long checkState(DataDirectory data, String when) {
+  private long checkState(DataDirectory data, String description) {
     RocksStateStore state = RocksStateStore.open(data.statePath(), CrashWriter.STATE_BUFFER_BYTES);
     try {
       byte[] stored = state.get(CrashWriter.APPLIED);
       long applied = stored == null ? 0 : ByteBuffer.wrap(stored).getLong();
-      assertThat(applied).as(when).isGreaterThanOrEqualTo(flushed);
+      assertThat(applied).as(description).isGreaterThanOrEqualTo(flushed);
       long[] expected = {Math.max(1, applied - 499)};
       state.scan(
           CrashWriter.key(0),
           CrashWriter.key(Long.MAX_VALUE),
           (key, value) -> {
-            assertThat(key).as(when).isEqualTo(CrashWriter.key(expected[0]));
-            assertThat(value).as(when).isEqualTo(CrashWriter.value(expected[0]));
+            assertThat(key).as(description).isEqualTo(CrashWriter.key(expected[0]));
+            assertThat(value).as(description).isEqualTo(CrashWriter.value(expected[0]));
             expected[0]++;
             return true;
           });
-      assertThat(expected[0]).as(when).isEqualTo(applied + 1);
+      assertThat(expected[0]).as(description).isEqualTo(applied + 1);
       return applied;
     } finally {
       state.abandon();

@@ -20,8 +20,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 
 /**
- * The victim of {@link ProcessCrashTest}: a process that writes until it is killed, and says what
- * was acknowledged.
+ * The subprocess of {@link ProcessCrashTest}. It writes to a log and a state store until it is killed, and prints what was acknowledged.
  *
  * <p>Prints {@code A n} when operation n on the log was acknowledged, {@code F n} when n state
  * batches were flushed.
@@ -71,7 +70,7 @@ final class CrashWriter {
           drain(acknowledged, log);
           store.write(
               List.of(write.write()),
-              new Answering(write.write(), number, outstanding, acknowledged, out));
+              new PrintingCompletion(write.write(), number, outstanding, acknowledged, out));
         }
       }
       batches++;
@@ -103,7 +102,7 @@ final class CrashWriter {
     return value;
   }
 
-  private record Answering(
+  private record PrintingCompletion(
       LogWrite write,
       long number,
       Semaphore outstanding,

@@ -64,16 +64,16 @@ class DamagedFilesTest {
     GroupLog log = store.open(GROUP);
     for (int i = 0; i < 30; i++) {
       LogWrite write = append(GROUP, 1 + i / 10, 1 + 50L * i, 50 + 50L * i);
-      WriteCompletion answer = new WriteCompletion();
-      store.write(List.of(write), answer);
-      answer.await();
+      WriteCompletion completion = new WriteCompletion();
+      store.write(List.of(write), completion);
+      completion.await();
       log.persisted(write);
     }
     store.compact(GROUP, 300);
     LogWrite vote = new LogWrite(GROUP, new HardState(4, 2, 1_400), null, List.of(), true);
-    WriteCompletion answer = new WriteCompletion();
-    store.write(List.of(vote), answer);
-    answer.await();
+    WriteCompletion completion = new WriteCompletion();
+    store.write(List.of(vote), completion);
+    completion.await();
     store.abandon();
     return directory;
   }
@@ -107,9 +107,9 @@ class DamagedFilesTest {
       Files.copy(file, copy.resolve(file.getFileName()));
     }
     for (String suffix : List.of(".created", ".newest")) {
-      String note = directory.getFileName() + suffix;
-      if (Files.exists(directory.resolveSibling(note))) {
-        Files.copy(directory.resolveSibling(note), parent.resolve(note));
+      String markerName = directory.getFileName() + suffix;
+      if (Files.exists(directory.resolveSibling(markerName))) {
+        Files.copy(directory.resolveSibling(markerName), parent.resolve(markerName));
       }
     }
     if (Files.exists(wal(directory))) {
@@ -132,11 +132,11 @@ class DamagedFilesTest {
     return all;
   }
 
-  /** Maps {@code file} of the store in {@code whole} to its path in the copy. */
-  private static Path in(Path copy, Path whole, Path file) {
-    return file.startsWith(whole)
-        ? copy.resolve(whole.relativize(file))
-        : wal(copy).resolve(wal(whole).relativize(file));
+  /** Maps {@code file} of the store in {@code original} to its path in the copy. */
+  private static Path pathInCopy(Path copy, Path original, Path file) {
+    return file.startsWith(original)
+        ? copy.resolve(original.relativize(file))
+        : wal(copy).resolve(wal(original).relativize(file));
   }
 
   private static void flip(Path file, Random random) throws IOException {
@@ -150,16 +150,16 @@ class DamagedFilesTest {
   @ParameterizedTest
   @EnumSource
   void aFlippedBitInTheLogIsNoticedOrHarmless(LogLayout type) throws IOException {
-    Path whole = writeLog(type);
-    Image expected = readLog(copy(whole), type);
+    Path original = writeLog(type);
+    Image expected = readLog(copy(original), type);
     assertThat(expected.entries()).hasSize(1_200);
     assertThat(expected.hardState()).isEqualTo(new HardState(4, 2, 1_400));
     Random random = new Random(7);
     Map<String, Integer> outcomes = new TreeMap<>();
-    for (Path file : withWal(whole)) {
+    for (Path file : withWal(original)) {
       for (int i = 0; i < FLIPS_PER_FILE; i++) {
-        Path damaged = copy(whole);
-        flip(in(damaged, whole, file), random);
+        Path damaged = copy(original);
+        flip(pathInCopy(damaged, original, file), random);
         String outcome;
         try {
           assertThat(readLog(damaged, type))
@@ -194,38 +194,38 @@ class DamagedFilesTest {
   @ParameterizedTest
   @EnumSource
   void recoveryDropsATornUnacknowledgedRecord(LogLayout type) throws IOException {
-    Path whole = writeLog(type);
-    Image expected = readLog(copy(whole), type);
-    Path torn = copy(whole);
+    Path original = writeLog(type);
+    Image expected = readLog(copy(original), type);
+    Path torn = copy(original);
     DiskLogStore store = DiskLogStore.open(torn, type, LOG_OPTIONS);
     GroupLog log = store.open(GROUP);
     Map<Path, byte[]> before = new TreeMap<>();
-    for (Path file : writtenFirst(torn, type)) {
+    for (Path file : writeAheadFiles(torn, type)) {
       before.put(file, Files.readAllBytes(file));
     }
-    WriteCompletion answer = new WriteCompletion();
-    store.write(List.of(append(GROUP, 4, log.lastIndex() + 1, log.lastIndex() + 20)), answer);
-    answer.await();
+    WriteCompletion completion = new WriteCompletion();
+    store.write(List.of(append(GROUP, 4, log.lastIndex() + 1, log.lastIndex() + 20)), completion);
+    completion.await();
     store.abandon();
     // Simulate a power loss during the sync: only a prefix of the changed bytes reached the disk.
-    int cuts = 0;
-    for (Path file : writtenFirst(torn, type)) {
+    int tornCopies = 0;
+    for (Path file : writeAheadFiles(torn, type)) {
       byte[] after = Files.readAllBytes(file);
       byte[] old = before.getOrDefault(file, new byte[0]);
       int first = Arrays.mismatch(old, after);
       for (int end = first; first >= 0 && end < first + 1_000; end += 173) {
-        Path cut = copy(torn);
+        Path tornCopy = copy(torn);
         Files.write(
-            in(cut, torn, file),
-            type == LogLayout.SEGMENTS ? replaced(old, after, end) : Arrays.copyOf(after, end));
-        assertThat(readLog(cut, type)).isEqualTo(expected);
-        cuts++;
+            pathInCopy(tornCopy, torn, file),
+            type == LogLayout.SEGMENTS ? tornOverwrite(old, after, end) : Arrays.copyOf(after, end));
+        assertThat(readLog(tornCopy, type)).isEqualTo(expected);
+        tornCopies++;
       }
     }
-    assertThat(cuts).isPositive();
+    assertThat(tornCopies).isPositive();
   }
 
-  private static List<Path> writtenFirst(Path store, LogLayout type) {
+  private static List<Path> writeAheadFiles(Path store, LogLayout type) {
     return withWal(store).stream()
         .filter(file -> kindOf(file).equals(writeAheadFile(type)))
         .toList();
@@ -235,23 +235,23 @@ class DamagedFilesTest {
    * Simulates a torn overwrite: the header and the bytes before {@code end} are new, and the rest
    * is old.
    */
-  private static byte[] replaced(byte[] old, byte[] after, int end) {
-    byte[] left = after.clone();
+  private static byte[] tornOverwrite(byte[] old, byte[] after, int end) {
+    byte[] tornBytes = after.clone();
     for (int at = Math.max(end, WAL_HEADER_BYTES); at < after.length; at++) {
-      left[at] = at < old.length ? old[at] : 0;
+      tornBytes[at] = at < old.length ? old[at] : 0;
     }
-    return left;
+    return tornBytes;
   }
 
   @ParameterizedTest
   @EnumSource
   void everyMissingFileOfTheLogIsNoticedOrHarmless(LogLayout type) throws IOException {
-    Path whole = writeLog(type);
-    Image expected = readLog(copy(whole), type);
+    Path original = writeLog(type);
+    Image expected = readLog(copy(original), type);
     Map<String, Integer> outcomes = new TreeMap<>();
-    for (Path file : withWal(whole)) {
-      Path damaged = copy(whole);
-      Files.delete(in(damaged, whole, file));
+    for (Path file : withWal(original)) {
+      Path damaged = copy(original);
+      Files.delete(pathInCopy(damaged, original, file));
       String outcome;
       try {
         assertThat(readLog(damaged, type)).as("without " + file.getFileName()).isEqualTo(expected);
@@ -289,8 +289,8 @@ class DamagedFilesTest {
   }
 
   private Path writeState(List<byte[]> values) {
-    Path whole = temporary.resolve("whole/state");
-    RocksStateStore store = RocksStateStore.open(whole, STATE_BUFFER_BYTES);
+    Path original = temporary.resolve("whole/state");
+    RocksStateStore store = RocksStateStore.open(original, STATE_BUFFER_BYTES);
     Random content = new Random(11);
     for (int i = 0; i < 400; i++) {
       byte[] value = new byte[1_000];
@@ -303,15 +303,15 @@ class DamagedFilesTest {
     }
     store.flush();
     store.abandon();
-    return whole;
+    return original;
   }
 
   @Test
   void everyMissingFileOfTheStateIsNoticedOrHarmless() throws IOException {
     List<byte[]> values = new ArrayList<>();
-    Path whole = writeState(values);
-    for (Path file : files(whole)) {
-      Path damaged = copy(whole);
+    Path original = writeState(values);
+    for (Path file : files(original)) {
+      Path damaged = copy(original);
       Files.delete(damaged.resolve(file.getFileName()));
       try {
         assertThat(checkPrefix(damaged, values))
@@ -326,21 +326,21 @@ class DamagedFilesTest {
 
   @Test
   void rejectsAStateStoreWithAMissingBlobFile() throws IOException {
-    Path whole = writeState(new ArrayList<>());
+    Path original = writeState(new ArrayList<>());
     // An interrupted compaction may have left unreferenced blob files.
     List<String> needed = new ArrayList<>();
-    RocksStateStore store = RocksStateStore.open(copy(whole), STATE_BUFFER_BYTES);
+    RocksStateStore store = RocksStateStore.open(copy(original), STATE_BUFFER_BYTES);
     store.table().visitFiles(needed::addAll);
     store.abandon();
     List<Path> valueFiles =
-        files(whole).stream()
+        files(original).stream()
             .filter(
                 file ->
                     kindOf(file).equals("blob") && needed.contains(file.getFileName().toString()))
             .toList();
     assertThat(valueFiles).isNotEmpty();
     for (Path file : valueFiles) {
-      Path damaged = copy(whole);
+      Path damaged = copy(original);
       Files.delete(damaged.resolve(file.getFileName()));
       assertThatThrownBy(() -> RocksStateStore.open(damaged, STATE_BUFFER_BYTES).abandon())
           .isInstanceOfSatisfying(
@@ -352,12 +352,12 @@ class DamagedFilesTest {
   @Test
   void aFlippedBitInTheStateIsNoticedOrHarmless() throws IOException {
     List<byte[]> values = new ArrayList<>();
-    Path whole = writeState(values);
+    Path original = writeState(values);
     Random random = new Random(13);
     Map<String, Integer> outcomes = new TreeMap<>();
-    for (Path file : files(whole)) {
+    for (Path file : files(original)) {
       for (int i = 0; i < FLIPS_PER_FILE; i++) {
-        Path damaged = copy(whole);
+        Path damaged = copy(original);
         flip(damaged.resolve(file.getFileName()), random);
         String outcome;
         try {
@@ -399,10 +399,10 @@ class DamagedFilesTest {
 
   @Test
   void stateRecoversToTheLastFlush() throws IOException {
-    Path whole = temporary.resolve("whole/state");
+    Path original = temporary.resolve("whole/state");
     List<byte[]> values = new ArrayList<>();
     for (int flushed = 0; flushed < 60; flushed += 20) {
-      RocksStateStore store = RocksStateStore.open(whole, STATE_BUFFER_BYTES);
+      RocksStateStore store = RocksStateStore.open(original, STATE_BUFFER_BYTES);
       values.subList(flushed, values.size()).clear();
       for (int i = flushed; i < flushed + 40; i++) {
         byte[] value = ("value " + i).repeat(20).getBytes(UTF_8);
@@ -416,7 +416,7 @@ class DamagedFilesTest {
         }
       }
       store.abandon();
-      assertThat(checkPrefix(whole, values)).isEqualTo(flushed + 20);
+      assertThat(checkPrefix(original, values)).isEqualTo(flushed + 20);
     }
   }
 
@@ -453,9 +453,9 @@ class DamagedFilesTest {
   @ParameterizedTest
   @EnumSource
   void detectsAMissingEntryAtAnyPosition(LogLayout type) throws IOException {
-    Path whole = writeLog(type);
+    Path original = writeLog(type);
     for (long index : new long[] {301, 777, 1_400}) {
-      Path damaged = copy(whole);
+      Path damaged = copy(original);
       RawBatch batch = new RawBatch();
       LogRecords.cut(batch, GROUP, index, index + 1);
       DiskLogStore.open(

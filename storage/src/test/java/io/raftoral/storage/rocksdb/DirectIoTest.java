@@ -25,8 +25,8 @@ class DirectIoTest {
   }
 
   /** A subprocess that prints whether direct I/O is supported. */
-  static final class Attempt {
-    private Attempt() {}
+  static final class ProbeMain {
+    private ProbeMain() {}
 
     public static void main(String[] args) {
       RocksLibrary.load();
@@ -40,7 +40,7 @@ class DirectIoTest {
   void isUnsupportedWhenOpenSucceedsButWritesFail() throws IOException, InterruptedException {
     CrashProcesses processes = new CrashProcesses(directory.resolve("victims"));
     List<String> command = new ArrayList<>(List.of("sh", "-c", "ulimit -f 0; exec \"$@\"", "sh"));
-    command.addAll(processes.command(Attempt.class, directory));
+    command.addAll(processes.command(ProbeMain.class, directory));
     command.add(5, "-XX:-UsePerfData");
     Process limited =
         new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();

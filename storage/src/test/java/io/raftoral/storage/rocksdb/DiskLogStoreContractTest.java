@@ -8,11 +8,11 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The contract of log stores, on RocksDB. */
+/** Runs the log store contract on real files, in the segment layout. */
 class DiskLogStoreContractTest extends LogStoreContract {
   @TempDir private Path temporary;
 
-  /** The type under test. */
+  /** Returns the layout under test. */
   LogLayout type() {
     return LogLayout.SEGMENTS;
   }

@@ -75,9 +75,9 @@ class DiskLogStoreTest {
   }
 
   private static WriteCompletion write(LogStore store, LogWrite write) {
-    WriteCompletion answer = new WriteCompletion();
-    store.write(List.of(write), answer);
-    return answer;
+    WriteCompletion completion = new WriteCompletion();
+    store.write(List.of(write), completion);
+    return completion;
   }
 
   @Test
@@ -99,16 +99,16 @@ class DiskLogStoreTest {
     opened.open(2);
     CountDownLatch release = new CountDownLatch(1);
     disk().hang = release;
-    List<WriteCompletion> answers = new ArrayList<>();
-    answers.add(write(opened, append(1, 1, 1, 1)));
+    List<WriteCompletion> completions = new ArrayList<>();
+    completions.add(write(opened, append(1, 1, 1, 1)));
     disk().hanging.await();
     for (int i = 1; i <= 100; i++) {
-      answers.add(write(opened, append(1, 1, i + 1, i + 1)));
-      answers.add(write(opened, append(2, 1, i, i)));
+      completions.add(write(opened, append(1, 1, i + 1, i + 1)));
+      completions.add(write(opened, append(2, 1, i, i)));
     }
     disk().hang = null;
     release.countDown();
-    answers.forEach(WriteCompletion::await);
+    completions.forEach(WriteCompletion::await);
     assertThat(opened.stats().syncs()).isEqualTo(2);
     assertThat(opened.stats().calls()).isEqualTo(201);
     assertThat(opened.stats().entries()).isEqualTo(201);
@@ -131,16 +131,16 @@ class DiskLogStoreTest {
     opened.open(GROUP);
     CountDownLatch release = new CountDownLatch(1);
     disk().hang = release;
-    List<WriteCompletion> answers = new ArrayList<>();
-    answers.add(write(opened, append(GROUP, 1, 1, 1)));
+    List<WriteCompletion> completions = new ArrayList<>();
+    completions.add(write(opened, append(GROUP, 1, 1, 1)));
     disk().hanging.await();
     for (int i = 2; i <= 11; i++) {
       Entry large = new Entry.Normal(1, i, new byte[4_000]);
-      answers.add(write(opened, new LogWrite(GROUP, null, null, List.of(large), true)));
+      completions.add(write(opened, new LogWrite(GROUP, null, null, List.of(large), true)));
     }
     disk().hang = null;
     release.countDown();
-    answers.forEach(WriteCompletion::await);
+    completions.forEach(WriteCompletion::await);
     assertThat(opened.stats().syncs()).isEqualTo(1 + 5);
   }
 
@@ -179,16 +179,16 @@ class DiskLogStoreTest {
     CountDownLatch release = new CountDownLatch(1);
     disk().hang = release;
     disk().failingSyncs.set(1);
-    List<WriteCompletion> answers = new ArrayList<>();
-    answers.add(write(opened, append(GROUP, 1, 1, 1)));
+    List<WriteCompletion> completions = new ArrayList<>();
+    completions.add(write(opened, append(GROUP, 1, 1, 1)));
     disk().hanging.await();
     for (int i = 2; i <= 20; i++) {
-      answers.add(write(opened, append(GROUP, 1, i, i)));
+      completions.add(write(opened, append(GROUP, 1, i, i)));
     }
     disk().hang = null;
     release.countDown();
-    for (WriteCompletion answer : answers) {
-      assertThat(answer.awaitFailure()).hasMessageContaining("Input/output error");
+    for (WriteCompletion completion : completions) {
+      assertThat(completion.awaitFailure()).hasMessageContaining("Input/output error");
     }
   }
 
@@ -331,7 +331,7 @@ class DiskLogStoreTest {
   void entriesCompactedBeforeSegmentReuseAreWrittenOnce() throws IOException {
     Path directory = temporary.resolve("log");
     DiskLogStore opened = write(directory, 4 << 20, 300, 4_000);
-    // 40 MiB went through.
+    // About 40 MiB of entries were written in total.
     assertThat(opened.sizeBytes()).isBetween(1L << 20, 5L << 20);
     opened.close();
     assertThat(tableBytes(directory)).isLessThan(100_000);
@@ -348,7 +348,7 @@ class DiskLogStoreTest {
     store = opened;
     GroupLog log = opened.open(GROUP);
     for (long index = 1; index <= 10; index += 2) {
-      // The newest one is in memory.
+      // The newest entry is always cached, so write two and read the first from disk.
       LogWrite write = append(GROUP, 1, index, index + 1);
       write(opened, write).await();
       log.persisted(write);
@@ -398,7 +398,7 @@ class DiskLogStoreTest {
    */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
-  void entriesSurviveMovesToTablesAndLayoutMigrations(long seed) {
+  void entriesSurviveMovingFromSegmentsToRocksDbAndLayoutMigrations(long seed) {
     LogStoreOptions small =
         LogStoreOptions.DEFAULTS.withMaxWalBytes(48 << 10).withTailCacheBytes(0);
     List<LogModel> models =
@@ -421,14 +421,14 @@ class DiskLogStoreTest {
         GroupLog log = logs.get(chosen);
         switch (model.next()) {
           case LogModel.Operation.Compact compact -> opened.compact(model.group(), compact.index());
-          case LogModel.Operation.Write some -> {
-            write(opened, some.write()).await();
-            log.persisted(some.write());
+          case LogModel.Operation.Write operation -> {
+            write(opened, operation.write()).await();
+            log.persisted(operation.write());
           }
         }
         if (step % 20 == 0) {
           assertThat(model.matches(log))
-              .as("seed %s, life %s, group %s", seed, generation, model)
+              .as("seed %s, generation %s, group %s", seed, generation, model)
               .isTrue();
         }
       }

@@ -73,14 +73,14 @@ class FailingFilesOnLinuxTest {
                 .max()
                 .orElseThrow();
       }
-      List<Path> planted = new ArrayList<>();
+      List<Path> symlinks = new ArrayList<>();
       for (long number = newest + 1; number <= newest + FILES; number++) {
         for (String type : new String[] {"log", "sst"}) {
           Path file = directory.resolve(String.format("%06d.%s", number, type));
-          planted.add(Files.createSymbolicLink(file, device));
+          symlinks.add(Files.createSymbolicLink(file, device));
         }
       }
-      return planted;
+      return symlinks;
     }
 
     /** Links the next write-ahead log segment to this device. */
@@ -95,8 +95,8 @@ class FailingFilesOnLinuxTest {
   }
 
   /** Removes the fault, leaving empty files in place of the linked logs. */
-  private static void heal(List<Path> planted) throws IOException {
-    for (Path file : planted) {
+  private static void removeFault(List<Path> symlinks) throws IOException {
+    for (Path file : symlinks) {
       Files.deleteIfExists(file);
       if (!file.toString().endsWith(".sst")) {
         Files.createFile(file);
@@ -105,7 +105,7 @@ class FailingFilesOnLinuxTest {
   }
 
   /** Makes the direct I/O probe fail, because these devices support only buffered writes. */
-  private static Path buffered(Path directory) throws IOException {
+  private static Path withoutDirectIo(Path directory) throws IOException {
     Files.createDirectories(directory);
     Files.createSymbolicLink(directory.resolve(RocksTuning.DIRECT_IO_PROBE), Path.of("/dev/null"));
     return directory;
@@ -151,20 +151,20 @@ class FailingFilesOnLinuxTest {
       FailingDevice failingDevice, LogLayout type, FaultInjector injector) throws IOException {
     LogStoreOptions options =
         LogStoreOptions.DEFAULTS.withWriteBufferBytes(256 << 10).withMaxWalBytes(1 << 20);
-    Path directory = buffered(temporary.resolve("log"));
+    Path directory = withoutDirectIo(temporary.resolve("log"));
     DiskLogStore store = DiskLogStore.open(directory, type, options);
     store.open(GROUP);
     long acknowledged = 0;
-    List<Path> planted = List.of();
+    List<Path> symlinks = List.of();
     StorageException failure = null;
     for (long index = 1; failure == null && index <= ENTRIES; index++) {
       if (index == 10) {
-        planted = injector.inject(directory);
+        symlinks = injector.inject(directory);
       }
-      WriteCompletion answer = new WriteCompletion();
-      store.write(List.of(write(index)), answer);
+      WriteCompletion completion = new WriteCompletion();
+      store.write(List.of(write(index)), completion);
       try {
-        answer.await();
+        completion.await();
         acknowledged = index;
       } catch (AssertionError e) {
         assertThat(e.getCause()).isInstanceOf(StorageException.class);
@@ -179,27 +179,27 @@ class FailingFilesOnLinuxTest {
     assertThat(later.awaitFailure()).isInstanceOf(StorageException.class);
     store.abandon();
 
-    heal(planted);
-    DiskLogStore again = DiskLogStore.open(directory, type, options);
-    GroupLog log = again.open(GROUP);
+    removeFault(symlinks);
+    DiskLogStore reopened = DiskLogStore.open(directory, type, options);
+    GroupLog log = reopened.open(GROUP);
     assertThat(acknowledged).isGreaterThanOrEqualTo(9);
     assertThat(log.lastIndex()).isGreaterThanOrEqualTo(acknowledged);
     assertThat(log.entries(1, acknowledged + 1, Long.MAX_VALUE)).hasSize((int) acknowledged);
     WriteCompletion next = new WriteCompletion();
-    again.write(List.of(write(log.lastIndex() + 1)), next);
+    reopened.write(List.of(write(log.lastIndex() + 1)), next);
     next.await();
-    again.abandon();
+    reopened.abandon();
   }
 
   @ParameterizedTest
   @EnumSource
   void stateStoreRejectsWritesAndKeepsFlushedDataAfterAnIoError(FailingDevice failingDevice)
       throws IOException {
-    Path directory = buffered(temporary.resolve("state"));
+    Path directory = withoutDirectIo(temporary.resolve("state"));
     RocksStateStore store = RocksStateStore.open(directory);
     put(store, "flushed");
     store.flush();
-    List<Path> planted = failingDevice.inject(directory);
+    List<Path> symlinks = failingDevice.inject(directory);
     put(store, "lost");
     StorageException failure = catchThrowableOfType(StorageException.class, store::flush);
     assertThat(failure).hasMessageContaining(directory.toString());
@@ -207,12 +207,12 @@ class FailingFilesOnLinuxTest {
     assertThat(catchThrowableOfType(StorageException.class, () -> put(store, "more"))).isNotNull();
     store.abandon();
 
-    heal(planted);
-    RocksStateStore again = RocksStateStore.open(directory);
-    assertThat(again.get("flushed".getBytes(UTF_8))).isEqualTo("flushed".getBytes(UTF_8));
-    put(again, "more");
-    again.flush();
-    again.close();
+    removeFault(symlinks);
+    RocksStateStore reopened = RocksStateStore.open(directory);
+    assertThat(reopened.get("flushed".getBytes(UTF_8))).isEqualTo("flushed".getBytes(UTF_8));
+    put(reopened, "more");
+    reopened.flush();
+    reopened.close();
   }
 
   private static void put(RocksStateStore store, String text) {

@@ -12,18 +12,20 @@ import org.jspecify.annotations.Nullable;
 final class FaultyBackend implements LogBackend {
   final AtomicInteger failingAppends = new AtomicInteger();
   final AtomicInteger failingSyncs = new AtomicInteger();
+/** If set, syncs block until this latch is released. */
   volatile @Nullable CountDownLatch hang;
+/** Released when a sync starts to wait for {@link #hang}. */
   final CountDownLatch hanging = new CountDownLatch(1);
-  private final LogBackend below;
+  private final LogBackend delegate;
 
-  FaultyBackend(LogBackend below) {
-    this.below = below;
+  FaultyBackend(LogBackend delegate) {
+    this.delegate = delegate;
   }
 
   @Override
   public void append(RawBatch batch) {
     fail(failingAppends, "append");
-    below.append(batch);
+    delegate.append(batch);
   }
 
   @Override
@@ -38,7 +40,7 @@ final class FaultyBackend implements LogBackend {
       }
     }
     fail(failingSyncs, "sync");
-    below.sync();
+    delegate.sync();
   }
 
   private static void fail(AtomicInteger times, String what) {
@@ -50,21 +52,21 @@ final class FaultyBackend implements LogBackend {
 
   @Override
   public StoredLogs stored() {
-    return below.stored();
+    return delegate.stored();
   }
 
   @Override
   public void rest() {
-    below.rest();
+    delegate.rest();
   }
 
   @Override
   public long sizeBytes() {
-    return below.sizeBytes();
+    return delegate.sizeBytes();
   }
 
   @Override
   public void close() {
-    below.close();
+    delegate.close();
   }
 }

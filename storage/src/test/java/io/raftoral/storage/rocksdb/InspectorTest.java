@@ -49,9 +49,9 @@ class InspectorTest {
   }
 
   private static void write(DiskLogStore store, GroupLog log, LogWrite write) {
-    WriteCompletion answer = new WriteCompletion();
-    store.write(List.of(write), answer);
-    answer.await();
+    WriteCompletion completion = new WriteCompletion();
+    store.write(List.of(write), completion);
+    completion.await();
     log.persisted(write);
   }
 
@@ -71,12 +71,12 @@ class InspectorTest {
     try (DataDirectory data = DataDirectory.open(directory, N1);
         DiskLogStore store = DiskLogStore.open(data.logPath(), type, LogStoreOptions.DEFAULTS);
         RocksStateStore state = RocksStateStore.open(data.statePath())) {
-      GroupLog one = store.open(1);
-      GroupLog seven = store.open(7);
-      write(store, one, append(1, 2, 1, 10));
+      GroupLog group1 = store.open(1);
+      GroupLog group7 = store.open(7);
+      write(store, group1, append(1, 2, 1, 10));
       store.compact(1, 4);
-      write(store, one, new LogWrite(1, new HardState(3, 2, 9), null, List.of(), true));
-      write(store, seven, snapshot(7, 50, 6, List.of()));
+      write(store, group1, new LogWrite(1, new HardState(3, 2, 9), null, List.of(), true));
+      write(store, group7, snapshot(7, 50, 6, List.of()));
       Batch batch = state.newBatch();
       batch.put("applied".getBytes(UTF_8), "9".getBytes(UTF_8));
       state.write(batch);
@@ -155,9 +155,9 @@ class InspectorTest {
     }
     try (RandomAccessFile file = new RandomAccessFile(sst.toFile(), "rw")) {
       file.seek(5_000);
-      int there = file.read();
+      int originalByte = file.read();
       file.seek(5_000);
-      file.write(there ^ 0x10);
+      file.write(originalByte ^ 0x10);
     }
     try (Inspector inspector = Inspector.open(directory)) {
       assertThatThrownBy(() -> inspector.verify((what, done) -> {}))
@@ -173,7 +173,7 @@ class InspectorTest {
     DataDirectory.open(directory, N1).close();
     DiskLogStore.open(directory.resolve("log"), LogLayout.SEGMENTS, LogStoreOptions.DEFAULTS)
         .close();
-    int[] looks = new int[1];
+    int[] attempts = new int[1];
     try (RocksStateStore state = RocksStateStore.open(directory.resolve("state"))) {
       Batch batch = state.newBatch();
       batch.put("old".getBytes(UTF_8), new byte[10_000]);
@@ -183,7 +183,7 @@ class InspectorTest {
           Inspector.inspect(
               directory,
               inspector -> {
-                if (looks[0]++ == 0) {
+                if (attempts[0]++ == 0) {
                   try (StateStore.Replacement replacement =
                       state.replace(new byte[0], new byte[] {'z'})) {
                     replacement.put("new".getBytes(UTF_8), new byte[10_000]);
@@ -200,7 +200,7 @@ class InspectorTest {
                 return keys;
               });
       assertThat(found).containsExactly("new");
-      assertThat(looks[0]).isEqualTo(2);
+      assertThat(attempts[0]).isEqualTo(2);
     }
   }
 
@@ -210,17 +210,17 @@ class InspectorTest {
     DiskLogStore.open(directory.resolve("log"), LogLayout.SEGMENTS, LogStoreOptions.DEFAULTS)
         .close();
     RocksStateStore.open(directory.resolve("state")).close();
-    int[] looks = new int[1];
+    int[] attempts = new int[1];
     assertThatThrownBy(
             () ->
                 Inspector.inspect(
                     directory,
                     inspector -> {
-                      looks[0]++;
+                      attempts[0]++;
                       throw new StorageException(StorageException.Kind.DAMAGED, "damaged");
                     }))
         .hasMessage("damaged");
-    assertThat(looks[0]).isEqualTo(2);
+    assertThat(attempts[0]).isEqualTo(2);
   }
 
   @Test

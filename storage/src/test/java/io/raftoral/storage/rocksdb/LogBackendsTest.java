@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Migration of a directory between the two log layouts. */
+/** Tests the migration of a directory between the two log layouts. */
 class LogBackendsTest {
   private static final LogStoreOptions OPTIONS = LogStoreOptions.DEFAULTS.withTailCacheBytes(0);
 
@@ -47,9 +47,9 @@ class LogBackendsTest {
         List.of(
             append(GROUP, term, from, to),
             new LogWrite(GROUP, new HardState(term, 2, to), null, List.of(), true))) {
-      WriteCompletion answer = new WriteCompletion();
-      store.write(List.of(write), answer);
-      answer.await();
+      WriteCompletion completion = new WriteCompletion();
+      store.write(List.of(write), completion);
+      completion.await();
     }
     store.abandon();
   }
@@ -64,7 +64,7 @@ class LogBackendsTest {
     store.abandon();
   }
 
-  private byte stamp() {
+  private byte formatVersion() {
     try (RocksTable files =
         RocksTable.open(
             directory, "log", RocksTuning.forLog(OPTIONS).quiet(), RocksTable.Mode.READ_ONLY)) {
@@ -99,15 +99,15 @@ class LogBackendsTest {
   @Test
   void recordsTheLayoutBeforeTheFirstWrite() throws IOException {
     DiskLogStore.open(directory, LogLayout.ROCKSDB, OPTIONS).abandon();
-    assertThat(stamp()).isEqualTo(LogFormat.PLAIN);
+    assertThat(formatVersion()).isEqualTo(LogFormat.PLAIN);
     DiskLogStore.open(directory, LogLayout.SEGMENTS, OPTIONS).abandon();
-    assertThat(stamp()).isEqualTo(LogFormat.SEGMENTS);
+    assertThat(formatVersion()).isEqualTo(LogFormat.SEGMENTS);
     write(LogLayout.SEGMENTS, 1, 1, 100);
     DiskLogStore.open(directory, LogLayout.ROCKSDB, OPTIONS).abandon();
-    assertThat(stamp()).isEqualTo(LogFormat.PLAIN);
-    try (Stream<Path> left = Files.list(temporary.resolve("log.wal"))) {
-      assertThat(left)
-          .as("what 0.1.0 looks for before it reads the stamp")
+    assertThat(formatVersion()).isEqualTo(LogFormat.PLAIN);
+    try (Stream<Path> remainingFiles = Files.list(temporary.resolve("log.wal"))) {
+      assertThat(remainingFiles)
+          .as("the file that release 0.1.0 requires before it checks the format version")
           .containsExactly(temporary.resolve("log.wal/segments"));
     }
   }
@@ -161,14 +161,14 @@ class LogBackendsTest {
     new LogBackends(directory, "log", OPTIONS, true, true)
         .takeOverSegments(new TableBackend(rocks));
     rocks.close();
-    assertThat(stamp()).isEqualTo(LogFormat.SEGMENTS);
+    assertThat(formatVersion()).isEqualTo(LogFormat.SEGMENTS);
     assertHolds(next, 3, 100);
   }
 
   @Test
   void aNewLogUsesRocksDbByDefault() {
     write(null, 1, 1, 100);
-    assertThat(stamp()).isEqualTo(LogFormat.PLAIN);
+    assertThat(formatVersion()).isEqualTo(LogFormat.PLAIN);
   }
 
   @ParameterizedTest
@@ -177,6 +177,6 @@ class LogBackendsTest {
     write(existing, 1, 1, 100);
     write(null, 2, 101, 200);
     assertHolds(null, 2, 200);
-    assertThat(stamp() == LogFormat.PLAIN).isEqualTo(existing == LogLayout.ROCKSDB);
+    assertThat(formatVersion() == LogFormat.PLAIN).isEqualTo(existing == LogLayout.ROCKSDB);
   }
 }

@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.rocksdb.Statistics;
 import org.rocksdb.TickerType;
 
-/** How the RocksDB log reclaims space. {@code -Draftoral.storage.scale=1} uses production sizes. */
+/** Tests how the RocksDB log reclaims space. {@code -Draftoral.storage.scale=1} uses production sizes. */
 @Timeout(120)
 class PlainBackendTest {
   private static final long MEMTABLE_BYTES =
@@ -72,12 +72,12 @@ class PlainBackendTest {
   }
 
   private void write(LogWrite write) {
-    WriteCompletion answer = new WriteCompletion();
-    store.write(List.of(write), answer);
+    WriteCompletion completion = new WriteCompletion();
+    store.write(List.of(write), completion);
     while (store.appendWaiting()) {
       store.syncAndAnswer();
     }
-    answer.await();
+    completion.await();
     log.persisted(write);
   }
 
@@ -102,7 +102,7 @@ class PlainBackendTest {
     return indexes;
   }
 
-  /** Like the driver, truncates after every four memtables and keeps four. */
+  /** Compacts the log as the Raft driver does: after each four memtables' worth of entries, keeping that many entries. */
   @Test
   void truncationFreesSpaceWithoutRewritingEntries() {
     Random random = new Random(1);
@@ -182,9 +182,9 @@ class PlainBackendTest {
     rocks.close();
     try (DiskLogStore reopened = DiskLogStore.open(directory, layout, OPTIONS)) {
       assertThat(reopened.open(GROUP).lastIndex()).isEqualTo(last);
-      WriteCompletion answer = new WriteCompletion();
-      reopened.write(List.of(append(GROUP, 2, last + 1, last + 1)), answer);
-      answer.await();
+      WriteCompletion completion = new WriteCompletion();
+      reopened.write(List.of(append(GROUP, 2, last + 1, last + 1)), completion);
+      completion.await();
     }
     for (LogLayout each : List.of(layout, LogLayout.ROCKSDB)) {
       try (DiskLogStore reopened = DiskLogStore.open(directory, each, OPTIONS)) {

@@ -42,7 +42,7 @@ class PowerCutWhereLoopMountsAreAllowedTest {
                 disk.mountAgain();
               });
       for (int cut = 1; cut <= CUTS; cut++) {
-        sequence.endOnce(cut);
+        sequence.crashAndVerify(cut);
         if (cut % 50 == 0) {
           System.out.println(cut + " of " + CUTS + " power cuts");
         }

@@ -39,14 +39,14 @@ class ProcessCrashTest {
   /**
    * The layouts for successive directories. If there are several, each process picks one at random.
    */
-  private static final List<List<LogLayout>> TYPES =
+  private static final List<List<LogLayout>> LAYOUTS =
       List.of(List.of(LogLayout.SEGMENTS), List.of(LogLayout.ROCKSDB), List.of(LogLayout.values()));
 
   /**
    * Limits the kills per directory, because the expected content is recomputed from the start after
    * each.
    */
-  private static final int KILLS_PER_DIRECTORY = Math.clamp(KILLS / TYPES.size(), 1, 20);
+  private static final int KILLS_PER_DIRECTORY = Math.clamp(KILLS / LAYOUTS.size(), 1, 20);
 
   /** The number of concurrent crash sequences, each with its own directory. */
   private static final int WRITERS = 2;
@@ -55,36 +55,36 @@ class ProcessCrashTest {
 
   @Test
   void acknowledgedWritesSurviveEveryKill() throws Exception {
-    CrashProcesses victims = new CrashProcesses(temporary);
-    AtomicInteger begun = new AtomicInteger();
+    CrashProcesses processes = new CrashProcesses(temporary);
+    AtomicInteger nextDirectory = new AtomicInteger();
     AtomicInteger killed = new AtomicInteger();
     LongAdder survived = new LongAdder();
-    LongAdder atRisk = new LongAdder();
+    LongAdder unacknowledged = new LongAdder();
     int directories = (KILLS + KILLS_PER_DIRECTORY - 1) / KILLS_PER_DIRECTORY;
     try (ExecutorService writers = Executors.newFixedThreadPool(WRITERS)) {
       List<Callable<Void>> work = new ArrayList<>();
       for (int writer = 0; writer < WRITERS; writer++) {
         work.add(
             () -> {
-              for (int i = begun.getAndIncrement(); i < directories; i = begun.getAndIncrement()) {
-                List<LogLayout> types = TYPES.get(i % TYPES.size());
+              for (int i = nextDirectory.getAndIncrement(); i < directories; i = nextDirectory.getAndIncrement()) {
+                List<LogLayout> layouts = LAYOUTS.get(i % LAYOUTS.size());
                 CrashSequence sequence =
                     new CrashSequence(
-                        victims,
+                        processes,
                         temporary.resolve("data" + i),
                         SEED + i,
-                        types,
-                        CrashSequence.Ending.KILL);
+                        layouts,
+                        CrashSequence.CrashMethod.KILL);
                 for (int kill = 1;
                     kill <= Math.min(KILLS_PER_DIRECTORY, KILLS - i * KILLS_PER_DIRECTORY);
                     kill++) {
-                  sequence.endOnce(kill);
+                  sequence.crashAndVerify(kill);
                   if (killed.incrementAndGet() % 500 == 0) {
                     System.out.println(killed.get() + " of " + KILLS + " kills");
                   }
                 }
                 survived.add(sequence.survived());
-                atRisk.add(sequence.atRisk());
+                unacknowledged.add(sequence.recoveredUnacknowledged());
                 sequence.remove();
               }
               return null;
@@ -99,7 +99,7 @@ class ProcessCrashTest {
             + " kills: "
             + survived.sum()
             + " log operations survived; "
-            + atRisk.sum()
+            + unacknowledged.sum()
             + " of them were on disk but not yet acknowledged when the process died");
     assertThat(killed).hasValue(KILLS);
     assertThat(survived.sum()).isGreaterThan(KILLS);

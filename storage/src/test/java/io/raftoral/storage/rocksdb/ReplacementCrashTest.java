@@ -158,14 +158,14 @@ class ReplacementCrashTest {
     RocksStateStore store = open();
     stageReplacement(store).complete();
     store.abandon();
-    Path note = incoming().resolve("install");
-    Files.writeString(note, Files.readString(note).replaceFirst("to 02", "to 03"));
+    Path commitMarker = incoming().resolve("install");
+    Files.writeString(commitMarker, Files.readString(commitMarker).replaceFirst("to 02", "to 03"));
     assertThatThrownBy(this::open)
         .isInstanceOf(StorageException.class)
-        .hasMessageContaining(note.toString())
+        .hasMessageContaining(commitMarker.toString())
         .hasMessageContaining("checksum");
     Files.delete(incoming().resolve("000001.sst"));
-    Files.writeString(note, Files.readString(note).replaceFirst("to 03", "to 02"));
+    Files.writeString(commitMarker, Files.readString(commitMarker).replaceFirst("to 03", "to 02"));
     assertThatThrownBy(this::open)
         .hasMessageContaining("000001.sst")
         .hasMessageContaining("missing");

@@ -32,29 +32,29 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests which thread performs a single small write. */
+/** Tests which thread performs a single small write: the log's own thread, or a caller that offers its thread through {@link LentThread}. */
 class SingleWriteTest {
   private static final long LEADER = 2;
 
-  /** No follower campaigns meanwhile. */
+  /** An election timeout so long that no follower campaigns during a test. */
   private static final int ELECTION_TICKS = 10_000;
 
   @TempDir private Path directory;
 
-  private final Set<String> writers = ConcurrentHashMap.newKeySet();
+  private final Set<String> syncingThreadNames = ConcurrentHashMap.newKeySet();
 
   /** The threads that have sent acknowledgements of entries. */
-  private final Queue<Thread> acknowledging = new ConcurrentLinkedQueue<>();
+  private final Queue<Thread> acknowledgingThreads = new ConcurrentLinkedQueue<>();
 
   /** A test body that uses the node's driver and group. */
   @FunctionalInterface
-  private interface Use {
-    void of(RaftDriver driver, Group group) throws Exception;
+  private interface TestBody {
+    void run(RaftDriver driver, Group group) throws Exception;
   }
 
-  private void withNode(LogLayout layout, List<Long> members, Use use) throws Exception {
+  private void withNode(LogLayout layout, List<Long> members, TestBody body) throws Exception {
     try (DiskLogStore log = DiskLogStore.open(directory, layout)) {
-      log.onSync(nanos -> writers.add(Thread.currentThread().getName()));
+      log.onSync(nanos -> syncingThreadNames.add(Thread.currentThread().getName()));
       DriverConfig config = DriverConfig.defaults(1);
       DriverThread host = new DriverThread("n1", config, 1, cause -> {});
       RaftDriver driver = new RaftDriver(config, log, this::sent, host);
@@ -64,10 +64,10 @@ class SingleWriteTest {
               GroupConfig.of(
                       RaftConfig.defaults(1).withTicks(ELECTION_TICKS, 3), members, new Random(1))
                   .withMayHaveLostData(false),
-              new Nothing());
+              new NoOpStateMachine());
       host.start(driver);
       try {
-        use.of(driver, group);
+        body.run(driver, group);
       } finally {
         host.kill();
       }
@@ -76,7 +76,7 @@ class SingleWriteTest {
 
   private void sent(long group, List<Message> messages) {
     if (messages.stream().anyMatch(message -> message instanceof Message.AppendAccepted)) {
-      acknowledging.add(Thread.currentThread());
+      acknowledgingThreads.add(Thread.currentThread());
     }
   }
 
@@ -94,16 +94,16 @@ class SingleWriteTest {
               () -> {
                 long next = ++index[0];
                 Entry entry = new Entry.Normal(1, next, new byte[0]);
-                int before = acknowledging.size();
+                int before = acknowledgingThreads.size();
                 LentThread.current().lend();
                 driver.received(
                     1,
                     new Message.AppendRequest(
                         LEADER, 1, 1, next - 1, next == 1 ? 0 : 1, 0, List.of(entry)));
                 LentThread.current().giveBack();
-                boolean here = acknowledging.contains(Thread.currentThread());
-                await(() -> acknowledging.size() > before);
-                return here && writers.contains(Thread.currentThread().getName());
+                boolean acknowledgedOnThisThread = acknowledgingThreads.contains(Thread.currentThread());
+                await(() -> acknowledgingThreads.size() > before);
+                return acknowledgedOnThisThread && syncingThreadNames.contains(Thread.currentThread().getName());
               });
         });
   }
@@ -132,7 +132,7 @@ class SingleWriteTest {
                 LentThread.current().giveBack();
                 return appended.getCount() == 0;
               });
-          assertThat(writers).containsExactly("raftoral-log");
+          assertThat(syncingThreadNames).containsExactly("raftoral-log");
         });
   }
 
@@ -140,7 +140,7 @@ class SingleWriteTest {
     CountDownLatch never = new CountDownLatch(1);
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
     while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).as("in time").isLessThan(deadline);
+      assertThat(System.nanoTime()).as("the condition holds within 30 s").isLessThan(deadline);
       try {
         assertThat(never.await(1, TimeUnit.MILLISECONDS)).isFalse();
       } catch (InterruptedException e) {
@@ -150,7 +150,7 @@ class SingleWriteTest {
   }
 
   /** Applies nothing, and needs no snapshot. */
-  private static final class Nothing implements StateMachine {
+  private static final class NoOpStateMachine implements StateMachine {
     @Override
     public SnapshotMetadata applied() {
       return SnapshotMetadata.EMPTY;

@@ -53,12 +53,12 @@ public abstract class OddFileSystem extends FileSystemProvider {
 
   private @Nullable Object call(Path real, Method method, @Nullable Object[] arguments)
       throws Throwable {
-    @Nullable Object[] given = arguments.clone();
-    for (int i = 0; i < given.length; i++) {
-      given[i] = given[i] instanceof Path path ? real(path) : given[i];
+    @Nullable Object[] realArguments = arguments.clone();
+    for (int i = 0; i < realArguments.length; i++) {
+      realArguments[i] = realArguments[i] instanceof Path path ? real(path) : realArguments[i];
     }
     try {
-      Object result = method.invoke(real, given);
+      Object result = method.invoke(real, realArguments);
       return result instanceof Path path ? at(path) : result;
     } catch (InvocationTargetException thrown) {
       throw thrown.getCause() == null ? thrown : thrown.getCause();
@@ -70,34 +70,34 @@ public abstract class OddFileSystem extends FileSystemProvider {
     return Path.of(path.toString());
   }
 
-  private static FileSystemProvider machine() {
+  private static FileSystemProvider defaultProvider() {
     return java.nio.file.FileSystems.getDefault().provider();
   }
 
   @Override
   public void createLink(Path link, Path existing) throws IOException {
-    machine().createLink(real(link), real(existing));
+    defaultProvider().createLink(real(link), real(existing));
   }
 
   @Override
   public FileChannel newFileChannel(
       Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes)
       throws IOException {
-    return machine().newFileChannel(real(path), options, attributes);
+    return defaultProvider().newFileChannel(real(path), options, attributes);
   }
 
   @Override
   public SeekableByteChannel newByteChannel(
       Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes)
       throws IOException {
-    return machine().newByteChannel(real(path), options, attributes);
+    return defaultProvider().newByteChannel(real(path), options, attributes);
   }
 
   @Override
   public DirectoryStream<Path> newDirectoryStream(
       Path directory, DirectoryStream.Filter<? super Path> filter) throws IOException {
     List<Path> found = new ArrayList<>();
-    try (DirectoryStream<Path> real = machine().newDirectoryStream(real(directory), filter)) {
+    try (DirectoryStream<Path> real = defaultProvider().newDirectoryStream(real(directory), filter)) {
       real.forEach(path -> found.add(at(path)));
     }
     return new DirectoryStream<>() {
@@ -113,66 +113,66 @@ public abstract class OddFileSystem extends FileSystemProvider {
 
   @Override
   public void createDirectory(Path directory, FileAttribute<?>... attributes) throws IOException {
-    machine().createDirectory(real(directory), attributes);
+    defaultProvider().createDirectory(real(directory), attributes);
   }
 
   @Override
   public void delete(Path path) throws IOException {
-    machine().delete(real(path));
+    defaultProvider().delete(real(path));
   }
 
   @Override
   public void copy(Path from, Path to, CopyOption... options) throws IOException {
-    machine().copy(real(from), real(to), options);
+    defaultProvider().copy(real(from), real(to), options);
   }
 
   @Override
   public void move(Path from, Path to, CopyOption... options) throws IOException {
-    machine().move(real(from), real(to), options);
+    defaultProvider().move(real(from), real(to), options);
   }
 
   @Override
   public boolean isSameFile(Path one, Path other) throws IOException {
-    return machine().isSameFile(real(one), real(other));
+    return defaultProvider().isSameFile(real(one), real(other));
   }
 
   @Override
   public boolean isHidden(Path path) throws IOException {
-    return machine().isHidden(real(path));
+    return defaultProvider().isHidden(real(path));
   }
 
   @Override
   public FileStore getFileStore(Path path) throws IOException {
-    return machine().getFileStore(real(path));
+    return defaultProvider().getFileStore(real(path));
   }
 
   @Override
   public void checkAccess(Path path, AccessMode... modes) throws IOException {
-    machine().checkAccess(real(path), modes);
+    defaultProvider().checkAccess(real(path), modes);
   }
 
   @Override
   public <V extends FileAttributeView> V getFileAttributeView(
       Path path, Class<V> type, LinkOption... options) {
-    return machine().getFileAttributeView(real(path), type, options);
+    return defaultProvider().getFileAttributeView(real(path), type, options);
   }
 
   @Override
   public <A extends BasicFileAttributes> A readAttributes(
       Path path, Class<A> type, LinkOption... options) throws IOException {
-    return machine().readAttributes(real(path), type, options);
+    return defaultProvider().readAttributes(real(path), type, options);
   }
 
   @Override
   public Map<String, Object> readAttributes(Path path, String names, LinkOption... options)
       throws IOException {
-    return machine().readAttributes(real(path), names, options);
+    return defaultProvider().readAttributes(real(path), names, options);
   }
 
   @Override
   public void setAttribute(Path path, String name, Object value, LinkOption... options)
       throws IOException {
-    machine().setAttribute(real(path), name, value, options);
+    defaultProvider().setAttribute(real(path), name, value, options);
   }
 
   @Override
@@ -196,7 +196,7 @@ public abstract class OddFileSystem extends FileSystemProvider {
   }
 
   private final class Files extends FileSystem {
-    private final FileSystem machine = java.nio.file.FileSystems.getDefault();
+    private final FileSystem defaultFileSystem = java.nio.file.FileSystems.getDefault();
 
     @Override
     public FileSystemProvider provider() {
@@ -218,7 +218,7 @@ public abstract class OddFileSystem extends FileSystemProvider {
 
     @Override
     public String getSeparator() {
-      return machine.getSeparator();
+      return defaultFileSystem.getSeparator();
     }
 
     @Override
@@ -228,12 +228,12 @@ public abstract class OddFileSystem extends FileSystemProvider {
 
     @Override
     public Iterable<FileStore> getFileStores() {
-      return machine.getFileStores();
+      return defaultFileSystem.getFileStores();
     }
 
     @Override
     public Set<String> supportedFileAttributeViews() {
-      return machine.supportedFileAttributeViews();
+      return defaultFileSystem.supportedFileAttributeViews();
     }
 
     @Override
@@ -243,12 +243,12 @@ public abstract class OddFileSystem extends FileSystemProvider {
 
     @Override
     public PathMatcher getPathMatcher(String pattern) {
-      return machine.getPathMatcher(pattern);
+      return defaultFileSystem.getPathMatcher(pattern);
     }
 
     @Override
     public UserPrincipalLookupService getUserPrincipalLookupService() {
-      return machine.getUserPrincipalLookupService();
+      return defaultFileSystem.getUserPrincipalLookupService();
     }
 
     @Override

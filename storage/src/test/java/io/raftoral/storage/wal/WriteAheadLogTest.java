@@ -42,7 +42,7 @@ class WriteAheadLogTest {
     return records;
   }
 
-  private Path written(String... records) throws IOException {
+  private Path createLogWith(String... records) throws IOException {
     Path directory = temporary.resolve("wal");
     try (WriteAheadLog log =
         WriteAheadLog.create(WalDirectory.of(directory), "store", LIMITS, () -> {})) {
@@ -57,7 +57,7 @@ class WriteAheadLogTest {
 
   @Test
   void replaysRecordsInOrderAfterTheGivenSequence() throws IOException {
-    Path directory = written("a", "b".repeat(20_000), "c", "d");
+    Path directory = createLogWith("a", "b".repeat(20_000), "c", "d");
     assertThat(read(directory, 0)).containsExactly("a", "b".repeat(20_000), "c", "d");
     assertThat(read(directory, 2)).containsExactly("c", "d");
     assertThat(read(directory, 4)).isEmpty();
@@ -112,21 +112,21 @@ class WriteAheadLogTest {
 
   @Test
   void detectsBitFlipsOutsidePadding() throws IOException {
-    Path directory = written("first", "second", "third");
+    Path directory = createLogWith("first", "second", "third");
     Path file = directory.resolve("segment-0");
-    byte[] whole = Files.readAllBytes(file);
+    byte[] intact = Files.readAllBytes(file);
     int end = Segment.HEADER_BYTES + 3 * Segment.paddedBytes(6);
     for (int at = 0; at < end; at++) {
       if (at >= 28 && at < Segment.HEADER_BYTES) {
         continue;
       }
-      byte[] damaged = whole.clone();
+      byte[] damaged = intact.clone();
       damaged[at] ^= 0x10;
       Files.write(file, damaged);
       try {
         // Padding is not covered by the checksum.
         assertThat(read(directory, 0)).as("byte " + at).containsExactly("first", "second", "third");
-        assertThat(whole[at]).isZero();
+        assertThat(intact[at]).isZero();
       } catch (StorageException e) {
         assertThat(e.kind()).isEqualTo(Kind.DAMAGED);
         assertThat(e).hasMessageContaining(file.toString());
@@ -136,7 +136,7 @@ class WriteAheadLogTest {
 
   @Test
   void detectsAnyMissingFile() throws IOException {
-    Path directory = written("a".repeat(16 << 10), "b".repeat(16 << 10), "c");
+    Path directory = createLogWith("a".repeat(16 << 10), "b".repeat(16 << 10), "c");
     for (String name : List.of("segment-0", "segment-1", "segment-2", "segments")) {
       Path file = directory.resolve(name);
       Path aside = temporary.resolve(name);
@@ -162,7 +162,7 @@ class WriteAheadLogTest {
       CrashScenario scenario = new CrashScenario(disk, random);
       for (int number = 0; number < 15; number++) {
         try {
-          scenario.open("seed " + seed + ", life " + number);
+          scenario.open("seed " + seed + ", generation " + number);
           scenario.write(random.nextInt(60));
         } catch (IOException failed) {
           scenario.assertStaysFailed(failed);
@@ -184,10 +184,10 @@ class WriteAheadLogTest {
     private String name = "";
 
     /** The number of acknowledged records. */
-    private int promised;
+    private int acknowledgedCount;
 
     /** The number of released records. */
-    private int stored;
+    private int releasedCount;
 
     private @Nullable WriteAheadLog log;
 
@@ -206,7 +206,7 @@ class WriteAheadLogTest {
       if (random.nextInt(8) == 0) {
         disk.failNextSync();
       }
-      List<String> found = new ArrayList<>(appended.subList(0, stored));
+      List<String> found = new ArrayList<>(appended.subList(0, releasedCount));
       try {
         log =
             WriteAheadLog.open(
@@ -214,7 +214,7 @@ class WriteAheadLogTest {
                 "store",
                 LIMITS,
                 () -> {},
-                stored,
+                releasedCount,
                 (sequence, place, payload) -> {
                   assertThat(sequence).as(name).isEqualTo(found.size() + 1);
                   found.add(new String(payload, UTF_8));
@@ -222,19 +222,19 @@ class WriteAheadLogTest {
       } finally {
         // A recovered record may have been acted on, so it must survive from now on.
         assertThat(found).as(name).isEqualTo(appended.subList(0, found.size()));
-        promised = Math.max(promised, found.size());
+        acknowledgedCount = Math.max(acknowledgedCount, found.size());
       }
-      assertThat(found).as(name).hasSizeGreaterThanOrEqualTo(promised);
+      assertThat(found).as(name).hasSizeGreaterThanOrEqualTo(acknowledgedCount);
       appended.subList(found.size(), appended.size()).clear();
     }
 
     void write(int records) throws IOException {
-      WriteAheadLog open = Objects.requireNonNull(log);
+      WriteAheadLog openLog = Objects.requireNonNull(log);
       for (int i = 0; i < records; i++) {
-        if (open.spareFiles() == 0) {
-          sync(open);
-          stored = promised;
-          open.release(stored);
+        if (openLog.spareFiles() == 0) {
+          sync(openLog);
+          releasedCount = acknowledgedCount;
+          openLog.release(releasedCount);
         }
         switch (random.nextInt(60)) {
           case 0 -> disk.failNextWrite();
@@ -243,29 +243,29 @@ class WriteAheadLogTest {
         }
         String record = name + ", record " + i + " " + "x".repeat(random.nextInt(700));
         appended.add(record);
-        append(open, record);
+        append(openLog, record);
         if (random.nextInt(3) > 0) {
-          sync(open);
+          sync(openLog);
           if (random.nextBoolean()) {
-            open.seal();
+            openLog.seal();
           }
         }
       }
     }
 
-    private void sync(WriteAheadLog open) throws IOException {
-      open.sync();
-      promised = appended.size();
+    private void sync(WriteAheadLog openLog) throws IOException {
+      openLog.sync();
+      acknowledgedCount = appended.size();
     }
 
     /** Checks that a failed log acknowledges nothing more, even if the disk recovers. */
     void assertStaysFailed(IOException failure) {
-      WriteAheadLog open = log;
-      if (open != null) {
-        assertThatThrownBy(open::sync)
+      WriteAheadLog openLog = log;
+      if (openLog != null) {
+        assertThatThrownBy(openLog::sync)
             .as(name + ", after " + failure)
             .isInstanceOf(IOException.class);
-        assertThatThrownBy(() -> append(open, "more")).as(name).isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> append(openLog, "more")).as(name).isInstanceOf(IOException.class);
       }
     }
   }
