@@ -15,14 +15,19 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Derives the identity and the Raft log of a node that is restored from a backup. A cluster's <em>origin</em> is the ID of the backup that it was restored from, or empty if it was never restored.
+ * Derives the identity and the Raft log of a node that is restored from a backup. A cluster's
+ * <em>origin</em> is the ID of the backup that it was restored from, or empty if it was never
+ * restored.
  *
  * @param id the backup's ID
  * @param origin the origin of the cluster that was backed up
  * @param index the log index of the restored state
  */
 public record BackupSource(String id, String origin, long term, long index) {
-  /** How many terms a restored cluster skips. Terms serve as fencing tokens, and the old cluster may have continued after the backup. */
+  /**
+   * How many terms a restored cluster skips. Terms serve as fencing tokens, and the old cluster may
+   * have continued after the backup.
+   */
   private static final long TERM_GAP = 1_000_000;
 
   /**

@@ -78,7 +78,10 @@ public final class BootstrapGuard implements BootstrapControl, HandshakeObserver
     initialWaitEnded = new CountDownLatch(settings.initialWait().isZero() ? 0 : 1);
   }
 
-  /** Sets the locator that is told about signs of an existing cluster. Must be called before the transport starts. */
+  /**
+   * Sets the locator that is told about signs of an existing cluster. Must be called before the
+   * transport starts.
+   */
   public void reportTo(ClusterLocator newLocator) {
     locator = newLocator;
   }
@@ -90,7 +93,9 @@ public final class BootstrapGuard implements BootstrapControl, HandshakeObserver
   }
 
   /**
-   * Ends the initial wait once no handshake is pending. A pending handshake may reveal an existing cluster, and TLS can take seconds in a cold JVM. A handshake that times out is retried, so the wait continues until its sender has had time to redial.
+   * Ends the initial wait once no handshake is pending. A pending handshake may reveal an existing
+   * cluster, and TLS can take seconds in a cold JVM. A handshake that times out is retried, so the
+   * wait continues until its sender has had time to redial.
    */
   private void endWaitAfterHandshakes(NodeTimer timer, long extendedMs, long plannedMs) {
     boolean pending = handshakePending;
@@ -162,7 +167,9 @@ public final class BootstrapGuard implements BootstrapControl, HandshakeObserver
 
   @Override
   public BootstrapPolicy policy() {
-    return initialWaitEnded.getCount() > 0 || hasEvidence() ? BootstrapPolicy.NEVER : settings.policy();
+    return initialWaitEnded.getCount() > 0 || hasEvidence()
+        ? BootstrapPolicy.NEVER
+        : settings.policy();
   }
 
   private boolean hasEvidence() {

@@ -16,8 +16,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Resolves a disagreement about the cluster's members. When a handshake shows that another node, the <em>sender</em>, knows different members, this class fetches the sender's roster (its member list), and either adopts that roster or stops this node. A node with data accepts only a roster that a quorum confirms, so a leftover
- * node of an earlier cluster cannot affect it. Thread-safe.
+ * Resolves a disagreement about the cluster's members. When a handshake shows that another node,
+ * the <em>sender</em>, knows different members, this class fetches the sender's roster (its member
+ * list), and either adopts that roster or stops this node. A node with data accepts only a roster
+ * that a quorum confirms, so a leftover node of an earlier cluster cannot affect it. Thread-safe.
  */
 public final class ClusterLocator {
   private static final Logger log = QueuedLog.of(ClusterLocator.class);
@@ -77,7 +79,8 @@ public final class ClusterLocator {
 
   /**
    * Tries each address of a sender. A node without data falls back to an unconfirmed roster,
-   * because the others may have no quorum without it. If the cluster is healthy, its leader has contacted this node before that fallback.
+   * because the others may have no quorum without it. If the cluster is healthy, its leader has
+   * contacted this node before that fallback.
    */
   private final class Lookup {
     private final String sender;
@@ -194,8 +197,10 @@ public final class ClusterLocator {
 
   /**
    * Handles a linearizable response on a node with data. Usually this node has just missed a
-   * membership change. If this node instead belongs to a separately bootstrapped cluster, adopting the roster admits the other
-   * leader, and the Raft core detects the conflict within a few election timeouts. A linearizable read in this node's own cluster detects the conflict at once: within one cluster, a later linearizable read cannot return an older roster.
+   * membership change. If this node instead belongs to a separately bootstrapped cluster, adopting
+   * the roster admits the other leader, and the Raft core detects the conflict within a few
+   * election timeouts. A linearizable read in this node's own cluster detects the conflict at once:
+   * within one cluster, a later linearizable read cannot return an older roster.
    */
   private void compare(String sender, NodeIdentity.ClusterInfo info) {
     if (info.roster().revision() == 0 || conflict(sender, info) != null) {
@@ -220,7 +225,9 @@ public final class ClusterLocator {
   }
 
   /**
-   * Stops this node if its cluster still has the initial roster, although the sender's roster has changed. There are then two clusters, and this node's is the later one: its quorum is a majority of the initial members, and a bootstrap needs such a majority to have no data.
+   * Stops this node if its cluster still has the initial roster, although the sender's roster has
+   * changed. There are then two clusters, and this node's is the later one: its quorum is a
+   * majority of the initial members, and a bootstrap needs such a majority to have no data.
    */
   private void stopIfRosterUnchanged(String sender) {
     if (state.roster().revision() == 0) {

@@ -306,7 +306,8 @@ public final class MemberChanges {
     if (!configuration.voters().contains(node.id())) {
       return done();
     }
-    List<Long> remainingVoters = configuration.voters().stream().filter(voter -> voter != node.id()).toList();
+    List<Long> remainingVoters =
+        configuration.voters().stream().filter(voter -> voter != node.id()).toList();
     if (remainingVoters.isEmpty()) {
       throw refused(Kind.BAD_REQUEST, node.name() + " is the last voter and cannot be removed");
     }
@@ -314,7 +315,9 @@ public final class MemberChanges {
   }
 
   /**
-   * Completes when a majority of {@code voters} holds an entry that is newer than this call. Earlier responses are no proof, because a node may have failed since, and a change that leaves no responsive majority cannot be undone.
+   * Completes when a majority of {@code voters} holds an entry that is newer than this call.
+   * Earlier responses are no proof, because a node may have failed since, and a change that leaves
+   * no responsive majority cannot be undone.
    *
    * @param excluded a voter that counts as unresponsive, or {@link Message#NOBODY}
    */
@@ -399,7 +402,8 @@ public final class MemberChanges {
     if (wouldUndoRemoval(kind, node.id())) {
       throw refused(Kind.UNAVAILABLE, node.name() + " was removed concurrently");
     }
-    return proposeAndAwaitApply(listener -> group.proposeChange(ConfChange.simple(kind, node.id()), listener))
+    return proposeAndAwaitApply(
+            listener -> group.proposeChange(ConfChange.simple(kind, node.id()), listener))
         .thenCompose(
             applied -> {
               ConfState now = state.configuration();
@@ -418,8 +422,12 @@ public final class MemberChanges {
             });
   }
 
-  /** Completes when this node has applied the proposal's log index, which may hold another entry after a leader change. */
-  private CompletableFuture<@Nullable Void> proposeAndAwaitApply(Consumer<ProposalListener> propose) {
+  /**
+   * Completes when this node has applied the proposal's log index, which may hold another entry
+   * after a leader change.
+   */
+  private CompletableFuture<@Nullable Void> proposeAndAwaitApply(
+      Consumer<ProposalListener> propose) {
     return append(propose).thenCompose(index -> state.whenApplied(index));
   }
 
@@ -473,7 +481,8 @@ public final class MemberChanges {
   }
 
   /**
-   * Returns whether the change would add a removed member again. Raft adds a node that is not in the configuration, even if the change was meant as a promotion.
+   * Returns whether the change would add a removed member again. Raft adds a node that is not in
+   * the configuration, even if the change was meant as a promotion.
    */
   private boolean wouldUndoRemoval(ConfChange.Kind kind, long id) {
     return switch (kind) {

@@ -87,7 +87,11 @@ public class MemberTable {
                   return configured == null
                       ? node
                       : new Roster.Node(
-                          node.id(), node.name(), configured.toString(), node.standing(), node.moved());
+                          node.id(),
+                          node.name(),
+                          configured.toString(),
+                          node.standing(),
+                          node.moved());
                 })
             .toList());
   }
@@ -169,7 +173,8 @@ public class MemberTable {
   }
 
   /**
-   * Returns the roster for a linearizable response. This table may hold a newer roster than {@code applied}, fetched from another node; such a roster is unconfirmed and is not returned.
+   * Returns the roster for a linearizable response. This table may hold a newer roster than {@code
+   * applied}, fetched from another node; such a roster is unconfirmed and is not returned.
    */
   public Roster confirmedRoster(Roster applied) {
     Roster current = roster;

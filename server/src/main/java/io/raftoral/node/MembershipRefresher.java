@@ -13,7 +13,8 @@ import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 
 /**
- * Keeps the member table and the transport up to date with the {@link Roster}, the replicated member list.
+ * Keeps the member table and the transport up to date with the {@link Roster}, the replicated
+ * member list.
  *
  * <p>Normally the roster arrives through the log. Two kinds of node never receive it that way: a
  * removed node, because the leader stops replicating to it, and a node that was down while others

@@ -180,8 +180,8 @@ public final class NodeAssembly {
   }
 
   /**
-   * Returns the request channel to a member. If the member has just been removed, every request on the
-   * channel fails as unreachable.
+   * Returns the request channel to a member. If the member has just been removed, every request on
+   * the channel fails as unreachable.
    */
   public static RequestChannel requestChannel(NettyTransport transport, long node) {
     return channelOrUnreachable(() -> transport.requestChannel(node));

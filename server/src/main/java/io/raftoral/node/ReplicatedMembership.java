@@ -35,7 +35,8 @@ public interface ReplicatedMembership {
   void transferLeadership(long node);
 
   /**
-   * Returns whether every member is known to run release 0.5.0 or later, which is required to change a member's address or to reuse a removed member's name.
+   * Returns whether every member is known to run release 0.5.0 or later, which is required to
+   * change a member's address or to reuse a removed member's name.
    */
   boolean supportsMovesAndReuse();
 }

@@ -20,9 +20,9 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes requests for membership changes and leadership transfers. The server that receives a request sends it to the current
- * leader until it succeeds, is rejected as invalid, or times out. All of them are idempotent.
- * Thread-safe.
+ * Executes requests for membership changes and leadership transfers. The server that receives a
+ * request sends it to the current leader until it succeeds, is rejected as invalid, or times out.
+ * All of them are idempotent. Thread-safe.
  */
 final class AdminRequests {
   private static final int MAX_PENDING = 64;

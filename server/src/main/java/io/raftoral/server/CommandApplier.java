@@ -114,13 +114,18 @@ final class CommandApplier {
   }
 
   /**
-   * Applies the next command of the log, and adds its outcome to {@code ownOutcomes} if this process
-   * submitted it.
+   * Applies the next command of the log, and adds its outcome to {@code ownOutcomes} if this
+   * process submitted it.
    *
    * @return the node that submitted it; {@link Message#NOBODY} for an internal or resent command
    */
   long apply(
-      long index, long term, byte[] bytes, int offset, int length, List<AppliedCommand> ownOutcomes) {
+      long index,
+      long term,
+      byte[] bytes,
+      int offset,
+      int length,
+      List<AppliedCommand> ownOutcomes) {
     position = index == entryIndex ? position + 1 : 0;
     entryIndex = index;
     int start = offset;

@@ -201,7 +201,10 @@ final class CommandQueue {
     }
   }
 
-  /** Returns whether sending must wait because the state machine uses {@link CommandContext}, but the cluster's format does not yet give commands a timestamp. */
+  /**
+   * Returns whether sending must wait because the state machine uses {@link CommandContext}, but
+   * the cluster's format does not yet give commands a timestamp.
+   */
   private boolean waitsForTimestamps() {
     return state.usesContext && state.settings().isLegacy();
   }

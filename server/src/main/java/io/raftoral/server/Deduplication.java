@@ -21,8 +21,8 @@ import java.util.TreeMap;
  */
 final class Deduplication {
   /**
-   * A session is one lifetime of a server process. Only the newest session of a node is alive. The others are kept for their commands that are
-   * still in flight.
+   * A session is one lifetime of a server process. Only the newest session of a node is alive. The
+   * others are kept for their commands that are still in flight.
    */
   static final int MAX_SESSIONS_PER_NODE = 8;
 

@@ -17,8 +17,10 @@ import org.slf4j.Logger;
  * On the leader, raises the cluster's format once every member supports it, replicates the leader's
  * settings, and proposes commands in the current format. Thread-safe.
  *
- * <p>The format is the version of the log and snapshot encoding; see {@link ReplicatedSettings}. The legacy format is that of release 0.4.0, whose commands have no timestamp. A new cluster raises its format before the first command, without waiting long for members
- * that have not started.
+ * <p>The format is the version of the log and snapshot encoding; see {@link ReplicatedSettings}.
+ * The legacy format is that of release 0.4.0, whose commands have no timestamp. A new cluster
+ * raises its format before the first command, without waiting long for members that have not
+ * started.
  */
 final class FormatNegotiation {
   private static final Logger log = QueuedLog.of(FormatNegotiation.class);
@@ -132,7 +134,10 @@ final class FormatNegotiation {
     }
   }
 
-  /** Returns the members that are not known to support the newest format. That includes any member that is down, because it may be in the middle of a rollback. */
+  /**
+   * Returns the members that are not known to support the newest format. That includes any member
+   * that is down, because it may be in the middle of a rollback.
+   */
   private List<Long> unconfirmedMembers() {
     return probes.others().stream()
         .filter(node -> !probes.get(node).responsive() || probes.get(node).isLegacy())

@@ -145,7 +145,10 @@ record PeerRequestHandler(
         PeerClient.response(ServerProto.PeerResponse.Code.CODE_INVALID, message));
   }
 
-  /** Builds the response to a batch of forwarded commands. The driver reports the commands in order, and rejects all that follow a rejected one. */
+  /**
+   * Builds the response to a batch of forwarded commands. The driver reports the commands in order,
+   * and rejects all that follow a rejected one.
+   */
   private static final class ForwardedBatch implements Group.ProposalListener {
     final CompletableFuture<ServerProto.PeerResponse> response = new CompletableFuture<>();
     private final long origin;

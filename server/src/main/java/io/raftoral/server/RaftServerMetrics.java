@@ -173,7 +173,9 @@ public final class RaftServerMetrics implements MeterBinder {
     }
 
     /**
-     * Removes any existing meter with this name and these tags, and returns the full name. A registry would otherwise keep the old meter, which measures the server instance from before a restart.
+     * Removes any existing meter with this name and these tags, and returns the full name. A
+     * registry would otherwise keep the old meter, which measures the server instance from before a
+     * restart.
      */
     private String replace(String name, Tags tags) {
       var ignored =

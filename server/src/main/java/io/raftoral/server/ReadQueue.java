@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Linearizable reads by read index (Raft thesis, 6.4), on any server: the leader confirms its
  * commit index, this server waits until it has applied that index, and the read then runs on the
- * apply thread. A local read skips the leader, and waits for a position that its caller supplies. Thread-safe.
+ * apply thread. A local read skips the leader, and waits for a position that its caller supplies.
+ * Thread-safe.
  */
 final class ReadQueue {
   /**

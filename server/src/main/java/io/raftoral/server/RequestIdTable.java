@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class RequestIdTable {
   /**
-   * The maximum number of IDs in release 0.4.0. In the newer format, while there is space, this many IDs also outlive their retention time,
-   * because programs may rely on it.
+   * The maximum number of IDs in release 0.4.0. In the newer format, while there is space, this
+   * many IDs also outlive their retention time, because programs may rely on it.
    */
   static final int LEGACY_MAX_IDS = 100_000;
 
@@ -83,7 +83,9 @@ final class RequestIdTable {
     return idBytes + (long) ENTRY_BYTES * requests.size();
   }
 
-  /** Restarts an ID's retention time, so that the ID does not expire while a caller keeps retrying. */
+  /**
+   * Restarts an ID's retention time, so that the ID does not expire while a caller keeps retrying.
+   */
   void renew(StoredRequest request, long nowMs, ReplicatedSettings settings) {
     if (!settings.isLegacy()) {
       remove(request);

@@ -4,7 +4,9 @@ package io.raftoral.server;
  * Limits how many of a server's commands may be sent but not yet applied. Not thread-safe.
  *
  * <p>A command in the log can no longer be rejected, so a backlog must wait outside it. The limit
- * is the number of commands that completed in the current and the previous period. The limit doubles with each round trip, until it reaches the number of commands that the state machine can apply in those two periods.
+ * is the number of commands that completed in the current and the previous period. The limit
+ * doubles with each round trip, until it reaches the number of commands that the state machine can
+ * apply in those two periods.
  */
 final class SendWindow {
   static final int MIN_COMMANDS = 16;

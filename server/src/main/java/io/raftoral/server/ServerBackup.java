@@ -57,7 +57,10 @@ final class ServerBackup {
     }
   }
 
-  /** Waits until the committed log is applied. A server that has just started has restored its snapshot, but not yet applied its log. */
+  /**
+   * Waits until the committed log is applied. A server that has just started has restored its
+   * snapshot, but not yet applied its log.
+   */
   private static void awaitReplay(ServerReplica replica, Duration timeout) {
     CompletableFuture<Status> status = new CompletableFuture<>();
     replica.group.status(status::complete);

@@ -4,8 +4,8 @@ package io.raftoral.server;
  * Estimates how long the state machine needs for one request. One thread records, and any thread
  * may read.
  *
- * <p>Calls are grouped into samples. The estimate is the lower of the last two samples' means, so that a single garbage collection or
- * cold call does not count.
+ * <p>Calls are grouped into samples. The estimate is the lower of the last two samples' means, so
+ * that a single garbage collection or cold call does not count.
  */
 final class ServiceTime {
   private static final int MIN_CALLS = 4;

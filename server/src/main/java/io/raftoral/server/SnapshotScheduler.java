@@ -12,9 +12,10 @@ import java.util.function.Consumer;
  * Starts periodic snapshots so that one member writes at a time, and retries failed ones. Runs on
  * the timer.
  *
- * <p>A server first marks in its own status that it claims the next snapshot, and then requests the status of the other members. It backs off if one of them
- * has a claim too, or is waiting with an older snapshot. Of two concurrent claims, at least one
- * sees the other. Overlapping snapshots affect only availability, so members that do not respond are ignored.
+ * <p>A server first marks in its own status that it claims the next snapshot, and then requests the
+ * status of the other members. It backs off if one of them has a claim too, or is waiting with an
+ * older snapshot. Of two concurrent claims, at least one sees the other. Overlapping snapshots
+ * affect only availability, so members that do not respond are ignored.
  */
 final class SnapshotScheduler {
   private static final long FIRST_RETRY_MS = 1_000;

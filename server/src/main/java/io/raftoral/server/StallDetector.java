@@ -17,7 +17,8 @@ final class StallDetector {
   private static final int LIMIT_ELECTION_TIMEOUTS = 5;
 
   /**
-   * Multiplies the stall timeout while a snapshot is written or restored. The application may work for a long time between two accesses to the snapshot stream, and a new leader would have to
+   * Multiplies the stall timeout while a snapshot is written or restored. The application may work
+   * for a long time between two accesses to the snapshot stream, and a new leader would have to
    * start a follower's snapshot again.
    */
   private static final int SNAPSHOT_FACTOR = 12;
@@ -29,7 +30,10 @@ final class StallDetector {
   private final long electionTimeoutMs;
   private long progress;
 
-  /** The time without progress. It is counted in polls and not by the clock, so that a pause of the whole process is not a stall. */
+  /**
+   * The time without progress. It is counted in polls and not by the clock, so that a pause of the
+   * whole process is not a stall.
+   */
   private long idleMs;
 
   private long nextTransferMs;
@@ -96,7 +100,10 @@ final class StallDetector {
     }
   }
 
-  /** Returns whether the peer responds and is not blocked at the same entry. If the same command blocks every server, a transfer gains nothing. */
+  /**
+   * Returns whether the peer responds and is not blocked at the same entry. If the same command
+   * blocks every server, a transfer gains nothing.
+   */
   private boolean isHealthy(PeerProbes.ProbedPeer peer, Status raft) {
     return peer.responsive()
         && !peer.status().getStalled()

@@ -40,7 +40,11 @@ import org.slf4j.Logger;
  *
  * <p>Commands, queries and restores run on the driver's apply thread, and snapshots are captured on
  * the snapshot thread. {@code lock} keeps the two apart; a snapshot is synced to disk after the
- * lock has been released. <p>A <em>checkpoint</em> here is a snapshot without the application's data, for an application that {@linkplain RaftStateMachine#flush keeps its state on disk}. <em>Legacy</em> refers to the format of release 0.4.0.
+ * lock has been released.
+ *
+ * <p>A <em>checkpoint</em> here is a snapshot without the application's data, for an application
+ * that {@linkplain RaftStateMachine#flush keeps its state on disk}. <em>Legacy</em> refers to the
+ * format of release 0.4.0.
  */
 final class StateMachineAdapter implements StateMachine {
   private static final Logger log = QueuedLog.of(StateMachineAdapter.class);
@@ -423,7 +427,8 @@ final class StateMachineAdapter implements StateMachine {
   }
 
   /**
-   * Requests a new snapshot for a follower. The stored snapshot may predate that follower's membership, and the follower would then reject it.
+   * Requests a new snapshot for a follower. The stored snapshot may predate that follower's
+   * membership, and the follower would then reject it.
    */
   @Override
   public void openView(Consumer<SnapshotView> opened) {
@@ -479,7 +484,10 @@ final class StateMachineAdapter implements StateMachine {
     return pending;
   }
 
-  /** Captures a checkpoint, and stops the server if the flush fails. A retry is unsafe, because it could succeed although the failed sync lost writes. */
+  /**
+   * Captures a checkpoint, and stops the server if the flush fails. A retry is unsafe, because it
+   * could succeed although the failed sync lost writes.
+   */
   private PendingSnapshot captureCheckpointOrStop() {
     try {
       return captureCheckpoint();
@@ -526,8 +534,8 @@ final class StateMachineAdapter implements StateMachine {
   }
 
   /**
-   * Makes {@code blob} the stored snapshot. A periodic snapshot and one received from the leader may finish in either order; the newer one
-   * wins.
+   * Makes {@code blob} the stored snapshot. A periodic snapshot and one received from the leader
+   * may finish in either order; the newer one wins.
    */
   void commit(SnapshotStore.Blob blob, long index) throws IOException {
     synchronized (commitLock) {

@@ -25,7 +25,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests how a cluster handles lost disks, reused member names and changed addresses, on real servers. */
+/**
+ * Tests how a cluster handles lost disks, reused member names and changed addresses, on real
+ * servers.
+ */
 class ServerBootstrapTest {
   @TempDir Path root;
 
@@ -64,7 +67,10 @@ class ServerBootstrapTest {
                         event -> event.startsWith(name + " failed") && event.contains(reason)));
   }
 
-  /** Makes an empty server wait a minute before it bootstraps. Contact from the existing cluster ends the wait early, so the test is not slowed down. */
+  /**
+   * Makes an empty server wait a minute before it bootstraps. Contact from the existing cluster
+   * ends the wait early, so the test is not slowed down.
+   */
   private static RaftServerBuilder listening(RaftServerBuilder builder) {
     return builder.bootstrapWait(Duration.ofMinutes(1));
   }

@@ -221,7 +221,9 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Allocates a process generation: a number for this start of the node that is greater than those of all earlier starts. The stored generation ensures that if the clock was set back, and the clock ensures it if the directory is new.
+   * Allocates a process generation: a number for this start of the node that is greater than those
+   * of all earlier starts. The stored generation ensures that if the clock was set back, and the
+   * clock ensures it if the directory is new.
    *
    * @param nowMs the wall-clock time
    */
@@ -361,7 +363,7 @@ public final class DataDirectory implements AutoCloseable {
     return identity;
   }
 
-/** Lists the directory's files, except for those that an empty data directory may contain. */
+  /** Lists the directory's files, except for those that an empty data directory may contain. */
   static List<String> contentFileNames(Path directory) throws IOException {
     return names(directory).stream().filter(name -> !IGNORED_FILES.contains(name)).toList();
   }

@@ -10,8 +10,8 @@ import java.util.stream.Stream;
 
 /**
  * Empties a data directory that may be a mount point, by moving its contents to {@code retired/N}
- * inside it. The subdirectory is a valid data directory itself. After a crash during the move, no node can open the
- * directory until the move has been completed.
+ * inside it. The subdirectory is a valid data directory itself. After a crash during the move, no
+ * node can open the directory until the move has been completed.
  */
 public final class RetiredData {
   static final String DIRECTORY = "retired";

@@ -119,7 +119,10 @@ public final class LogModel {
     return startIndex + entries.size();
   }
 
-  /** Whether {@code log} holds what this model holds; the log may still contain entries that the model has compacted. */
+  /**
+   * Whether {@code log} holds what this model holds; the log may still contain entries that the
+   * model has compacted.
+   */
   public boolean matches(GroupLog log) {
     return (operations == 0 ? HardState.EMPTY : hardState()).equals(log.hardState())
         && log.lastIndex() == last()

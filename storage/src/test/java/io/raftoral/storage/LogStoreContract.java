@@ -205,7 +205,8 @@ public abstract class LogStoreContract {
       assertThatThrownBy(() -> store.write(List.of(append(GROUP, 1, 5, 6)), new WriteCompletion()))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining("entry 5");
-      LogWrite writeWithGap = new LogWrite(GROUP, null, null, List.of(entry(1, 4), entry(1, 6)), true);
+      LogWrite writeWithGap =
+          new LogWrite(GROUP, null, null, List.of(entry(1, 4), entry(1, 6)), true);
       assertThatThrownBy(() -> store.write(List.of(writeWithGap), new WriteCompletion()))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining("entry 6");

@@ -180,7 +180,9 @@ final class ClientSession {
   }
 
   private void flushResponses() {
-    for (OutstandingRequest entry = readyResponses.poll(); entry != null; entry = readyResponses.poll()) {
+    for (OutstandingRequest entry = readyResponses.poll();
+        entry != null;
+        entry = readyResponses.poll()) {
       if (outstanding.remove(entry.id, entry)) {
         release(entry);
         if (!node.stopped && !closed) {

@@ -21,7 +21,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Executes the commands of a golden file one line at a time, and returns their output. A golden file is a script for a group of Raft nodes, with the expected output after each command; see {@link GoldenTest}. These are the commands:
+ * Executes the commands of a golden file one line at a time, and returns their output. A golden
+ * file is a script for a group of Raft nodes, with the expected output after each command; see
+ * {@link GoldenTest}. These are the commands:
  *
  * <pre>
  *   nodes 3 prevote checkquorum        voters 1 to 3; options: prevote checkquorum lease leasereads noforward
@@ -83,7 +85,8 @@ final class GoldenCluster {
       case "tick" -> repeat(args, () -> raw(args).tick());
       case "propose" ->
           printResult(raw(args).propose(List.of(args.get(1).getBytes(StandardCharsets.UTF_8))));
-      case "change" -> printResult(raw(args).proposeConfChange(change(args.subList(1, args.size()))));
+      case "change" ->
+          printResult(raw(args).proposeConfChange(change(args.subList(1, args.size()))));
       case "leave" -> printResult(raw(args).proposeConfChange(ConfChange.leaveJoint()));
       case "transfer" -> raw(args).transferLeader(Long.parseLong(args.get(1)));
       case "read" -> print(raw(args).readIndex(node(args).nextRead()) ? "asked" : "refused");
@@ -320,7 +323,8 @@ final class GoldenCluster {
           Ready ready = goldenNode.take();
           ready
               .readStates()
-              .forEach(r -> print("%d read %d at %d".formatted(goldenNode.id, r.context(), r.index())));
+              .forEach(
+                  r -> print("%d read %d at %d".formatted(goldenNode.id, r.context(), r.index())));
           send(ready.messages());
         }
         while (!goldenNode.down() && goldenNode.hasWrites()) {

@@ -43,7 +43,10 @@ final class GoldenNode {
     configurations.put(0L, confState);
   }
 
-  /** Returns the Raft core. It starts on first use, so that a golden file can fill the node's log first. */
+  /**
+   * Returns the Raft core. It starts on first use, so that a golden file can fill the node's log
+   * first.
+   */
   RawNode raw() {
     if (raw == null) {
       return start();

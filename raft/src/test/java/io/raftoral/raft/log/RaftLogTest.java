@@ -258,7 +258,9 @@ class RaftLogTest {
     assertThat(log.hasCommittedEntries()).as("the window is exactly full").isFalse();
     log.appliedTo(1);
     log.commitTo(6);
-    assertThat(log.takeCommittedEntries()).as("the size limit admits one more entry").isEqualTo(entries(4, 1));
+    assertThat(log.takeCommittedEntries())
+        .as("the size limit admits one more entry")
+        .isEqualTo(entries(4, 1));
   }
 
   @Test

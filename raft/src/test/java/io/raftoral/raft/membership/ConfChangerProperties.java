@@ -64,10 +64,13 @@ class ConfChangerProperties {
 
   @Property(edgeCases = EdgeCasesMode.NONE)
   void aSimpleChangeMovesAtMostOneVoter(@ForAll("changes") List<Change> changes) {
-    ConfState joint = ConfChanger.leaveJoint(ConfChanger.enterJoint(initialConfiguration(), true, changes));
+    ConfState joint =
+        ConfChanger.leaveJoint(ConfChanger.enterJoint(initialConfiguration(), true, changes));
     long changedVoters =
         initialConfiguration().voters().stream().filter(id -> !joint.voters().contains(id)).count()
-            + joint.voters().stream().filter(id -> !initialConfiguration().voters().contains(id)).count();
+            + joint.voters().stream()
+                .filter(id -> !initialConfiguration().voters().contains(id))
+                .count();
     if (changedVoters <= 1) {
       assertThat(ConfChanger.simple(initialConfiguration(), changes)).isEqualTo(joint);
     } else {
@@ -97,11 +100,16 @@ class ConfChangerProperties {
   @Test
   void theTransitionModeSelectsASimpleOrJointChange() {
     List<Change> singleChange = List.of(new Change(Kind.ADD_VOTER, 4));
-    assertThat(ConfChanger.apply(THREE_VOTERS, new ConfChange(Transition.AUTO, singleChange)).votersOutgoing())
+    assertThat(
+            ConfChanger.apply(THREE_VOTERS, new ConfChange(Transition.AUTO, singleChange))
+                .votersOutgoing())
         .isEmpty();
-    assertThat(ConfChanger.apply(THREE_VOTERS, new ConfChange(Transition.JOINT_IMPLICIT, singleChange)).autoLeave())
+    assertThat(
+            ConfChanger.apply(THREE_VOTERS, new ConfChange(Transition.JOINT_IMPLICIT, singleChange))
+                .autoLeave())
         .isTrue();
-    ConfState explicit = ConfChanger.apply(THREE_VOTERS, new ConfChange(Transition.JOINT_EXPLICIT, singleChange));
+    ConfState explicit =
+        ConfChanger.apply(THREE_VOTERS, new ConfChange(Transition.JOINT_EXPLICIT, singleChange));
     assertThat(explicit.autoLeave()).isFalse();
     assertThat(explicit.votersOutgoing()).isEqualTo(THREE_VOTERS.voters());
     assertThat(ConfChanger.leavesJoint(ConfChange.leaveJoint())).isTrue();
@@ -130,7 +138,8 @@ class ConfChangerProperties {
         .isInstanceOf(InvalidChangeException.class);
     assertThatThrownBy(() -> ConfChanger.enterJoint(ConfState.EMPTY, true, List.of()))
         .isInstanceOf(InvalidChangeException.class);
-    assertThatThrownBy(() -> ConfChanger.simple(THREE_VOTERS, List.of(new Change(Kind.ADD_VOTER, -1))))
+    assertThatThrownBy(
+            () -> ConfChanger.simple(THREE_VOTERS, List.of(new Change(Kind.ADD_VOTER, -1))))
         .isInstanceOf(InvalidChangeException.class)
         .hasMessageContaining("positive");
   }

@@ -23,7 +23,10 @@ class QuorumProperties {
     return Arbitraries.longs().between(1, MAX_ID).list().ofMinSize(1).ofMaxSize((int) MAX_ID);
   }
 
-  /** Generates the old voters of a joint configuration. An empty list means that the configuration is not joint. */
+  /**
+   * Generates the old voters of a joint configuration. An empty list means that the configuration
+   * is not joint.
+   */
   @Provide
   Arbitrary<List<Long>> outgoing() {
     return Arbitraries.longs().between(1, MAX_ID).list().ofMaxSize((int) MAX_ID);

@@ -35,7 +35,10 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
    */
   private static final int MAX_INLINE_BYTES = 16 << 10;
 
-  /** A slower inline write disables inline writes for {@link #INLINE_BACKOFF_FACTOR} times its duration. */
+  /**
+   * A slower inline write disables inline writes for {@link #INLINE_BACKOFF_FACTOR} times its
+   * duration.
+   */
   private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private static final int INLINE_BACKOFF_FACTOR = 20;

@@ -141,7 +141,8 @@ public final class GroupCommitLog implements LogStore {
   }
 
   /**
-   * {@inheritDoc} Called on the loop's thread. The Raft core stops seeing the entries at once, and they are deleted from the disk later.
+   * {@inheritDoc} Called on the loop's thread. The Raft core stops seeing the entries at once, and
+   * they are deleted from the disk later.
    */
   @Override
   public void compact(long group, long index) {

@@ -25,7 +25,9 @@ public final class LogRecords {
   private static final byte VERSION = 1;
 
   /**
-   * The record version for the hard state of a node that {@linkplain HardState#amnesic() may have lost its data} and must not vote. Releases that do not know this flag reject the version, and so cannot vote by mistake.
+   * The record version for the hard state of a node that {@linkplain HardState#amnesic() may have
+   * lost its data} and must not vote. Releases that do not know this flag reject the version, and
+   * so cannot vote by mistake.
    */
   private static final byte LOST_DATA_VERSION = 2;
 
@@ -54,7 +56,9 @@ public final class LogRecords {
   private static final byte SNAPSHOT = 3;
 
   /**
-   * Per-group record: the {@linkplain HardState#founding() bootstrap ID}, which identifies the cluster bootstrap that the log originates from. It has its own record, so that older releases can still read the hard state.
+   * Per-group record: the {@linkplain HardState#founding() bootstrap ID}, which identifies the
+   * cluster bootstrap that the log originates from. It has its own record, so that older releases
+   * can still read the hard state.
    */
   private static final byte BOOTSTRAP_ID = 4;
 
@@ -77,7 +81,10 @@ public final class LogRecords {
 
   /** What a batch changes in the log of a group. */
   public sealed interface Change {
-    /** An entry was written. Its key, value length and value start at {@code place}, a byte position in the write-ahead log. */
+    /**
+     * An entry was written. Its key, value length and value start at {@code place}, a byte position
+     * in the write-ahead log.
+     */
     record Written(long group, long index, long place) implements Change {}
 
     /** The entries {@code [from, to)} were deleted. */
@@ -99,7 +106,8 @@ public final class LogRecords {
     for (RawBatch.Cursor cursor = new RawBatch.Cursor(stored, size); cursor.next(); ) {
       long group = fields.getLong(cursor.keyAt());
       if (cursor.family() == Family.META) {
-        changes.add(new Change.Other(group, fields.get(cursor.keyAt() + Long.BYTES), cursor.second()));
+        changes.add(
+            new Change.Other(group, fields.get(cursor.keyAt() + Long.BYTES), cursor.second()));
       } else {
         long index = fields.getLong(cursor.keyAt() + Long.BYTES);
         changes.add(
@@ -194,10 +202,14 @@ public final class LogRecords {
     putRecord(batch, group, HARD_STATE, state.amnesic() ? LOST_DATA_VERSION : VERSION, payload);
   }
 
-/** Adds the record of a group's bootstrap ID. */
+  /** Adds the record of a group's bootstrap ID. */
   static void putFounding(RawBatch batch, long group, long bootstrapId) {
     putRecord(
-        batch, group, BOOTSTRAP_ID, VERSION, ByteBuffer.allocate(Long.BYTES).putLong(bootstrapId).array());
+        batch,
+        group,
+        BOOTSTRAP_ID,
+        VERSION,
+        ByteBuffer.allocate(Long.BYTES).putLong(bootstrapId).array());
   }
 
   static void putStart(RawBatch batch, long group, long index, long term) {
@@ -257,7 +269,7 @@ public final class LogRecords {
     byte[] value = stored.record(STORE, FORMAT);
     return value == null
         ? 0
-        : verifyAndUnwrap(storeName, Family.META, recordKey(STORE, FORMAT), value, newest).get(0);
+        : open(storeName, Family.META, recordKey(STORE, FORMAT), value, newest).get(0);
   }
 
   /** Stores the sequence number of the newest write-ahead log record that is no longer needed. */
@@ -274,7 +286,7 @@ public final class LogRecords {
 
   static Entry entry(String storeName, long group, long index, byte[] value) {
     byte[] key = entryKey(group, index);
-    ByteBuffer in = verifyAndUnwrap(storeName, Family.LOG, key, value, VERSION);
+    ByteBuffer in = open(storeName, Family.LOG, key, value, VERSION);
     try {
       byte kind = in.get();
       long term = in.getLong();
@@ -294,7 +306,7 @@ public final class LogRecords {
   /** Verifies an entry's checksum and returns its term, without decoding the payload. */
   static long term(String storeName, long group, long index, byte[] value) {
     byte[] key = entryKey(group, index);
-    ByteBuffer in = verifyAndUnwrap(storeName, Family.LOG, key, value, VERSION);
+    ByteBuffer in = open(storeName, Family.LOG, key, value, VERSION);
     if (in.remaining() < ENTRY_HEADER_BYTES - 1) {
       throw damaged(storeName, Family.LOG, key, "it is truncated");
     }
@@ -331,7 +343,12 @@ public final class LogRecords {
 
   static Start start(StoredLogs stored, String storeName, long group) {
     return read(
-        stored, storeName, group, START, new Start(0, 0), in -> new Start(in.getLong(), in.getLong()));
+        stored,
+        storeName,
+        group,
+        START,
+        new Start(0, 0),
+        in -> new Start(in.getLong(), in.getLong()));
   }
 
   static SnapshotMetadata snapshot(StoredLogs stored, String storeName, long group) {
@@ -375,7 +392,7 @@ public final class LogRecords {
     }
     byte[] key = recordKey(group, kind);
     ByteBuffer in =
-        verifyAndUnwrap(storeName, Family.META, key, value, kind == HARD_STATE ? LOST_DATA_VERSION : VERSION);
+        open(storeName, Family.META, key, value, kind == HARD_STATE ? LOST_DATA_VERSION : VERSION);
     try {
       T record = parser.apply(in);
       if (in.hasRemaining()) {
@@ -388,10 +405,10 @@ public final class LogRecords {
   }
 
   /**
-   * Checks the checksum, then the version: a record of a newer version has its checksum in the same
-   * place.
+   * Verifies a record and returns its payload. The checksum is checked before the version: a record
+   * of a newer version has its checksum in the same place.
    */
-  private static ByteBuffer verifyAndUnwrap(
+  private static ByteBuffer open(
       String storeName, Family family, byte[] key, byte[] value, byte newest) {
     int length = value.length - RawBatch.CHECKSUM_BYTES;
     if (length < 1) {
@@ -414,7 +431,8 @@ public final class LogRecords {
     return ByteBuffer.wrap(value).limit(length).position(1);
   }
 
-  private static StorageException damaged(String storeName, Family family, byte[] key, String what) {
+  private static StorageException damaged(
+      String storeName, Family family, byte[] key, String what) {
     String record =
         family == Family.LOG
             ? "entry " + indexOf(key) + " of group " + groupOf(key)

@@ -15,8 +15,8 @@ import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Raft core's view of one group's log. It contains exactly the writes acknowledged to the Raft driver's event loop,
- * even if the disk is further ahead.
+ * The Raft core's view of one group's log. It contains exactly the writes acknowledged to the Raft
+ * driver's event loop, even if the disk is further ahead.
  *
  * <p>The class tracks two sets of bounds. The <em>acknowledged</em> bounds (fields without a
  * prefix) are visible to the core. The <em>queued</em> bounds describe the log after all submitted
@@ -115,7 +115,7 @@ final class StoredGroupLog implements GroupLog {
               + ", older than the entry before it, of term "
               + termOf(last));
     }
-    extendByOneEntry(term);
+    follow(term);
   }
 
   private void requireConsistent() {
@@ -323,7 +323,7 @@ final class StoredGroupLog implements GroupLog {
     terms.tailMap(from, true).clear();
     last = from - 1;
     for (Entry entry : entries) {
-      extendByOneEntry(entry.term());
+      follow(entry.term());
       tail.add(entry);
       tailBytes += entry.sizeBytes();
     }
@@ -331,7 +331,9 @@ final class StoredGroupLog implements GroupLog {
       // Evict an extra quarter, to avoid shifting the list on every append.
       long targetBytes = maxTailBytes - maxTailBytes / 4;
       int evicted = 0;
-      for (long remainingBytes = tailBytes; remainingBytes > targetBytes && evicted < tail.size() - 1; evicted++) {
+      for (long remainingBytes = tailBytes;
+          remainingBytes > targetBytes && evicted < tail.size() - 1;
+          evicted++) {
         remainingBytes -= tail.get(evicted).sizeBytes();
       }
       forget(0, evicted);
@@ -339,7 +341,7 @@ final class StoredGroupLog implements GroupLog {
   }
 
   /** Extends the log by one entry of the given term. */
-  private void extendByOneEntry(long term) {
+  private void follow(long term) {
     if (termOf(last) != term) {
       terms.put(last + 1, term);
     }

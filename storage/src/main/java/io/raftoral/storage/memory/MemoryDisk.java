@@ -197,10 +197,13 @@ public final class MemoryDisk {
   }
 
   /**
-   * A cached empty range {@code [from, to)}; a null {@code to} means the end of the family. The workflow engine's polling scans thousands of consecutive ranges, nearly all of which fall into a few gaps.
+   * A cached empty range {@code [from, to)}; a null {@code to} means the end of the family. The
+   * workflow engine's polling scans thousands of consecutive ranges, nearly all of which fall into
+   * a few gaps.
    */
   private record Gap(@Nullable SortedTree tree, Family family, byte[] from, byte @Nullable [] to) {
-    boolean holds(@Nullable SortedTree image, Family rangeFamily, byte[] rangeFrom, byte[] rangeTo) {
+    boolean holds(
+        @Nullable SortedTree image, Family rangeFamily, byte[] rangeFrom, byte[] rangeTo) {
       return tree == image
           && family == rangeFamily
           && Arrays.compareUnsigned(from, rangeFrom) <= 0

@@ -111,7 +111,8 @@ public final class RocksStateStore extends TableStateStore {
   private synchronized void collectGarbage() {
     long garbageBytes = rocks.property(Family.STATE, "rocksdb.live-blob-file-garbage-size");
     long totalBytes = rocks.property(Family.STATE, "rocksdb.live-blob-file-size");
-    boolean shouldCollect = garbageBytes > (collecting ? GC_STOP_RATIO : GC_START_RATIO) * totalBytes;
+    boolean shouldCollect =
+        garbageBytes > (collecting ? GC_STOP_RATIO : GC_START_RATIO) * totalBytes;
     if (shouldCollect != collecting) {
       rocks.collectGarbage(Family.STATE, shouldCollect);
       collecting = shouldCollect;

@@ -171,7 +171,8 @@ final class RocksTable implements Table {
         ReadOptions options =
             new ReadOptions().setIterateLowerBound(lower).setIterateUpperBound(upper);
         RocksIterator iterator =
-            db.newIterator(handle(family), snapshot == null ? options : options.setSnapshot(snapshot))) {
+            db.newIterator(
+                handle(family), snapshot == null ? options : options.setSnapshot(snapshot))) {
       if (backwards) {
         iterator.seekToLast();
       } else {

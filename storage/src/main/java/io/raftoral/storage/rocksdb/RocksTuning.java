@@ -207,7 +207,8 @@ final class RocksTuning implements AutoCloseable {
     properties.setProperty(
         "memtable_insert_with_hint_prefix_extractor",
         "rocksdb.FixedPrefix." + ORDERED_PREFIX_BYTES);
-    ColumnFamilyOptions parsedOptions = ColumnFamilyOptions.getColumnFamilyOptionsFromProps(properties);
+    ColumnFamilyOptions parsedOptions =
+        ColumnFamilyOptions.getColumnFamilyOptionsFromProps(properties);
     if (parsedOptions == null) {
       throw new IllegalStateException("RocksDB rejected the options " + properties);
     }

@@ -16,9 +16,11 @@ import java.util.TreeMap;
 import java.util.concurrent.ExecutorService;
 
 /**
- * A log backend that stores entries in a {@link WriteAheadLog} (WAL) and spills long-lived ones to a {@link TableBackend}, "the tables", which is RocksDB in production. Batches are written only to the WAL, and entries are read from it. When free segments run
- * low, live entries in the oldest segments move to the tables. Raft has usually compacted them
- * already, so nearly every entry is written once.
+ * A log backend that stores entries in a {@link WriteAheadLog} (WAL) and spills long-lived ones to
+ * a {@link TableBackend}, "the tables", which is RocksDB in production. Batches are written only to
+ * the WAL, and entries are read from it. When free segments run low, live entries in the oldest
+ * segments move to the tables. Raft has usually compacted them already, so nearly every entry is
+ * written once.
  *
  * <p><strong>Visibility.</strong> {@link SegmentIndex} locates each record. A change takes effect
  * only once it is durable in the WAL: the database may flush at any time, and must never persist a

@@ -16,7 +16,12 @@ import java.util.TreeMap;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/** Locates and reads records in the write-ahead log, in the tables, or pending in memory, for a {@link SegmentBackend}. "The tables" are that backend's key-value store for older entries. A <em>place</em> is a byte position in the write-ahead log, and a <em>cut</em> is a deleted range of entries. */
+/**
+ * Locates and reads records in the write-ahead log, in the tables, or pending in memory, for a
+ * {@link SegmentBackend}. "The tables" are that backend's key-value store for older entries. A
+ * <em>place</em> is a byte position in the write-ahead log, and a <em>cut</em> is a deleted range
+ * of entries.
+ */
 final class SegmentIndex implements StoredLogs {
   private static final int READ_AHEAD_BYTES = 64 << 10;
   private static final int KEY_BYTES = 2 * Long.BYTES;

@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A state store backed by a table, which subclasses supply.
  *
- * <p>A record is the caller's value followed by a big-endian CRC-32C (4 bytes) of key and value.
- * It detects corruption in JVM or RocksDB memory, and records stored under the wrong key. The
- * format version is such a record, under the key {@code "format"} in the {@code meta} family.
+ * <p>A record is the caller's value followed by a big-endian CRC-32C (4 bytes) of key and value. It
+ * detects corruption in JVM or RocksDB memory, and records stored under the wrong key. The format
+ * version is such a record, under the key {@code "format"} in the {@code meta} family.
  *
  * <p>After a write or flush fails, all later ones fail with the same cause. The disk's content is
  * then unknown, and a successful flush would wrongly report it as durable.
@@ -125,7 +125,10 @@ public class TableStateStore implements StateStore {
   @Override
   public void skipScan(byte[] from, byte[] to, SeekingVisitor visitor) {
     table.skipScan(
-        Family.STATE, from, to, (key, stored) -> visitor.visit(key, verifyAndUnwrap(name, key, stored)));
+        Family.STATE,
+        from,
+        to,
+        (key, stored) -> visitor.visit(key, verifyAndUnwrap(name, key, stored)));
   }
 
   @Override

@@ -150,10 +150,12 @@ final class SegmentFiles {
    * Passes the records after {@code after} to the visitor.
    *
    * @param segments all segments, in order
-   * @param rewriteInDoubt whether to make in-doubt records durable first; if false, nothing is modified
+   * @param rewriteInDoubt whether to make in-doubt records durable first; if false, nothing is
+   *     modified
    * @return the last sequence replayed, or {@code after} if there was none
    */
-  long replay(List<Found> segments, long after, WriteAheadLog.Visitor visitor, boolean rewriteInDoubt)
+  long replay(
+      List<Found> segments, long after, WriteAheadLog.Visitor visitor, boolean rewriteInDoubt)
       throws IOException {
     int start = segments.size() - 1;
     while (start > 0 && segments.get(start).first() > after + 1) {
@@ -191,7 +193,8 @@ final class SegmentFiles {
   }
 
   /** Validates a segment that has a successor. It was fully synced before the successor started. */
-  private Segment.Extent validateFullSegment(Found segment, Segment.Content content, long last, Found next) {
+  private Segment.Extent validateFullSegment(
+      Found segment, Segment.Content content, long last, Found next) {
     if (next.number() != segment.number() + 1) {
       throw damaged(
           "a segment between "
@@ -208,7 +211,8 @@ final class SegmentFiles {
   }
 
   /** Validates the newest segment, which may end in a torn write. */
-  private Segment.Extent newest(Found segment, Segment.Content content, long last, boolean rewriteInDoubt)
+  private Segment.Extent newest(
+      Found segment, Segment.Content content, long last, boolean rewriteInDoubt)
       throws IOException {
     Segment.Extent extent = content.extent(Long.MAX_VALUE);
     if (content.knowsDurable(Math.max(last + 1, extent.next()), extent.bytes())) {

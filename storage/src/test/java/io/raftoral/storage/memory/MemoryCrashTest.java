@@ -71,7 +71,8 @@ class MemoryCrashTest {
       MemoryLogStore reopened = new MemoryLogStore(disk, Runnable::run);
       GroupLog recovered = reopened.open(1);
       LogModel recoveredModel = replay(acknowledged[0]);
-      while (!recoveredModel.matches(recovered) && recoveredModel.operations() < issued.operations()) {
+      while (!recoveredModel.matches(recovered)
+          && recoveredModel.operations() < issued.operations()) {
         recoveredModel.next();
       }
       assertThat(recoveredModel.matches(recovered))

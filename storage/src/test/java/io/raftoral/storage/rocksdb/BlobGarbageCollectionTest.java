@@ -37,7 +37,9 @@ class BlobGarbageCollectionTest {
       write(store, round++, true);
     }
     assertThat(store.isCollectingGarbage()).isFalse();
-    long liveBytes = (long) round * VALUES_PER_ROUND * VALUE_BYTES / KEEP_ONE_IN + 20L * VALUES_PER_ROUND * VALUE_BYTES;
+    long liveBytes =
+        (long) round * VALUES_PER_ROUND * VALUE_BYTES / KEEP_ONE_IN
+            + 20L * VALUES_PER_ROUND * VALUE_BYTES;
     assertThat(store.sizeBytes()).isLessThan(3 * liveBytes);
     store.close();
   }

@@ -21,7 +21,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Runs and crashes a sequence of {@link CrashWriter} processes on one directory, verifying it after each. */
+/**
+ * Runs and crashes a sequence of {@link CrashWriter} processes on one directory, verifying it after
+ * each.
+ */
 final class CrashSequence {
   /** The maximum lifetime of a process that is killed at a random time. */
   private static final int MAX_LIFETIME_MS = 300;
@@ -57,7 +60,11 @@ final class CrashSequence {
    * @param layouts the layouts from which each process and each check picks one at random
    */
   CrashSequence(
-      CrashProcesses processes, Path directory, long seed, List<LogLayout> layouts, CrashMethod crashMethod) {
+      CrashProcesses processes,
+      Path directory,
+      long seed,
+      List<LogLayout> layouts,
+      CrashMethod crashMethod) {
     this.processes = processes;
     this.directory = directory;
     this.seed = seed;

@@ -20,7 +20,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 
 /**
- * The subprocess of {@link ProcessCrashTest}. It writes to a log and a state store until it is killed, and prints what was acknowledged.
+ * The subprocess of {@link ProcessCrashTest}. It writes to a log and a state store until it is
+ * killed, and prints what was acknowledged.
  *
  * <p>Prints {@code A n} when operation n on the log was acknowledged, {@code F n} when n state
  * batches were flushed.

@@ -217,7 +217,9 @@ class DamagedFilesTest {
         Path tornCopy = copy(torn);
         Files.write(
             pathInCopy(tornCopy, torn, file),
-            type == LogLayout.SEGMENTS ? tornOverwrite(old, after, end) : Arrays.copyOf(after, end));
+            type == LogLayout.SEGMENTS
+                ? tornOverwrite(old, after, end)
+                : Arrays.copyOf(after, end));
         assertThat(readLog(tornCopy, type)).isEqualTo(expected);
         tornCopies++;
       }

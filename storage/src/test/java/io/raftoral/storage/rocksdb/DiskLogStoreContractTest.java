@@ -20,7 +20,9 @@ class DiskLogStoreContractTest extends LogStoreContract {
   @Override
   protected Harness newHarness(long tailCacheBytes) {
     return new RocksHarness(
-        temporary.resolve("log"), type(), LogStoreOptions.DEFAULTS.withTailCacheBytes(tailCacheBytes));
+        temporary.resolve("log"),
+        type(),
+        LogStoreOptions.DEFAULTS.withTailCacheBytes(tailCacheBytes));
   }
 
   private static final class RocksHarness implements Harness {

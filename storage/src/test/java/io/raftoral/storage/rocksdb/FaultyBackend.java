@@ -12,10 +12,13 @@ import org.jspecify.annotations.Nullable;
 final class FaultyBackend implements LogBackend {
   final AtomicInteger failingAppends = new AtomicInteger();
   final AtomicInteger failingSyncs = new AtomicInteger();
-/** If set, syncs block until this latch is released. */
+
+  /** If set, syncs block until this latch is released. */
   volatile @Nullable CountDownLatch hang;
-/** Released when a sync starts to wait for {@link #hang}. */
+
+  /** Released when a sync starts to wait for {@link #hang}. */
   final CountDownLatch hanging = new CountDownLatch(1);
+
   private final LogBackend delegate;
 
   FaultyBackend(LogBackend delegate) {

@@ -34,7 +34,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.rocksdb.Statistics;
 import org.rocksdb.TickerType;
 
-/** Tests how the RocksDB log reclaims space. {@code -Draftoral.storage.scale=1} uses production sizes. */
+/**
+ * Tests how the RocksDB log reclaims space. {@code -Draftoral.storage.scale=1} uses production
+ * sizes.
+ */
 @Timeout(120)
 class PlainBackendTest {
   private static final long MEMTABLE_BYTES =
@@ -102,7 +105,10 @@ class PlainBackendTest {
     return indexes;
   }
 
-  /** Compacts the log as the Raft driver does: after each four memtables' worth of entries, keeping that many entries. */
+  /**
+   * Compacts the log as the Raft driver does: after each four memtables' worth of entries, keeping
+   * that many entries.
+   */
   @Test
   void truncationFreesSpaceWithoutRewritingEntries() {
     Random random = new Random(1);

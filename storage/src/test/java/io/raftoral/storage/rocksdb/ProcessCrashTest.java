@@ -66,7 +66,9 @@ class ProcessCrashTest {
       for (int writer = 0; writer < WRITERS; writer++) {
         work.add(
             () -> {
-              for (int i = nextDirectory.getAndIncrement(); i < directories; i = nextDirectory.getAndIncrement()) {
+              for (int i = nextDirectory.getAndIncrement();
+                  i < directories;
+                  i = nextDirectory.getAndIncrement()) {
                 List<LogLayout> layouts = LAYOUTS.get(i % LAYOUTS.size());
                 CrashSequence sequence =
                     new CrashSequence(

@@ -32,7 +32,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests which thread performs a single small write: the log's own thread, or a caller that offers its thread through {@link LentThread}. */
+/**
+ * Tests which thread performs a single small write: the log's own thread, or a caller that offers
+ * its thread through {@link LentThread}.
+ */
 class SingleWriteTest {
   private static final long LEADER = 2;
 
@@ -101,9 +104,11 @@ class SingleWriteTest {
                     new Message.AppendRequest(
                         LEADER, 1, 1, next - 1, next == 1 ? 0 : 1, 0, List.of(entry)));
                 LentThread.current().giveBack();
-                boolean acknowledgedOnThisThread = acknowledgingThreads.contains(Thread.currentThread());
+                boolean acknowledgedOnThisThread =
+                    acknowledgingThreads.contains(Thread.currentThread());
                 await(() -> acknowledgingThreads.size() > before);
-                return acknowledgedOnThisThread && syncingThreadNames.contains(Thread.currentThread().getName());
+                return acknowledgedOnThisThread
+                    && syncingThreadNames.contains(Thread.currentThread().getName());
               });
         });
   }

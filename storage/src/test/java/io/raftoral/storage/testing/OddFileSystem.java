@@ -97,7 +97,8 @@ public abstract class OddFileSystem extends FileSystemProvider {
   public DirectoryStream<Path> newDirectoryStream(
       Path directory, DirectoryStream.Filter<? super Path> filter) throws IOException {
     List<Path> found = new ArrayList<>();
-    try (DirectoryStream<Path> real = defaultProvider().newDirectoryStream(real(directory), filter)) {
+    try (DirectoryStream<Path> real =
+        defaultProvider().newDirectoryStream(real(directory), filter)) {
       real.forEach(path -> found.add(at(path)));
     }
     return new DirectoryStream<>() {
