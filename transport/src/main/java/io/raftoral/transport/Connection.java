@@ -33,14 +33,14 @@ import org.slf4j.Logger;
  * <p>Buffers at most one incomplete frame. Frames larger than {@link Frames#MAX_CONTROL_BYTES}
  * count against a memory budget as soon as their length is known.
  *
- * <p>This class also lends the I/O thread to the Raft driver: after reading all available input,
- * the thread runs the driver work that the frames triggered.
+ * <p>This class also lends the I/O thread to the Raft driver (see {@link LentThread}): after
+ * reading all available input, the thread runs the driver work that the frames triggered.
  */
 abstract class Connection extends ByteToMessageDecoder {
   static final Logger LOG = QueuedLog.of(NettyTransport.class);
 
   /** After this many ping intervals without input, the other side counts as unresponsive. */
-  private static final int PINGS_MISSED = 3;
+  private static final int MAX_MISSED_PINGS = 3;
 
   /** How long to wait for a Close frame to be sent before closing without it. */
   private static final int LINGER_MS = 500;
@@ -50,46 +50,46 @@ abstract class Connection extends ByteToMessageDecoder {
    *
    * @param code the close code from either side, or null if the connection just broke
    * @param tls the kind of TLS failure; null for certificate problems and non-TLS causes
-   * @param byOther whether the remote side gave the reason
+   * @param byRemote whether the remote side gave the reason
    */
-  record End(@Nullable CloseCode code, @Nullable TlsFailure tls, String reason, boolean byOther) {
+  record End(@Nullable CloseCode code, @Nullable TlsFailure tls, String reason, boolean byRemote) {
     End {
       reason = LogText.printable(reason);
     }
 
-    End(@Nullable CloseCode code, String reason, boolean byOther) {
-      this(code, null, reason, byOther);
+    End(@Nullable CloseCode code, String reason, boolean byRemote) {
+      this(code, null, reason, byRemote);
     }
   }
 
   final Channel channel;
   final TransportStats stats;
   private final TransportLimits.Admission limits;
-  private final boolean accepted;
+  private final boolean inbound;
 
   /** The number of magic bytes still to receive or send. */
-  private int magicLeft = Frames.magicBytes();
+  private int magicBytesRemaining = Frames.magicBytes();
 
   private int maxFrameBytes = Frames.MAX_CONTROL_BYTES;
   private @Nullable Semaphore budget;
   private int reservedBytes;
-  private long lastHeardNs;
+  private long lastReceivedNs;
   private long lastCheckNs;
   private @Nullable ScheduledFuture<?> timer;
   private @Nullable End end;
 
   /** Whether further input is discarded. */
-  private boolean deaf;
+  private boolean discardingInput;
 
   /**
    * Creates the handler for a channel.
    *
-   * @param accepted whether the connection is inbound
+   * @param inbound whether the connection is inbound
    */
   Connection(
-      Channel channel, boolean accepted, TransportLimits.Admission limits, TransportStats stats) {
+      Channel channel, boolean inbound, TransportLimits.Admission limits, TransportStats stats) {
     this.channel = channel;
-    this.accepted = accepted;
+    this.inbound = inbound;
     this.limits = limits;
     this.stats = stats;
   }
@@ -97,9 +97,9 @@ abstract class Connection extends ByteToMessageDecoder {
   /**
    * Called once frames can be sent.
    *
-   * @param other the identity in the remote certificate; null without TLS
+   * @param remoteIdentity the identity in the remote certificate; null without TLS
    */
-  abstract void opened(@Nullable CertificateIdentity other) throws ProtocolException;
+  abstract void opened(@Nullable CertificateIdentity remoteIdentity) throws ProtocolException;
 
   /** Handles a complete, verified frame. The body is valid only during the call. */
   abstract void frame(FrameType type, ByteBuf body) throws ProtocolException;
@@ -108,23 +108,23 @@ abstract class Connection extends ByteToMessageDecoder {
   abstract void tick();
 
   /** Called once, when the connection starts closing. */
-  void ended(End how) {}
+  void ended(End ending) {}
 
   /** Called once, when the channel has closed. */
-  abstract void closed(End how);
+  abstract void closed(End ending);
 
   @Override
   public void channelActive(ChannelHandlerContext ctx) {
-    lastHeardNs = System.nanoTime();
-    lastCheckNs = lastHeardNs;
+    lastReceivedNs = System.nanoTime();
+    lastCheckNs = lastReceivedNs;
     int timeoutMs = limits.handshakeTimeoutMs();
-    String overdue =
-        (accepted ? "no Hello within " : "no response to Hello within ") + timeoutMs + " ms";
+    String timeoutReason =
+        (inbound ? "no Hello within " : "no response to Hello within ") + timeoutMs + " ms";
     timer =
         channel
             .eventLoop()
             .schedule(
-                () -> end(CloseCode.CLOSE_CODE_HANDSHAKE_TIMEOUT, overdue),
+                () -> end(CloseCode.CLOSE_CODE_HANDSHAKE_TIMEOUT, timeoutReason),
                 timeoutMs,
                 TimeUnit.MILLISECONDS);
     if (ctx.pipeline().get(SslHandler.class) == null) {
@@ -140,7 +140,7 @@ abstract class Connection extends ByteToMessageDecoder {
       if (completion.isSuccess()) {
         open(tls);
       } else {
-        broken(completion.cause());
+        recordFailure(completion.cause());
       }
     }
     super.userEventTriggered(ctx, event);
@@ -167,7 +167,8 @@ abstract class Connection extends ByteToMessageDecoder {
     timer =
         channel
             .eventLoop()
-            .scheduleAtFixedRate(this::check, intervalMs, intervalMs, TimeUnit.MILLISECONDS);
+            .scheduleAtFixedRate(
+                this::checkIdleTimeout, intervalMs, intervalMs, TimeUnit.MILLISECONDS);
   }
 
   final void allowFrames(int newMaxFrameBytes, @Nullable Semaphore newBudget) {
@@ -178,14 +179,14 @@ abstract class Connection extends ByteToMessageDecoder {
   /**
    * Enforces the idle timeout on either side. The dialing side sends pings, and the other responds.
    */
-  private void check() {
+  private void checkIdleTimeout() {
     long nowNs = System.nanoTime();
     if (nowNs - lastCheckNs > TimeUnit.MILLISECONDS.toNanos(2L * limits.pingIntervalMs())) {
       // This process was paused, so the other side's data may be waiting unread in the socket.
-      lastHeardNs = nowNs;
+      lastReceivedNs = nowNs;
     }
     lastCheckNs = nowNs;
-    if (nowNs - lastHeardNs > TimeUnit.MILLISECONDS.toNanos(limits.idleTimeoutMs())) {
+    if (nowNs - lastReceivedNs > TimeUnit.MILLISECONDS.toNanos(limits.idleTimeoutMs())) {
       end(CloseCode.CLOSE_CODE_IDLE, "no data received for " + limits.idleTimeoutMs() + " ms");
     } else if (channel.isActive()) {
       tick();
@@ -193,11 +194,11 @@ abstract class Connection extends ByteToMessageDecoder {
   }
 
   /** Whether the connection is open and has received a frame recently. */
-  final boolean isHeard() {
+  final boolean isResponsive() {
     return channel.isActive()
         && end == null
-        && System.nanoTime() - lastHeardNs
-            < TimeUnit.MILLISECONDS.toNanos((long) PINGS_MISSED * limits.pingIntervalMs());
+        && System.nanoTime() - lastReceivedNs
+            < TimeUnit.MILLISECONDS.toNanos((long) MAX_MISSED_PINGS * limits.pingIntervalMs());
   }
 
   private void cancelTimer() {
@@ -216,8 +217,8 @@ abstract class Connection extends ByteToMessageDecoder {
 
   /** Sends the magic bytes, which must precede the dialing side's first frame, even a Close. */
   private void sendMagic() {
-    if (!accepted && magicLeft > 0) {
-      magicLeft = 0;
+    if (!inbound && magicBytesRemaining > 0) {
+      magicBytesRemaining = 0;
       var ignored = channel.write(Frames.magic(), channel.voidPromise());
     }
   }
@@ -228,22 +229,25 @@ abstract class Connection extends ByteToMessageDecoder {
   }
 
   /**
-   * Closes the connection, recording {@code reason} locally and sending {@code told} to the other
-   * side.
+   * Closes the connection, recording {@code reason} locally and sending {@code remoteReason} to the
+   * other side.
    */
-  private void end(CloseCode code, String reason, String told) {
-    end(new End(code, reason, false), code, told);
+  private void end(CloseCode code, String reason, String remoteReason) {
+    end(new End(code, reason, false), code, remoteReason);
   }
 
-  /** Closes a connection on which only one side uses TLS. The other side receives {@code told}. */
-  final void endWithoutTls(String reason, String told) {
+  /**
+   * Closes a connection on which only one side uses TLS. The other side receives {@code
+   * remoteReason}.
+   */
+  final void endWithoutTls(String reason, String remoteReason) {
     // Peers and clients of every release treat this code as a persistent failure.
     CloseCode code = CloseCode.CLOSE_CODE_CERTIFICATE;
-    end(new End(code, TlsFailure.PLAINTEXT, reason, false), code, told);
+    end(new End(code, TlsFailure.PLAINTEXT, reason, false), code, remoteReason);
   }
 
-  private void end(End how, CloseCode code, String told) {
-    if (!decide(how)) {
+  private void end(End ending, CloseCode code, String remoteReason) {
+    if (!recordEnd(ending)) {
       return;
     }
     if (!channel.isActive()) {
@@ -252,7 +256,7 @@ abstract class Connection extends ByteToMessageDecoder {
     }
     sendMagic();
     channel
-        .writeAndFlush(Frames.close(channel.alloc(), code, told))
+        .writeAndFlush(Frames.close(channel.alloc(), code, remoteReason))
         .addListener(ChannelFutureListener.CLOSE);
     var unusedTimer =
         channel
@@ -267,29 +271,29 @@ abstract class Connection extends ByteToMessageDecoder {
 
   /** Ends the connection at once: the process at its other end is gone. */
   final void abandon(String reason) {
-    var ignored = decide(new End(null, reason, false));
+    var ignored = recordEnd(new End(null, reason, false));
     Pipelines.reset(channel);
   }
 
   /** Records why the connection ends. Returns false if a reason was already recorded. */
-  private boolean decide(End how) {
+  private boolean recordEnd(End ending) {
     if (end != null) {
       return false;
     }
-    end = how;
-    deaf = true;
-    ended(how);
+    end = ending;
+    discardingInput = true;
+    ended(ending);
     return true;
   }
 
-  private void broken(Throwable cause) {
+  private void recordFailure(Throwable cause) {
     if (end == null && LogText.isUnexpected(cause)) {
       LOG.error("{} failed unexpectedly and is closed", this, cause);
     }
-    // TLS has told the other side with an alert, and closes.
+    // After a TLS failure, the TLS handler has already sent an alert and closes the channel.
     boolean tls = LogText.isTls(cause);
     var ignored =
-        decide(
+        recordEnd(
             new End(
                 tls ? CloseCode.CLOSE_CODE_CERTIFICATE : null,
                 tls && !LogText.isCertificate(cause) ? TlsFailure.TLS_HANDSHAKE : null,
@@ -299,7 +303,7 @@ abstract class Connection extends ByteToMessageDecoder {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-    broken(cause);
+    recordFailure(cause);
     var ignored = channel.close();
   }
 
@@ -309,7 +313,7 @@ abstract class Connection extends ByteToMessageDecoder {
     // Data buffered by TLS may just have been delivered without a channelReadComplete.
     LentThread.current().giveBack();
     cancelTimer();
-    var ignored = decide(new End(null, "the connection broke", false));
+    var ignored = recordEnd(new End(null, "the connection broke", false));
     if (end != null) {
       closed(end);
     }
@@ -332,34 +336,34 @@ abstract class Connection extends ByteToMessageDecoder {
 
   @Override
   protected final void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
-    if (!deaf) {
+    if (!discardingInput) {
       try {
         decode(in);
       } catch (ProtocolException e) {
         end(e.code(), e.reason());
       }
     }
-    if (deaf) {
+    if (discardingInput) {
       in.skipBytes(in.readableBytes());
       release();
     }
   }
 
   private void decode(ByteBuf in) throws ProtocolException {
-    while (accepted && magicLeft > 0) {
+    while (inbound && magicBytesRemaining > 0) {
       if (!in.isReadable()) {
         return;
       }
       byte next = in.readByte();
-      if (magicLeft == Frames.magicBytes() && next == Pipelines.TLS_HANDSHAKE) {
+      if (magicBytesRemaining == Frames.magicBytes() && next == Pipelines.TLS_HANDSHAKE) {
         String reason = "uses TLS, but this node has no certificates and uses plaintext";
         endWithoutTls(reason, reason);
         return;
       }
-      if (next != Frames.magicByte(Frames.magicBytes() - magicLeft)) {
+      if (next != Frames.magicByte(Frames.magicBytes() - magicBytesRemaining)) {
         throw ProtocolException.malformed("does not speak this protocol");
       }
-      magicLeft--;
+      magicBytesRemaining--;
     }
     if (in.readableBytes() < Frames.PREFIX_BYTES) {
       return;
@@ -388,11 +392,11 @@ abstract class Connection extends ByteToMessageDecoder {
       throw ProtocolException.malformed("a frame of unknown type " + content.getByte(0));
     }
     stats.frameReceived(Frames.PREFIX_BYTES + length);
-    lastHeardNs = System.nanoTime();
+    lastReceivedNs = System.nanoTime();
     // The slice shares the input buffer, which is advanced only after the frame has been handled.
     if (type == FrameType.FRAME_TYPE_CLOSE) {
       Close close = Frames.parse(Close.parser(), "a Close", content);
-      var ignored = decide(new End(close.getCode(), close.getReason(), true));
+      var ignored = recordEnd(new End(close.getCode(), close.getReason(), true));
       var unusedEnd = channel.close();
     } else {
       frame(type, content);
@@ -428,9 +432,9 @@ abstract class Connection extends ByteToMessageDecoder {
    * Frees any partial frame and discards further input on a closing connection. Otherwise a client
    * that opens connections faster than they close could hold one frame's memory on each.
    */
-  final void giveUp() throws Exception {
+  final void discardInput() throws Exception {
     // The reason may not be known yet: the TLS handler closes before it reports the failure.
-    deaf = true;
+    discardingInput = true;
     internalBuffer().skipBytes(internalBuffer().readableBytes());
     // An empty read makes Netty release the drained buffer. It is deferred if decode() is running.
     super.channelRead(channel.pipeline().context(this), Unpooled.EMPTY_BUFFER);

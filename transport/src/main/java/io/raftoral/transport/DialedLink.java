@@ -22,8 +22,9 @@ import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An outbound link to one node. Resolves the address, connects, sends the Hello and pings. Has one
- * connection at a time, and runs on its event loop. Subclasses define the traffic.
+ * An outbound link to one node. Resolves the address, connects, performs the {@link Handshake} and
+ * then sends pings. Has one connection at a time, and runs on its event loop. Subclasses define the
+ * traffic.
  */
 abstract class DialedLink {
   final EventLoop loop;
@@ -50,7 +51,7 @@ abstract class DialedLink {
   int attempt;
 
   /** Identifies the current lookup, so that stale results are ignored. */
-  private int lookup;
+  private int currentLookupId;
 
   /**
    * Prepares a link.
@@ -76,13 +77,13 @@ abstract class DialedLink {
   }
 
   /** Whether the link is closed and must not reconnect. */
-  abstract boolean isOver();
+  abstract boolean isClosed();
 
-  /** A connection is about to be opened. */
-  void opening(Connection opened, PeerAddressResolver.DialTarget goal) {}
+  /** Called just before a new connection dials its target. */
+  void opening(Connection newConnection, PeerAddressResolver.DialTarget dialTarget) {}
 
   /** Whether to also try addresses reported by other nodes. */
-  boolean asksOthers() {
+  boolean triesReportedAddresses() {
     return false;
   }
 
@@ -100,7 +101,7 @@ abstract class DialedLink {
 
   abstract Hello hello();
 
-  /** Refuses the other side by throwing. */
+  /** Validates the response to the Hello, and throws to reject the remote node. */
   abstract void checkWelcome(Welcome welcome) throws ProtocolException;
 
   /** Called when the handshake is complete and writing can start. */
@@ -109,7 +110,7 @@ abstract class DialedLink {
   /** Handles a frame other than the transport's control frames. */
   abstract void frame(FrameType type, ByteBuf body) throws ProtocolException;
 
-  /** The other side has answered a ping. */
+  /** Called when the remote node responds to a ping. */
   void pong(Pong pong) {}
 
   /** Called when the channel becomes writable again. */
@@ -124,34 +125,34 @@ abstract class DialedLink {
 
   /** Connects, unless already connected or connecting. */
   final void dial() {
-    if (isOver() || dialing || connection != null) {
+    if (isClosed() || dialing || connection != null) {
       return;
     }
     dialing = true;
     target = null;
-    int mine = ++lookup;
+    int lookupId = ++currentLookupId;
     var ignored =
         resolver
-            .next(attempt++, asksOthers())
+            .next(attempt++, triesReportedAddresses())
             .whenComplete(
-                (goal, failure) ->
+                (dialTarget, failure) ->
                     loop.execute(
                         () -> {
-                          if (mine != lookup) {
+                          if (lookupId != currentLookupId) {
                             return;
                           }
-                          if (isOver()) {
+                          if (isClosed()) {
                             dialing = false;
                           } else if (failure != null) {
                             failed("its name cannot be resolved", false);
                           } else {
-                            connect(goal);
+                            connect(dialTarget);
                           }
                         }));
   }
 
-  private void connect(PeerAddressResolver.DialTarget goal) {
-    target = goal.address();
+  private void connect(PeerAddressResolver.DialTarget dialTarget) {
+    target = dialTarget.address();
     new Bootstrap()
         .group(loop)
         .channel(NioSocketChannel.class)
@@ -172,13 +173,13 @@ abstract class DialedLink {
                   // below.
                   return;
                 }
-                Connection opened = new Dialed(channel);
-                connection = opened;
-                opening(opened, goal);
-                Pipelines.dialed(channel, security, opened);
+                Connection newConnection = new Dialed(channel);
+                connection = newConnection;
+                opening(newConnection, dialTarget);
+                Pipelines.dialed(channel, security, newConnection);
               }
             })
-        .connect(goal.address())
+        .connect(dialTarget.address())
         .addListener(
             future -> {
               dialing = false;
@@ -207,10 +208,10 @@ abstract class DialedLink {
     }
 
     @Override
-    void opened(@Nullable CertificateIdentity other) throws ProtocolException {
-      if (other != null) {
-        checkCertificate(other);
-        identity = other;
+    void opened(@Nullable CertificateIdentity remoteIdentity) throws ProtocolException {
+      if (remoteIdentity != null) {
+        checkCertificate(remoteIdentity);
+        identity = remoteIdentity;
       }
       send(FrameType.FRAME_TYPE_HELLO, hello());
     }
@@ -255,11 +256,11 @@ abstract class DialedLink {
     }
 
     @Override
-    void closed(End how) {
+    void closed(End ending) {
       boolean wasReady = ready;
       ready = false;
       connection = null;
-      DialedLink.this.closed(how, wasReady);
+      DialedLink.this.closed(ending, wasReady);
     }
 
     @Override

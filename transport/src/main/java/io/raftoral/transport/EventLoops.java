@@ -11,48 +11,49 @@ import org.jspecify.annotations.Nullable;
 public final class EventLoops {
   private static final int SHUTDOWN_MS = 5_000;
 
-  private static @Nullable EventLoop shared;
-  private static int users;
+  private static @Nullable EventLoop sharedLoop;
+  private static int referenceCount;
 
   private EventLoops() {}
 
   /** Creates a loop with its own daemon thread. */
   @SuppressWarnings("deprecation") // Netty 4.1 lacks the replacement
   public static EventLoop create(String name) {
-    // Through the interface, because the class's next() has another return type in 4.2.
+    // Declared as the interface, because NioEventLoopGroup.next() has different return types in
+    // Netty 4.1 and 4.2.
     EventLoopGroup group = new NioEventLoopGroup(1, new DefaultThreadFactory(name, true));
     return group.next();
   }
 
   /** Acquires the reference-counted loop shared by all client channels in this process. */
   static synchronized EventLoop acquireShared() {
-    if (shared == null) {
-      shared = create("raftoral-client-io");
+    if (sharedLoop == null) {
+      sharedLoop = create("raftoral-client-io");
     }
-    users++;
-    return shared;
+    referenceCount++;
+    return sharedLoop;
   }
 
-  /** The last user to release it waits until its thread has ended. */
+  /** Releases the shared loop. The last release shuts the loop down and waits for its thread. */
   static void releaseShared() {
-    EventLoop unused = null;
+    EventLoop unusedLoop = null;
     synchronized (EventLoops.class) {
-      users--;
-      if (users == 0) {
-        unused = shared;
-        shared = null;
+      referenceCount--;
+      if (referenceCount == 0) {
+        unusedLoop = sharedLoop;
+        sharedLoop = null;
       }
     }
-    if (unused != null) {
-      shutdown(unused);
+    if (unusedLoop != null) {
+      shutdown(unusedLoop);
     }
   }
 
   /** Shuts down the loop and waits for it, unless called on that loop. */
   static void shutdown(EventLoop loop) {
-    var ended = loop.shutdownGracefully(0, SHUTDOWN_MS, TimeUnit.MILLISECONDS);
+    var termination = loop.shutdownGracefully(0, SHUTDOWN_MS, TimeUnit.MILLISECONDS);
     if (!loop.inEventLoop()) {
-      ended.awaitUninterruptibly(SHUTDOWN_MS);
+      termination.awaitUninterruptibly(SHUTDOWN_MS);
     }
   }
 }

@@ -25,10 +25,10 @@ import java.util.zip.CRC32C;
  * so that a body is copied once in each direction.
  */
 final class Frames {
-  /** Length and checksum. */
+  /** The size of a frame's prefix, which holds its length and checksum. */
   static final int PREFIX_BYTES = 8;
 
-  /** Prefix and type. */
+  /** The size of a frame's header: the prefix and one byte for the frame type. */
   static final int HEADER_BYTES = PREFIX_BYTES + 1;
 
   /** The size limit for handshake frames and other frames without a payload. */
@@ -82,7 +82,7 @@ final class Frames {
     return CodedInputStream.newInstance(scratch, 0, length);
   }
 
-  /** What the connecting side sends first. */
+  /** Returns the magic bytes that identify the protocol, which the dialing side sends first. */
   static ByteBuf magic() {
     return Unpooled.wrappedBuffer(MAGIC).asReadOnly();
   }

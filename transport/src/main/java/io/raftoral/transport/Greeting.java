@@ -10,8 +10,9 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * The first bytes that a dialing side sends. Lets plaintext proxies between nodes identify the
- * caller. Not for applications.
+ * The first bytes on a connection: the protocol's magic bytes and the Hello frame of the {@link
+ * Handshake}. A proxy between plaintext nodes reads them to learn which node is connecting. Not for
+ * applications.
  */
 public final class Greeting {
   private final byte[] bytes;
@@ -23,9 +24,9 @@ public final class Greeting {
   }
 
   /**
-   * Reads up to the end of the Hello, or until it is clear that none comes.
+   * Reads up to the end of the Hello, or until it is clear that the stream does not start with one.
    *
-   * @throws IOException also if the Hello is no valid protobuf
+   * @throws IOException if reading fails or the Hello is not valid protobuf
    */
   public static Greeting read(InputStream in) throws IOException {
     int headBytes = Frames.magicBytes() + Frames.HEADER_BYTES;

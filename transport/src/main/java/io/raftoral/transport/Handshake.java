@@ -15,7 +15,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds and validates handshake messages, without I/O. A failed check throws an exception, whose
+ * Builds and validates handshake messages, without I/O. The dialing side sends a {@link Hello}, and
+ * the accepting side responds with a {@link Welcome}. A failed check throws an exception, whose
  * reason both sides log.
  */
 public final class Handshake {
@@ -110,7 +111,8 @@ public final class Handshake {
       checkHello(hello, self, peers);
     } catch (ProtocolException refusal) {
       if (refusal.code() == CloseCode.CLOSE_CODE_UNKNOWN_NODE && observer.isEmpty()) {
-        // Every release retries this code promptly.
+        // This node has no log yet, so the sender may be a member. Report overload, which peers of
+        // every release retry promptly.
         throw new ProtocolException(
             CloseCode.CLOSE_CODE_OVERLOADED,
             self.node() + " has no data and does not know " + hello.getNodeName() + " yet");
@@ -190,8 +192,8 @@ public final class Handshake {
           CloseCode.CLOSE_CODE_DUPLICATE_NODE,
           "another node claims to be " + sender + ", which is this node's id");
     }
-    PeerAddress known = peers.get(hello.getNodeId());
-    if (known == null) {
+    PeerAddress knownPeer = peers.get(hello.getNodeId());
+    if (knownPeer == null) {
       throw new ProtocolException(
           CloseCode.CLOSE_CODE_UNKNOWN_NODE,
           "node "
@@ -230,9 +232,10 @@ public final class Handshake {
       long id, String name, TransportConfig self, SortedMap<Long, PeerAddress> peers)
       throws ProtocolException {
     checkName(name);
-    PeerAddress known = peers.get(id);
-    String here = id == self.nodeId() ? self.node() : known == null ? "" : known.name();
-    if (!here.isEmpty() && !here.equals(name)) {
+    PeerAddress knownPeer = peers.get(id);
+    String localName =
+        id == self.nodeId() ? self.node() : knownPeer == null ? "" : knownPeer.name();
+    if (!localName.isEmpty() && !localName.equals(name)) {
       throw new ProtocolException(
           CloseCode.CLOSE_CODE_WRONG_NODE,
           "id "
@@ -240,7 +243,7 @@ public final class Handshake {
               + " is '"
               + name
               + "' there and '"
-              + here
+              + localName
               + "' on "
               + self.node()
               + ": the nodes were started with different member lists");
@@ -265,16 +268,16 @@ public final class Handshake {
   /**
    * Checks the certificate of the accepting side, before anything is sent to it.
    *
-   * @param cluster the one that is wanted, empty for any
-   * @param name the node that is wanted, empty for any
+   * @param cluster the expected cluster name, empty for any
+   * @param name the expected node name, empty for any
    */
   static void checkServerCertificate(CertificateIdentity identity, String cluster, String name)
       throws ProtocolException {
-    boolean wanted =
+    boolean isExpectedNode =
         identity.role() == CertificateIdentity.Role.NODE
             && (cluster.isEmpty() || identity.cluster().equals(cluster))
             && (name.isEmpty() || identity.name().equals(name));
-    if (!wanted) {
+    if (!isExpectedNode) {
       throw new ProtocolException(
           CloseCode.CLOSE_CODE_CERTIFICATE,
           "the certificate belongs to "
@@ -289,12 +292,12 @@ public final class Handshake {
   static void checkHelloCertificate(CertificateIdentity identity, Hello hello, TransportConfig self)
       throws ProtocolException {
     boolean peer = hello.getRole() == Role.ROLE_PEER;
-    boolean fits =
+    boolean authorized =
         identity.cluster().equals(self.cluster())
             && (!peer
                 || identity.role() == CertificateIdentity.Role.NODE
                     && identity.name().equals(hello.getNodeName()));
-    if (!fits) {
+    if (!authorized) {
       throw new ProtocolException(
           CloseCode.CLOSE_CODE_CERTIFICATE,
           "the certificate belongs to "
@@ -310,7 +313,7 @@ public final class Handshake {
   /** Checks that the identity claimed in the Welcome matches the certificate. */
   static void checkWelcomeCertificate(CertificateIdentity identity, Welcome welcome)
       throws ProtocolException {
-    if (!identity.equals(knownAs(welcome))) {
+    if (!identity.equals(claimedIdentity(welcome))) {
       throw new ProtocolException(
           CloseCode.CLOSE_CODE_CERTIFICATE,
           "the certificate belongs to "
@@ -323,7 +326,7 @@ public final class Handshake {
     }
   }
 
-  private static @Nullable CertificateIdentity knownAs(Welcome welcome) {
+  private static @Nullable CertificateIdentity claimedIdentity(Welcome welcome) {
     try {
       return CertificateIdentity.node(welcome.getCluster(), welcome.getNodeName());
     } catch (IllegalArgumentException e) {
@@ -391,16 +394,16 @@ public final class Handshake {
               + " of cluster '"
               + self.cluster()
               + "' "
-              + past(theirs)
+              + describeOrigin(theirs)
               + ", but "
               + self.node()
               + " "
-              + past(self.origin())
+              + describeOrigin(self.origin())
               + ": restore the same backup on all nodes before the first one starts");
     }
   }
 
-  private static String past(String origin) {
+  private static String describeOrigin(String origin) {
     return origin.isEmpty()
         ? "was not restored from a backup"
         : "was restored from backup " + origin;

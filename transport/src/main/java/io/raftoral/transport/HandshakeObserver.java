@@ -12,7 +12,8 @@ public interface HandshakeObserver {
   HandshakeObserver NONE = new HandshakeObserver() {};
 
   /**
-   * The Hello of an authenticated node that has this cluster's name and dialed this node by name.
+   * The Hello (the first {@link Handshake} message) of an authenticated node that has this
+   * cluster's name and dialed this node by name.
    *
    * @param origin the backup that the sender's cluster was restored from, empty if none
    * @param members the names of the sender's members, by ID
@@ -38,10 +39,13 @@ public interface HandshakeObserver {
    */
   default void pendingHandshakesChanged(int count) {}
 
-  /** An inbound connection has closed without being admitted. Called before the count changes. */
+  /**
+   * Called when an inbound connection closes without being admitted, before {@link
+   * #pendingHandshakesChanged} reports the new count.
+   */
   default void handshakeFailed() {}
 
-  /** A peer has refused this node because it is not a member. */
+  /** Called when a peer rejects this node because the peer does not know it as a member. */
   default void refusedAsUnknown(PeerAddress peer) {}
 
   /**

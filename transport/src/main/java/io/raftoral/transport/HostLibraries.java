@@ -40,7 +40,11 @@ public final class HostLibraries {
         + "\nPin these versions in your build's dependency management. A BOM or another dependency selects older ones.";
   }
 
-  /** Says which jar provides a class that all versions of a library have. */
+  /**
+   * Returns a suffix for an error message that names the jar from which a library was loaded.
+   *
+   * @param className a class that every version of the library contains
+   */
   public static String found(String className) {
     try {
       CodeSource source = load(className).getProtectionDomain().getCodeSource();

@@ -22,10 +22,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class InboundConnection extends Connection {
   private final NodeContext node;
-  private String who;
+  private String remoteDescription;
   private volatile @Nullable CertificateIdentity identity;
 
-  /** The peer at the other end, once it was admitted; 0 if there is none. */
+  /** The node ID of the admitted peer; 0 before the handshake, and for a client. */
   private long peer;
 
   /** The peer's process generation. */
@@ -40,7 +40,7 @@ final class InboundConnection extends Connection {
   InboundConnection(NodeContext node, Channel channel) {
     super(channel, true, node.config.limits().admission(), node.stats);
     this.node = node;
-    this.who = LogText.address(channel.remoteAddress());
+    this.remoteDescription = LogText.address(channel.remoteAddress());
   }
 
   long peer() {
@@ -60,7 +60,9 @@ final class InboundConnection extends Connection {
     return origin;
   }
 
-  /** Where the sender of {@code hello} is. */
+  /**
+   * Returns the sender's source address, with the listening port from {@code hello} if it has one.
+   */
   String origin(Hello hello) {
     return channel.remoteAddress() instanceof InetSocketAddress from && hello.getListenPort() != 0
         ? LogText.address(new InetSocketAddress(from.getAddress(), hello.getListenPort()))
@@ -77,16 +79,16 @@ final class InboundConnection extends Connection {
 
   @Override
   public void channelActive(ChannelHandlerContext ctx) {
-    who = LogText.address(channel.remoteAddress());
-    node.arrived(this);
+    remoteDescription = LogText.address(channel.remoteAddress());
+    node.connectionAccepted(this);
     super.channelActive(ctx);
   }
 
   @Override
-  void opened(@Nullable CertificateIdentity other) {
-    if (other != null) {
-      identity = other;
-      who = other + " at " + who;
+  void opened(@Nullable CertificateIdentity remoteIdentity) {
+    if (remoteIdentity != null) {
+      identity = remoteIdentity;
+      remoteDescription = remoteIdentity + " at " + remoteDescription;
     }
   }
 
@@ -117,7 +119,7 @@ final class InboundConnection extends Connection {
 
   private void hello(Hello hello) throws ProtocolException {
     if (!hello.getNodeName().isEmpty() && identity == null) {
-      who = LogText.printable(hello.getNodeName()) + " at " + who;
+      remoteDescription = LogText.printable(hello.getNodeName()) + " at " + remoteDescription;
     }
     if (identity != null) {
       Handshake.checkHelloCertificate(identity, hello, node.config);
@@ -147,7 +149,7 @@ final class InboundConnection extends Connection {
       established(limits.requests().maxBodyBytes() + Frames.MAX_CONTROL_BYTES, client.memory());
     }
     send(FrameType.FRAME_TYPE_WELCOME, Handshake.welcome(node.config));
-    LOG.debug("{}: welcomed {}", node.config.node(), who);
+    LOG.debug("{}: welcomed {}", node.config.node(), remoteDescription);
   }
 
   private void received(long group, Message message) throws ProtocolException {
@@ -170,7 +172,7 @@ final class InboundConnection extends Connection {
   }
 
   /** Rejects a plaintext connection to a TLS port. */
-  void speaksNoTls() {
+  void rejectPlaintext() {
     channel.pipeline().remove(SslHandler.class);
     endWithoutTls(
         "it does not speak TLS", node.config.node() + " requires TLS: connect with a certificate");
@@ -193,27 +195,35 @@ final class InboundConnection extends Connection {
 
   /** Logs the close reason that was sent or received. */
   @Override
-  void ended(End how) {
-    CloseCode code = how.code();
+  void ended(End ending) {
+    CloseCode code = ending.code();
     if (code == null) {
       return;
     }
-    if (how.byOther() && isAdmitted()) {
-      LOG.debug("{}: {} said good-bye", node.config.node(), who);
+    if (ending.byRemote() && isAdmitted()) {
+      LOG.debug("{}: {} said good-bye", node.config.node(), remoteDescription);
       return;
     }
-    String cause = stats.refused(code, how.tls());
-    if (!how.byOther()
+    String cause = stats.refused(code, ending.tls());
+    if (!ending.byRemote()
         && (code == CloseCode.CLOSE_CODE_SHUTTING_DOWN || code == CloseCode.CLOSE_CODE_REPLACED)) {
-      LOG.debug("{}: closing the connection of {}: {}", node.config.node(), who, how.reason());
+      LOG.debug(
+          "{}: closing the connection of {}: {}",
+          node.config.node(),
+          remoteDescription,
+          ending.reason());
     } else {
-      node.logRefusal(how.byOther() ? "was refused by" : "refused", who, how.reason(), cause);
+      node.logRefusal(
+          ending.byRemote() ? "was refused by" : "refused",
+          remoteDescription,
+          ending.reason(),
+          cause);
     }
   }
 
   @Override
-  void closed(End how) {
-    node.left(this);
+  void closed(End ending) {
+    node.connectionClosed(this);
     if (client != null) {
       client.closed();
     }
@@ -221,6 +231,6 @@ final class InboundConnection extends Connection {
 
   @Override
   public String toString() {
-    return node.config.node() + ": connection of " + who;
+    return node.config.node() + ": connection of " + remoteDescription;
   }
 }

@@ -31,8 +31,9 @@ final class LogText {
 
   /** Sanitizes remote text for a log line by truncating it and replacing control characters. */
   static String printable(String text) {
-    String cut = text.length() > MAX_CHARS ? text.substring(0, MAX_CHARS) + "…" : text;
-    return cut.codePoints()
+    String truncated = text.length() > MAX_CHARS ? text.substring(0, MAX_CHARS) + "…" : text;
+    return truncated
+        .codePoints()
         .map(c -> Character.isISOControl(c) ? '?' : c)
         .collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append)
         .toString();
@@ -44,14 +45,16 @@ final class LogText {
         : String.valueOf(address);
   }
 
-  /** Whether it is neither the network's fault nor the other side's. */
+  /**
+   * Whether the failure is not an I/O error, so neither the network nor the remote side caused it.
+   */
   static boolean isUnexpected(Throwable failure) {
-    return !(inner(failure) instanceof IOException);
+    return !(unwrap(failure) instanceof IOException);
   }
 
   /** Whether a connection failed because of TLS, and not because it broke. */
   static boolean isTls(Throwable failure) {
-    Throwable cause = inner(failure);
+    Throwable cause = unwrap(failure);
     return cause instanceof SSLException
         && !(cause.getCause() instanceof ClosedChannelException)
         && !String.valueOf(cause.getMessage()).contains("Connection closed while");
@@ -59,31 +62,32 @@ final class LogText {
 
   /** Whether a certificate is to blame for a failure of TLS, on whichever side. */
   static boolean isCertificate(Throwable failure) {
-    Throwable at = failure;
-    for (int depth = 0; at != null && depth < MAX_DEPTH; depth++) {
-      String message = String.valueOf(at.getMessage()).toLowerCase(Locale.ROOT);
-      // Alerts are known by their names alone: certificate_expired, bad_certificate, unknown_ca …
-      if (at instanceof CertificateException
-          || at instanceof CertPathBuilderException
-          || at instanceof CertPathValidatorException
+    Throwable current = failure;
+    for (int depth = 0; current != null && depth < MAX_DEPTH; depth++) {
+      String message = String.valueOf(current.getMessage()).toLowerCase(Locale.ROOT);
+      // TLS alerts can be recognized only by their names in the message, such as
+      // certificate_expired, bad_certificate and unknown_ca.
+      if (current instanceof CertificateException
+          || current instanceof CertPathBuilderException
+          || current instanceof CertPathValidatorException
           || message.contains("certificate")
           || message.contains("unknown_ca")) {
         return true;
       }
-      at = at.getCause();
+      current = current.getCause();
     }
     return false;
   }
 
   /** Unwraps Netty's decoder exception. */
-  private static Throwable inner(Throwable failure) {
+  private static Throwable unwrap(Throwable failure) {
     Throwable cause = failure.getCause();
     return failure instanceof DecoderException && cause != null ? cause : failure;
   }
 
   /** The message of a failure, without the names of classes that tell a user nothing. */
   static String reason(Throwable failure) {
-    Throwable cause = inner(failure);
+    Throwable cause = unwrap(failure);
     if (isTls(cause)) {
       return printable(tlsReason(cause));
     }
@@ -94,18 +98,18 @@ final class LogText {
   }
 
   private static String tlsReason(Throwable failure) {
-    Throwable at = failure;
-    for (int depth = 0; at != null && depth < MAX_DEPTH; depth++) {
-      String known = known(at);
-      if (known != null) {
-        return known;
+    Throwable current = failure;
+    for (int depth = 0; current != null && depth < MAX_DEPTH; depth++) {
+      String explanation = explainKnownFailure(current);
+      if (explanation != null) {
+        return explanation;
       }
-      at = at.getCause();
+      current = current.getCause();
     }
     return "TLS: " + failure.getMessage();
   }
 
-  private static @Nullable String known(Throwable failure) {
+  private static @Nullable String explainKnownFailure(Throwable failure) {
     return switch (failure) {
       case CertificateExpiredException e -> "its certificate has expired (" + e.getMessage() + ")";
       case CertificateNotYetValidException e ->
@@ -114,7 +118,7 @@ final class LogText {
           "its certificate is not signed by a trusted certificate authority";
       case CertPathValidatorException e when e.getCause() == null ->
           "its certificate cannot be trusted: " + e.getMessage();
-      default -> byMessage(String.valueOf(failure.getMessage()).toLowerCase(Locale.ROOT));
+      default -> explainByMessage(String.valueOf(failure.getMessage()).toLowerCase(Locale.ROOT));
     };
   }
 
@@ -122,7 +126,7 @@ final class LogText {
    * Recognizes failures that have no exception type of their own, such as remote TLS alerts (RFC
    * 8446, 6.2).
    */
-  private static @Nullable String byMessage(String message) {
+  private static @Nullable String explainByMessage(String message) {
     int alertAt = message.indexOf(ALERT);
     if (alertAt >= 0) {
       String alert = message.substring(alertAt + ALERT.length());

@@ -19,13 +19,13 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes Raft messages as frames. One {@code MessageBatch} carries many messages of any groups,
- * and a message too large for a frame is split into {@code Fragment}s. Like the message codec, this
- * bypasses the generated classes to copy a payload only once between entry and frame.
+ * Encodes Raft messages as frames. One {@code MessageBatch} carries many messages of any Raft
+ * groups, and a message too large for a frame is split into {@code Fragment}s. Like the message
+ * codec, this bypasses the generated classes to copy a payload only once between entry and frame.
  *
- * <p>An instance decodes one peer's frames, and reassembles at most one message per lane. The
- * buffer grows with the bytes received, not the declared size, so a false size cannot force a large
- * allocation.
+ * <p>An instance decodes one peer's frames, and reassembles at most one message per {@linkplain
+ * SendQueues.Lane lane}. The buffer grows with the bytes received, not the declared size, so a
+ * false size cannot force a large allocation.
  */
 final class MessageFrames {
   private static final int ENVELOPES = 1;
@@ -35,7 +35,7 @@ final class MessageFrames {
   /** Lane, group, offset, total, check sum and the payload's length take 40 bytes at most. */
   private static final int FRAGMENT_HEAD_BYTES = 64;
 
-  private static final int FIRST_BYTES = 1 << 20;
+  private static final int INITIAL_BUFFER_BYTES = 1 << 20;
 
   private final int maxMessageBytes;
   private final Consumer consumer;
@@ -211,24 +211,25 @@ final class MessageFrames {
     private final int crc;
     private final int total;
     private byte[] bytes;
-    private int filled;
+    private int receivedBytes;
 
     Partial(long group, int total, int crc) {
       this.group = group;
       this.total = total;
       this.crc = crc;
-      this.bytes = new byte[Math.min(total, FIRST_BYTES)];
+      this.bytes = new byte[Math.min(total, INITIAL_BUFFER_BYTES)];
     }
 
     void append(Fragment fragment) {
       int length = fragment.getData().size();
-      if (filled + length > bytes.length) {
+      if (receivedBytes + length > bytes.length) {
         bytes =
             Arrays.copyOf(
-                bytes, (int) Math.min(total, Math.max(2L * bytes.length, (long) filled + length)));
+                bytes,
+                (int) Math.min(total, Math.max(2L * bytes.length, (long) receivedBytes + length)));
       }
-      fragment.getData().copyTo(bytes, filled);
-      filled += length;
+      fragment.getData().copyTo(bytes, receivedBytes);
+      receivedBytes += length;
     }
   }
 
@@ -250,12 +251,12 @@ final class MessageFrames {
       partial = new Partial(fragment.getGroup(), (int) total, fragment.getMessageCrc());
       lanes[lane] = partial;
     }
-    if (fragment.getOffset() != partial.filled
+    if (fragment.getOffset() != partial.receivedBytes
         || total != partial.total
         || fragment.getGroup() != partial.group
         || fragment.getMessageCrc() != partial.crc
         || fragment.getData().isEmpty()
-        || fragment.getData().size() > partial.total - partial.filled) {
+        || fragment.getData().size() > partial.total - partial.receivedBytes) {
       throw ProtocolException.malformed(
           "a fragment at "
               + Long.toUnsignedString(fragment.getOffset())
@@ -264,14 +265,14 @@ final class MessageFrames {
               + " bytes of group "
               + fragment.getGroup()
               + ", expected "
-              + partial.filled
+              + partial.receivedBytes
               + " of "
               + partial.total
               + " of group "
               + partial.group);
     }
     partial.append(fragment);
-    if (partial.filled == partial.total) {
+    if (partial.receivedBytes == partial.total) {
       lanes[lane] = null;
       finish(partial);
     }

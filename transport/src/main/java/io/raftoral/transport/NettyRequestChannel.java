@@ -49,11 +49,11 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
   private static final int CLOSE_MS = 2_000;
 
   /** A sink for client-side statistics, which are never read. */
-  private static final TransportStats UNREAD = new TransportStats(() -> 0);
+  private static final TransportStats UNUSED_STATS = new TransportStats(() -> 0);
 
   private final Hello hello;
   private final Runnable releaseLoop;
-  private final TransportLimits.Requests bounds;
+  private final TransportLimits.Requests requestLimits;
 
   private final AtomicInteger outstanding = new AtomicInteger();
   private final Queue<Pending> submitted = new ConcurrentLinkedQueue<>();
@@ -61,7 +61,8 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
   private final AtomicBoolean closed = new AtomicBoolean();
 
   /** Completes after {@link #close()}, once the connection has closed. */
-  private final Promise<@Nullable Void> gone = ImmediateEventExecutor.INSTANCE.newPromise();
+  private final Promise<@Nullable Void> closeCompletion =
+      ImmediateEventExecutor.INSTANCE.newPromise();
 
   // Confined to the event loop.
   private final ArrayDeque<Pending> waiting = new ArrayDeque<>();
@@ -73,7 +74,7 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
 
   /** A request awaiting its response. */
   private record Pending(
-      byte[] body, long deadlineNs, Duration timeout, CompletableFuture<byte[]> answer) {}
+      byte[] body, long deadlineNs, Duration timeout, CompletableFuture<byte[]> response) {}
 
   /**
    * Creates a channel on an event loop that it does not own.
@@ -117,11 +118,11 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
         server,
         security,
         limits,
-        UNREAD,
+        UNUSED_STATS,
         limits.requests().maxBodyBytes() + Frames.MAX_CONTROL_BYTES);
     this.releaseLoop = releaseLoop;
     this.hello = hello;
-    this.bounds = limits.requests();
+    this.requestLimits = limits.requests();
   }
 
   /**
@@ -171,15 +172,15 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
     if (closed.get()) {
       return CompletableFuture.failedFuture(closedFailure(false));
     }
-    if (body.length > bounds.maxBodyBytes()) {
-      return CompletableFuture.failedFuture(tooLarge(body.length, bounds.maxBodyBytes()));
+    if (body.length > requestLimits.maxBodyBytes()) {
+      return CompletableFuture.failedFuture(tooLarge(body.length, requestLimits.maxBodyBytes()));
     }
-    if (outstanding.incrementAndGet() > bounds.maxPerConnection()) {
+    if (outstanding.incrementAndGet() > requestLimits.maxPerConnection()) {
       outstanding.decrementAndGet();
       return CompletableFuture.failedFuture(
           new RequestFailedException(
               Reason.OVERLOADED,
-              bounds.maxPerConnection()
+              requestLimits.maxPerConnection()
                   + " requests to "
                   + resolver
                   + " are outstanding, which is the limit; try again",
@@ -190,7 +191,7 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
             body, System.nanoTime() + timeout.toNanos(), timeout, new CompletableFuture<>());
     submitted.add(pending);
     writable();
-    return pending.answer();
+    return pending.response();
   }
 
   @Override
@@ -198,8 +199,7 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
     try {
       drainTask.schedule();
     } catch (RejectedExecutionException e) {
-      // The loop has ended, with the transport or with the last channel: no other thread will touch
-      // these any more.
+      // The event loop has shut down, so it will never drain the submitted requests.
       failSubmitted();
     }
   }
@@ -230,8 +230,8 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
         fail(next, tooLarge(next.body().length, maxBodyBytes));
         continue;
       }
-      long leftMs = TimeUnit.NANOSECONDS.toMillis(next.deadlineNs() - System.nanoTime());
-      if (leftMs <= 0) {
+      long remainingMs = TimeUnit.NANOSECONDS.toMillis(next.deadlineNs() - System.nanoTime());
+      if (remainingMs <= 0) {
         fail(next, timedOut(next, false));
         continue;
       }
@@ -239,7 +239,8 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
       sent.put(lastId, next);
       var ignored =
           channel.write(
-              Frames.request(channel.alloc(), lastId, leftMs, next.body()), channel.voidPromise());
+              Frames.request(channel.alloc(), lastId, remainingMs, next.body()),
+              channel.voidPromise());
       wrote = true;
     }
     if (wrote) {
@@ -248,7 +249,7 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
   }
 
   @Override
-  boolean isOver() {
+  boolean isClosed() {
     return closed.get();
   }
 
@@ -305,7 +306,7 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
         // A response to a request that has timed out is dropped.
         if (pending != null) {
           outstanding.decrementAndGet();
-          pending.answer().complete(reply.body());
+          pending.response().complete(reply.body());
         }
       }
       case FRAME_TYPE_REQUEST_REFUSED ->
@@ -359,17 +360,17 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
 
   private void sweep() {
     sweeping = false;
-    failLate(waiting.iterator(), false);
-    failLate(sent.values().iterator(), true);
+    failExpired(waiting.iterator(), false);
+    failExpired(sent.values().iterator(), true);
     sweepLater();
   }
 
-  private void failLate(Iterator<Pending> each, boolean maybeExecuted) {
+  private void failExpired(Iterator<Pending> requests, boolean maybeExecuted) {
     long nowNs = System.nanoTime();
-    while (each.hasNext()) {
-      Pending pending = each.next();
+    while (requests.hasNext()) {
+      Pending pending = requests.next();
       if (nowNs - pending.deadlineNs() >= 0) {
-        each.remove();
+        requests.remove();
         fail(pending, timedOut(pending, maybeExecuted));
       }
     }
@@ -378,13 +379,13 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
   /** Fails a request. Its callbacks run inline, but can only submit requests for the next drain. */
   private void fail(Pending pending, RequestFailedException failure) {
     outstanding.decrementAndGet();
-    pending.answer().completeExceptionally(failure);
+    pending.response().completeExceptionally(failure);
   }
 
   private void failAll(Collection<Pending> all, RequestFailedException failure) {
-    List<Pending> lost = new ArrayList<>(all);
+    List<Pending> failedRequests = new ArrayList<>(all);
     all.clear();
-    lost.forEach(pending -> fail(pending, failure));
+    failedRequests.forEach(pending -> fail(pending, failure));
   }
 
   private void failSubmitted() {
@@ -429,7 +430,7 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
   public void close() {
     if (end(true)) {
       if (!loop.inEventLoop()) {
-        gone.awaitUninterruptibly(CLOSE_MS);
+        closeCompletion.awaitUninterruptibly(CLOSE_MS);
       }
       releaseLoop.run();
     }
@@ -441,7 +442,7 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
   }
 
   /** Starts closing. Returns false if the channel was already closed. */
-  private boolean end(boolean saysGoodBye) {
+  private boolean end(boolean sendCloseFrame) {
     if (!closed.compareAndSet(false, true)) {
       return false;
     }
@@ -449,21 +450,24 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
       loop.execute(
           () -> {
             drain();
-            Connection last = connection;
-            if (last != null && saysGoodBye) {
-              last.end(CloseCode.CLOSE_CODE_SHUTTING_DOWN, "the client is closing");
+            Connection lastConnection = connection;
+            if (lastConnection != null && sendCloseFrame) {
+              lastConnection.end(CloseCode.CLOSE_CODE_SHUTTING_DOWN, "the client is closing");
             }
             // Fail requests now: the loop may have shut down by the time the connection closes.
             failEverything();
-            if (last == null) {
-              gone.setSuccess(null);
+            if (lastConnection == null) {
+              closeCompletion.setSuccess(null);
             } else {
-              last.channel.closeFuture().addListener(any -> gone.setSuccess(null));
+              lastConnection
+                  .channel
+                  .closeFuture()
+                  .addListener(any -> closeCompletion.setSuccess(null));
             }
           });
     } catch (RejectedExecutionException e) {
       failSubmitted();
-      gone.setSuccess(null);
+      closeCompletion.setSuccess(null);
     }
     return true;
   }

@@ -31,15 +31,15 @@ import org.slf4j.Logger;
 
 /**
  * The production {@link Transport}, using TCP and Netty. One connection per peer and direction
- * carries all groups, and clients use the same port. Thread-safe. Only {@link #start}, {@link
- * #close} and {@link #kill} block.
+ * carries the messages of all Raft groups, and clients use the same port. Thread-safe. Only {@link
+ * #start}, {@link #close} and {@link #kill} block.
  *
  * <p>{@code transport/README.md} describes the protocol.
  */
 public final class NettyTransport implements Transport, AutoCloseable {
   private static final Logger LOG = Connection.LOG;
 
-  /** Connections that the kernel has accepted and this process has not taken yet. */
+  /** The length of the listening socket's accept queue. */
   private static final int BACKLOG = 1_024;
 
   /** The polling interval for certificate files. */
@@ -91,10 +91,13 @@ public final class NettyTransport implements Transport, AutoCloseable {
       node.listenPort = bound.getPort();
       running = node;
       if (config.security() instanceof Security.Tls tls) {
-        Runnable look = tls.context()::refreshLater;
+        Runnable refreshCertificates = tls.context()::refreshLater;
         var ignored =
             loop.scheduleAtFixedRate(
-                look, CERTIFICATE_CHECK_MS, CERTIFICATE_CHECK_MS, TimeUnit.MILLISECONDS);
+                refreshCertificates,
+                CERTIFICATE_CHECK_MS,
+                CERTIFICATE_CHECK_MS,
+                TimeUnit.MILLISECONDS);
       }
       LOG.info(
           "{}: listening on {} {}",
@@ -110,12 +113,13 @@ public final class NettyTransport implements Transport, AutoCloseable {
 
   private void requireOwnCertificate() {
     if (config.security() instanceof Security.Tls tls) {
-      CertificateIdentity wanted = CertificateIdentity.node(config.cluster(), config.node());
-      CertificateIdentity own = tls.context().identity();
-      if (own != null && !own.equals(wanted)) {
+      CertificateIdentity expectedIdentity =
+          CertificateIdentity.node(config.cluster(), config.node());
+      CertificateIdentity ownIdentity = tls.context().identity();
+      if (ownIdentity != null && !ownIdentity.equals(expectedIdentity)) {
         throw new TransportException(
             TransportException.Kind.BAD_CERTIFICATE,
-            "the certificate belongs to " + own + ", but this is " + wanted);
+            "the certificate belongs to " + ownIdentity + ", but this is " + expectedIdentity);
       }
     }
   }
@@ -240,7 +244,8 @@ public final class NettyTransport implements Transport, AutoCloseable {
       if (link == null) {
         stats.messagesDropped.add(TransportStats.Drop.UNKNOWN_NODE, 1);
       } else if (message.from() != node.config.nodeId()) {
-        // The peer would close the connection as forged. The origin repeats an unanswered read.
+        // The message is relayed for another node, so the peer would treat its sender as forged and
+        // close the connection. The original sender retries a read that gets no response.
         stats.messagesDropped.add(TransportStats.Drop.RELAYED, 1);
       } else {
         link.send(group, message);
@@ -264,7 +269,7 @@ public final class NettyTransport implements Transport, AutoCloseable {
    * own connection, and the limits on clients and their requests do not apply to it. Shared by all
    * callers and closed with this transport.
    *
-   * @throws TransportException if {@code id} is no member's
+   * @throws TransportException if {@code id} is not a member
    */
   public RequestChannel controlChannel(long id) {
     return channel(new NodeContext.Lane(id, true));
@@ -310,13 +315,13 @@ public final class NettyTransport implements Transport, AutoCloseable {
   public synchronized void updatePeers(SortedMap<Long, PeerAddress> peers) {
     NodeContext node = running();
     requireSecure(peers.values());
-    SortedMap<Long, PeerAddress> previous = node.peers;
-    SortedMap<Long, PeerLink> old = node.links;
+    SortedMap<Long, PeerAddress> previousPeers = node.peers;
+    SortedMap<Long, PeerLink> previousLinks = node.links;
     SortedMap<Long, PeerLink> links = new TreeMap<>();
     peers.forEach(
         (id, address) -> {
           if (id != config.nodeId()) {
-            PeerLink link = old.get(id);
+            PeerLink link = previousLinks.get(id);
             links.put(
                 id,
                 link != null && link.address.equals(address)
@@ -326,10 +331,14 @@ public final class NettyTransport implements Transport, AutoCloseable {
         });
     node.peers = Collections.unmodifiableSortedMap(new TreeMap<>(peers));
     node.links = links;
-    old.values().stream().filter(link -> !links.containsValue(link)).forEach(PeerLink::close);
-    links.values().stream().filter(link -> !old.containsValue(link)).forEach(PeerLink::start);
+    previousLinks.values().stream()
+        .filter(link -> !links.containsValue(link))
+        .forEach(PeerLink::close);
+    links.values().stream()
+        .filter(link -> !previousLinks.containsValue(link))
+        .forEach(PeerLink::start);
     node.loop.execute(node::dropFormerMembers);
-    previous.forEach(
+    previousPeers.forEach(
         (id, address) -> {
           if (!address.equals(peers.get(id))) {
             for (NodeContext.Lane lane : NodeContext.lanes(id)) {
@@ -414,7 +423,7 @@ public final class NettyTransport implements Transport, AutoCloseable {
         : (int) node.links.values().stream().filter(link -> !link.ready).count();
   }
 
-  /** What this transport has counted since it was made. */
+  /** Returns this transport's counters and gauges. */
   public TransportStats stats() {
     return stats;
   }
@@ -437,7 +446,7 @@ public final class NettyTransport implements Transport, AutoCloseable {
     node.channels.close(ChannelMatchers.isServerChannel()).awaitUninterruptibly(CLOSE_MS);
     node.requestChannels.values().forEach(NettyRequestChannel::close);
     node.links.values().forEach(PeerLink::close);
-    node.loop.execute(node::dismissAll);
+    node.loop.execute(node::closeInboundConnections);
     node.channels.newCloseFuture().awaitUninterruptibly(CLOSE_MS);
     node.stopped = true;
     node.channels.close().awaitUninterruptibly(CLOSE_MS);

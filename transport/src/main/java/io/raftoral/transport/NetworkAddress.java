@@ -68,11 +68,11 @@ public record NetworkAddress(String host, int port) {
   }
 
   private static int port(String what, String text, String digits) {
-    boolean number =
+    boolean isNumber =
         !digits.isEmpty()
             && digits.length() <= 5
             && digits.chars().allMatch(c -> c >= '0' && c <= '9');
-    if (!number || Integer.parseInt(digits) > MAX_PORT) {
+    if (!isNumber || Integer.parseInt(digits) > MAX_PORT) {
       throw malformed(
           what,
           text,

@@ -82,7 +82,10 @@ final class NodeContext {
   /** How many of the outstanding requests are long polls. */
   final AtomicInteger longPolls = new AtomicInteger();
 
-  /** The same for control requests, which clients cannot exhaust. */
+  /**
+   * A separate byte budget for {@linkplain NettyTransport#controlChannel control requests}, so that
+   * clients cannot exhaust it.
+   */
   final Semaphore controlMemory;
 
   /** The members. Replaced as a whole when the membership changes. */
@@ -105,10 +108,10 @@ final class NodeContext {
   /** Where this node listens. */
   volatile int listenPort;
 
-  /** From now on nothing is sent and nothing is handed to the receiver. */
+  /** Whether the node has stopped sending messages and delivering them to the receiver. */
   volatile boolean stopped;
 
-  private final LinkedHashSet<InboundConnection> strangers = new LinkedHashSet<>();
+  private final LinkedHashSet<InboundConnection> pendingHandshakes = new LinkedHashSet<>();
   private final Map<Long, InboundConnection> inboundPeers = new ConcurrentHashMap<>();
   private final Set<InboundConnection> controlConnections = new HashSet<>();
 
@@ -161,7 +164,7 @@ final class NodeContext {
 
   /** See {@link NettyTransport#requestOnce}. */
   CompletableFuture<byte[]> requestOnce(NetworkAddress address, byte[] body, Duration timeout) {
-    if (!mayCall(PeerAddressResolver.isLoopback(address.host()))) {
+    if (!mayDial(PeerAddressResolver.isLoopback(address.host()))) {
       return CompletableFuture.failedFuture(
           new RequestFailedException(
               RequestFailedException.Reason.UNREACHABLE,
@@ -182,33 +185,33 @@ final class NodeContext {
     return channel.request(body, timeout).whenComplete((response, failure) -> channel.close());
   }
 
-  /** Both channels to a member. */
+  /** Returns the keys of a member's control channel and request channel. */
   static List<Lane> lanes(long id) {
     return List.of(new Lane(id, true), new Lane(id, false));
   }
 
   /** Registers an accepted connection. If too many handshakes are pending, evicts the oldest. */
-  void arrived(InboundConnection connection) {
-    int most = config.limits().admission().maxPendingHandshakes();
-    strangers.add(connection);
-    if (strangers.size() > most) {
-      InboundConnection oldest = strangers.removeFirst();
+  void connectionAccepted(InboundConnection connection) {
+    int maxPending = config.limits().admission().maxPendingHandshakes();
+    pendingHandshakes.add(connection);
+    if (pendingHandshakes.size() > maxPending) {
+      InboundConnection oldest = pendingHandshakes.removeFirst();
       // Defer the eviction: the Hello may be read in this iteration of the event loop.
       loop.execute(
           () -> {
             if (!oldest.isAdmitted()) {
               oldest.end(
                   CloseCode.CLOSE_CODE_TOO_MANY,
-                  "more than " + most + " connections without a Hello");
+                  "more than " + maxPending + " connections without a Hello");
             }
           });
     }
-    observer.pendingHandshakesChanged(strangers.size());
+    observer.pendingHandshakesChanged(pendingHandshakes.size());
   }
 
   private void handshakeEnded(InboundConnection connection) {
-    if (strangers.remove(connection)) {
-      observer.pendingHandshakesChanged(strangers.size());
+    if (pendingHandshakes.remove(connection)) {
+      observer.pendingHandshakesChanged(pendingHandshakes.size());
     }
   }
 
@@ -242,9 +245,9 @@ final class NodeContext {
     }
     if (previous != null
         && previous.incarnation() != hello.getIncarnation()
-        && previous.isHeard()) {
+        && previous.isResponsive()) {
       String who = hello.getNodeName();
-      Impostor found =
+      Impostor impostor =
           new Impostor(
               who
                   + " runs at "
@@ -255,8 +258,8 @@ final class NodeContext {
                   + who
                   + ": stop the second process; its data directory was probably copied",
               System.nanoTime());
-      impostors.put(id, found);
-      throw new ProtocolException(CloseCode.CLOSE_CODE_DUPLICATE_NODE, found.text());
+      impostors.put(id, impostor);
+      throw new ProtocolException(CloseCode.CLOSE_CODE_DUPLICATE_NODE, impostor.text());
     }
     handshakeEnded(connection);
     inboundPeers.put(id, connection);
@@ -264,14 +267,14 @@ final class NodeContext {
     if (previous != null) {
       previous.end(CloseCode.CLOSE_CODE_REPLACED, hello.getNodeName() + " connected anew");
     }
-    compareAddresses(hello);
+    recordReportedAddresses(hello);
     PeerLink link = links.get(id);
     if (link != null) {
       if (connection.channel.remoteAddress() instanceof InetSocketAddress from
-          && mayCall(from.getAddress().isLoopbackAddress())) {
-        link.resolver.cameFrom(from.getAddress(), hello.getListenPort());
+          && mayDial(from.getAddress().isLoopbackAddress())) {
+        link.resolver.recordSourceAddress(from.getAddress(), hello.getListenPort());
       }
-      link.arrived(hello.getIncarnation());
+      link.peerConnected(hello.getIncarnation());
       for (Lane lane : lanes(id)) {
         NettyRequestChannel channel = requestChannels.get(lane);
         if (channel != null) {
@@ -282,19 +285,19 @@ final class NodeContext {
   }
 
   /** Records the member addresses that the peer reports, in case this node's own list is wrong. */
-  private void compareAddresses(Hello hello) {
+  private void recordReportedAddresses(Hello hello) {
     for (Member member : hello.getMembersList()) {
       PeerLink link = links.get(member.getId());
       if (link != null
           && member.getPort() != 0
-          && mayCall(PeerAddressResolver.isLoopback(member.getHost()))) {
-        link.resolver.toldAt(member.getHost(), member.getPort());
+          && mayDial(PeerAddressResolver.isLoopback(member.getHost()))) {
+        link.resolver.recordReportedAddress(member.getHost(), member.getPort());
       }
     }
   }
 
   /** Whether the security settings allow dialing a discovered address. */
-  private boolean mayCall(boolean loopback) {
+  private boolean mayDial(boolean loopback) {
     return !(config.security() instanceof Security.Plaintext(boolean beyondLoopback))
         || beyondLoopback
         || loopback;
@@ -335,9 +338,9 @@ final class NodeContext {
     stats.clients.incrementAndGet();
   }
 
-  /** A connection has ended. */
-  void left(InboundConnection connection) {
-    if (strangers.contains(connection)) {
+  /** Unregisters an inbound connection that has closed. */
+  void connectionClosed(InboundConnection connection) {
+    if (pendingHandshakes.contains(connection)) {
       observer.handshakeFailed();
     }
     handshakeEnded(connection);
@@ -368,7 +371,7 @@ final class NodeContext {
   }
 
   /** Closes all inbound connections gracefully. */
-  void dismissAll() {
+  void closeInboundConnections() {
     for (Channel channel : channels) {
       InboundConnection inbound = channel.pipeline().get(InboundConnection.class);
       if (inbound != null) {

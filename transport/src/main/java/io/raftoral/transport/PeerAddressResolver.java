@@ -26,41 +26,41 @@ import org.jspecify.annotations.Nullable;
  */
 final class PeerAddressResolver {
   /** The maximum number of reported addresses to keep. */
-  private static final int MAX_TOLD = 4;
+  private static final int MAX_REPORTED_ADDRESSES = 4;
 
   /** Long enough for the JVM's DNS cache to expire. */
-  private static final long LOOK_AGAIN_MS = 35_000;
+  private static final long DNS_RECHECK_DELAY_MS = 35_000;
 
   private final String host;
   private final int port;
 
   /** The source address of the node's last connection, with its advertised port. */
-  private volatile @Nullable InetSocketAddress seen;
+  private volatile @Nullable InetSocketAddress lastSourceAddress;
 
   /** Unresolved addresses reported by other nodes, newest last. */
-  private volatile List<InetSocketAddress> told = List.of();
+  private volatile List<InetSocketAddress> reportedAddresses = List.of();
 
   /** The result of the last lookup of the configured name. */
-  private volatile List<InetAddress> named = List.of();
+  private volatile List<InetAddress> resolvedAddresses = List.of();
 
   /** Whether the configured port has ever responded. If so, other ports are not tried. */
-  private volatile boolean answered;
+  private volatile boolean configuredPortResponded;
 
   /** Whether the node last responded at an address other than the configured one. */
-  private volatile boolean misplaced;
+  private volatile boolean respondedAtOtherAddress;
 
   /** The node's actual address, if the configured one is wrong. */
   private volatile @Nullable String correction;
 
   /** The currently connected address. */
-  private volatile @Nullable InetSocketAddress reached;
+  private volatile @Nullable InetSocketAddress connectedAddress;
 
   /**
    * An address to dial.
    *
-   * @param isDoubtful whether to use a short timeout, because the node was last seen elsewhere
+   * @param isProbablyStale whether to use a short timeout, because the node was last seen elsewhere
    */
-  record DialTarget(InetSocketAddress address, boolean isDoubtful) {}
+  record DialTarget(InetSocketAddress address, boolean isProbablyStale) {}
 
   PeerAddressResolver(String host, int port) {
     this.host = host;
@@ -72,23 +72,24 @@ final class PeerAddressResolver {
    *
    * @param listenPort the node's advertised port, or 0 if unknown
    */
-  void cameFrom(InetAddress from, int listenPort) {
-    seen = new InetSocketAddress(from, listenPort == 0 ? port : listenPort);
+  void recordSourceAddress(InetAddress from, int listenPort) {
+    lastSourceAddress = new InetSocketAddress(from, listenPort == 0 ? port : listenPort);
   }
 
   /** Records an address reported by another node or by the node itself. */
-  synchronized void toldAt(String otherHost, int otherPort) {
-    InetSocketAddress place = InetSocketAddress.createUnresolved(otherHost, otherPort);
-    if (!told.contains(place) && !(otherHost.equals(host) && otherPort == port)) {
-      List<InetSocketAddress> next = new ArrayList<>(told);
-      next.add(place);
-      told = List.copyOf(next.subList(Math.max(0, next.size() - MAX_TOLD), next.size()));
+  synchronized void recordReportedAddress(String otherHost, int otherPort) {
+    InetSocketAddress address = InetSocketAddress.createUnresolved(otherHost, otherPort);
+    if (!reportedAddresses.contains(address) && !(otherHost.equals(host) && otherPort == port)) {
+      List<InetSocketAddress> next = new ArrayList<>(reportedAddresses);
+      next.add(address);
+      reportedAddresses =
+          List.copyOf(next.subList(Math.max(0, next.size() - MAX_REPORTED_ADDRESSES), next.size()));
     }
   }
 
   /**
-   * Where the node was found when it last answered, if the configuration is wrong about it; null
-   * otherwise.
+   * Returns the address at which the node last responded if its configured address is wrong, or
+   * null.
    */
   @Nullable String correction() {
     return correction;
@@ -98,25 +99,25 @@ final class PeerAddressResolver {
    * Whether the node last connected from a host other than {@code address}, which is null while
    * unresolved.
    */
-  boolean isElsewhere(@Nullable InetSocketAddress address) {
-    InetSocketAddress last = seen;
-    return last != null && (address == null || !last.getAddress().equals(address.getAddress()));
+  boolean wasSeenAtOtherHost(@Nullable InetSocketAddress address) {
+    InetSocketAddress source = lastSourceAddress;
+    return source != null && (address == null || !source.getAddress().equals(address.getAddress()));
   }
 
   /** Records a successful connection to {@code address}. */
-  void reachedAt(@Nullable InetSocketAddress address) {
-    reached = address;
+  void recordConnected(@Nullable InetSocketAddress address) {
+    connectedAddress = address;
     if (address == null) {
       return;
     }
-    answered |= address.getPort() == port;
-    misplaced = !mayBeConfigured(address);
-    correction = misplaced ? LogText.address(address) : null;
-    if (!misplaced && !named.contains(address.getAddress())) {
+    configuredPortResponded |= address.getPort() == port;
+    respondedAtOtherAddress = !mayBeConfigured(address);
+    correction = respondedAtOtherAddress ? LogText.address(address) : null;
+    if (!respondedAtOtherAddress && !resolvedAddresses.contains(address.getAddress())) {
       // The name resolves elsewhere or not at all, which is expected until the DNS cache expires.
       CompletableFuture.delayedExecutor(
-              LOOK_AGAIN_MS, TimeUnit.MILLISECONDS, Thread::startVirtualThread)
-          .execute(() -> compareName(address));
+              DNS_RECHECK_DELAY_MS, TimeUnit.MILLISECONDS, Thread::startVirtualThread)
+          .execute(() -> recheckHostName(address));
     }
   }
 
@@ -132,45 +133,46 @@ final class PeerAddressResolver {
    * Returns whether to keep a new connection to {@code address}. If not, the configured address is
    * retried once, because the node may have been down during the last attempt.
    */
-  boolean staysAt(@Nullable InetSocketAddress address) {
-    boolean stays = misplaced || address == null || mayBeConfigured(address);
-    misplaced = true;
-    return stays;
+  boolean shouldKeepConnection(@Nullable InetSocketAddress address) {
+    boolean keepConnection = respondedAtOtherAddress || address == null || mayBeConfigured(address);
+    respondedAtOtherAddress = true;
+    return keepConnection;
   }
 
   /**
    * Records a correction if the name still does not resolve to the connected {@code address}. May
    * block.
    */
-  void compareName(InetSocketAddress address) {
-    boolean right;
+  void recheckHostName(InetSocketAddress address) {
+    boolean nameMatches;
     try {
-      right = List.of(InetAddress.getAllByName(host)).contains(address.getAddress());
+      nameMatches = List.of(InetAddress.getAllByName(host)).contains(address.getAddress());
     } catch (UnknownHostException e) {
-      right = false;
+      nameMatches = false;
     }
-    if (!right && address.equals(reached)) {
+    if (!nameMatches && address.equals(connectedAddress)) {
       correction = LogText.address(address);
     }
   }
 
   /** Whether {@code address} is that of the last connection that was kept. */
   boolean isAt(@Nullable InetSocketAddress address) {
-    return address != null && address.equals(reached);
+    return address != null && address.equals(connectedAddress);
   }
 
   /** Records a failed attempt, and forgets the last seen address if it is the one that failed. */
-  void notAt(@Nullable InetSocketAddress address) {
-    reached = null;
-    InetSocketAddress last = seen;
-    if (last != null && (answered ? !isElsewhere(address) : last.equals(address))) {
-      seen = null;
+  void recordFailedAttempt(@Nullable InetSocketAddress address) {
+    connectedAddress = null;
+    InetSocketAddress source = lastSourceAddress;
+    if (source != null
+        && (configuredPortResponded ? !wasSeenAtOtherHost(address) : source.equals(address))) {
+      lastSourceAddress = null;
     }
   }
 
   /** Forgets the connected address after a disconnect, because the node may have moved. */
-  void lost() {
-    reached = null;
+  void recordDisconnected() {
+    connectedAddress = null;
   }
 
   /**
@@ -178,54 +180,54 @@ final class PeerAddressResolver {
    *
    * @param attempt the zero-based attempt number; attempts rotate through the name's addresses,
    *     interleaved with the last seen address
-   * @param all whether to include addresses reported by other nodes
+   * @param includeReported whether to include addresses reported by other nodes
    */
-  CompletableFuture<DialTarget> next(int attempt, boolean all) {
-    InetSocketAddress sure = reached;
-    if (sure != null) {
-      return CompletableFuture.completedFuture(new DialTarget(sure, false));
+  CompletableFuture<DialTarget> next(int attempt, boolean includeReported) {
+    InetSocketAddress currentAddress = connectedAddress;
+    if (currentAddress != null) {
+      return CompletableFuture.completedFuture(new DialTarget(currentAddress, false));
     }
-    List<InetSocketAddress> others = others(all && !answered);
-    int turn = attempt / (others.size() + 1);
-    int place = attempt % (others.size() + 1);
-    if (place == 0) {
-      return resolve(host, port, turn)
+    List<InetSocketAddress> fallbacks = fallbacks(includeReported && !configuredPortResponded);
+    int round = attempt / (fallbacks.size() + 1);
+    int candidateIndex = attempt % (fallbacks.size() + 1);
+    if (candidateIndex == 0) {
+      return resolve(host, port, round)
           .thenApply(
               address -> {
-                named = List.of(address.getAddress());
-                return new DialTarget(address, isElsewhere(address));
+                resolvedAddresses = List.of(address.getAddress());
+                return new DialTarget(address, wasSeenAtOtherHost(address));
               });
     }
-    InetSocketAddress other = others.get(place - 1);
-    return (other.isUnresolved()
-            ? resolve(other.getHostString(), other.getPort(), turn)
-            : CompletableFuture.completedFuture(other))
+    InetSocketAddress fallback = fallbacks.get(candidateIndex - 1);
+    return (fallback.isUnresolved()
+            ? resolve(fallback.getHostString(), fallback.getPort(), round)
+            : CompletableFuture.completedFuture(fallback))
         .thenApply(address -> new DialTarget(address, false));
   }
 
   /** Returns the fallbacks for the configured address. */
-  private List<InetSocketAddress> others(boolean all) {
-    InetSocketAddress last = seen;
-    List<InetSocketAddress> others = new ArrayList<>();
-    if (last != null) {
+  private List<InetSocketAddress> fallbacks(boolean includeReported) {
+    InetSocketAddress source = lastSourceAddress;
+    List<InetSocketAddress> fallbacks = new ArrayList<>();
+    if (source != null) {
       // A router may forward the configured port to the node's listening port.
-      others.add(new InetSocketAddress(last.getAddress(), port));
-      if (all && last.getPort() != port) {
-        others.add(last);
+      fallbacks.add(new InetSocketAddress(source.getAddress(), port));
+      if (includeReported && source.getPort() != port) {
+        fallbacks.add(source);
       }
     }
-    if (all) {
-      others.addAll(told);
+    if (includeReported) {
+      fallbacks.addAll(reportedAddresses);
     }
-    return others;
+    return fallbacks;
   }
 
   /**
    * Resolves a name off the event loop, which a slow DNS server would block.
    *
-   * @param turn selects among several addresses, round-robin
+   * @param round selects among several addresses, round-robin
    */
-  private static CompletableFuture<InetSocketAddress> resolve(String host, int port, int turn) {
+  private static CompletableFuture<InetSocketAddress> resolve(String host, int port, int round) {
     InetAddress literal = NetUtil.createInetAddressFromIpAddressString(host);
     if (literal != null) {
       return CompletableFuture.completedFuture(new InetSocketAddress(literal, port));
@@ -236,8 +238,9 @@ final class PeerAddressResolver {
         .start(
             () -> {
               try {
-                InetAddress[] all = InetAddress.getAllByName(host);
-                result.complete(new InetSocketAddress(all[Math.floorMod(turn, all.length)], port));
+                InetAddress[] addresses = InetAddress.getAllByName(host);
+                result.complete(
+                    new InetSocketAddress(addresses[Math.floorMod(round, addresses.length)], port));
               } catch (UnknownHostException e) {
                 result.completeExceptionally(e);
               }

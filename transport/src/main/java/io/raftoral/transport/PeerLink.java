@@ -23,21 +23,21 @@ import org.jspecify.annotations.Nullable;
  */
 final class PeerLink extends DialedLink {
   /** The timeout for dialing a probably stale address. Short compared with an election timeout. */
-  private static final int DOUBTFUL_MS = 300;
+  private static final int STALE_ADDRESS_TIMEOUT_MS = 300;
 
   /**
    * How long after a disconnect the peer's port is probed to see whether its process has exited.
    */
-  private static final int INQUEST_MS = 300;
+  private static final int EXIT_PROBE_PERIOD_MS = 300;
 
   /**
    * The interval between probes. An exiting process does not close its connections and port
    * atomically.
    */
-  private static final int INQUEST_PAUSE_MS = 5;
+  private static final int EXIT_PROBE_INTERVAL_MS = 5;
 
   /** The maximum backoff while the peer rejects this node as a non-member. */
-  private static final long STRANGER_PAUSE_MS = 60_000;
+  private static final long NON_MEMBER_MAX_BACKOFF_MS = 60_000;
 
   /** Pings with a longer round trip are too imprecise for estimating the peer's clock. */
   private static final long MAX_CLOCK_TRIP_MS = 1_000;
@@ -46,7 +46,7 @@ final class PeerLink extends DialedLink {
   private static final int MIN_FRAME_BYTES = 1_024;
 
   /** Refusals that stay until the configuration is changed. */
-  private static final Set<CloseCode> LASTING =
+  private static final Set<CloseCode> PERSISTENT_REFUSALS =
       Set.of(
           CloseCode.CLOSE_CODE_MALFORMED,
           CloseCode.CLOSE_CODE_VERSION,
@@ -59,7 +59,7 @@ final class PeerLink extends DialedLink {
           CloseCode.CLOSE_CODE_CERTIFICATE);
 
   /** The peer's wall-clock time at a given local monotonic time. */
-  private record Clock(long shownMs, long atNanos) {}
+  private record Clock(long wallClockMs, long atNanos) {}
 
   private final NodeContext node;
   private final long id;
@@ -68,10 +68,13 @@ final class PeerLink extends DialedLink {
   private final Backoff backoff;
   private final CoalescingTask drainTask = new CoalescingTask(loop, this::drain);
 
-  /** Something was queued since the last drain. */
+  /** Whether a message was queued since the last drain. */
   private volatile boolean dirty;
 
-  /** Something was dropped and the receiver knows; cleared when a drain has emptied the queues. */
+  /**
+   * Whether the receiver was notified that a message did not fit in the queues. Cleared when a
+   * drain empties them.
+   */
   private volatile boolean overflowReported;
 
   /** What the peer last said about itself on this connection. */
@@ -88,13 +91,13 @@ final class PeerLink extends DialedLink {
   private long lastAttemptNs;
 
   /** The time of the disconnect while the peer is being probed; otherwise null. */
-  private @Nullable Long inquestNs;
+  private @Nullable Long exitProbeStartNs;
 
   /** The process generation of the current or last connected peer. */
   private long incarnation;
 
   private boolean closed;
-  private String lastComplaint = "";
+  private String lastLoggedFailure = "";
 
   PeerLink(NodeContext node, long id, PeerAddress address) {
     super(
@@ -125,11 +128,11 @@ final class PeerLink extends DialedLink {
    * clock may have been set.
    */
   long clockAheadMs() {
-    Clock known = clock;
-    return known == null
+    Clock sample = clock;
+    return sample == null
         ? NettyTransport.UNKNOWN_CLOCK
-        : known.shownMs
-            + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - known.atNanos)
+        : sample.wallClockMs
+            + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - sample.atNanos)
             - node.wallClock.getAsLong();
   }
 
@@ -141,7 +144,7 @@ final class PeerLink extends DialedLink {
     return queues.queuedBytes();
   }
 
-  /** Queues a message. Nothing leaves before {@link #flush}. */
+  /** Queues a message. It is sent by the next {@link #flush}. */
   void send(long group, Message message) {
     boolean connected = ready;
     if (connected && queues.offer(group, message)) {
@@ -200,17 +203,18 @@ final class PeerLink extends DialedLink {
    *
    * @param newIncarnation the peer's process generation
    */
-  void arrived(long newIncarnation) {
+  void peerConnected(long newIncarnation) {
     gone = false;
-    boolean replaced = ready && newIncarnation > incarnation;
-    boolean astray = !ready && (connection != null || dialing) && resolver.isElsewhere(target);
-    if (replaced || astray) {
+    boolean peerRestarted = ready && newIncarnation > incarnation;
+    boolean dialingOldAddress =
+        !ready && (connection != null || dialing) && resolver.wasSeenAtOtherHost(target);
+    if (peerRestarted || dialingOldAddress) {
       backoff.reset();
       attempt = 0;
       if (connection != null) {
         connection.abandon(address.name() + " has restarted");
       } else {
-        // Its name is still being looked up.
+        // The peer's host name is still being resolved. Start a new attempt instead of waiting.
         dialing = false;
         dial();
       }
@@ -221,75 +225,85 @@ final class PeerLink extends DialedLink {
   }
 
   @Override
-  boolean isOver() {
+  boolean isClosed() {
     return closed || node.stopped;
   }
 
   @Override
-  void opening(Connection opened, PeerAddressResolver.DialTarget goal) {
+  void opening(Connection newConnection, PeerAddressResolver.DialTarget dialTarget) {
     lastAttemptNs = System.nanoTime();
-    opened.channel.config().setOption(ChannelOption.SO_SNDBUF, limits.link().socketBufferBytes());
-    if (goal.isDoubtful() || inquestNs != null) {
-      var ignored = loop.schedule(() -> giveUp(opened), DOUBTFUL_MS, TimeUnit.MILLISECONDS);
+    newConnection
+        .channel
+        .config()
+        .setOption(ChannelOption.SO_SNDBUF, limits.link().socketBufferBytes());
+    if (dialTarget.isProbablyStale() || exitProbeStartNs != null) {
+      var ignored =
+          loop.schedule(
+              () -> abandonUnlessReady(newConnection),
+              STALE_ADDRESS_TIMEOUT_MS,
+              TimeUnit.MILLISECONDS);
     }
   }
 
-  /** Abandons a doubtful attempt that has not completed its handshake in time. */
-  private void giveUp(Connection opened) {
+  /**
+   * Abandons an exit probe, or an attempt at a probably stale address, that has not completed its
+   * handshake in time.
+   */
+  private void abandonUnlessReady(Connection newConnection) {
     if (!ready) {
-      abandon(opened, "no answer");
+      abandon(newConnection, "no answer");
     }
   }
 
-  private void abandon(@Nullable Connection opened, String why) {
-    if (opened != null && opened.equals(connection)) {
-      opened.abandon(why);
+  private void abandon(@Nullable Connection newConnection, String why) {
+    if (newConnection != null && newConnection.equals(connection)) {
+      newConnection.abandon(why);
     }
   }
 
   @Override
-  boolean asksOthers() {
+  boolean triesReportedAddresses() {
     return true;
   }
 
   @Override
   void unreachable(String why, boolean refused) {
-    complain("cannot reach " + address + ": " + why);
-    if (refused && inquestNs != null && !node.isConnected(id)) {
-      inquestNs = null;
+    logFailure("cannot reach " + address + ": " + why);
+    if (refused && exitProbeStartNs != null && !node.isConnected(id)) {
+      exitProbeStartNs = null;
       gone = true;
       node.receiver.gone(id);
     } else {
       node.receiver.unreachable(id);
     }
-    if (!asksAgain()) {
-      resolver.notAt(target);
+    if (!scheduleExitProbe()) {
+      resolver.recordFailedAttempt(target);
       retryLater();
     }
   }
 
   /** Schedules another probe of the same address. Returns false if the probing period is over. */
-  private boolean asksAgain() {
-    Long endedNs = inquestNs;
-    if (endedNs != null
-        && System.nanoTime() - endedNs < TimeUnit.MILLISECONDS.toNanos(INQUEST_MS)) {
-      var ignored = loop.schedule(this::dial, INQUEST_PAUSE_MS, TimeUnit.MILLISECONDS);
+  private boolean scheduleExitProbe() {
+    Long startNs = exitProbeStartNs;
+    if (startNs != null
+        && System.nanoTime() - startNs < TimeUnit.MILLISECONDS.toNanos(EXIT_PROBE_PERIOD_MS)) {
+      var ignored = loop.schedule(this::dial, EXIT_PROBE_INTERVAL_MS, TimeUnit.MILLISECONDS);
       return true;
     }
-    inquestNs = null;
+    exitProbeStartNs = null;
     return false;
   }
 
   private void retryLater() {
-    if (!isOver()) {
+    if (!isClosed()) {
       var ignored = loop.schedule(this::dial, backoff.nextDelayMs(), TimeUnit.MILLISECONDS);
     }
   }
 
   /** Logs a failure only when its reason changes. */
-  private void complain(String text) {
-    if (!text.equals(lastComplaint)) {
-      lastComplaint = text;
+  private void logFailure(String text) {
+    if (!text.equals(lastLoggedFailure)) {
+      lastLoggedFailure = text;
       Connection.LOG.info("{}: {}; retrying", node.config.node(), text);
     }
   }
@@ -319,20 +333,21 @@ final class PeerLink extends DialedLink {
             MIN_FRAME_BYTES, Math.min(limits.link().maxFrameBytes(), welcome.getMaxFrameBytes()));
     backoff.reset();
     attempt = 0;
-    inquestNs = null;
+    exitProbeStartNs = null;
     gone = false;
-    boolean stays = resolver.staysAt(target);
-    if (stays) {
-      resolver.reachedAt(target);
+    boolean keepConnection = resolver.shouldKeepConnection(target);
+    if (keepConnection) {
+      resolver.recordConnected(target);
     }
     incarnation = welcome.getIncarnation();
-    lastComplaint = "";
+    lastLoggedFailure = "";
     node.stats.outboundLinks.incrementAndGet();
     String correction = resolver.correction();
-    if (!stays) {
-      Connection opened = connection;
+    if (!keepConnection) {
+      Connection newConnection = connection;
       loop.execute(
-          () -> abandon(opened, "the peer is running, so its configured address is retried"));
+          () ->
+              abandon(newConnection, "the peer is running, so its configured address is retried"));
     } else if (correction == null) {
       Connection.LOG.info("{}: connected to {}", node.config.node(), address);
     } else {
@@ -343,7 +358,7 @@ final class PeerLink extends DialedLink {
           correction,
           resolver);
     }
-    if (stays) {
+    if (keepConnection) {
       loop.execute(this::connectAhead);
     }
   }
@@ -352,7 +367,7 @@ final class PeerLink extends DialedLink {
   void connectAhead() {
     for (NodeContext.Lane lane : NodeContext.lanes(id)) {
       NettyRequestChannel channel =
-          node.connectsAhead && ready && !isOver() ? node.requestChannel(lane) : null;
+          node.connectsAhead && ready && !isClosed() ? node.requestChannel(lane) : null;
       if (channel != null) {
         channel.dial();
       }
@@ -382,9 +397,9 @@ final class PeerLink extends DialedLink {
     if (wasReady) {
       node.stats.outboundLinks.decrementAndGet();
     }
-    if (!isOver()) {
-      // Report this first. Clearing the queues ends the congestion, and the core must not then send
-      // its backlog to a dead connection.
+    if (!isClosed()) {
+      // Report this first. Clearing the queues ends the congestion, and the Raft core must not then
+      // send its backlog to a dead connection.
       node.receiver.unreachable(id);
     }
     for (long group : queues.clear()) {
@@ -393,36 +408,38 @@ final class PeerLink extends DialedLink {
       }
     }
     overflowReported = false;
-    if (isOver()) {
+    if (isClosed()) {
       return;
     }
     CloseCode code = end.code();
-    if (code != null && !end.byOther()) {
+    if (code != null && !end.byRemote()) {
       var ignored = node.stats.refused(code, end.tls());
     }
-    if (code == CloseCode.CLOSE_CODE_UNKNOWN_NODE && end.byOther()) {
+    if (code == CloseCode.CLOSE_CODE_UNKNOWN_NODE && end.byRemote()) {
       // This node was removed, or the peer does not know it yet. In the latter case the peer dials
       // once it does, which ends the backoff.
-      backoff.beyond(STRANGER_PAUSE_MS);
+      backoff.growBeyondMaximum(NON_MEMBER_MAX_BACKOFF_MS);
       node.observer.refusedAsUnknown(address);
-    } else if (code != null && LASTING.contains(code) && !resolver.isElsewhere(target)) {
-      backoff.toLongest();
+    } else if (code != null
+        && PERSISTENT_REFUSALS.contains(code)
+        && !resolver.wasSeenAtOtherHost(target)) {
+      backoff.useMaximum();
     }
     if (wasReady) {
       Connection.LOG.info("{}: lost {}: {}", node.config.node(), address, end.reason());
     } else {
-      complain((end.byOther() ? "refused by " : "cannot use ") + address + ": " + end.reason());
+      logFailure((end.byRemote() ? "refused by " : "cannot use ") + address + ": " + end.reason());
     }
     if (code != null && code != CloseCode.CLOSE_CODE_SHUTTING_DOWN) {
-      inquestNs = null; // A live peer or another cause: no need to probe.
+      exitProbeStartNs = null; // A live peer or another cause: no need to probe.
     } else if (wasReady && resolver.isAt(target)) {
-      inquestNs = System.nanoTime();
+      exitProbeStartNs = System.nanoTime();
     }
-    if (!asksAgain()) {
+    if (!scheduleExitProbe()) {
       if (wasReady) {
-        resolver.lost();
+        resolver.recordDisconnected();
       } else {
-        resolver.notAt(target);
+        resolver.recordFailedAttempt(target);
       }
       retryLater();
     }
@@ -463,14 +480,14 @@ final class PeerLink extends DialedLink {
     }
 
     /** Uses the maximum delay next, after a persistent rejection. */
-    void toLongest() {
+    void useMaximum() {
       nextMs = maxMs;
     }
 
     /**
      * Lets the delay grow past the usual maximum, up to {@code boundMs}, when retrying cannot help.
      */
-    void beyond(long boundMs) {
+    void growBeyondMaximum(long boundMs) {
       nextMs = Math.min(boundMs, Math.max(maxMs, lastMs * 2));
     }
 

@@ -139,7 +139,7 @@ final class Pipelines {
               });
       Connection connection = ctx.pipeline().get(Connection.class);
       if (connection != null) {
-        connection.giveUp();
+        connection.discardInput();
       }
       socket.config().setAutoRead(true);
       socket.closeFuture().addListener(closed -> promise.trySuccess());
@@ -147,8 +147,8 @@ final class Pipelines {
         socket
             .shutdownOutput()
             .addListener(
-                shut -> {
-                  if (!shut.isSuccess()) {
+                shutdownResult -> {
+                  if (!shutdownResult.isSuccess()) {
                     var ignored = ctx.close();
                   }
                 });
@@ -182,7 +182,7 @@ final class Pipelines {
         ctx.pipeline().remove(this);
         if (bytes.getByte(bytes.readerIndex()) != TLS_HANDSHAKE) {
           ReferenceCountUtil.release(message);
-          connection.speaksNoTls();
+          connection.rejectPlaintext();
           return;
         }
       }

@@ -26,7 +26,7 @@ public final class RequestFailedException extends RuntimeException {
     FAILED,
     /** The request's timeout expired. */
     TIMED_OUT,
-    /** The connection broke after the request had left. */
+    /** The connection broke after the request was sent. */
     CONNECTION_LOST,
     /** This channel was closed. */
     CLOSED

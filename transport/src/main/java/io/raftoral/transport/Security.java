@@ -9,7 +9,7 @@ public sealed interface Security {
    * No protection: any program that reaches the port can claim to be any member, and read
    * everything.
    *
-   * @param beyondLoopback allowed to leave this machine
+   * @param beyondLoopback whether non-loopback addresses are allowed
    */
   record Plaintext(boolean beyondLoopback) implements Security {}
 
@@ -20,12 +20,12 @@ public sealed interface Security {
    */
   record Tls(TlsContext context) implements Security {}
 
-  /** Plaintext, on loopback alone. */
+  /** Returns the setting that allows plaintext on loopback addresses only. */
   static Security loopbackOnly() {
     return new Plaintext(false);
   }
 
-  /** Plaintext, also to other machines. */
+  /** Returns the setting that allows plaintext on any address. */
   static Security insecure() {
     return new Plaintext(true);
   }

@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
  * behind appends, nor appends behind a snapshot. Each lane is FIFO; Raft needs no ordering between
  * lanes.
  *
- * <p>The driver enqueues. The event loop writes while the channel is writable, then flushes once.
- * Each round writes one frame each of urgent messages, appends and snapshot data. An urgent message
- * therefore waits behind at most two frames from other lanes (plus the socket buffer), and no lane
- * starves.
+ * <p>The Raft driver enqueues messages. The event loop writes while the channel is writable, then
+ * flushes once. Each round writes one frame each of urgent messages, appends and snapshot data. An
+ * urgent message therefore waits behind at most two frames from other lanes (plus the socket
+ * buffer), and no lane starves.
  */
 final class SendQueues {
 
@@ -68,19 +68,19 @@ final class SendQueues {
     }
   }
 
-  /** A message that waits; its encoded size is known. */
+  /** A queued message with its Raft group and encoded size. */
   record Queued(long group, Message message, MessageKind kind, int sizeBytes) {}
 
-  private static final class Waiting {
+  private static final class LaneQueue {
     final Lane lane;
     final ArrayDeque<Queued> queue = new ArrayDeque<>();
     final long limitBytes;
     long bytes;
 
     /** A partly sent message. Confined to the event loop. */
-    MessageFrames.@Nullable Large large;
+    MessageFrames.@Nullable Large fragmentedMessage;
 
-    Waiting(Lane lane, long limitBytes) {
+    LaneQueue(Lane lane, long limitBytes) {
       this.lane = lane;
       this.limitBytes = limitBytes;
     }
@@ -93,8 +93,8 @@ final class SendQueues {
   }
 
   private final ReentrantLock lock = new ReentrantLock();
-  private final Waiting bulk;
-  private final List<Waiting> lanes;
+  private final LaneQueue bulk;
+  private final List<LaneQueue> lanes;
   private final int maxMessageBytes;
   private final TransportStats stats;
   private final Consumer<Boolean> congestion;
@@ -111,12 +111,12 @@ final class SendQueues {
    */
   SendQueues(TransportLimits.Link limits, TransportStats stats, Consumer<Boolean> congestion) {
     this.congestion = congestion;
-    this.bulk = new Waiting(Lane.BULK, limits.bulkQueueBytes());
+    this.bulk = new LaneQueue(Lane.BULK, limits.bulkQueueBytes());
     this.lanes =
         List.of(
-            new Waiting(Lane.URGENT, limits.urgentQueueBytes()),
+            new LaneQueue(Lane.URGENT, limits.urgentQueueBytes()),
             bulk,
-            new Waiting(Lane.SNAPSHOT, limits.snapshotQueueBytes()));
+            new LaneQueue(Lane.SNAPSHOT, limits.snapshotQueueBytes()));
     this.maxMessageBytes = limits.maxMessageBytes();
     this.stats = stats;
   }
@@ -133,18 +133,18 @@ final class SendQueues {
       stats.messagesDropped.add(TransportStats.Drop.TOO_LARGE, 1);
       return false;
     }
-    Waiting waiting = lanes.get(Lane.of(kind).number);
+    LaneQueue laneQueue = lanes.get(Lane.of(kind).number);
     lock.lock();
     try {
       // An empty queue accepts even a message that exceeds its limit, which could otherwise never
       // be sent.
-      if (waiting.bytes > 0 && waiting.bytes + size > waiting.limitBytes) {
+      if (laneQueue.bytes > 0 && laneQueue.bytes + size > laneQueue.limitBytes) {
         stats.messagesDropped.add(TransportStats.Drop.QUEUE_FULL, 1);
         return false;
       }
-      waiting.bytes += size;
-      waiting.queue.add(new Queued(group, message, kind, size));
-      noteCongestion();
+      laneQueue.bytes += size;
+      laneQueue.queue.add(new Queued(group, message, kind, size));
+      updateCongestion();
       return true;
     } finally {
       lock.unlock();
@@ -157,8 +157,8 @@ final class SendQueues {
     boolean more = true;
     while (more && channel.isWritable()) {
       more = false;
-      for (Waiting waiting : lanes) {
-        more |= writeFrame(waiting, channel, maxFrameBytes);
+      for (LaneQueue laneQueue : lanes) {
+        more |= writeFrame(laneQueue, channel, maxFrameBytes);
       }
       wrote |= more;
     }
@@ -167,9 +167,9 @@ final class SendQueues {
     }
   }
 
-  private boolean writeFrame(Waiting waiting, Channel channel, int maxFrameBytes) {
-    if (waiting.large == null) {
-      take(waiting, maxFrameBytes - 1);
+  private boolean writeFrame(LaneQueue laneQueue, Channel channel, int maxFrameBytes) {
+    if (laneQueue.fragmentedMessage == null) {
+      fillBatch(laneQueue, maxFrameBytes - 1);
       if (batch.isEmpty()) {
         return false;
       }
@@ -177,13 +177,13 @@ final class SendQueues {
         writeBatch(channel);
         return true;
       }
-      waiting.large = new MessageFrames.Large(batch.removeFirst(), waiting.lane);
+      laneQueue.fragmentedMessage = new MessageFrames.Large(batch.removeFirst(), laneQueue.lane);
     }
-    stats.frameSent(waiting.large.write(channel, maxFrameBytes));
-    if (waiting.large.isDone()) {
-      stats.messagesSent.add(waiting.large.queued.kind(), 1);
-      waiting.large.release();
-      waiting.large = null;
+    stats.frameSent(laneQueue.fragmentedMessage.write(channel, maxFrameBytes));
+    if (laneQueue.fragmentedMessage.isDone()) {
+      stats.messagesSent.add(laneQueue.fragmentedMessage.queued.kind(), 1);
+      laneQueue.fragmentedMessage.release();
+      laneQueue.fragmentedMessage = null;
     }
     return true;
   }
@@ -192,19 +192,19 @@ final class SendQueues {
    * Moves messages of one lane to {@code batch}, as many as fit into {@code maxBytes} encoded. If
    * not even the first one does, it is taken alone, to travel in fragments.
    */
-  private void take(Waiting waiting, int maxBytes) {
+  private void fillBatch(LaneQueue laneQueue, int maxBytes) {
     lock.lock();
     try {
       int bytes = 0;
-      for (Queued next = waiting.queue.peek(); next != null; next = waiting.queue.peek()) {
+      for (Queued next = laneQueue.queue.peek(); next != null; next = laneQueue.queue.peek()) {
         bytes += MessageFrames.envelopeBytes(next);
         if (bytes > maxBytes && !batch.isEmpty()) {
           return;
         }
-        batch.add(waiting.remove());
+        batch.add(laneQueue.remove());
       }
     } finally {
-      noteCongestion();
+      updateCongestion();
       lock.unlock();
     }
   }
@@ -228,20 +228,20 @@ final class SendQueues {
     List<Long> snapshotGroups = new ArrayList<>();
     lock.lock();
     try {
-      for (Waiting waiting : lanes) {
-        if (waiting.large != null) {
-          waiting.queue.addFirst(waiting.large.queued);
-          waiting.large.release();
-          waiting.large = null;
+      for (LaneQueue laneQueue : lanes) {
+        if (laneQueue.fragmentedMessage != null) {
+          laneQueue.queue.addFirst(laneQueue.fragmentedMessage.queued);
+          laneQueue.fragmentedMessage.release();
+          laneQueue.fragmentedMessage = null;
         }
-        if (waiting.lane == Lane.SNAPSHOT) {
-          waiting.queue.forEach(queued -> snapshotGroups.add(queued.group()));
+        if (laneQueue.lane == Lane.SNAPSHOT) {
+          laneQueue.queue.forEach(queued -> snapshotGroups.add(queued.group()));
         }
-        stats.messagesDropped.add(TransportStats.Drop.CONNECTION_LOST, waiting.queue.size());
-        waiting.queue.clear();
-        waiting.bytes = 0;
+        stats.messagesDropped.add(TransportStats.Drop.CONNECTION_LOST, laneQueue.queue.size());
+        laneQueue.queue.clear();
+        laneQueue.bytes = 0;
       }
-      noteCongestion();
+      updateCongestion();
       return snapshotGroups;
     } finally {
       lock.unlock();
@@ -250,21 +250,21 @@ final class SendQueues {
 
   /**
    * Updates the congestion state. Appends queue up while the connection is above its high-water
-   * mark. The core pauses at a quarter of the lane's limit, leaving capacity for what it sends
-   * before it is notified. It resumes at an eighth, before the lane runs empty.
+   * mark. The Raft core pauses appends at a quarter of the lane's limit, leaving capacity for what
+   * it sends before it is notified. It resumes at an eighth, before the lane runs empty.
    */
-  private void noteCongestion() {
-    boolean now = bulk.bytes > bulk.limitBytes / (congested ? 8 : 4);
-    if (now != congested) {
-      congested = now;
-      congestion.accept(now);
+  private void updateCongestion() {
+    boolean isCongested = bulk.bytes > bulk.limitBytes / (congested ? 8 : 4);
+    if (isCongested != congested) {
+      congested = isCongested;
+      congestion.accept(isCongested);
     }
   }
 
   long queuedBytes() {
     lock.lock();
     try {
-      return lanes.stream().mapToLong(waiting -> waiting.bytes).sum();
+      return lanes.stream().mapToLong(laneQueue -> laneQueue.bytes).sum();
     } finally {
       lock.unlock();
     }

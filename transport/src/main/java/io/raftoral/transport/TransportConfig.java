@@ -56,7 +56,7 @@ public record TransportConfig(
     require(names == peers.size(), "two peers have the same name: " + peers);
   }
 
-  /** A node with default limits, and plaintext on loopback alone. */
+  /** Returns a configuration with the default limits that allows only plaintext on loopback. */
   public static TransportConfig of(
       String cluster,
       String node,
@@ -77,7 +77,7 @@ public record TransportConfig(
         "");
   }
 
-  /** Replaces the protection of connections. */
+  /** Returns a copy with the given security setting. */
   public TransportConfig withSecurity(Security newSecurity) {
     return new TransportConfig(
         cluster,
@@ -92,7 +92,7 @@ public record TransportConfig(
         origin);
   }
 
-  /** Replaces the backup that the cluster was restored from, {@code origin}. */
+  /** Returns a copy with the given origin: the backup that the cluster was restored from. */
   public TransportConfig withOrigin(String newOrigin) {
     return new TransportConfig(
         cluster,
@@ -122,7 +122,7 @@ public record TransportConfig(
         origin);
   }
 
-  /** Replaces the bounds on frames, queues and connections. */
+  /** Returns a copy with the given limits. */
   public TransportConfig withLimits(TransportLimits newLimits) {
     return new TransportConfig(
         cluster,

@@ -1,12 +1,12 @@
 package io.raftoral.transport;
 
 /**
- * Every bound of the transport. Sizes in bytes, times in milliseconds. {@link #defaults()} suits a
- * small service; a limit that is reached is counted in {@link TransportStats}.
+ * The transport's resource limits and timeouts. {@link #defaults()} suits a small service. {@link
+ * TransportStats} counts the messages, connections and requests that a limit rejects.
  *
- * @param link bounds of what this node sends to its peers and accepts from them
- * @param admission bounds on connections and on their start
- * @param requests bounds on requests of clients
+ * @param link the limits on traffic to and from peers
+ * @param admission the limits on connections and handshakes
+ * @param requests the limits on client requests
  */
 public record TransportLimits(Link link, Admission admission, Requests requests) {
 
@@ -76,7 +76,7 @@ public record TransportLimits(Link link, Admission admission, Requests requests)
   private static final int KIB = 1024;
   private static final int MIB = 1024 * KIB;
 
-  /** The limits a node has unless it is told otherwise. */
+  /** Returns the default limits. */
   public static TransportLimits defaults() {
     return new TransportLimits(
             new Link(
@@ -104,17 +104,17 @@ public record TransportLimits(Link link, Admission admission, Requests requests)
             admission.idleTimeoutMs));
   }
 
-  /** Replaces the bounds of peer traffic. */
+  /** Returns a copy with the given limits on peer traffic. */
   public TransportLimits withLink(Link newLink) {
     return new TransportLimits(newLink, admission, requests);
   }
 
-  /** Replaces the bounds on connections. */
+  /** Returns a copy with the given limits on connections. */
   public TransportLimits withAdmission(Admission newAdmission) {
     return new TransportLimits(link, newAdmission, requests);
   }
 
-  /** Replaces the bounds on requests. */
+  /** Returns a copy with the given limits on requests. */
   public TransportLimits withRequests(Requests newRequests) {
     return new TransportLimits(link, admission, newRequests);
   }

@@ -26,7 +26,7 @@ public final class TransportStats {
     NOT_CONNECTED,
     /** The peer's queue is full. */
     QUEUE_FULL,
-    /** Larger than a message may be. */
+    /** The message exceeds the size limit. */
     TOO_LARGE,
     /** The recipient is not a member. */
     UNKNOWN_NODE,
@@ -46,7 +46,7 @@ public final class TransportStats {
     TLS_HANDSHAKE
   }
 
-  /** Counts by the values of an enum. */
+  /** One counter for each constant of an enum. */
   static final class Tally<E extends Enum<E>> {
     /** Filled once and never changed again, so that any thread may read it. */
     private final Map<E, LongAdder> counts;
@@ -63,16 +63,16 @@ public final class TransportStats {
     }
 
     /** Returns the nonzero counts, keyed by names such as "heartbeat" or "queue_full". */
-    private SortedMap<String, Long> named() {
-      SortedMap<String, Long> named = new TreeMap<>();
+    private SortedMap<String, Long> countsByName() {
+      SortedMap<String, Long> countsByName = new TreeMap<>();
       counts.forEach(
           (value, adder) -> {
             long count = adder.sum();
             if (count > 0) {
-              named.put(name(value), count);
+              countsByName.put(name(value), count);
             }
           });
-      return named;
+      return countsByName;
     }
   }
 
@@ -125,29 +125,29 @@ public final class TransportStats {
 
   /** Raft messages written to a connection, by kind. */
   public SortedMap<String, Long> messagesSent() {
-    return messagesSent.named();
+    return messagesSent.countsByName();
   }
 
   /** Raft messages handed to the receiver, by kind. */
   public SortedMap<String, Long> messagesReceived() {
-    return messagesReceived.named();
+    return messagesReceived.countsByName();
   }
 
   /** Raft messages that were not sent, by cause. */
   public SortedMap<String, Long> messagesDropped() {
-    return messagesDropped.named();
+    return messagesDropped.countsByName();
   }
 
-  /** Connections that were refused or cut, by cause. */
+  /** Connections that were rejected or terminated, by cause. */
   public SortedMap<String, Long> connectionsRefused() {
-    SortedMap<String, Long> refused = connectionsRefused.named();
-    refused.putAll(tlsFailures.named());
+    SortedMap<String, Long> refused = connectionsRefused.countsByName();
+    refused.putAll(tlsFailures.countsByName());
     return refused;
   }
 
   /** Requests that were not served, by cause. */
   public SortedMap<String, Long> requestsRefused() {
-    return requestsRefused.named();
+    return requestsRefused.countsByName();
   }
 
   /** Requests answered. */
@@ -190,7 +190,7 @@ public final class TransportStats {
     return inboundPeers.get();
   }
 
-  /** Client connections now. */
+  /** The number of open client connections. */
   public int clients() {
     return clients.get();
   }
@@ -236,8 +236,9 @@ public final class TransportStats {
 
   static String name(Enum<?> value) {
     String name = value.name();
-    String bare = name.startsWith("CLOSE_CODE_") ? name.substring("CLOSE_CODE_".length()) : name;
-    bare = bare.startsWith("CODE_") ? bare.substring("CODE_".length()) : bare;
-    return bare.toLowerCase(Locale.ROOT);
+    String shortName =
+        name.startsWith("CLOSE_CODE_") ? name.substring("CLOSE_CODE_".length()) : name;
+    shortName = shortName.startsWith("CODE_") ? shortName.substring("CODE_".length()) : shortName;
+    return shortName.toLowerCase(Locale.ROOT);
   }
 }

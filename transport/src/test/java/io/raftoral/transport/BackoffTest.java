@@ -5,9 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
+/** Tests the delays between attempts to reconnect to a peer. */
 class BackoffTest {
-  private final RandomGenerator never = () -> 0;
-  private final PeerLink.Backoff backoff = new PeerLink.Backoff(10, 40, never);
+  private final RandomGenerator noJitter = () -> 0;
+  private final PeerLink.Backoff backoff = new PeerLink.Backoff(10, 40, noJitter);
 
   @Test
   void delaysDoubleUpToTheMaximum() {
@@ -23,12 +24,12 @@ class BackoffTest {
 
   @Test
   void nonMemberBackoffExceedsTheUsualMaximumUntilReset() {
-    long last = 0;
+    long lastDelayMs = 0;
     for (int refusal = 0; refusal < 5; refusal++) {
-      last = backoff.nextDelayMs();
-      backoff.beyond(100);
+      lastDelayMs = backoff.nextDelayMs();
+      backoff.growBeyondMaximum(100);
     }
-    assertThat(last).isEqualTo(100);
+    assertThat(lastDelayMs).isEqualTo(100);
     backoff.reset();
     assertThat(backoff.nextDelayMs()).isEqualTo(10);
   }

@@ -32,19 +32,20 @@ class BadNetworkTest {
   private void restart(TransportLimits limits) {
     nodes.forEach(TestNode::close);
     proxy.close();
-    TransportLimits.Link narrow =
+    TransportLimits.Link smallBuffers =
         new TransportLimits.Link(
             16 << 10, 8 << 20, 1 << 20, 8 << 20, 8 << 20, 16 << 10, 32 << 10, 32 << 10);
-    UnaryOperator<TransportConfig> change = config -> config.withLimits(limits.withLink(narrow));
+    UnaryOperator<TransportConfig> change =
+        config -> config.withLimits(limits.withLink(smallBuffers));
     nodes = List.of(TestNode.start(1, change), TestNode.start(2, change));
     proxy = FaultProxy.inFrontOf(nodes.get(1).port(), 42);
-    one()
+    sender()
         .transport
         .updatePeers(
             new TreeMap<>(
                 java.util.Map.of(
-                    1L, one().address(), 2L, new PeerAddress("n2", "127.0.0.1", proxy.port()))));
-    two().transport.updatePeers(TestNode.peers(nodes));
+                    1L, sender().address(), 2L, new PeerAddress("n2", "127.0.0.1", proxy.port()))));
+    receiver().transport.updatePeers(TestNode.peers(nodes));
     nodes.forEach(node -> node.awaitLinks(1));
   }
 
@@ -54,11 +55,11 @@ class BadNetworkTest {
     proxy.close();
   }
 
-  private TestNode one() {
+  private TestNode sender() {
     return nodes.get(0);
   }
 
-  private TestNode two() {
+  private TestNode receiver() {
     return nodes.get(1);
   }
 
@@ -73,12 +74,12 @@ class BadNetworkTest {
     for (int i = 0; i < 300; i++) {
       flood.add(NettyTransportTest.append(1, 2, 20_000, i));
     }
-    one().transport.send(1, flood);
-    await().until(() -> !two().received.isEmpty());
-    one().send(heartbeat(1));
+    sender().transport.send(1, flood);
+    await().until(() -> !receiver().received.isEmpty());
+    sender().send(heartbeat(1));
 
-    await().until(() -> two().received.size() == 301);
-    List<Message> order = two().received.stream().map(TestNode.Received::message).toList();
+    await().until(() -> receiver().received.size() == 301);
+    List<Message> order = receiver().received.stream().map(TestNode.Received::message).toList();
     assertThat(order.indexOf(heartbeat(1))).isLessThan(250);
     List<Message> appends = order.stream().filter(m -> m instanceof Message.AppendRequest).toList();
     assertThat(appends).isEqualTo(flood);
@@ -93,25 +94,27 @@ class BadNetworkTest {
   @Test
   void aSlowPeerIsCongestedUntilItsQueueDrains() {
     proxy.forward(Faults.rate(4 << 20));
-    one().send(appendsOf6MiB());
-    assertThat(one().congestion).containsExactly(true);
-    assertThat(one().transport.stats().congestedPeers()).isEqualTo(1);
+    sender().send(appendsOf6MiB());
+    assertThat(sender().congestion).containsExactly(true);
+    assertThat(sender().transport.stats().congestedPeers()).isEqualTo(1);
 
-    await().until(() -> two().received.size() == 300);
-    assertThat(one().congestion).containsExactly(true, false);
-    assertThat(one().transport.stats().congestedPeers()).isZero();
-    assertThat(one().transport.stats().messagesDropped()).isEmpty();
+    await().until(() -> receiver().received.size() == 300);
+    assertThat(sender().congestion).containsExactly(true, false);
+    assertThat(sender().transport.stats().congestedPeers()).isZero();
+    assertThat(sender().transport.stats().messagesDropped()).isEmpty();
   }
 
   @Test
   void aDisconnectClearsCongestion() {
     proxy.forward(Faults.rate(200_000));
-    one().send(appendsOf6MiB());
-    assertThat(one().congestion).containsExactly(true);
+    sender().send(appendsOf6MiB());
+    assertThat(sender().congestion).containsExactly(true);
     proxy.reset();
-    await().until(() -> one().congestion.size() == 2);
-    assertThat(one().congestion).containsExactly(true, false);
-    assertThat(one().unreachable).as("known before the way is free").contains(2L);
+    await().until(() -> sender().congestion.size() == 2);
+    assertThat(sender().congestion).containsExactly(true, false);
+    assertThat(sender().unreachable)
+        .as("the peer is reported unreachable before the congestion ends")
+        .contains(2L);
   }
 
   @Test
@@ -126,13 +129,14 @@ class BadNetworkTest {
                 new io.raftoral.raft.message.SnapshotMetadata(
                     9, 2, io.raftoral.raft.membership.ConfState.ofVoters(List.of(1L, 2L))),
                 new byte[4 << 20]));
-    one().send(snapshot);
-    await().until(() -> one().transport.stats().framesSent() > 5);
-    one().send(NettyTransportTest.append(1, 2, 50_000, 1), heartbeat(1));
+    sender().send(snapshot);
+    await().until(() -> sender().transport.stats().framesSent() > 5);
+    sender().send(NettyTransportTest.append(1, 2, 50_000, 1), heartbeat(1));
 
-    await().until(() -> two().received.size() == 3);
+    await().until(() -> receiver().received.size() == 3);
     assertThat(
-            two().received.stream().map(received -> received.message().getClass().getSimpleName()))
+            receiver().received.stream()
+                .map(received -> received.message().getClass().getSimpleName()))
         .containsExactly("Heartbeat", "AppendRequest", "InstallSnapshot");
   }
 
@@ -140,26 +144,26 @@ class BadNetworkTest {
   void aHalfOpenConnectionIsFoundAndReplaced() {
     restart(TestNode.limits(1_500, 2_000));
     proxy.both(Faults.SWALLOW);
-    await().until(() -> one().unreachable.contains(2L));
+    await().until(() -> sender().unreachable.contains(2L));
     proxy.heal();
-    one().awaitLinks(1);
-    one().send(heartbeat(4));
-    await().until(() -> two().received.contains(new TestNode.Received(1, heartbeat(4))));
+    sender().awaitLinks(1);
+    sender().send(heartbeat(4));
+    await().until(() -> receiver().received.contains(new TestNode.Received(1, heartbeat(4))));
   }
 
   @Test
   void detectsAOneWayPartition() {
     restart(TestNode.limits(1_500, 2_000));
     proxy.backward(Faults.SWALLOW);
-    await().until(() -> one().unreachable.contains(2L));
+    await().until(() -> sender().unreachable.contains(2L));
     proxy.heal();
-    one().awaitLinks(1);
+    sender().awaitLinks(1);
   }
 
   @Test
   void reconnectsAfterAResetAndReportsTheLostSnapshot() {
     proxy.forward(Faults.rate(200_000));
-    one()
+    sender()
         .send(
             new Message.InstallSnapshot(
                 1,
@@ -169,33 +173,33 @@ class BadNetworkTest {
                     new io.raftoral.raft.message.SnapshotMetadata(
                         9, 2, io.raftoral.raft.membership.ConfState.ofVoters(List.of(1L, 2L))),
                     new byte[4 << 20])));
-    await().until(() -> one().transport.stats().framesSent() > 5);
+    await().until(() -> sender().transport.stats().framesSent() > 5);
     proxy.reset();
 
-    await().until(() -> one().lostSnapshots.contains(1L));
+    await().until(() -> sender().lostSnapshots.contains(1L));
     proxy.heal();
-    one().awaitLinks(1);
-    one().send(heartbeat(5));
-    await().until(() -> two().received.contains(new TestNode.Received(1, heartbeat(5))));
+    sender().awaitLinks(1);
+    sender().send(heartbeat(5));
+    await().until(() -> receiver().received.contains(new TestNode.Received(1, heartbeat(5))));
   }
 
   @Test
   void aPartitionHealsWithoutHelp() {
     proxy.cut();
-    await().until(() -> one().transport.stats().outboundLinks() == 0);
-    one().send(heartbeat(1));
-    assertThat(one().transport.stats().messagesDropped()).containsKey("not_connected");
+    await().until(() -> sender().transport.stats().outboundLinks() == 0);
+    sender().send(heartbeat(1));
+    assertThat(sender().transport.stats().messagesDropped()).containsKey("not_connected");
     proxy.heal();
-    one().awaitLinks(1);
+    sender().awaitLinks(1);
   }
 
   @Test
   void aDelayedLinkStaysUp() {
     proxy.both(Faults.delay(50, 50));
     for (int i = 0; i < 20; i++) {
-      one().send(heartbeat(i));
+      sender().send(heartbeat(i));
     }
-    await().until(() -> two().received.size() == 20);
-    assertThat(one().unreachable).isEmpty();
+    await().until(() -> receiver().received.size() == 20);
+    assertThat(sender().unreachable).isEmpty();
   }
 }

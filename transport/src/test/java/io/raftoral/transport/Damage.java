@@ -9,61 +9,66 @@ import net.jqwik.api.Combinators;
 
 /** A corruption of bytes in transit. Its position is a fraction of their length. */
 sealed interface Damage {
-  double place();
+  double position();
 
-  record Flip(double place, int bit) implements Damage {}
+  record Flip(double position, int bit) implements Damage {}
 
-  record Overwrite(double place, byte[] with) implements Damage {}
+  record Overwrite(double position, byte[] replacement) implements Damage {}
 
-  record Insert(double place, byte[] what) implements Damage {}
+  record Insert(double position, byte[] insertion) implements Damage {}
 
-  record CutOff(double place) implements Damage {}
+  record CutOff(double position) implements Damage {}
 
   /** Returns a corrupted copy. Both the input and the result have at least one byte. */
-  default byte[] to(byte[] bytes) {
-    int at = (int) (place() * bytes.length);
+  default byte[] applyTo(byte[] bytes) {
+    int at = (int) (position() * bytes.length);
     return switch (this) {
       case Flip flip -> {
         byte[] damaged = bytes.clone();
         damaged[at] ^= (byte) (1 << flip.bit());
         yield damaged;
       }
-      case Overwrite over -> {
+      case Overwrite overwrite -> {
         byte[] damaged = bytes.clone();
         System.arraycopy(
-            over.with(), 0, damaged, at, Math.min(over.with().length, damaged.length - at));
+            overwrite.replacement(),
+            0,
+            damaged,
+            at,
+            Math.min(overwrite.replacement().length, damaged.length - at));
         yield damaged;
       }
       case Insert insert ->
-          ByteBuffer.allocate(bytes.length + insert.what().length)
+          ByteBuffer.allocate(bytes.length + insert.insertion().length)
               .put(bytes, 0, at)
-              .put(insert.what())
+              .put(insert.insertion())
               .put(bytes, at, bytes.length - at)
               .array();
       case CutOff _ -> Arrays.copyOf(bytes, Math.max(1, at));
     };
   }
 
-  static byte[] toAll(List<Damage> damages, byte[] bytes) {
+  static byte[] applyAll(List<Damage> damages, byte[] bytes) {
     byte[] damaged = bytes;
     for (Damage damage : damages) {
-      damaged = damage.to(damaged);
+      damaged = damage.applyTo(damaged);
     }
     return damaged;
   }
 
-  static Arbitrary<Double> anywhere() {
+  static Arbitrary<Double> arbitraryPosition() {
     return Arbitraries.doubles().between(0, true, 1, false);
   }
 
-  static Arbitrary<List<Damage>> some() {
+  static Arbitrary<List<Damage>> arbitraryList() {
     Arbitrary<byte[]> bytes = Arbitraries.bytes().array(byte[].class).ofMinSize(1).ofMaxSize(40);
     Arbitrary<Damage> damage =
         Arbitraries.oneOf(
-            Combinators.combine(anywhere(), Arbitraries.integers().between(0, 7)).as(Flip::new),
-            Combinators.combine(anywhere(), bytes).as(Overwrite::new),
-            Combinators.combine(anywhere(), bytes).as(Insert::new),
-            anywhere().map(CutOff::new));
+            Combinators.combine(arbitraryPosition(), Arbitraries.integers().between(0, 7))
+                .as(Flip::new),
+            Combinators.combine(arbitraryPosition(), bytes).as(Overwrite::new),
+            Combinators.combine(arbitraryPosition(), bytes).as(Insert::new),
+            arbitraryPosition().map(CutOff::new));
     return damage.list().ofMinSize(1).ofMaxSize(3);
   }
 }

@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
+/** Tests an outbound link that dials while its node is shutting down. */
 class DialedLinkTest {
   /** Configuring a closed socket throws, which Netty logs with a stack trace. */
   @Test
@@ -51,7 +52,7 @@ class DialedLinkTest {
     }
 
     @Override
-    void opening(Connection opened, PeerAddressResolver.DialTarget goal) {
+    void opening(Connection newConnection, PeerAddressResolver.DialTarget dialTarget) {
       firstEvent.complete("opening");
     }
 
@@ -61,7 +62,7 @@ class DialedLinkTest {
     }
 
     @Override
-    boolean isOver() {
+    boolean isClosed() {
       return false;
     }
 

@@ -38,7 +38,7 @@ class FrameProperties {
                       && type != FrameType.FRAME_TYPE_CLOSE)
           .toList();
 
-  /** A frame to be sent; the body follows from its length. */
+  /** A frame to be sent; its body is pseudo-random, with its length as the seed. */
   record Frame(FrameType type, int bodyBytes) {
     byte[] body() {
       byte[] body = new byte[bodyBytes];
@@ -68,7 +68,7 @@ class FrameProperties {
 
   @Property(tries = 300, edgeCases = EdgeCasesMode.NONE)
   void decodesEachFrameAsSoonAsItIsCompleteForAnySplit(
-      @ForAll("frames") List<Frame> sent, @ForAll("cuts") List<Double> cuts) {
+      @ForAll("frames") List<Frame> sent, @ForAll("cuts") List<Double> splitPoints) {
     Semaphore budget = new Semaphore(MAX_FRAME_BYTES);
     List<Frame> received = new ArrayList<>();
     byte[] stream = stream(sent);
@@ -81,20 +81,20 @@ class FrameProperties {
               received.add(new Frame(type, body.readableBytes()));
             })) {
       int from = 0;
-      for (int to : Wire.places(stream.length, cuts)) {
-        wire.arrive(stream, from, to);
+      for (int to : Wire.chunkEnds(stream.length, splitPoints)) {
+        wire.deliver(stream, from, to);
         from = to;
 
-        int whole = 0;
+        int completeFrames = 0;
         int start = Frames.magicBytes();
-        while (whole < sent.size()
-            && start + Frames.HEADER_BYTES + sent.get(whole).bodyBytes() <= to) {
-          start += Frames.HEADER_BYTES + sent.get(whole++).bodyBytes();
+        while (completeFrames < sent.size()
+            && start + Frames.HEADER_BYTES + sent.get(completeFrames).bodyBytes() <= to) {
+          start += Frames.HEADER_BYTES + sent.get(completeFrames++).bodyBytes();
         }
-        assertThat(received).isEqualTo(sent.subList(0, whole));
-        boolean announced = whole < sent.size() && to >= start + Frames.PREFIX_BYTES;
+        assertThat(received).isEqualTo(sent.subList(0, completeFrames));
+        boolean lengthReceived = completeFrames < sent.size() && to >= start + Frames.PREFIX_BYTES;
         assertThat(MAX_FRAME_BYTES - budget.availablePermits())
-            .isEqualTo(announced ? sent.get(whole).reservedBytes() : 0);
+            .isEqualTo(lengthReceived ? sent.get(completeFrames).reservedBytes() : 0);
       }
       assertThat(wire.violationCode()).isNull();
     }
@@ -104,9 +104,9 @@ class FrameProperties {
   void corruptionNeverProducesAnUnsentFrame(
       @ForAll("frames") List<Frame> sent,
       @ForAll("damages") List<Damage> damages,
-      @ForAll("cuts") List<Double> cuts) {
+      @ForAll("cuts") List<Double> splitPoints) {
     Semaphore budget = new Semaphore(MAX_FRAME_BYTES);
-    byte[] stream = Damage.toAll(damages, stream(sent));
+    byte[] stream = Damage.applyAll(damages, stream(sent));
     int[] received = {0};
     try (Wire wire =
         new Wire(
@@ -118,10 +118,10 @@ class FrameProperties {
               assertThat(type).isEqualTo(next.type());
               assertThat(ByteBufUtil.getBytes(body)).isEqualTo(next.body());
             })) {
-      wire.arrive(stream, cuts);
+      wire.deliver(stream, splitPoints);
       if (wire.violationCode() != null) {
         assertThat(budget.availablePermits()).isEqualTo(MAX_FRAME_BYTES);
-        wire.arrive(stream(sent), List.of());
+        wire.deliver(stream(sent), List.of());
         assertThat(wire.frames()).as("frames after the protocol was broken").isEqualTo(received[0]);
       }
     }
@@ -138,8 +138,8 @@ class FrameProperties {
       for (int length : lengths) {
         Wire wire = new Wire(MAX_FRAME_BYTES, budget, (type, body) -> {});
         wires.add(wire);
-        wire.arrive(RawConnection.magic(), List.of());
-        wire.arrive(ByteBuffer.allocate(Frames.PREFIX_BYTES).putInt(length).array(), List.of());
+        wire.deliver(RawConnection.magic(), List.of());
+        wire.deliver(ByteBuffer.allocate(Frames.PREFIX_BYTES).putInt(length).array(), List.of());
 
         boolean valid = length >= 1 && length <= MAX_FRAME_BYTES;
         int needed = valid && length > Frames.MAX_CONTROL_BYTES ? length : 0;
@@ -175,12 +175,12 @@ class FrameProperties {
 
   @Provide
   Arbitrary<List<Double>> cuts() {
-    return Damage.anywhere().list().ofMaxSize(12);
+    return Damage.arbitraryPosition().list().ofMaxSize(12);
   }
 
   @Provide
   Arbitrary<List<Damage>> damages() {
-    return Damage.some();
+    return Damage.arbitraryList();
   }
 
   @Provide

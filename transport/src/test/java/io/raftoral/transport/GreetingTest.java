@@ -30,11 +30,11 @@ class GreetingTest {
   @Test
   void namesTheCallerAndKeepsItsBytes() throws IOException {
     Greeting greeting = Greeting.read(new ByteArrayInputStream(sentBy("n2")));
-    ByteArrayOutputStream passed = new ByteArrayOutputStream();
-    greeting.writeTo(passed);
+    ByteArrayOutputStream forwardedBytes = new ByteArrayOutputStream();
+    greeting.writeTo(forwardedBytes);
 
     assertThat(greeting.caller()).isEqualTo("n2");
-    assertThat(passed.toByteArray()).isEqualTo(sentBy("n2"));
+    assertThat(forwardedBytes.toByteArray()).isEqualTo(sentBy("n2"));
   }
 
   @Test

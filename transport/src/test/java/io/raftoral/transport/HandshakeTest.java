@@ -146,17 +146,18 @@ class HandshakeTest {
 
   @Test
   void rejectsAnOlderProcessWhileANewerOneIsConnected() throws IOException {
-    try (RawConnection later = new RawConnection(node.port())) {
-      later.hello(peer().setIncarnation(8).build());
-      later.read();
-      try (RawConnection earlier = new RawConnection(node.port())) {
-        earlier.hello(peer().setIncarnation(7).build());
-        assertThat(earlier.readClose().getCode()).isEqualTo(CloseCode.CLOSE_CODE_DUPLICATE_NODE);
+    try (RawConnection newerProcess = new RawConnection(node.port())) {
+      newerProcess.hello(peer().setIncarnation(8).build());
+      newerProcess.read();
+      try (RawConnection olderProcess = new RawConnection(node.port())) {
+        olderProcess.hello(peer().setIncarnation(7).build());
+        assertThat(olderProcess.readClose().getCode())
+            .isEqualTo(CloseCode.CLOSE_CODE_DUPLICATE_NODE);
       }
       try (RawConnection reconnected = new RawConnection(node.port())) {
         reconnected.hello(peer().setIncarnation(8).build());
         assertThat(reconnected.read().type()).isEqualTo(FrameType.FRAME_TYPE_WELCOME);
-        assertThat(later.readClose().getCode()).isEqualTo(CloseCode.CLOSE_CODE_REPLACED);
+        assertThat(newerProcess.readClose().getCode()).isEqualTo(CloseCode.CLOSE_CODE_REPLACED);
         assertThat(node.transport.stats().inboundPeers()).isEqualTo(1);
       }
     }
@@ -164,10 +165,10 @@ class HandshakeTest {
 
   @Test
   void closesAConnectionThatSendsNoHello() throws IOException {
-    try (TestNode strict =
+    try (TestNode shortTimeoutNode =
             TestNode.start(
                 1, config -> config.withLimits(TestNode.limits(200, TestNode.NEVER_MS)));
-        RawConnection connection = new RawConnection(strict.port())) {
+        RawConnection connection = new RawConnection(shortTimeoutNode.port())) {
       assertThat(connection.readClose().getCode())
           .isEqualTo(CloseCode.CLOSE_CODE_HANDSHAKE_TIMEOUT);
     }
@@ -175,18 +176,19 @@ class HandshakeTest {
 
   @Test
   void evictsTheOldestPendingHandshakeAtTheLimit() throws IOException {
-    List<RawConnection> all = new ArrayList<>();
+    List<RawConnection> connections = new ArrayList<>();
     try {
       for (int i = 0; i < TestNode.limits().admission().maxPendingHandshakes() + 1; i++) {
-        all.add(new RawConnection(node.port()));
+        connections.add(new RawConnection(node.port()));
       }
-      assertThat(all.getFirst().readClose().getCode()).isEqualTo(CloseCode.CLOSE_CODE_TOO_MANY);
+      assertThat(connections.getFirst().readClose().getCode())
+          .isEqualTo(CloseCode.CLOSE_CODE_TOO_MANY);
       try (RawConnection member = new RawConnection(node.port())) {
         member.hello(peer().build());
         assertThat(member.read().type()).isEqualTo(FrameType.FRAME_TYPE_WELCOME);
       }
     } finally {
-      for (RawConnection connection : all) {
+      for (RawConnection connection : connections) {
         connection.close();
       }
     }
@@ -230,14 +232,14 @@ class HandshakeTest {
 
   @Test
   void aPeerThatFindsAnotherNodeAtTheAddressRefusesIt() {
-    try (TestNode three = TestNode.start(3, UnaryOperator.identity());
-        TestNode two = TestNode.start(2, UnaryOperator.identity())) {
+    try (TestNode node3 = TestNode.start(3, UnaryOperator.identity());
+        TestNode node2 = TestNode.start(2, UnaryOperator.identity())) {
       // Node 2 is misconfigured with node 1's address for node 3.
-      two.transport.updatePeers(
+      node2.transport.updatePeers(
           new TreeMap<>(
-              Map.of(3L, new PeerAddress("n3", "127.0.0.1", node.port()), 1L, three.address())));
-      await().until(() -> two.unreachable.contains(3L) && two.unreachable.contains(1L));
-      assertThat(two.transport.stats().outboundLinks()).isZero();
+              Map.of(3L, new PeerAddress("n3", "127.0.0.1", node.port()), 1L, node3.address())));
+      await().until(() -> node2.unreachable.contains(3L) && node2.unreachable.contains(1L));
+      assertThat(node2.transport.stats().outboundLinks()).isZero();
     }
   }
 }

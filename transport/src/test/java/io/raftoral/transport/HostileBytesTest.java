@@ -61,7 +61,7 @@ class HostileBytesTest {
     return new RawConnection(nodes.get(0).port());
   }
 
-  private static Hello client() {
+  private static Hello clientHello() {
     return Hello.newBuilder().setMinVersion(1).setMaxVersion(1).setRole(Role.ROLE_CLIENT).build();
   }
 
@@ -98,27 +98,28 @@ class HostileBytesTest {
 
   @Test
   void rejectsAFrameWithAFlippedBit() throws IOException {
-    byte[] hello = RawConnection.frame(FrameType.FRAME_TYPE_HELLO, client());
+    byte[] hello = RawConnection.frame(FrameType.FRAME_TYPE_HELLO, clientHello());
     hello[hello.length - 1] ^= 1;
     assertMalformed("wrong checksum", RawConnection.magic(), hello);
   }
 
   @Test
   void rejectsNamesWithControlCharacters() throws IOException {
-    Hello forging = client().toBuilder().setNodeName("n2\nERROR everything is lost").build();
+    Hello logInjectionHello =
+        clientHello().toBuilder().setNodeName("n2\nERROR everything is lost").build();
     assertMalformed(
         "control characters",
         RawConnection.magic(),
-        RawConnection.frame(FrameType.FRAME_TYPE_HELLO, forging));
+        RawConnection.frame(FrameType.FRAME_TYPE_HELLO, logInjectionHello));
   }
 
   @Test
   void aTricklingClientHitsTheHandshakeTimeout() throws IOException {
-    byte[] hello = RawConnection.frame(FrameType.FRAME_TYPE_HELLO, client());
-    try (TestNode strict =
+    byte[] hello = RawConnection.frame(FrameType.FRAME_TYPE_HELLO, clientHello());
+    try (TestNode shortTimeoutNode =
             TestNode.start(
                 9, config -> config.withLimits(TestNode.limits(1_500, TestNode.NEVER_MS)));
-        RawConnection connection = new RawConnection(strict.port())) {
+        RawConnection connection = new RawConnection(shortTimeoutNode.port())) {
       connection.send(RawConnection.magic());
       connection.socket.setSoTimeout(100);
       boolean open = true;
@@ -138,18 +139,18 @@ class HostileBytesTest {
       await()
           .untilAsserted(
               () ->
-                  assertThat(strict.transport.stats().connectionsRefused())
+                  assertThat(shortTimeoutNode.transport.stats().connectionsRefused())
                       .containsEntry("handshake_timeout", 1L));
     }
   }
 
   @Test
   void aFrameThatNeverEndsClosesTheConnectionAndGivesItsMemoryBack() throws IOException {
-    try (TestNode strict =
+    try (TestNode shortTimeoutNode =
             TestNode.start(
                 9, config -> config.withLimits(TestNode.limits(TestNode.NEVER_MS, 2_000)));
-        RawConnection connection = new RawConnection(strict.port())) {
-      connection.hello(client());
+        RawConnection connection = new RawConnection(shortTimeoutNode.port())) {
+      connection.hello(clientHello());
       connection.read();
       connection.send(header(4_000_000, 0), new byte[100_000]);
       assertThat(connection.readClose().getCode()).isEqualTo(CloseCode.CLOSE_CODE_IDLE);
@@ -161,20 +162,21 @@ class HostileBytesTest {
     TransportLimits limits =
         TestNode.limits()
             .withRequests(new TransportLimits.Requests(4_000_000, 10, 10, 6_000_000, 1 << 20));
-    try (TestNode small = TestNode.start(9, config -> config.withLimits(limits));
-        RawConnection first = new RawConnection(small.port());
-        RawConnection second = new RawConnection(small.port())) {
-      first.hello(client());
+    try (TestNode limitedNode = TestNode.start(9, config -> config.withLimits(limits));
+        RawConnection first = new RawConnection(limitedNode.port());
+        RawConnection second = new RawConnection(limitedNode.port())) {
+      first.hello(clientHello());
       first.read();
       first.send(header(3_500_000, 0), new byte[10]);
-      second.hello(client());
+      second.hello(clientHello());
       second.read();
       second.send(header(3_500_000, 0), new byte[10]);
       // The connection that is read second is rejected.
       await()
           .until(
               () ->
-                  small.transport.stats().connectionsRefused().getOrDefault("overloaded", 0L) == 1);
+                  limitedNode.transport.stats().connectionsRefused().getOrDefault("overloaded", 0L)
+                      == 1);
     }
   }
 
@@ -183,13 +185,13 @@ class HostileBytesTest {
     TransportLimits limits =
         TestNode.limits()
             .withRequests(new TransportLimits.Requests(1 << 20, 100, 100, 1 << 26, 2 << 20));
-    try (TestNode small =
+    try (TestNode limitedNode =
             TestNode.start(
                 9,
                 config -> config.withLimits(limits),
                 (body, timeoutMs, reply) -> reply.send(new byte[1 << 20]));
-        RawConnection connection = new RawConnection(small.port())) {
-      connection.hello(client());
+        RawConnection connection = new RawConnection(limitedNode.port())) {
+      connection.hello(clientHello());
       connection.read();
       for (int id = 1; id <= 60; id++) {
         connection.send(
@@ -199,10 +201,10 @@ class HostileBytesTest {
       await()
           .until(
               () -> {
-                var refused = small.transport.stats().connectionsRefused();
+                var refused = limitedNode.transport.stats().connectionsRefused();
                 return refused.containsKey("slow_reader") || refused.containsKey("idle");
               });
-      await().until(() -> small.transport.stats().clients() == 0);
+      await().until(() -> limitedNode.transport.stats().clients() == 0);
     }
   }
 
@@ -214,7 +216,7 @@ class HostileBytesTest {
     for (int round = 0; round < ROUNDS; round++) {
       try (RawConnection connection = connect()) {
         if (random.nextBoolean()) {
-          connection.hello(client());
+          connection.hello(clientHello());
         } else if (random.nextBoolean()) {
           connection.send(RawConnection.magic());
         }
@@ -232,7 +234,7 @@ class HostileBytesTest {
 
   private static List<byte[]> corpus() {
     List<byte[]> corpus = new ArrayList<>();
-    corpus.add(RawConnection.frame(FrameType.FRAME_TYPE_HELLO, client()));
+    corpus.add(RawConnection.frame(FrameType.FRAME_TYPE_HELLO, clientHello()));
     corpus.add(
         RawConnection.bytes(
             Frames.request(UnpooledByteBufAllocator.DEFAULT, 1, 1_000, new byte[100])));

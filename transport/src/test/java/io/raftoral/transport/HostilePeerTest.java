@@ -30,8 +30,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Admitted peers that send malformed bodies in frames with valid lengths and checksums, and floods
- * of connections without a handshake. {@code -Draftoral.fuzz.rounds=N} lengthens the test.
+ * Tests that a node survives admitted peers that send malformed bodies in frames with valid lengths
+ * and checksums, and floods of connections without a handshake. {@code -Draftoral.fuzz.rounds=N}
+ * lengthens the test.
  */
 @ExtendWith(LeakWatch.class)
 class HostilePeerTest {
@@ -39,18 +40,18 @@ class HostilePeerTest {
   private static final int FRAMES = 8;
 
   private TestNode node = new TestNode(TestNode.config(1));
-  private TestNode friend = new TestNode(TestNode.config(2));
+  private TestNode healthyPeer = new TestNode(TestNode.config(2));
 
   @BeforeEach
   void start() {
     node = TestNode.start(1, UnaryOperator.identity());
-    friend = TestNode.start(2, UnaryOperator.identity());
+    healthyPeer = TestNode.start(2, UnaryOperator.identity());
     // No node runs as n3, so the test can use that identity.
-    TreeMap<Long, PeerAddress> peers = new TreeMap<>(TestNode.peers(List.of(node, friend)));
+    TreeMap<Long, PeerAddress> peers = new TreeMap<>(TestNode.peers(List.of(node, healthyPeer)));
     peers.put(3L, new PeerAddress("n3", "127.0.0.1", 1));
     node.transport.updatePeers(peers);
-    friend.transport.updatePeers(peers);
-    friend.awaitLinks(1);
+    healthyPeer.transport.updatePeers(peers);
+    healthyPeer.awaitLinks(1);
   }
 
   /** Checks that the two real nodes still exchange messages. */
@@ -58,11 +59,11 @@ class HostilePeerTest {
   void theOthersAreUnharmed() {
     try {
       Message heartbeat = new Message.Heartbeat(2, 1, 3, 2, 99);
-      friend.send(heartbeat);
+      healthyPeer.send(heartbeat);
       await().until(() -> node.received.contains(new TestNode.Received(1, heartbeat)));
     } finally {
       node.close();
-      friend.close();
+      healthyPeer.close();
     }
   }
 
@@ -71,14 +72,14 @@ class HostilePeerTest {
   }
 
   private static byte[] frame(FrameType type, byte[] body) {
-    byte[] checked =
+    byte[] typeAndBody =
         ByteBuffer.allocate(1 + body.length).put((byte) type.getNumber()).put(body).array();
     CRC32C crc = new CRC32C();
-    crc.update(checked);
-    return ByteBuffer.allocate(8 + checked.length)
-        .putInt(checked.length)
+    crc.update(typeAndBody);
+    return ByteBuffer.allocate(8 + typeAndBody.length)
+        .putInt(typeAndBody.length)
         .putInt((int) crc.getValue())
-        .put(checked)
+        .put(typeAndBody)
         .array();
   }
 
@@ -153,8 +154,8 @@ class HostilePeerTest {
                     .setRole(Role.ROLE_CLIENT)
                     .build());
         for (int i = 0; i < FRAMES; i++) {
-          Map.Entry<FrameType, byte[]> one = corpus.get(random.nextInt(corpus.size()));
-          connection.send(frame(one.getKey(), mutated(one.getValue(), random)));
+          Map.Entry<FrameType, byte[]> sample = corpus.get(random.nextInt(corpus.size()));
+          connection.send(frame(sample.getKey(), mutated(sample.getValue(), random)));
         }
       } catch (IOException e) {
         // Expected: the node closed the connection while the test was still sending.
@@ -170,38 +171,42 @@ class HostilePeerTest {
     // No delivered message has a forged sender or another recipient.
     assertThat(node.received)
         .isNotEmpty()
-        .allMatch(one -> one.message().from() != 2 && one.message().to() == 1);
+        .allMatch(received -> received.message().from() != 2 && received.message().to() == 1);
   }
 
   @Test
   void aHandshakeFloodUsesBoundedMemory() throws IOException {
-    int most = TestNode.limits().admission().maxPendingHandshakes();
-    long before = usedBytes();
-    byte[] half = new byte[50_000];
+    int maxPending = TestNode.limits().admission().maxPendingHandshakes();
+    long baselineBytes = usedBytes();
+    byte[] partialBody = new byte[50_000];
     List<RawConnection> flood = new ArrayList<>();
     try {
-      long worst = 0;
+      long peakBytes = 0;
       for (int i = 0; i < 1_200; i++) {
-        RawConnection one = new RawConnection(node.port());
-        flood.add(one);
+        RawConnection connection = new RawConnection(node.port());
+        flood.add(connection);
         try {
-          one.send(
-              RawConnection.magic(), ByteBuffer.allocate(8).putInt(60_000).putInt(0).array(), half);
+          connection.send(
+              RawConnection.magic(),
+              ByteBuffer.allocate(8).putInt(60_000).putInt(0).array(),
+              partialBody);
         } catch (IOException e) {
           // Already evicted by later connections.
         }
-        worst = Math.max(worst, usedBytes() - before);
+        peakBytes = Math.max(peakBytes, usedBytes() - baselineBytes);
       }
       // The node may buffer 0.5 MB of the 60 MB sent, but the allocator retains chunks of about 1
       // MB.
-      assertThat(worst).as("bytes held for %d strangers", most).isLessThan(8 << 20);
+      assertThat(peakBytes)
+          .as("bytes held for %d pending handshakes", maxPending)
+          .isLessThan(8 << 20);
       // On a slow node, the last connections may still be in the accept backlog.
       await()
           .until(
               () -> node.transport.stats().connectionsRefused().getOrDefault("too_many", 0L) > 600);
     } finally {
-      for (RawConnection one : flood) {
-        one.close();
+      for (RawConnection connection : flood) {
+        connection.close();
       }
     }
   }

@@ -52,8 +52,8 @@ public final class IdleClientsMeasurement {
     TransportLimits limits = TransportLimits.defaults().withMaxClients(count);
     try (TestNode node =
         TestNode.start(1, config -> config.withSecurity(security).withLimits(limits))) {
-      long before = usedBytes();
-      long began = System.nanoTime();
+      long baselineBytes = usedBytes();
+      long startNs = System.nanoTime();
       Process clients =
           new ProcessBuilder(
                   ProcessHandle.current().info().command().orElse("java"),
@@ -68,7 +68,7 @@ public final class IdleClientsMeasurement {
               .start();
       try {
         int ready = clients.getInputStream().read();
-        long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
+        long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNs);
         if (ready < 0) {
           throw new IllegalStateException("the clients have failed");
         }
@@ -76,7 +76,7 @@ public final class IdleClientsMeasurement {
             "%s: %d clients, %d bytes each, all connected %d ms after their process was started, refused %s%n",
             certificates.isEmpty() ? "plaintext" : "TLS",
             node.transport.stats().clients(),
-            (usedBytes() - before) / count,
+            (usedBytes() - baselineBytes) / count,
             tookMs,
             node.transport.stats().connectionsRefused());
       } finally {
@@ -99,13 +99,14 @@ public final class IdleClientsMeasurement {
   /** Connects the clients, reports that, and keeps the connections open. */
   private static void connect(int count, int port, Security security)
       throws IOException, InterruptedException {
-    List<NettyRequestChannel> waiting = new ArrayList<>();
+    List<NettyRequestChannel> unconnectedClients = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      waiting.add(NettyRequestChannel.connect("127.0.0.1", port, TestNode.CLUSTER, security));
+      unconnectedClients.add(
+          NettyRequestChannel.connect("127.0.0.1", port, TestNode.CLUSTER, security));
     }
-    while (!waiting.isEmpty()) {
+    while (!unconnectedClients.isEmpty()) {
       List<CompletableFuture<Boolean>> failures =
-          waiting.stream()
+          unconnectedClients.stream()
               .map(
                   channel ->
                       channel
@@ -115,12 +116,15 @@ public final class IdleClientsMeasurement {
       List<NettyRequestChannel> refused = new ArrayList<>();
       for (int i = 0; i < failures.size(); i++) {
         if (failures.get(i).join()) {
-          refused.add(waiting.get(i));
+          refused.add(unconnectedClients.get(i));
         }
       }
       System.err.println(
-          refused.size() + " of " + waiting.size() + " clients were not let in, and try again");
-      waiting = refused;
+          refused.size()
+              + " of "
+              + unconnectedClients.size()
+              + " clients were not let in, and try again");
+      unconnectedClients = refused;
     }
     System.out.write('.');
     System.out.flush();

@@ -32,13 +32,14 @@ import net.jqwik.api.lifecycle.AfterContainer;
 /** Properties of message delivery, from the send queue to the receiver. */
 class MessageProperties {
   /**
-   * Smaller than many of the messages, which then travel in fragments; larger than any urgent one.
+   * The smallest frame size limit tested. Many messages exceed it and are fragmented, but every
+   * message of the urgent lane fits.
    */
   private static final int MIN_FRAME_BYTES = 512;
 
   private static final int MAX_MESSAGE_BYTES = 1 << 20;
 
-  /** A message of any group; its content follows from the seed. */
+  /** A Raft message whose content is generated from the seed. */
   record TestMessage(long group, MessageKind kind, long seed) {
     Message message() {
       return new RecordArbitraries(new Random(seed)).message(kind);
@@ -46,7 +47,7 @@ class MessageProperties {
   }
 
   /** Messages by lane. They are stored encoded, because records compare arrays by identity. */
-  private static final class Mail {
+  private static final class MessagesByLane {
     private final Map<SendQueues.Lane, List<String>> lanes = new EnumMap<>(SendQueues.Lane.class);
 
     void add(long group, Message message) {
@@ -65,16 +66,16 @@ class MessageProperties {
 
   @Property(tries = 300, edgeCases = EdgeCasesMode.NONE)
   void messagesRoundTripInLaneOrder(
-      @ForAll("letters") List<TestMessage> letters,
+      @ForAll("letters") List<TestMessage> testMessages,
       @ForAll @IntRange(min = MIN_FRAME_BYTES, max = 4_000) int maxFrameBytes,
-      @ForAll("cuts") List<Double> cuts) {
-    Mail sent = new Mail();
-    letters.forEach(letter -> sent.add(letter.group(), letter.message()));
+      @ForAll("cuts") List<Double> splitPoints) {
+    MessagesByLane sent = new MessagesByLane();
+    testMessages.forEach(testMessage -> sent.add(testMessage.group(), testMessage.message()));
 
-    Mail received = new Mail();
+    MessagesByLane received = new MessagesByLane();
     MessageFrames reader = new MessageFrames(MAX_MESSAGE_BYTES, received::add);
     try (Wire wire = new Wire(maxFrameBytes, new Semaphore(0), reader::read)) {
-      wire.arrive(encode(letters, maxFrameBytes), cuts);
+      wire.deliver(encode(testMessages, maxFrameBytes), splitPoints);
       assertThat(wire.violationCode()).isNull();
     }
     assertThat(received.lanes).isEqualTo(sent.lanes);
@@ -83,10 +84,10 @@ class MessageProperties {
   /** The checksums are valid, so that the corruption reaches the parsers. */
   @Property(tries = 500, edgeCases = EdgeCasesMode.NONE)
   void corruptBodiesCauseOnlyProtocolErrors(
-      @ForAll("letters") List<TestMessage> letters, @ForAll("damages") List<Damage> damages) {
+      @ForAll("letters") List<TestMessage> testMessages, @ForAll("damages") List<Damage> damages) {
     List<ByteBuf> stream = new ArrayList<>(List.of(Frames.magic()));
-    for (Frame frame : frames(letters)) {
-      byte[] body = Damage.toAll(damages, frame.body());
+    for (Frame frame : frames(testMessages)) {
+      byte[] body = Damage.applyAll(damages, frame.body());
       stream.add(
           Frames.of(
               UnpooledByteBufAllocator.DEFAULT,
@@ -109,7 +110,7 @@ class MessageProperties {
               }
             })) {
       // Any exception other than ProtocolException fails the test.
-      wire.arrive(Wire.bytes(stream), List.of());
+      wire.deliver(Wire.bytes(stream), List.of());
     }
   }
 
@@ -117,32 +118,34 @@ class MessageProperties {
   private record Frame(FrameType type, byte[] body) {}
 
   /** Returns the frames for these messages, plus a request and a response. */
-  private static List<Frame> frames(List<TestMessage> letters) {
+  private static List<Frame> frames(List<TestMessage> testMessages) {
     List<Frame> frames = new ArrayList<>();
     try (Wire wire =
         new Wire(
             MIN_FRAME_BYTES,
             new Semaphore(0),
             (type, body) -> frames.add(new Frame(type, ByteBufUtil.getBytes(body))))) {
-      wire.arrive(encode(letters, MIN_FRAME_BYTES), List.of());
-      byte[] content = new byte[letters.size()];
-      wire.arrive(
+      wire.deliver(encode(testMessages, MIN_FRAME_BYTES), List.of());
+      byte[] content = new byte[testMessages.size()];
+      wire.deliver(
           RawConnection.bytes(Frames.request(UnpooledByteBufAllocator.DEFAULT, 7, 1_000, content)),
           List.of());
-      wire.arrive(
+      wire.deliver(
           RawConnection.bytes(Frames.reply(UnpooledByteBufAllocator.DEFAULT, 7, content)),
           List.of());
     }
-    Collections.shuffle(frames, new Random(letters.size()));
+    Collections.shuffle(frames, new Random(testMessages.size()));
     return frames;
   }
 
   /** Returns the bytes that a link sends for these messages. */
-  private static byte[] encode(List<TestMessage> letters, int maxFrameBytes) {
+  private static byte[] encode(List<TestMessage> testMessages, int maxFrameBytes) {
     SendQueues lanes =
         new SendQueues(
             TransportLimits.defaults().link(), new TransportStats(() -> 0), congested -> {});
-    letters.forEach(letter -> assertThat(lanes.offer(letter.group(), letter.message())).isTrue());
+    testMessages.forEach(
+        testMessage ->
+            assertThat(lanes.offer(testMessage.group(), testMessage.message())).isTrue());
     EmbeddedChannel channel = new EmbeddedChannel();
     List<ByteBuf> written = new ArrayList<>(List.of(Frames.magic()));
     int before;
@@ -170,11 +173,11 @@ class MessageProperties {
 
   @Provide
   Arbitrary<List<Double>> cuts() {
-    return Damage.anywhere().list().ofMaxSize(12);
+    return Damage.arbitraryPosition().list().ofMaxSize(12);
   }
 
   @Provide
   Arbitrary<List<Damage>> damages() {
-    return Damage.some();
+    return Damage.arbitraryList();
   }
 }

@@ -30,8 +30,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class MovedPeerTest {
   private static final Duration DEADLINE = Duration.ofMinutes(1);
 
-  private final TestNode one = start(1, 0, 1);
-  private TestNode two = start(2, 0, 1);
+  private final TestNode node1 = start(1, 0, 1);
+  private TestNode node2 = start(2, 0, 1);
   private InetAddress oldAddress = InetAddress.getLoopbackAddress();
 
   private static TestNode start(long id, int port, long incarnation) {
@@ -51,19 +51,22 @@ class MovedPeerTest {
 
   @AfterEach
   void close() {
-    one.close();
-    two.close();
+    node1.close();
+    node2.close();
   }
 
   private void oneLooksForTwoAtItsOldAddress(int port) {
-    one.transport.updatePeers(
+    node1.transport.updatePeers(
         new TreeMap<>(
             Map.of(
-                1L, one.address(), 2L, new PeerAddress("n2", oldAddress.getHostAddress(), port))));
+                1L,
+                node1.address(),
+                2L,
+                new PeerAddress("n2", oldAddress.getHostAddress(), port))));
   }
 
   private void twoConnects() {
-    two.transport.updatePeers(new TreeMap<>(Map.of(1L, one.address(), 2L, two.address())));
+    node2.transport.updatePeers(new TreeMap<>(Map.of(1L, node1.address(), 2L, node2.address())));
   }
 
   private void assertOneReachesTwo() {
@@ -72,27 +75,27 @@ class MovedPeerTest {
         .atMost(DEADLINE)
         .until(
             () -> {
-              one.send(heartbeat);
-              return !two.received.isEmpty();
+              node1.send(heartbeat);
+              return !node2.received.isEmpty();
             });
-    CompletableFuture<byte[]> answer =
-        one.transport.requestChannel(2).request(new byte[] {1}, DEADLINE);
-    assertThat(answer).succeedsWithin(DEADLINE).isEqualTo(new byte[] {1});
+    CompletableFuture<byte[]> response =
+        node1.transport.requestChannel(2).request(new byte[] {1}, DEADLINE);
+    assertThat(response).succeedsWithin(DEADLINE).isEqualTo(new byte[] {1});
   }
 
   @Test
   void dialsAMovedPeerAtItsSourceAddress() {
-    oneLooksForTwoAtItsOldAddress(two.port());
-    await().until(() -> !one.unreachable.isEmpty());
+    oneLooksForTwoAtItsOldAddress(node2.port());
+    await().until(() -> !node1.unreachable.isEmpty());
     twoConnects();
     assertOneReachesTwo();
   }
 
   @Test
   void reachesAMovedPeerWhileItsOldAddressIsUnresponsive() throws IOException {
-    try (ServerSocket silent = new ServerSocket(two.port(), 10, oldAddress)) {
-      oneLooksForTwoAtItsOldAddress(two.port());
-      try (Socket _ = silent.accept()) {
+    try (ServerSocket unresponsiveServer = new ServerSocket(node2.port(), 10, oldAddress)) {
+      oneLooksForTwoAtItsOldAddress(node2.port());
+      try (Socket _ = unresponsiveServer.accept()) {
         twoConnects();
         assertOneReachesTwo();
       }
@@ -101,14 +104,14 @@ class MovedPeerTest {
 
   @Test
   void reachesARestartedPeerWhileTheOldConnectionHangs() {
-    try (FaultProxy machine = FaultProxy.inFrontOf(two.port(), 1, oldAddress)) {
-      oneLooksForTwoAtItsOldAddress(machine.port());
+    try (FaultProxy oldHost = FaultProxy.inFrontOf(node2.port(), 1, oldAddress)) {
+      oneLooksForTwoAtItsOldAddress(oldHost.port());
       twoConnects();
-      await().until(() -> one.transport.stats().outboundLinks() == 1);
-      machine.both(Faults.SWALLOW);
-      two.transport.kill();
+      await().until(() -> node1.transport.stats().outboundLinks() == 1);
+      oldHost.both(Faults.SWALLOW);
+      node2.transport.kill();
 
-      two = start(2, machine.port(), 2);
+      node2 = start(2, oldHost.port(), 2);
       twoConnects();
       assertOneReachesTwo();
     }

@@ -76,7 +76,7 @@ class NettyTransportTest {
     nodes.get(1).transport.tell(new NodeCondition(4_096, true));
     await().until(() -> nodes.get(0).transport.condition(2).equals(new NodeCondition(4_096, true)));
     assertThat(nodes.get(0).transport.condition(9))
-        .as("a stranger")
+        .as("the condition of a non-member")
         .isEqualTo(NodeCondition.SILENT);
 
     nodes.get(1).close();
@@ -86,19 +86,19 @@ class NettyTransportTest {
   @Test
   void nodesCompareTheirClocks() {
     long hourMs = 3_600_000;
-    TestNode right = start(1, UnaryOperator.identity());
-    TestNode ahead = new TestNode(TestNode.config(2).withLimits(TestNode.limits()));
-    nodes.add(ahead);
-    ahead.transport.wallClock(() -> System.currentTimeMillis() + hourMs);
-    ahead.transport.start(ahead, (body, timeoutMs, reply) -> {});
-    assertThat(right.transport.clockAheadMs(2)).isEqualTo(NettyTransport.UNKNOWN_CLOCK);
+    TestNode accurateNode = start(1, UnaryOperator.identity());
+    TestNode fastClockNode = new TestNode(TestNode.config(2).withLimits(TestNode.limits()));
+    nodes.add(fastClockNode);
+    fastClockNode.transport.wallClock(() -> System.currentTimeMillis() + hourMs);
+    fastClockNode.transport.start(fastClockNode, (body, timeoutMs, reply) -> {});
+    assertThat(accurateNode.transport.clockAheadMs(2)).isEqualTo(NettyTransport.UNKNOWN_CLOCK);
 
     nodes.forEach(node -> node.transport.updatePeers(TestNode.peers(nodes)));
-    await().until(() -> Math.abs(right.transport.clockAheadMs(2) - hourMs) <= 1_000);
-    await().until(() -> Math.abs(ahead.transport.clockAheadMs(1) + hourMs) <= 1_000);
+    await().until(() -> Math.abs(accurateNode.transport.clockAheadMs(2) - hourMs) <= 1_000);
+    await().until(() -> Math.abs(fastClockNode.transport.clockAheadMs(1) + hourMs) <= 1_000);
 
-    ahead.close();
-    await().until(() -> right.transport.clockAheadMs(2) == NettyTransport.UNKNOWN_CLOCK);
+    fastClockNode.close();
+    await().until(() -> accurateNode.transport.clockAheadMs(2) == NettyTransport.UNKNOWN_CLOCK);
   }
 
   @Test
@@ -135,16 +135,16 @@ class NettyTransportTest {
 
   @Test
   void dropsAndCountsMessagesToUnknownOrUnreachableNodes() {
-    TestNode one = start(1, UnaryOperator.identity());
-    TestNode two = start(2, UnaryOperator.identity());
-    PeerAddress gone = two.address();
-    two.close();
-    one.transport.updatePeers(new TreeMap<>(java.util.Map.of(2L, gone)));
-    await().until(() -> one.unreachable.contains(2L));
+    TestNode node1 = start(1, UnaryOperator.identity());
+    TestNode node2 = start(2, UnaryOperator.identity());
+    PeerAddress closedAddress = node2.address();
+    node2.close();
+    node1.transport.updatePeers(new TreeMap<>(java.util.Map.of(2L, closedAddress)));
+    await().until(() -> node1.unreachable.contains(2L));
 
-    one.send(heartbeat(1, 2, 1), heartbeat(1, 7, 1));
+    node1.send(heartbeat(1, 2, 1), heartbeat(1, 7, 1));
 
-    assertThat(one.transport.stats().messagesDropped())
+    assertThat(node1.transport.stats().messagesDropped())
         .containsEntry("not_connected", 1L)
         .containsEntry("unknown_node", 1L);
   }
@@ -166,13 +166,15 @@ class NettyTransportTest {
   @Test
   void reconnectsToARestartedNode() {
     cluster(2);
-    TestNode one = nodes.get(0);
-    TestNode two = nodes.get(1);
-    int port = two.port();
-    two.transport.kill();
-    await().until(() -> one.unreachable.contains(2L) && one.transport.stats().outboundLinks() == 0);
+    TestNode node1 = nodes.get(0);
+    TestNode node2 = nodes.get(1);
+    int port = node2.port();
+    node2.transport.kill();
+    await()
+        .until(
+            () -> node1.unreachable.contains(2L) && node1.transport.stats().outboundLinks() == 0);
 
-    TestNode again =
+    TestNode restartedNode =
         start(
             2,
             config ->
@@ -183,58 +185,60 @@ class NettyTransportTest {
                     config.incarnation() + 1,
                     "127.0.0.1",
                     port,
-                    TestNode.peers(List.of(one)),
+                    TestNode.peers(List.of(node1)),
                     Security.loopbackOnly(),
                     config.limits(),
                     ""));
-    one.awaitLinks(1);
-    again.awaitLinks(1);
-    one.send(heartbeat(1, 2, 5));
-    again.send(heartbeat(2, 1, 6));
+    node1.awaitLinks(1);
+    restartedNode.awaitLinks(1);
+    node1.send(heartbeat(1, 2, 5));
+    restartedNode.send(heartbeat(2, 1, 6));
 
-    await().until(() -> again.received.size() == 1 && one.received.size() == 1);
+    await().until(() -> restartedNode.received.size() == 1 && node1.received.size() == 1);
   }
 
   @Test
   void aKilledNodeSendsNothingMoreAndItsPeersNoticeAtOnce() {
     cluster(2);
-    TestNode one = nodes.get(0);
-    one.transport.kill();
-    one.send(heartbeat(1, 2, 1));
+    TestNode node1 = nodes.get(0);
+    node1.transport.kill();
+    node1.send(heartbeat(1, 2, 1));
 
     await().until(() -> nodes.get(1).unreachable.contains(1L));
     assertThat(nodes.get(1).received).isEmpty();
-    assertThat(one.transport.stats().messagesDropped()).containsEntry("closed", 1L);
+    assertThat(node1.transport.stats().messagesDropped()).containsEntry("closed", 1L);
   }
 
   @Test
   void aFullQueueDropsAndTellsTheReceiverOnce() {
-    TransportLimits.Link small =
+    TransportLimits.Link smallQueues =
         new TransportLimits.Link(8_192, 1 << 20, 2_000, 64_000, 64_000, 4_096, 8_192, 16_384);
-    nodes.addAll(TestNode.cluster(2, c -> c.withLimits(c.limits().withLink(small))));
-    TestNode one = nodes.get(0);
+    nodes.addAll(TestNode.cluster(2, c -> c.withLimits(c.limits().withLink(smallQueues))));
+    TestNode node1 = nodes.get(0);
     // Node 1 may have dialed before node 2 knew it as a member.
-    one.unreachable.clear();
+    node1.unreachable.clear();
     List<Message> flood = new ArrayList<>();
     for (int i = 0; i < 1_000; i++) {
       flood.add(append(1, 2, 1_000, i));
     }
-    one.transport.send(1, flood);
+    node1.transport.send(1, flood);
 
-    long dropped = one.transport.stats().messagesDropped().getOrDefault("queue_full", 0L);
+    long dropped = node1.transport.stats().messagesDropped().getOrDefault("queue_full", 0L);
     assertThat(dropped).isBetween(500L, 950L);
-    assertThat(one.unreachable).containsExactly(2L);
+    assertThat(node1.unreachable).containsExactly(2L);
     await().until(() -> nodes.get(1).received.size() == 1_000 - dropped);
-    assertThat(one.transport.stats().queuedBytes()).isZero();
+    assertThat(node1.transport.stats().queuedBytes()).isZero();
   }
 
   @Test
   void reportsThePortThatIsInUse() {
-    TestNode one = start(1, UnaryOperator.identity());
-    int port = one.port();
-    TransportConfig same = TransportConfig.of("test", "n2", 2, "127.0.0.1", port, new TreeMap<>());
+    TestNode node1 = start(1, UnaryOperator.identity());
+    int port = node1.port();
+    TransportConfig samePortConfig =
+        TransportConfig.of("test", "n2", 2, "127.0.0.1", port, new TreeMap<>());
 
-    assertThatThrownBy(() -> new NettyTransport(same).start(one, (body, timeoutMs, reply) -> {}))
+    assertThatThrownBy(
+            () -> new NettyTransport(samePortConfig).start(node1, (body, timeoutMs, reply) -> {}))
         .isInstanceOfSatisfying(
             TransportException.class,
             e -> assertThat(e.kind()).isEqualTo(TransportException.Kind.ADDRESS_IN_USE))
@@ -243,9 +247,9 @@ class NettyTransportTest {
 
   @Test
   void reportsANonLocalListenAddress() {
-    TransportConfig foreign =
+    TransportConfig nonLocalConfig =
         TransportConfig.of("test", "n1", 1, "192.0.2.1", 7001, new TreeMap<>());
-    TestNode node = new TestNode(foreign.withSecurity(Security.insecure()));
+    TestNode node = new TestNode(nonLocalConfig.withSecurity(Security.insecure()));
     assertThatThrownBy(() -> node.transport.start(node, (body, timeoutMs, reply) -> {}))
         .isInstanceOfSatisfying(
             TransportException.class,
@@ -255,14 +259,12 @@ class NettyTransportTest {
 
   @Test
   void nonLoopbackPlaintextRequiresAnExplicitOptIn() {
-    TestNode listensEverywhere =
+    TestNode wildcardNode =
         new TestNode(TransportConfig.of("test", "n1", 1, "0.0.0.0", 0, new TreeMap<>()));
     assertThatThrownBy(
-            () ->
-                listensEverywhere.transport.start(
-                    listensEverywhere, (body, timeoutMs, reply) -> {}))
+            () -> wildcardNode.transport.start(wildcardNode, (body, timeoutMs, reply) -> {}))
         .hasMessageContaining("insecure");
-    TestNode talksAway =
+    TestNode remotePeerNode =
         new TestNode(
             TransportConfig.of(
                 "test",
@@ -271,7 +273,8 @@ class NettyTransportTest {
                 "127.0.0.1",
                 0,
                 new TreeMap<>(java.util.Map.of(2L, new PeerAddress("n2", "192.0.2.7", 7001)))));
-    assertThatThrownBy(() -> talksAway.transport.start(talksAway, (body, timeoutMs, reply) -> {}))
+    assertThatThrownBy(
+            () -> remotePeerNode.transport.start(remotePeerNode, (body, timeoutMs, reply) -> {}))
         .isInstanceOfSatisfying(
             TransportException.class,
             e -> assertThat(e.kind()).isEqualTo(TransportException.Kind.INSECURE))

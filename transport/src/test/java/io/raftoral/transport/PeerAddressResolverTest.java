@@ -8,51 +8,55 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests the order in which a peer's addresses are dialed, and when its configured address is
+ * reported as wrong.
+ */
 class PeerAddressResolverTest {
-  private static final InetAddress HERE = InetAddress.getLoopbackAddress();
+  private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 
-  private static List<String> attempts(PeerAddressResolver of, int count) {
+  private static List<String> attempts(PeerAddressResolver addressResolver, int count) {
     return IntStream.range(0, count)
-        .mapToObj(i -> LogText.address(of.next(i, true).join().address()))
+        .mapToObj(i -> LogText.address(addressResolver.next(i, true).join().address()))
         .toList();
   }
 
   @Test
   void triesConfiguredThenLastSeenThenReportedAddresses() {
-    PeerAddressResolver node = new PeerAddressResolver("127.0.0.9", 1);
-    assertThat(attempts(node, 2)).containsExactly("127.0.0.9:1", "127.0.0.9:1");
-    node.cameFrom(HERE, 2);
-    node.toldAt("127.0.0.9", 1);
-    node.toldAt("127.0.0.8", 3);
-    node.toldAt("127.0.0.8", 3);
-    assertThat(attempts(node, 5))
+    PeerAddressResolver resolver = new PeerAddressResolver("127.0.0.9", 1);
+    assertThat(attempts(resolver, 2)).containsExactly("127.0.0.9:1", "127.0.0.9:1");
+    resolver.recordSourceAddress(LOOPBACK, 2);
+    resolver.recordReportedAddress("127.0.0.9", 1);
+    resolver.recordReportedAddress("127.0.0.8", 3);
+    resolver.recordReportedAddress("127.0.0.8", 3);
+    assertThat(attempts(resolver, 5))
         .containsExactly("127.0.0.9:1", "127.0.0.1:1", "127.0.0.1:2", "127.0.0.8:3", "127.0.0.9:1");
   }
 
   @Test
   void ignoresReportedAddressesOnceTheConfiguredOneHasResponded() {
-    PeerAddressResolver node = new PeerAddressResolver("127.0.0.1", 1);
-    node.toldAt("127.0.0.8", 3);
-    node.reachedAt(new InetSocketAddress(HERE, 1));
-    node.lost();
-    assertThat(attempts(node, 3)).containsExactly("127.0.0.1:1", "127.0.0.1:1", "127.0.0.1:1");
+    PeerAddressResolver resolver = new PeerAddressResolver("127.0.0.1", 1);
+    resolver.recordReportedAddress("127.0.0.8", 3);
+    resolver.recordConnected(new InetSocketAddress(LOOPBACK, 1));
+    resolver.recordDisconnected();
+    assertThat(attempts(resolver, 3)).containsExactly("127.0.0.1:1", "127.0.0.1:1", "127.0.0.1:1");
   }
 
   @Test
   void retriesTheConfiguredAddressOnceBeforeAcceptingAnother() {
-    PeerAddressResolver node = new PeerAddressResolver("127.0.0.1", 1);
-    InetSocketAddress other = new InetSocketAddress(HERE, 2);
-    assertThat(node.staysAt(other)).isFalse();
-    assertThat(node.staysAt(other)).isTrue();
-    node.reachedAt(new InetSocketAddress(HERE, 1));
-    assertThat(node.staysAt(other)).isFalse();
+    PeerAddressResolver resolver = new PeerAddressResolver("127.0.0.1", 1);
+    InetSocketAddress other = new InetSocketAddress(LOOPBACK, 2);
+    assertThat(resolver.shouldKeepConnection(other)).isFalse();
+    assertThat(resolver.shouldKeepConnection(other)).isTrue();
+    resolver.recordConnected(new InetSocketAddress(LOOPBACK, 1));
+    assertThat(resolver.shouldKeepConnection(other)).isFalse();
   }
 
   @Test
   void limitsTheNumberOfReportedAddresses() {
-    PeerAddressResolver node = new PeerAddressResolver("127.0.0.9", 1);
-    IntStream.range(10, 100).forEach(port -> node.toldAt("127.0.0.1", port));
-    assertThat(attempts(node, 6))
+    PeerAddressResolver resolver = new PeerAddressResolver("127.0.0.9", 1);
+    IntStream.range(10, 100).forEach(port -> resolver.recordReportedAddress("127.0.0.1", port));
+    assertThat(attempts(resolver, 6))
         .containsExactly(
             "127.0.0.9:1",
             "127.0.0.1:96",
@@ -64,28 +68,28 @@ class PeerAddressResolverTest {
 
   @Test
   void reportsACorrectionOnlyForAWrongPortOrIpAddress() {
-    PeerAddressResolver node = new PeerAddressResolver("127.0.0.1", 1);
-    node.reachedAt(new InetSocketAddress(HERE, 2));
-    assertThat(node.correction()).isEqualTo("127.0.0.1:2");
-    node.reachedAt(new InetSocketAddress(HERE, 1));
-    assertThat(node.correction()).isNull();
+    PeerAddressResolver resolver = new PeerAddressResolver("127.0.0.1", 1);
+    resolver.recordConnected(new InetSocketAddress(LOOPBACK, 2));
+    assertThat(resolver.correction()).isEqualTo("127.0.0.1:2");
+    resolver.recordConnected(new InetSocketAddress(LOOPBACK, 1));
+    assertThat(resolver.correction()).isNull();
     PeerAddressResolver other = new PeerAddressResolver("127.0.0.9", 1);
-    other.reachedAt(new InetSocketAddress(HERE, 1));
+    other.recordConnected(new InetSocketAddress(LOOPBACK, 1));
     assertThat(other.correction()).isEqualTo("127.0.0.1:1");
   }
 
   /** After a node moves, its host name resolves to the old address for a while. */
   @Test
   void reportsAWrongHostNameOnlyAfterASecondLookup() {
-    InetSocketAddress found = new InetSocketAddress(HERE, 1);
-    PeerAddressResolver misspelt = new PeerAddressResolver("no-such-host.invalid", 1);
-    misspelt.reachedAt(found);
-    assertThat(misspelt.correction()).isNull();
-    misspelt.compareName(found);
-    assertThat(misspelt.correction()).isEqualTo("127.0.0.1:1");
-    PeerAddressResolver right = new PeerAddressResolver("localhost", 1);
-    right.reachedAt(found);
-    right.compareName(found);
-    assertThat(right.correction()).isNull();
+    InetSocketAddress actualAddress = new InetSocketAddress(LOOPBACK, 1);
+    PeerAddressResolver wrongNameResolver = new PeerAddressResolver("no-such-host.invalid", 1);
+    wrongNameResolver.recordConnected(actualAddress);
+    assertThat(wrongNameResolver.correction()).isNull();
+    wrongNameResolver.recheckHostName(actualAddress);
+    assertThat(wrongNameResolver.correction()).isEqualTo("127.0.0.1:1");
+    PeerAddressResolver correctNameResolver = new PeerAddressResolver("localhost", 1);
+    correctNameResolver.recordConnected(actualAddress);
+    correctNameResolver.recheckHostName(actualAddress);
+    assertThat(correctNameResolver.correction()).isNull();
   }
 }

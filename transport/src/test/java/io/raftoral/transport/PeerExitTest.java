@@ -13,14 +13,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Tests when the transport, the only source of this signal, reports that a peer's process has
- * exited.
+ * Tests when the transport reports that a peer's process has exited. {@link TestNode#gone} records
+ * these reports.
  */
 @ExtendWith(LeakWatch.class)
 class PeerExitTest {
   private final List<TestNode> nodes = TestNode.cluster(2, UnaryOperator.identity());
-  private final TestNode one = nodes.getFirst();
-  private final TestNode two = nodes.getLast();
+  private final TestNode observer = nodes.getFirst();
+  private final TestNode peer = nodes.getLast();
 
   @AfterEach
   void close() {
@@ -29,34 +29,37 @@ class PeerExitTest {
 
   @Test
   void aPeerThatHasEndedIsReportedOnce() {
-    two.close();
-    await().until(() -> !one.gone.isEmpty());
-    await().until(() -> one.unreachable.size() > 5);
-    assertThat(one.gone).containsExactly(2L);
+    peer.close();
+    await().until(() -> !observer.gone.isEmpty());
+    await().until(() -> observer.unreachable.size() > 5);
+    assertThat(observer.gone).containsExactly(2L);
   }
 
   @Test
   void aPeerWhosePortIsClosedWhileItIsStillConnectedIsNotReported() {
-    try (FaultProxy proxy = FaultProxy.inFrontOf(two.port(), 1)) {
+    try (FaultProxy proxy = FaultProxy.inFrontOf(peer.port(), 1)) {
       SortedMap<Long, PeerAddress> peers = new TreeMap<>(TestNode.peers(nodes));
       peers.put(2L, new PeerAddress("n2", "127.0.0.1", proxy.port()));
-      one.transport.updatePeers(peers);
-      await().until(() -> proxy.connections() == 1 && one.transport.stats().outboundLinks() == 1);
+      observer.transport.updatePeers(peers);
+      await()
+          .until(() -> proxy.connections() == 1 && observer.transport.stats().outboundLinks() == 1);
     }
-    await().until(() -> one.unreachable.size() > 5);
-    assertThat(one.gone).isEmpty();
+    await().until(() -> observer.unreachable.size() > 5);
+    assertThat(observer.gone).isEmpty();
   }
 
   @Test
   void aPeerThatTakesNewConnectionsIsNotReported() {
-    try (FaultProxy proxy = FaultProxy.inFrontOf(two.port(), 1)) {
+    try (FaultProxy proxy = FaultProxy.inFrontOf(peer.port(), 1)) {
       SortedMap<Long, PeerAddress> peers = new TreeMap<>(TestNode.peers(nodes));
       peers.put(2L, new PeerAddress("n2", "127.0.0.1", proxy.port()));
-      one.transport.updatePeers(peers);
-      await().until(() -> proxy.connections() == 1 && one.transport.stats().outboundLinks() == 1);
+      observer.transport.updatePeers(peers);
+      await()
+          .until(() -> proxy.connections() == 1 && observer.transport.stats().outboundLinks() == 1);
       proxy.reset();
-      await().until(() -> proxy.connections() == 1 && one.transport.stats().outboundLinks() == 1);
-      assertThat(one.gone).isEmpty();
+      await()
+          .until(() -> proxy.connections() == 1 && observer.transport.stats().outboundLinks() == 1);
+      assertThat(observer.gone).isEmpty();
     }
   }
 }

@@ -34,25 +34,26 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @ExtendWith(LeakWatch.class)
 class RequestTest {
-  private static final Duration LONG = Duration.ofMinutes(1);
+  private static final Duration LONG_TIMEOUT = Duration.ofMinutes(1);
 
-  private final List<AutoCloseable> open = new ArrayList<>();
+  private final List<AutoCloseable> resources = new ArrayList<>();
 
   /** Requests that the handler has left unanswered. */
   private final Queue<RequestHandler.Reply> unanswered = new ConcurrentLinkedQueue<>();
 
-  private final RequestHandler silent = (body, timeoutMs, reply) -> unanswered.add(reply);
+  private final RequestHandler unresponsiveHandler =
+      (body, timeoutMs, reply) -> unanswered.add(reply);
 
   @AfterEach
   void closeAll() throws Exception {
-    for (AutoCloseable one : open.reversed()) {
-      one.close();
+    for (AutoCloseable resource : resources.reversed()) {
+      resource.close();
     }
   }
 
   private TestNode node(UnaryOperator<TransportConfig> change, RequestHandler handler) {
     TestNode node = TestNode.start(1, change, handler);
-    open.add(node);
+    resources.add(node);
     return node;
   }
 
@@ -63,7 +64,7 @@ class RequestTest {
   private NettyRequestChannel channel(int port, String cluster, TransportLimits limits) {
     NettyRequestChannel channel =
         NettyRequestChannel.connect("127.0.0.1", port, cluster, Security.loopbackOnly(), limits);
-    open.add(channel);
+    resources.add(channel);
     return channel;
   }
 
@@ -79,8 +80,8 @@ class RequestTest {
     return config -> config.withLimits(config.limits().withRequests(limits));
   }
 
-  private static RequestFailedException failure(CompletableFuture<byte[]> answer) {
-    CompletionException failure = catchThrowableOfType(CompletionException.class, answer::join);
+  private static RequestFailedException failure(CompletableFuture<byte[]> response) {
+    CompletionException failure = catchThrowableOfType(CompletionException.class, response::join);
     if (failure.getCause() instanceof RequestFailedException cause) {
       return cause;
     }
@@ -88,8 +89,8 @@ class RequestTest {
   }
 
   private static void assertFailed(
-      CompletableFuture<byte[]> answer, Reason reason, boolean maybeExecuted) {
-    RequestFailedException failure = failure(answer);
+      CompletableFuture<byte[]> response, Reason reason, boolean maybeExecuted) {
+    RequestFailedException failure = failure(response);
     assertThat(failure.reason()).as(failure.getMessage()).isEqualTo(reason);
     assertThat(failure.maybeExecuted()).as(failure.getMessage()).isEqualTo(maybeExecuted);
   }
@@ -97,7 +98,7 @@ class RequestTest {
   @Test
   void concurrentRequestsReceiveTheirOwnResponses() throws InterruptedException {
     NettyRequestChannel channel = channel(echo());
-    List<CompletableFuture<byte[]>> answers = new ArrayList<>();
+    List<CompletableFuture<byte[]>> responses = new ArrayList<>();
     try (ExecutorService threads = Executors.newFixedThreadPool(4)) {
       List<java.util.concurrent.Callable<List<CompletableFuture<byte[]>>>> tasks =
           new ArrayList<>();
@@ -105,17 +106,18 @@ class RequestTest {
         int thread = t;
         tasks.add(
             () -> {
-              List<CompletableFuture<byte[]>> mine = new ArrayList<>();
+              List<CompletableFuture<byte[]>> threadResponses = new ArrayList<>();
               for (int i = 0; i < 200; i++) {
-                mine.add(channel.request((thread + "/" + i).getBytes(UTF_8), LONG));
+                threadResponses.add(
+                    channel.request((thread + "/" + i).getBytes(UTF_8), LONG_TIMEOUT));
               }
-              return mine;
+              return threadResponses;
             });
       }
-      threads.invokeAll(tasks).forEach(task -> answers.addAll(task.resultNow()));
+      threads.invokeAll(tasks).forEach(task -> responses.addAll(task.resultNow()));
     }
-    for (int i = 0; i < answers.size(); i++) {
-      assertThat(new String(answers.get(i).join(), UTF_8)).isEqualTo(i / 200 + "/" + i % 200);
+    for (int i = 0; i < responses.size(); i++) {
+      assertThat(new String(responses.get(i).join(), UTF_8)).isEqualTo(i / 200 + "/" + i % 200);
     }
   }
 
@@ -123,7 +125,7 @@ class RequestTest {
   void aChannelIsClosedWhenCloseReturns() {
     TestNode node = echo();
     EventLoop loop = EventLoops.create("client");
-    open.add(() -> EventLoops.shutdown(loop));
+    resources.add(() -> EventLoops.shutdown(loop));
     ChannelGroup connections = new DefaultChannelGroup(ImmediateEventExecutor.INSTANCE);
     NettyRequestChannel channel =
         new NettyRequestChannel(
@@ -135,7 +137,7 @@ class RequestTest {
             "client",
             Security.loopbackOnly(),
             TransportLimits.defaults());
-    channel.request("x".getBytes(UTF_8), LONG).join();
+    channel.request("x".getBytes(UTF_8), LONG_TIMEOUT).join();
     assertThat(connections.size()).isEqualTo(1);
 
     channel.close();
@@ -145,9 +147,9 @@ class RequestTest {
 
   @Test
   void responsesMayArriveOutOfOrder() {
-    NettyRequestChannel channel = channel(node(UnaryOperator.identity(), silent));
-    CompletableFuture<byte[]> first = channel.request("1".getBytes(UTF_8), LONG);
-    CompletableFuture<byte[]> second = channel.request("2".getBytes(UTF_8), LONG);
+    NettyRequestChannel channel = channel(node(UnaryOperator.identity(), unresponsiveHandler));
+    CompletableFuture<byte[]> first = channel.request("1".getBytes(UTF_8), LONG_TIMEOUT);
+    CompletableFuture<byte[]> second = channel.request("2".getBytes(UTF_8), LONG_TIMEOUT);
     await().until(() -> unanswered.size() == 2);
     RequestHandler.Reply firstReply = unanswered.remove();
     unanswered.remove().send("two".getBytes(UTF_8));
@@ -161,26 +163,28 @@ class RequestTest {
   void largeBodiesPassBothWays() {
     byte[] body = new byte[3_000_000];
     new java.util.Random(1).nextBytes(body);
-    assertThat(channel(echo()).request(body, LONG).join()).isEqualTo(body);
+    assertThat(channel(echo()).request(body, LONG_TIMEOUT).join()).isEqualTo(body);
   }
 
   @Test
   void aRefusedConnectionFailsTheRequestAsNotExecuted() {
-    CompletableFuture<byte[]> answer = channel(FreePorts.next()).request(new byte[1], LONG);
-    assertFailed(answer, Reason.UNREACHABLE, false);
+    CompletableFuture<byte[]> response =
+        channel(FreePorts.next()).request(new byte[1], LONG_TIMEOUT);
+    assertFailed(response, Reason.UNREACHABLE, false);
   }
 
   @Test
   void anotherClusterRefusesBeforeAnythingIsExecuted() {
-    CompletableFuture<byte[]> answer =
-        channel(echo().port(), "other", TransportLimits.defaults()).request(new byte[1], LONG);
-    assertFailed(answer, Reason.REFUSED, false);
-    assertThat(failure(answer)).hasMessageContaining("'other'").hasMessageContaining("'test'");
+    CompletableFuture<byte[]> response =
+        channel(echo().port(), "other", TransportLimits.defaults())
+            .request(new byte[1], LONG_TIMEOUT);
+    assertFailed(response, Reason.REFUSED, false);
+    assertThat(failure(response)).hasMessageContaining("'other'").hasMessageContaining("'test'");
   }
 
   @Test
   void aTimeoutAfterSendingMayHaveBeenExecuted() {
-    NettyRequestChannel channel = channel(node(UnaryOperator.identity(), silent));
+    NettyRequestChannel channel = channel(node(UnaryOperator.identity(), unresponsiveHandler));
     timeOutAfterSending(channel);
     assertThat(unanswered).hasSize(1);
   }
@@ -198,8 +202,9 @@ class RequestTest {
   @Test
   void aTimeoutDuringTheHandshakeFailsTheRequestAsNotExecuted() throws Exception {
     // The socket's backlog accepts connections, but nothing answers the handshake.
-    try (ServerSocket mute = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      NettyRequestChannel channel = channel(mute.getLocalPort());
+    try (ServerSocket unresponsiveServer =
+        new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      NettyRequestChannel channel = channel(unresponsiveServer.getLocalPort());
       assertFailed(channel.request(new byte[1], Duration.ofMillis(200)), Reason.TIMED_OUT, false);
     }
   }
@@ -207,10 +212,11 @@ class RequestTest {
   @Test
   void reportsThatThePortSpeaksHttp() throws Exception {
     try (ServerSocket web = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      CompletableFuture<byte[]> answer = channel(web.getLocalPort()).request(new byte[1], LONG);
+      CompletableFuture<byte[]> response =
+          channel(web.getLocalPort()).request(new byte[1], LONG_TIMEOUT);
       try (Socket client = web.accept()) {
         client.getOutputStream().write("HTTP/1.1 400 Bad Request\r\n\r\n".getBytes(UTF_8));
-        assertThat(catchThrowableOfType(CompletionException.class, answer::join))
+        assertThat(catchThrowableOfType(CompletionException.class, response::join))
             .hasMessageContaining("speaks HTTP");
       }
     }
@@ -218,21 +224,21 @@ class RequestTest {
 
   @Test
   void aNodeCrashLeavesTheOutcomeUnknownAndTheChannelUsable() {
-    TestNode node = node(UnaryOperator.identity(), silent);
+    TestNode node = node(UnaryOperator.identity(), unresponsiveHandler);
     int port = node.port();
     NettyRequestChannel channel = channel(node);
-    CompletableFuture<byte[]> answer = channel.request(new byte[1], LONG);
+    CompletableFuture<byte[]> response = channel.request(new byte[1], LONG_TIMEOUT);
     await().until(() -> unanswered.size() == 1);
     node.transport.kill();
-    assertFailed(answer, Reason.CONNECTION_LOST, true);
-    assertFailed(channel.request(new byte[1], LONG), Reason.UNREACHABLE, false);
+    assertFailed(response, Reason.CONNECTION_LOST, true);
+    assertFailed(channel.request(new byte[1], LONG_TIMEOUT), Reason.UNREACHABLE, false);
 
-    TestNode again =
+    TestNode restartedNode =
         new TestNode(
             TransportConfig.of("test", "n1", 1, "127.0.0.1", port, new java.util.TreeMap<>()));
-    open.add(again);
-    again.transport.start(again, (body, timeoutMs, reply) -> reply.send(body));
-    assertThat(channel.request(new byte[7], LONG).join()).hasSize(7);
+    resources.add(restartedNode);
+    restartedNode.transport.start(restartedNode, (body, timeoutMs, reply) -> reply.send(body));
+    assertThat(channel.request(new byte[7], LONG_TIMEOUT).join()).hasSize(7);
   }
 
   @Test
@@ -249,28 +255,30 @@ class RequestTest {
             });
     NettyRequestChannel channel = channel(node);
     for (int i = 0; i < 10; i++) {
-      assertThat(channel.request(new byte[1], LONG)).isNotDone();
+      assertThat(channel.request(new byte[1], LONG_TIMEOUT)).isNotDone();
     }
 
-    assertThat(channel.request(new byte[2], LONG).join()).hasSize(2);
+    assertThat(channel.request(new byte[2], LONG_TIMEOUT).join()).hasSize(2);
   }
 
   @Test
   void tooManyOutstandingRequestsOfAConnectionAreRefusedRetryably() {
     TestNode node =
-        node(requests(new TransportLimits.Requests(1 << 20, 3, 100, 1 << 20, 1 << 20)), silent);
+        node(
+            requests(new TransportLimits.Requests(1 << 20, 3, 100, 1 << 20, 1 << 20)),
+            unresponsiveHandler);
     NettyRequestChannel channel = channel(node);
     List<CompletableFuture<byte[]>> served = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
-      served.add(channel.request(new byte[1], LONG));
+      served.add(channel.request(new byte[1], LONG_TIMEOUT));
     }
-    assertFailed(channel.request(new byte[1], LONG), Reason.OVERLOADED, false);
+    assertFailed(channel.request(new byte[1], LONG_TIMEOUT), Reason.OVERLOADED, false);
     assertThat(node.transport.stats().requestsRefused()).containsEntry("overloaded", 1L);
     await().until(() -> unanswered.size() == 3);
     unanswered.forEach(reply -> reply.send(new byte[0]));
     served.forEach(CompletableFuture::join);
     unanswered.clear();
-    CompletableFuture<byte[]> next = channel.request(new byte[1], LONG);
+    CompletableFuture<byte[]> next = channel.request(new byte[1], LONG_TIMEOUT);
     await().until(() -> unanswered.size() == 1);
     unanswered.remove().send(new byte[0]);
     next.join();
@@ -280,24 +288,28 @@ class RequestTest {
   @Test
   void tooManyOutstandingRequestsOfAllConnectionsAreRefusedRetryably() {
     TestNode node =
-        node(requests(new TransportLimits.Requests(1 << 20, 3, 4, 1 << 20, 1 << 20)), silent);
-    NettyRequestChannel one = channel(node);
-    NettyRequestChannel two = channel(node);
+        node(
+            requests(new TransportLimits.Requests(1 << 20, 3, 4, 1 << 20, 1 << 20)),
+            unresponsiveHandler);
+    NettyRequestChannel firstChannel = channel(node);
+    NettyRequestChannel secondChannel = channel(node);
     for (int i = 0; i < 2; i++) {
-      assertThat(one.request(new byte[1], LONG)).isNotNull();
-      assertThat(two.request(new byte[1], LONG)).isNotNull();
+      assertThat(firstChannel.request(new byte[1], LONG_TIMEOUT)).isNotNull();
+      assertThat(secondChannel.request(new byte[1], LONG_TIMEOUT)).isNotNull();
     }
     await().until(() -> unanswered.size() == 4);
-    assertFailed(one.request(new byte[1], LONG), Reason.OVERLOADED, false);
+    assertFailed(firstChannel.request(new byte[1], LONG_TIMEOUT), Reason.OVERLOADED, false);
   }
 
   @Test
   void requestsBeyondTheMemoryBudgetAreRejectedAsRetryable() {
     TestNode node =
-        node(requests(new TransportLimits.Requests(1 << 20, 100, 100, 100_000, 1 << 20)), silent);
+        node(
+            requests(new TransportLimits.Requests(1 << 20, 100, 100, 100_000, 1 << 20)),
+            unresponsiveHandler);
     NettyRequestChannel channel = channel(node);
-    CompletableFuture<byte[]> served = channel.request(new byte[60_000], LONG);
-    assertFailed(channel.request(new byte[50_000], LONG), Reason.OVERLOADED, false);
+    CompletableFuture<byte[]> served = channel.request(new byte[60_000], LONG_TIMEOUT);
+    assertFailed(channel.request(new byte[50_000], LONG_TIMEOUT), Reason.OVERLOADED, false);
     await().until(() -> unanswered.size() == 1);
     unanswered.remove().send(new byte[0]);
     served.join();
@@ -305,14 +317,14 @@ class RequestTest {
 
   @Test
   void aChannelBoundsItsOwnRequests() {
-    TestNode node = node(UnaryOperator.identity(), silent);
+    TestNode node = node(UnaryOperator.identity(), unresponsiveHandler);
     TransportLimits limits =
         TransportLimits.defaults()
             .withRequests(new TransportLimits.Requests(1 << 20, 2, 100, 1 << 20, 1 << 20));
     NettyRequestChannel channel = channel(node.port(), "", limits);
-    assertThat(channel.request(new byte[1], LONG)).isNotNull();
-    assertThat(channel.request(new byte[1], LONG)).isNotNull();
-    assertFailed(channel.request(new byte[1], LONG), Reason.OVERLOADED, false);
+    assertThat(channel.request(new byte[1], LONG_TIMEOUT)).isNotNull();
+    assertThat(channel.request(new byte[1], LONG_TIMEOUT)).isNotNull();
+    assertFailed(channel.request(new byte[1], LONG_TIMEOUT), Reason.OVERLOADED, false);
   }
 
   @Test
@@ -322,9 +334,9 @@ class RequestTest {
             requests(new TransportLimits.Requests(10_000, 3, 4, 1 << 20, 1 << 20)),
             (body, timeoutMs, reply) -> reply.send(new byte[body.length * 2]));
     NettyRequestChannel channel = channel(node);
-    assertFailed(channel.request(new byte[10_001], LONG), Reason.TOO_LARGE, false);
-    assertThat(channel.request(new byte[5_000], LONG).join()).hasSize(10_000);
-    assertFailed(channel.request(new byte[5_001], LONG), Reason.FAILED, true);
+    assertFailed(channel.request(new byte[10_001], LONG_TIMEOUT), Reason.TOO_LARGE, false);
+    assertThat(channel.request(new byte[5_000], LONG_TIMEOUT).join()).hasSize(10_000);
+    assertFailed(channel.request(new byte[5_001], LONG_TIMEOUT), Reason.FAILED, true);
   }
 
   @Test
@@ -339,19 +351,21 @@ class RequestTest {
               reply.send(body);
             });
     NettyRequestChannel channel = channel(node);
-    assertFailed(channel.request(new byte[0], LONG), Reason.FAILED, true);
-    assertThat(channel.request(new byte[1], LONG).join()).hasSize(1);
+    assertFailed(channel.request(new byte[0], LONG_TIMEOUT), Reason.FAILED, true);
+    assertThat(channel.request(new byte[1], LONG_TIMEOUT).join()).hasSize(1);
   }
 
   @Test
   void anUnansweredRequestReleasesItsCapacityOnTimeout() {
     TestNode node =
-        node(requests(new TransportLimits.Requests(1 << 20, 1, 1, 1 << 20, 1 << 20)), silent);
+        node(
+            requests(new TransportLimits.Requests(1 << 20, 1, 1, 1 << 20, 1 << 20)),
+            unresponsiveHandler);
     NettyRequestChannel channel = channel(node);
     timeOutAfterSending(channel);
     await().until(() -> node.transport.stats().requestsOutstanding() == 0);
     unanswered.remove().send(new byte[1]);
-    CompletableFuture<byte[]> next = channel.request(new byte[1], LONG);
+    CompletableFuture<byte[]> next = channel.request(new byte[1], LONG_TIMEOUT);
     await().until(() -> unanswered.size() == 1);
     unanswered.remove().send(new byte[2]);
     assertThat(next.join()).hasSize(2);
@@ -362,9 +376,9 @@ class RequestTest {
     TestNode node = echo();
     int limit = TestNode.limits().admission().maxClients();
     for (int i = 0; i < limit; i++) {
-      channel(node).request(new byte[1], LONG).join();
+      channel(node).request(new byte[1], LONG_TIMEOUT).join();
     }
-    CompletableFuture<byte[]> refused = channel(node).request(new byte[1], LONG);
+    CompletableFuture<byte[]> refused = channel(node).request(new byte[1], LONG_TIMEOUT);
     assertFailed(refused, Reason.REFUSED, false);
     assertThat(refused.exceptionNow())
         .hasMessageContaining("which is the limit: raise NodeBuilder.maxClients");
@@ -372,44 +386,47 @@ class RequestTest {
 
   @Test
   void closingAChannelFailsPendingRequests() {
-    NettyRequestChannel channel = channel(node(UnaryOperator.identity(), silent));
-    CompletableFuture<byte[]> answer = channel.request(new byte[1], LONG);
+    NettyRequestChannel channel = channel(node(UnaryOperator.identity(), unresponsiveHandler));
+    CompletableFuture<byte[]> response = channel.request(new byte[1], LONG_TIMEOUT);
     await().until(() -> unanswered.size() == 1);
     channel.close();
-    assertFailed(answer, Reason.CLOSED, true);
-    assertFailed(channel.request(new byte[1], LONG), Reason.CLOSED, false);
+    assertFailed(response, Reason.CLOSED, true);
+    assertFailed(channel.request(new byte[1], LONG_TIMEOUT), Reason.CLOSED, false);
   }
 
   @Test
   void nodesSendRequestsToEachOther() {
     List<TestNode> nodes = TestNode.cluster(2, UnaryOperator.identity());
-    open.addAll(nodes);
-    assertThat(nodes.get(0).transport.requestChannel(2).request(new byte[9], LONG).join())
+    resources.addAll(nodes);
+    assertThat(nodes.get(0).transport.requestChannel(2).request(new byte[9], LONG_TIMEOUT).join())
         .hasSize(9);
     nodes.get(0).transport.kill();
-    assertFailed(failing(nodes.get(0)), Reason.CLOSED, false);
+    assertFailed(sendOneByteToNode2(nodes.get(0)), Reason.CLOSED, false);
   }
 
   @Test
   void connectAheadOpensChannelsBeforeTheFirstRequest() {
     List<TestNode> nodes = TestNode.cluster(2, UnaryOperator.identity());
-    open.addAll(nodes);
-    TestNode asker = nodes.getFirst();
+    resources.addAll(nodes);
+    TestNode caller = nodes.getFirst();
 
-    asker.transport.connectAhead();
+    caller.transport.connectAhead();
     await().until(() -> nodes.getLast().transport.stats().clients() == 1);
 
-    TestNode later = TestNode.start(3, UnaryOperator.identity());
-    open.add(later);
-    List<TestNode> all = List.of(asker, nodes.getLast(), later);
+    TestNode addedNode = TestNode.start(3, UnaryOperator.identity());
+    resources.add(addedNode);
+    List<TestNode> all = List.of(caller, nodes.getLast(), addedNode);
     all.forEach(node -> node.transport.updatePeers(TestNode.peers(all)));
-    await().until(() -> later.transport.stats().clients() == 1);
+    await().until(() -> addedNode.transport.stats().clients() == 1);
 
-    assertThat(asker.transport.requestChannel(3).request(new byte[9], LONG).join()).hasSize(9);
+    assertThat(caller.transport.requestChannel(3).request(new byte[9], LONG_TIMEOUT).join())
+        .hasSize(9);
     assertThat(all).extracting(node -> node.transport.stats().clients()).containsExactly(0, 1, 1);
   }
 
-  /** Two members. The second one never answers a request of one byte, and echoes all others. */
+  /**
+   * Starts two members. The second one never answers a request of one byte, and echoes all others.
+   */
   private List<TestNode> membersWith(UnaryOperator<TransportConfig> limits) {
     RequestHandler handler =
         (body, timeoutMs, reply) -> {
@@ -420,7 +437,7 @@ class RequestTest {
           }
         };
     List<TestNode> nodes = List.of(TestNode.start(1, limits), TestNode.start(2, limits, handler));
-    open.addAll(nodes);
+    resources.addAll(nodes);
     nodes.forEach(node -> node.transport.updatePeers(TestNode.peers(nodes)));
     return nodes;
   }
@@ -437,21 +454,23 @@ class RequestTest {
                         .withRequests(new TransportLimits.Requests(64, 2, 2, 1 << 20, 1 << 20))));
     NettyTransport member = nodes.getFirst().transport;
     List<CompletableFuture<byte[]>> stuck =
-        List.of(failing(nodes.getFirst()), failing(nodes.getFirst()));
+        List.of(sendOneByteToNode2(nodes.getFirst()), sendOneByteToNode2(nodes.getFirst()));
     await().until(() -> unanswered.size() == stuck.size());
 
-    assertFailed(member.requestChannel(2).request(new byte[9], LONG), Reason.OVERLOADED, false);
-    assertThat(member.controlChannel(2).request(new byte[9], LONG).join()).hasSize(9);
+    assertFailed(
+        member.requestChannel(2).request(new byte[9], LONG_TIMEOUT), Reason.OVERLOADED, false);
+    assertThat(member.controlChannel(2).request(new byte[9], LONG_TIMEOUT).join()).hasSize(9);
   }
 
   @Test
   void aNonMemberControlConnectionCountsAsAClient() {
     TestNode server = echo();
-    TestNode stranger = TestNode.start(2, UnaryOperator.identity());
-    open.add(stranger);
-    stranger.transport.updatePeers(TestNode.peers(List.of(server, stranger)));
+    TestNode nonMember = TestNode.start(2, UnaryOperator.identity());
+    resources.add(nonMember);
+    nonMember.transport.updatePeers(TestNode.peers(List.of(server, nonMember)));
 
-    assertThat(stranger.transport.controlChannel(1).request(new byte[9], LONG).join()).hasSize(9);
+    assertThat(nonMember.transport.controlChannel(1).request(new byte[9], LONG_TIMEOUT).join())
+        .hasSize(9);
     assertThat(server.transport.stats().clients()).isOne();
   }
 
@@ -468,7 +487,7 @@ class RequestTest {
     assertThat(survivor.disconnectedPeers()).isOne();
   }
 
-  private static CompletableFuture<byte[]> failing(TestNode node) {
-    return node.transport.requestChannel(2).request(new byte[1], LONG);
+  private static CompletableFuture<byte[]> sendOneByteToNode2(TestNode node) {
+    return node.transport.requestChannel(2).request(new byte[1], LONG_TIMEOUT);
   }
 }

@@ -40,7 +40,7 @@ final class TestNode implements Transport.Receiver, AutoCloseable {
     return limits(NEVER_MS, NEVER_MS);
   }
 
-  /** The same, for a test that waits for one of these timeouts. */
+  /** Like {@link #limits()}, with the given handshake and idle timeouts. */
   static TransportLimits limits(int handshakeTimeoutMs, int idleTimeoutMs) {
     return TransportLimits.defaults()
         .withAdmission(
@@ -59,7 +59,7 @@ final class TestNode implements Transport.Receiver, AutoCloseable {
     return node;
   }
 
-  /** Nodes 1 to {@code count} that know each other. */
+  /** Starts nodes 1 to {@code count}, and waits until they are connected to each other. */
   static List<TestNode> cluster(int count, UnaryOperator<TransportConfig> change) {
     List<TestNode> nodes =
         java.util.stream.LongStream.rangeClosed(1, count)

@@ -85,7 +85,7 @@ class TlsTest {
   }
 
   /** Sends a request to a node, and returns the response. */
-  private static byte[] ask(TestNode node, Security security) {
+  private static byte[] sendRequest(TestNode node, Security security) {
     try (NettyRequestChannel channel =
         NettyRequestChannel.connect("127.0.0.1", node.port(), "", security, TestNode.limits())) {
       return channel.request(new byte[3], MAX_WAIT).join();
@@ -94,15 +94,16 @@ class TlsTest {
 
   private static RequestFailedException failure(TestNode node, Security security) {
     CompletionException failed =
-        catchThrowableOfType(CompletionException.class, () -> ask(node, security));
+        catchThrowableOfType(CompletionException.class, () -> sendRequest(node, security));
     if (failed.getCause() instanceof RequestFailedException failure) {
       return failure;
     }
     throw failed;
   }
 
-  private void assertRefused(TestNode node, Security security, String toldClient, String logged) {
-    assertRefused(node, security, toldClient, logged, "certificate");
+  private void assertRefused(
+      TestNode node, Security security, String clientMessage, String logMessage) {
+    assertRefused(node, security, clientMessage, logMessage, "certificate");
   }
 
   /**
@@ -112,37 +113,38 @@ class TlsTest {
    *     help
    */
   private void assertRefused(
-      TestNode node, Security security, String toldClient, String logged, String cause) {
+      TestNode node, Security security, String clientMessage, String logMessage, String cause) {
     RequestFailedException failed = failure(node, security);
-    assertThat(failed).hasMessageContaining(toldClient);
+    assertThat(failed).hasMessageContaining(clientMessage);
     assertThat(failed.reason()).isEqualTo(RequestFailedException.Reason.REFUSED);
     assertThat(failed.maybeExecuted()).isFalse();
-    await().untilAsserted(() -> assertThat(log.text()).contains(logged));
+    await().untilAsserted(() -> assertThat(log.text()).contains(logMessage));
     assertThat(node.transport.stats().connectionsRefused()).containsOnlyKeys(cause);
     assertThat(node.transport.stats().clients()).isZero();
   }
 
   @Test
   void nodesAndClientsWithCertificatesOfTheClusterTalk() throws Exception {
-    List<TestNode> three = List.of(secureNode(1), secureNode(2), secureNode(3));
-    three.forEach(node -> node.transport.updatePeers(TestNode.peers(three)));
-    three.forEach(node -> node.awaitLinks(2));
+    List<TestNode> cluster = List.of(secureNode(1), secureNode(2), secureNode(3));
+    cluster.forEach(node -> node.transport.updatePeers(TestNode.peers(cluster)));
+    cluster.forEach(node -> node.awaitLinks(2));
 
-    three.get(0).send(new Message.Heartbeat(1, 2, 1, 1, 7));
-    three.get(0).send(NettyTransportTest.append(1, 2, 3_000_000, 5));
-    await().until(() -> three.get(1).received.size() == 2);
+    cluster.get(0).send(new Message.Heartbeat(1, 2, 1, 1, 7));
+    cluster.get(0).send(NettyTransportTest.append(1, 2, 3_000_000, 5));
+    await().until(() -> cluster.get(1).received.size() == 2);
 
-    assertThat(ask(three.get(2), clientCertificate("ops"))).hasSize(3);
-    assertThat(three.get(0).transport.requestChannel(3).request(new byte[200_000], MAX_WAIT).join())
+    assertThat(sendRequest(cluster.get(2), clientCertificate("ops"))).hasSize(3);
+    assertThat(
+            cluster.get(0).transport.requestChannel(3).request(new byte[200_000], MAX_WAIT).join())
         .hasSize(200_000);
-    assertThat(three.get(0).transport.stats().connectionsRefused()).isEmpty();
+    assertThat(cluster.get(0).transport.stats().connectionsRefused()).isEmpty();
   }
 
   @Test
-  void aCertificateOfAnotherAuthorityIsRefused(@TempDir Path elsewhere) throws Exception {
+  void aCertificateOfAnotherAuthorityIsRefused(@TempDir Path otherDirectory) throws Exception {
     TestNode node = secureNode(1);
-    TestAuthority stranger = new TestAuthority(elsewhere);
-    TlsFiles files = stranger.issue(CertificateIdentity.client(TestNode.CLUSTER, "ops"), DAY);
+    TestAuthority otherAuthority = new TestAuthority(otherDirectory);
+    TlsFiles files = otherAuthority.issue(CertificateIdentity.client(TestNode.CLUSTER, "ops"), DAY);
 
     // The client does not trust the node either, and says so first.
     assertRefused(
@@ -152,12 +154,13 @@ class TlsTest {
         "the other side does not accept our certificate");
 
     // A client that trusts both CAs learns that its own certificate is not trusted.
-    TlsFiles gullible =
+    TlsFiles trustingBoth =
         new TlsFiles(directory.resolve("both.pem"), files.certificate(), files.key());
-    concatenate(gullible.authority(), directory.resolve("ca.pem"), elsewhere.resolve("ca.pem"));
+    concatenate(
+        trustingBoth.authority(), directory.resolve("ca.pem"), otherDirectory.resolve("ca.pem"));
     assertRefused(
         node,
-        tls(gullible),
+        tls(trustingBoth),
         "the other side does not accept our certificate",
         "its certificate is not signed by a trusted certificate authority");
   }
@@ -184,7 +187,7 @@ class TlsTest {
             now.plusSeconds(2));
     Security expiring = tls(files);
     TestNode node = secureNode(1);
-    assertThat(ask(node, expiring)).hasSize(3);
+    assertThat(sendRequest(node, expiring)).hasSize(3);
 
     await().until(() -> Instant.now().isAfter(now.plusSeconds(3)));
     assertRefused(
@@ -355,38 +358,38 @@ class TlsTest {
         assertThat(connection.isClosedByPeer()).isTrue();
       }
     }
-    assertThat(ask(node, clientCertificate("ops"))).hasSize(3);
+    assertThat(sendRequest(node, clientCertificate("ops"))).hasSize(3);
     assertThat(node.transport.stats().connectionsRefused())
         .doesNotContainKey("certificate")
         .containsKey("tls_handshake");
   }
 
   @Test
-  void newCertificatesAreUsedForNewConnectionsAndOldConnectionsStay(@TempDir Path next)
+  void newCertificatesAreUsedForNewConnectionsAndOldConnectionsStay(@TempDir Path newDirectory)
       throws Exception {
     TestNode node = secureNode(1);
     Security oldClient = clientCertificate("ops");
-    try (NettyRequestChannel standing =
+    try (NettyRequestChannel existingChannel =
         NettyRequestChannel.connect("127.0.0.1", node.port(), "", oldClient)) {
-      assertThat(standing.request(new byte[1], MAX_WAIT).join()).hasSize(1);
+      assertThat(existingChannel.request(new byte[1], MAX_WAIT).join()).hasSize(1);
 
       // Another authority takes over; the node's files are replaced one by one, as an operator
       // would.
-      TestAuthority successor = new TestAuthority(next);
+      TestAuthority successor = new TestAuthority(newDirectory);
       successor.issue(CertificateIdentity.node(TestNode.CLUSTER, "n1"), DAY);
       Security newClient =
           tls(successor.issue(CertificateIdentity.client(TestNode.CLUSTER, "ops"), DAY));
       for (String file : List.of("n1.key", "n1.pem", "ca.pem")) {
         Files.copy(
-            next.resolve(file),
+            newDirectory.resolve(file),
             directory.resolve(file),
             java.nio.file.StandardCopyOption.REPLACE_EXISTING);
       }
       await()
           .untilAsserted(() -> assertThat(log.text()).contains("the reloaded certificates apply"));
 
-      assertThat(ask(node, newClient)).hasSize(3);
-      assertThat(standing.request(new byte[2], MAX_WAIT).join()).hasSize(2);
+      assertThat(sendRequest(node, newClient)).hasSize(3);
+      assertThat(existingChannel.request(new byte[2], MAX_WAIT).join()).hasSize(2);
       assertThat(failure(node, oldClient).reason())
           .isEqualTo(RequestFailedException.Reason.REFUSED);
     }
@@ -403,7 +406,7 @@ class TlsTest {
                 assertThat(log.text())
                     .contains("the changed certificates are not used: ")
                     .contains("n1.pem has no certificate"));
-    assertThat(ask(node, client)).hasSize(3);
+    assertThat(sendRequest(node, client)).hasSize(3);
   }
 
   @Test

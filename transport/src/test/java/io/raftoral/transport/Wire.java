@@ -25,11 +25,11 @@ final class Wire extends Connection implements AutoCloseable {
 
   /** Ignores closes until the test ends, like a lingering close. */
   private static final class Lingering extends ChannelOutboundHandlerAdapter {
-    private boolean over;
+    private boolean testEnded;
 
     @Override
     public void close(ChannelHandlerContext ctx, ChannelPromise promise) {
-      if (over) {
+      if (testEnded) {
         var _ = ctx.close(promise);
       }
     }
@@ -59,7 +59,7 @@ final class Wire extends Connection implements AutoCloseable {
   }
 
   @Override
-  void opened(@Nullable CertificateIdentity other) {}
+  void opened(@Nullable CertificateIdentity remoteIdentity) {}
 
   @Override
   void frame(FrameType type, ByteBuf body) throws ProtocolException {
@@ -71,35 +71,35 @@ final class Wire extends Connection implements AutoCloseable {
   void tick() {}
 
   @Override
-  void ended(End how) {
-    violation = how;
+  void ended(End ending) {
+    violation = ending;
   }
 
   @Override
-  void closed(End how) {}
+  void closed(End ending) {}
 
   /** Delivers one chunk, and rethrows any exception from the decoder. */
-  void arrive(byte[] bytes, int from, int to) {
+  void deliver(byte[] bytes, int from, int to) {
     // Use a direct buffer with spare capacity, as a socket read would.
     ByteBuf part = wire.alloc().directBuffer(to - from + 16).writeBytes(bytes, from, to - from);
     wire.writeInbound(part);
   }
 
   /** Delivers all bytes, split at the given fractions of their length. */
-  void arrive(byte[] bytes, List<Double> cuts) {
+  void deliver(byte[] bytes, List<Double> splitPoints) {
     int from = 0;
-    for (int to : places(bytes.length, cuts)) {
-      arrive(bytes, from, to);
+    for (int to : chunkEnds(bytes.length, splitPoints)) {
+      deliver(bytes, from, to);
       from = to;
     }
   }
 
   /** Returns each chunk's end offset, in order. The last is {@code length}. */
-  static List<Integer> places(int length, List<Double> cuts) {
-    List<Integer> places = new ArrayList<>();
-    cuts.stream().sorted().forEach(cut -> places.add((int) (cut * length)));
-    places.add(length);
-    return places;
+  static List<Integer> chunkEnds(int length, List<Double> splitPoints) {
+    List<Integer> chunkEnds = new ArrayList<>();
+    splitPoints.stream().sorted().forEach(cut -> chunkEnds.add((int) (cut * length)));
+    chunkEnds.add(length);
+    return chunkEnds;
   }
 
   /** Returns the number of decoded frames. */
@@ -114,7 +114,7 @@ final class Wire extends Connection implements AutoCloseable {
 
   @Override
   public void close() {
-    lingering.over = true;
+    lingering.testEnded = true;
     wire.finishAndReleaseAll();
   }
 

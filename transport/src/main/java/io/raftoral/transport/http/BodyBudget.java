@@ -13,7 +13,10 @@ import java.util.concurrent.Semaphore;
  * written. A connection that exceeds the budget is closed before its request is handled.
  */
 final class BodyBudget extends ChannelDuplexHandler {
-  /** So much of a body is free, so that large requests cannot lock out small ones. */
+  /**
+   * The number of bytes per body that are not charged to the budget, so that large requests cannot
+   * lock out small ones.
+   */
   static final int FREE_BYTES = 64 << 10;
 
   private final Semaphore budget;

@@ -19,7 +19,7 @@ import io.netty.util.ReferenceCountUtil;
  */
 final class BodyLimit extends ChannelInboundHandlerAdapter {
   /** The trailer that marks an oversized request. */
-  private static final String MARK = "raftoral-too-large";
+  private static final String TOO_LARGE_TRAILER = "raftoral-too-large";
 
   private final int maxBytes;
   private long bytes;
@@ -27,7 +27,7 @@ final class BodyLimit extends ChannelInboundHandlerAdapter {
   /**
    * Whether downstream handlers have seen the end of this request, so that the rest is discarded.
    */
-  private boolean told;
+  private boolean endForwarded;
 
   BodyLimit(int maxBytes) {
     this.maxBytes = maxBytes;
@@ -35,12 +35,12 @@ final class BodyLimit extends ChannelInboundHandlerAdapter {
 
   /** Whether the request's body exceeded the limit. */
   static boolean isExceeded(FullHttpRequest request) {
-    return request.trailingHeaders().contains(MARK);
+    return request.trailingHeaders().contains(TOO_LARGE_TRAILER);
   }
 
-  private static LastHttpContent end() {
+  private static LastHttpContent tooLargeMarker() {
     LastHttpContent end = new DefaultLastHttpContent(Unpooled.EMPTY_BUFFER);
-    end.trailingHeaders().set(MARK, "true");
+    end.trailingHeaders().set(TOO_LARGE_TRAILER, "true");
     return end;
   }
 
@@ -48,25 +48,25 @@ final class BodyLimit extends ChannelInboundHandlerAdapter {
   public void channelRead(ChannelHandlerContext ctx, Object message) {
     if (message instanceof HttpRequest request) {
       bytes = 0;
-      told = false;
+      endForwarded = false;
       if (HttpUtil.is100ContinueExpected(request)
           && HttpUtil.getContentLength(request, 0L) > maxBytes) {
         // The client is waiting for 100 Continue, so it will not send the body.
         request.headers().remove(HttpHeaderNames.EXPECT);
         request.headers().set(HttpHeaderNames.CONNECTION, "close");
-        told = true;
+        endForwarded = true;
         ctx.fireChannelRead(request);
-        ctx.fireChannelRead(end());
+        ctx.fireChannelRead(tooLargeMarker());
         return;
       }
     }
     if (message instanceof HttpContent content) {
       bytes += content.content().readableBytes();
-      if (told || bytes > maxBytes) {
+      if (endForwarded || bytes > maxBytes) {
         boolean last = content instanceof LastHttpContent;
         ReferenceCountUtil.release(content);
-        if (last && !told) {
-          ctx.fireChannelRead(end());
+        if (last && !endForwarded) {
+          ctx.fireChannelRead(tooLargeMarker());
         }
         return;
       }

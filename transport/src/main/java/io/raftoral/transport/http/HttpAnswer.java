@@ -12,7 +12,7 @@ import java.util.TreeMap;
  */
 public record HttpAnswer(int status, Map<String, String> headers, Body body) {
 
-  /** What follows the headers. */
+  /** A response body, which is buffered or streamed. */
   public sealed interface Body {}
 
   /**
@@ -33,7 +33,7 @@ public record HttpAnswer(int status, Map<String, String> headers, Body body) {
   /** Writes a body. */
   @FunctionalInterface
   public interface Writer {
-    /** Writes all of it. */
+    /** Writes the whole body to the sink. */
     void write(Sink sink) throws IOException;
   }
 

@@ -55,24 +55,25 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
 
   private final HttpServer.Limits limits;
   private final HttpServer.Handler handler;
-  private final boolean tooMany;
-  private @Nullable Future<?> patience;
-  private boolean waits;
+  private final boolean overConnectionLimit;
+  private @Nullable Future<?> requestTimeout;
+  private boolean awaitingRequest;
   private volatile @Nullable ChannelSink sink;
-  private volatile @Nullable Thread answering;
+  private volatile @Nullable Thread handlerThread;
 
-  HttpConnection(HttpServer.Limits limits, HttpServer.Handler handler, boolean tooMany) {
+  HttpConnection(
+      HttpServer.Limits limits, HttpServer.Handler handler, boolean overConnectionLimit) {
     this.limits = limits;
     this.handler = handler;
-    this.tooMany = tooMany;
+    this.overConnectionLimit = overConnectionLimit;
   }
 
   // The methods from here up to answer() run on the event loop.
 
   @Override
   public void channelActive(ChannelHandlerContext ctx) {
-    if (!tooMany) {
-      next(ctx);
+    if (!overConnectionLimit) {
+      awaitNextRequest(ctx);
     } else if (ctx.pipeline().get(SslHandler.class) == null) {
       refuse(ctx, HttpResponseStatus.SERVICE_UNAVAILABLE, "too many connections; try again later");
     } else {
@@ -85,8 +86,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
    * Waits for the next request, with a timeout so that a trickling client cannot hold a connection
    * slot.
    */
-  private void next(ChannelHandlerContext ctx) {
-    patience =
+  private void awaitNextRequest(ChannelHandlerContext ctx) {
+    requestTimeout =
         ctx.executor()
             .schedule(
                 () -> {
@@ -94,37 +95,39 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
                 },
                 limits.requestTime().toMillis(),
                 TimeUnit.MILLISECONDS);
-    waits = true;
+    awaitingRequest = true;
     ctx.read();
   }
 
   /** Keeps reading until the request is complete. */
   @Override
   public void channelReadComplete(ChannelHandlerContext ctx) {
-    if (waits) {
+    if (awaitingRequest) {
       ctx.read();
     }
   }
 
   @Override
   protected void channelRead0(ChannelHandlerContext ctx, FullHttpRequest request) {
-    waits = false;
-    Future<?> waiting = patience;
-    if (waiting != null) {
-      waiting.cancel(false);
+    awaitingRequest = false;
+    Future<?> timeout = requestTimeout;
+    if (timeout != null) {
+      timeout.cancel(false);
     }
     if (request.decoderResult().isFailure()) {
       refuse(ctx, malformed(request.decoderResult()), "the request cannot be read");
     } else if (!request.uri().startsWith("/")) {
       refuse(ctx, HttpResponseStatus.BAD_REQUEST, "the request names no path");
     } else {
-      HttpRequest plain = plain(ctx, request);
-      boolean chunks = request.protocolVersion().isKeepAliveDefault();
+      HttpRequest convertedRequest = convertRequest(ctx, request);
+      boolean supportsChunking = request.protocolVersion().isKeepAliveDefault();
       ChannelSink body = new ChannelSink(ctx.channel(), limits.stallTime());
       sink = body;
-      answering =
-          Thread.ofVirtual().name("raftoral-http").start(() -> answer(ctx, plain, body, chunks));
-      if (handler.isCancelledOnDisconnect(plain)) {
+      handlerThread =
+          Thread.ofVirtual()
+              .name("raftoral-http")
+              .start(() -> answer(ctx, convertedRequest, body, supportsChunking));
+      if (handler.isCancelledOnDisconnect(convertedRequest)) {
         ReadAhead.begin(ctx);
       }
     }
@@ -150,15 +153,15 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     ctx.writeAndFlush(response).addListener(ChannelFutureListener.CLOSE);
   }
 
-  private static HttpRequest plain(ChannelHandlerContext ctx, FullHttpRequest request) {
-    int question = request.uri().indexOf('?');
+  private static HttpRequest convertRequest(ChannelHandlerContext ctx, FullHttpRequest request) {
+    int questionMarkIndex = request.uri().indexOf('?');
     Map<String, List<String>> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
     request.headers().names().forEach(name -> headers.put(name, request.headers().getAll(name)));
     SslHandler tls = ctx.pipeline().get(SslHandler.class);
     return new HttpRequest(
         request.method().name(),
-        question < 0 ? request.uri() : request.uri().substring(0, question),
-        question < 0 ? "" : request.uri().substring(question + 1),
+        questionMarkIndex < 0 ? request.uri() : request.uri().substring(0, questionMarkIndex),
+        questionMarkIndex < 0 ? "" : request.uri().substring(questionMarkIndex + 1),
         headers,
         ByteBufUtil.getBytes(request.content()),
         (InetSocketAddress) ctx.channel().remoteAddress(),
@@ -172,29 +175,29 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
               instanceof X509Certificate certificate
           ? certificate
           : null;
-    } catch (SSLPeerUnverifiedException nobodyWasAsked) {
+    } catch (SSLPeerUnverifiedException noClientCertificate) {
       return null;
     }
   }
 
   @Override
   public void channelWritabilityChanged(ChannelHandlerContext ctx) {
-    ChannelSink waiting = sink;
-    if (waiting != null) {
-      waiting.changed();
+    ChannelSink currentSink = sink;
+    if (currentSink != null) {
+      currentSink.wakeWriter();
     }
   }
 
   @Override
   public void channelInactive(ChannelHandlerContext ctx) {
-    Future<?> waiting = patience;
-    if (waiting != null) {
-      waiting.cancel(false);
+    Future<?> timeout = requestTimeout;
+    if (timeout != null) {
+      timeout.cancel(false);
     }
     channelWritabilityChanged(ctx);
-    Thread busy = answering;
-    if (busy != null) {
-      busy.interrupt();
+    Thread thread = handlerThread;
+    if (thread != null) {
+      thread.interrupt();
     }
   }
 
@@ -208,13 +211,13 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
   // The methods below run on the request's virtual thread.
 
   private void answer(
-      ChannelHandlerContext ctx, HttpRequest request, ChannelSink sink, boolean chunks) {
+      ChannelHandlerContext ctx, HttpRequest request, ChannelSink sink, boolean supportsChunking) {
     try {
       HttpAnswer answer = handler.handle(request);
-      send(ctx, answer, sink, chunks, request.method().equals("HEAD"));
-    } catch (IOException gone) {
-      LOG.debug("The response to {} ended early", request.from(), gone);
-      cut(ctx);
+      send(ctx, answer, sink, supportsChunking, request.method().equals("HEAD"));
+    } catch (IOException writeFailure) {
+      LOG.debug("The response to {} ended early", request.from(), writeFailure);
+      abortResponse(ctx);
     } catch (RuntimeException | Error e) {
       LOG.error("{} {} failed", request.method(), request.path(), e);
       ctx.executor()
@@ -231,8 +234,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
       ChannelHandlerContext ctx,
       HttpAnswer answer,
       ChannelSink sink,
-      boolean chunks,
-      boolean headAlone)
+      boolean supportsChunking,
+      boolean headersOnly)
       throws IOException {
     HttpResponse head =
         new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(answer.status()));
@@ -246,13 +249,13 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         }
       }
       case HttpAnswer.Streamed streamed -> {
-        HttpUtil.setTransferEncodingChunked(head, chunks);
-        if (!chunks) {
-          endOnlyWhenWhole(ctx.channel(), true);
+        HttpUtil.setTransferEncodingChunked(head, supportsChunking);
+        if (!supportsChunking) {
+          setResetOnClose(ctx.channel(), true);
         }
         var ignored = ctx.writeAndFlush(head);
         try {
-          if (!headAlone) {
+          if (!headersOnly) {
             streamed.writer().write(sink);
           }
         } catch (RuntimeException e) {
@@ -264,10 +267,10 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     sent.addListener(
         done -> {
           if (done.isSuccess() && ctx.channel().isActive()) {
-            if (!chunks) {
-              endOnlyWhenWhole(ctx.channel(), false);
+            if (!supportsChunking) {
+              setResetOnClose(ctx.channel(), false);
             }
-            next(ctx);
+            awaitNextRequest(ctx);
           }
         });
     var ignored = ctx.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT, sent);
@@ -278,7 +281,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
    * a normal close as the end of the response. Until the response is complete, any close must be a
    * reset, even if this process dies, so that a truncated list does not look complete.
    */
-  private static void endOnlyWhenWhole(Channel channel, boolean resets) {
+  private static void setResetOnClose(Channel channel, boolean resets) {
     try {
       channel.config().setOption(ChannelOption.SO_LINGER, resets ? 0 : -1);
     } catch (ChannelException closed) {
@@ -287,7 +290,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
   }
 
   /** Aborts a response. Bypasses TLS, whose close_notify would signal a complete response. */
-  private static void cut(ChannelHandlerContext ctx) {
+  private static void abortResponse(ChannelHandlerContext ctx) {
     ChannelHandlerContext outermost = ctx.pipeline().firstContext();
     var ignored = outermost == null ? ctx.close() : outermost.close();
   }
@@ -297,7 +300,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     private final Channel channel;
     private final Duration stallTime;
     private final ReentrantLock lock = new ReentrantLock();
-    private final Condition mayHaveRoom = lock.newCondition();
+    private final Condition writabilityChanged = lock.newCondition();
 
     ChannelSink(Channel channel, Duration stallTime) {
       this.channel = channel;
@@ -310,24 +313,24 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     }
 
     void write(byte[] bytes, int from, int length) throws IOException {
-      awaitRoom();
+      awaitWritable();
       var ignored =
           channel.writeAndFlush(
               new DefaultHttpContent(Unpooled.wrappedBuffer(bytes, from, length)));
     }
 
-    private void awaitRoom() throws IOException {
+    private void awaitWritable() throws IOException {
       lock.lock();
       try {
-        long leftNs = stallTime.toNanos();
+        long remainingNs = stallTime.toNanos();
         while (channel.isActive() && !channel.isWritable()) {
-          if (leftNs <= 0) {
+          if (remainingNs <= 0) {
             throw new IOException(
                 "the client has read nothing for "
                     + TimeUnit.NANOSECONDS.toSeconds(stallTime.toNanos())
                     + " s");
           }
-          leftNs = mayHaveRoom.awaitNanos(leftNs);
+          remainingNs = writabilityChanged.awaitNanos(remainingNs);
         }
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
@@ -341,10 +344,10 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     }
 
     /** Wakes the writer after the channel's writability changes or the channel closes. */
-    void changed() {
+    void wakeWriter() {
       lock.lock();
       try {
-        mayHaveRoom.signalAll();
+        writabilityChanged.signalAll();
       } finally {
         lock.unlock();
       }

@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * clients.
  */
 public final class HttpServer implements AutoCloseable {
-  /** The largest body of a request that is handed on. */
+  /** The size limit of a request body. */
   public static final int MAX_BODY_BYTES = 4 << 20;
 
   private static final int BACKLOG = 1_024;
@@ -52,7 +52,8 @@ public final class HttpServer implements AutoCloseable {
   private static final int BODY_BUDGET_BYTES = 512 << 20;
 
   /** Limits the response bytes buffered for a slow client. Beyond this, the writer blocks. */
-  private static final WriteBufferWaterMark UNSENT = new WriteBufferWaterMark(32 << 10, 64 << 10);
+  private static final WriteBufferWaterMark WRITE_BUFFER_LIMITS =
+      new WriteBufferWaterMark(32 << 10, 64 << 10);
 
   private static final int CLOSE_MS = 1_000;
 
@@ -62,7 +63,7 @@ public final class HttpServer implements AutoCloseable {
    */
   @FunctionalInterface
   public interface Handler {
-    /** Answers a request. What it throws becomes status 500, and is logged. */
+    /** Handles a request. An exception is logged and results in status 500. */
     HttpAnswer handle(HttpRequest request);
 
     /**
@@ -139,12 +140,12 @@ public final class HttpServer implements AutoCloseable {
             .option(ChannelOption.SO_BACKLOG, BACKLOG)
             .childOption(ChannelOption.TCP_NODELAY, true)
             .childOption(ChannelOption.AUTO_READ, false)
-            .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, UNSENT)
+            .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITE_BUFFER_LIMITS)
             .childHandler(
                 new ChannelInitializer<Channel>() {
                   @Override
                   protected void initChannel(Channel channel) {
-                    accepted(channel, tls, handler, limits);
+                    buildPipeline(channel, tls, handler, limits);
                   }
                 });
     ChannelFuture bound = bootstrap.bind(host, port).awaitUninterruptibly();
@@ -174,14 +175,14 @@ public final class HttpServer implements AutoCloseable {
     }
   }
 
-  private void accepted(
+  private void buildPipeline(
       Channel channel, @Nullable Supplier<SSLEngine> tls, Handler handler, Limits limits) {
     channels.add(channel);
     ChannelPipeline pipeline = channel.pipeline();
     if (tls != null) {
-      SslHandler secure = new SslHandler(tls.get());
-      secure.setHandshakeTimeout(limits.requestTime().toMillis(), TimeUnit.MILLISECONDS);
-      pipeline.addLast(new PlaintextGuard(), secure);
+      SslHandler sslHandler = new SslHandler(tls.get());
+      sslHandler.setHandshakeTimeout(limits.requestTime().toMillis(), TimeUnit.MILLISECONDS);
+      pipeline.addLast(new PlaintextGuard(), sslHandler);
     }
     pipeline.addLast(
         new ReadAhead(),
@@ -221,7 +222,7 @@ public final class HttpServer implements AutoCloseable {
 
     private static final String TEXT = "This port requires TLS: use https:// instead of http://\n";
 
-    private static final byte[] ANSWER =
+    private static final byte[] RESPONSE =
         ("HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nContent-Length: "
                 + TEXT.length()
                 + "\r\nConnection: close\r\n\r\n"
@@ -234,7 +235,8 @@ public final class HttpServer implements AutoCloseable {
           && bytes.isReadable()
           && bytes.getByte(bytes.readerIndex()) != HANDSHAKE_RECORD) {
         ReferenceCountUtil.release(message);
-        ctx.writeAndFlush(Unpooled.wrappedBuffer(ANSWER)).addListener(ChannelFutureListener.CLOSE);
+        ctx.writeAndFlush(Unpooled.wrappedBuffer(RESPONSE))
+            .addListener(ChannelFutureListener.CLOSE);
         return;
       }
       ctx.pipeline().remove(this);

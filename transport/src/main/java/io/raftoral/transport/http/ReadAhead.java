@@ -11,37 +11,37 @@ import org.jspecify.annotations.Nullable;
  * the connection's event loop.
  */
 final class ReadAhead extends ChannelDuplexHandler {
-  private boolean ahead;
-  private @Nullable Object kept;
+  private boolean readingAhead;
+  private @Nullable Object bufferedData;
 
   /** Starts a read before the next request is needed. */
-  static void begin(ChannelHandlerContext anywhere) {
-    ReadAhead own = anywhere.pipeline().get(ReadAhead.class);
-    if (own.kept == null) {
-      own.ahead = true;
-      anywhere.pipeline().context(own).read();
+  static void begin(ChannelHandlerContext anyContext) {
+    ReadAhead handler = anyContext.pipeline().get(ReadAhead.class);
+    if (handler.bufferedData == null) {
+      handler.readingAhead = true;
+      anyContext.pipeline().context(handler).read();
     }
   }
 
   /** Serves a downstream read, from the buffered data if there is any. */
   @Override
   public void read(ChannelHandlerContext ctx) {
-    ahead = false;
-    Object before = kept;
-    if (before == null) {
+    readingAhead = false;
+    Object data = bufferedData;
+    if (data == null) {
       ctx.read();
     } else {
-      kept = null;
-      ctx.fireChannelRead(before);
+      bufferedData = null;
+      ctx.fireChannelRead(data);
       ctx.fireChannelReadComplete();
     }
   }
 
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
-    if (ahead) {
-      ahead = false;
-      kept = message;
+    if (readingAhead) {
+      readingAhead = false;
+      bufferedData = message;
     } else {
       ctx.fireChannelRead(message);
     }
@@ -49,15 +49,15 @@ final class ReadAhead extends ChannelDuplexHandler {
 
   @Override
   public void channelReadComplete(ChannelHandlerContext ctx) {
-    if (!ahead && kept == null) {
+    if (!readingAhead && bufferedData == null) {
       ctx.fireChannelReadComplete();
     }
   }
 
   @Override
   public void channelInactive(ChannelHandlerContext ctx) {
-    ReferenceCountUtil.release(kept);
-    kept = null;
+    ReferenceCountUtil.release(bufferedData);
+    bufferedData = null;
     ctx.fireChannelInactive();
   }
 }

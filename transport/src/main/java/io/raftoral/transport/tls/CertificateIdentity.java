@@ -26,7 +26,7 @@ public record CertificateIdentity(String cluster, Role role, String name) {
     /** May send requests. */
     CLIENT;
 
-    String word() {
+    String uriSegment() {
       return this == NODE ? "node" : "client";
     }
   }
@@ -34,15 +34,15 @@ public record CertificateIdentity(String cluster, Role role, String name) {
   private static final String PREFIX = "urn:raftoral:";
 
   /** Names cannot contain colons, so parsing is unambiguous. */
-  private static final Pattern FORM =
+  private static final Pattern URI_PATTERN =
       Pattern.compile(PREFIX + "([A-Za-z0-9._-]{1,128}):(node|client):([A-Za-z0-9._-]{1,128})");
 
-  /** The number of the URI among the kinds of alternative names (RFC 5280, 4.2.1.6). */
+  /** The subject alternative name type for URIs (RFC 5280, 4.2.1.6). */
   private static final int URI = 6;
 
   /** Checks that the identity survives a round trip through its URI form. */
   public CertificateIdentity {
-    if (!FORM.matcher(PREFIX + cluster + ":" + role.word() + ":" + name).matches()) {
+    if (!URI_PATTERN.matcher(PREFIX + cluster + ":" + role.uriSegment() + ":" + name).matches()) {
       throw new IllegalArgumentException(
           "cluster '"
               + cluster
@@ -69,20 +69,20 @@ public record CertificateIdentity(String cluster, Role role, String name) {
    */
   public static CertificateIdentity of(X509Certificate certificate)
       throws CertificateProblemException {
-    String who = certificate.getSubjectX500Principal().getName();
+    String subject = certificate.getSubjectX500Principal().getName();
     @Nullable CertificateIdentity found = null;
-    for (String uri : uris(certificate, who)) {
+    for (String uri : uris(certificate, subject)) {
       if (!uri.startsWith(PREFIX)) {
         continue;
       }
-      Matcher matcher = FORM.matcher(uri);
+      Matcher matcher = URI_PATTERN.matcher(uri);
       if (!matcher.matches()) {
         throw new CertificateProblemException(
-            "the certificate of " + who + " has an identity of unknown form: " + uri);
+            "the certificate of " + subject + " has an identity of unknown form: " + uri);
       }
       if (found != null) {
         throw new CertificateProblemException(
-            "the certificate of " + who + " has more than one identity");
+            "the certificate of " + subject + " has more than one identity");
       }
       found =
           new CertificateIdentity(
@@ -93,7 +93,7 @@ public record CertificateIdentity(String cluster, Role role, String name) {
     if (found == null) {
       throw new CertificateProblemException(
           "the certificate of "
-              + who
+              + subject
               + " has no identity: it needs a subject alternative name of type URI, "
               + PREFIX
               + "CLUSTER:node:NAME or "
@@ -103,14 +103,14 @@ public record CertificateIdentity(String cluster, Role role, String name) {
     return found;
   }
 
-  private static List<String> uris(X509Certificate certificate, String who)
+  private static List<String> uris(X509Certificate certificate, String subject)
       throws CertificateProblemException {
     @Nullable Collection<List<?>> names;
     try {
       names = certificate.getSubjectAlternativeNames();
     } catch (CertificateParsingException e) {
       throw new CertificateProblemException(
-          "the alternative names in the certificate of " + who + " are malformed", e);
+          "the alternative names in the certificate of " + subject + " are malformed", e);
     }
     return names == null
         ? List.of()
@@ -122,11 +122,11 @@ public record CertificateIdentity(String cluster, Role role, String name) {
 
   /** Returns the URI that represents this identity in a certificate. */
   public String uri() {
-    return PREFIX + cluster + ":" + role.word() + ":" + name;
+    return PREFIX + cluster + ":" + role.uriSegment() + ":" + name;
   }
 
   @Override
   public String toString() {
-    return role.word() + " " + name + " of cluster '" + cluster + "'";
+    return role.uriSegment() + " " + name + " of cluster '" + cluster + "'";
   }
 }

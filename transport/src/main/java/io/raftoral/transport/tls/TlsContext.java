@@ -32,13 +32,13 @@ public final class TlsContext {
   private final ReentrantLock lock = new ReentrantLock();
   private final AtomicLong nextRefreshNs = new AtomicLong(System.nanoTime());
   private volatile TlsCredentials current;
-  private String unusable = "";
+  private String lastLoggedProblem = "";
 
   /** Where certificates come from. */
   @FunctionalInterface
   private interface Source {
-    /** Returns the current credentials, or the {@code before} instance if they are unchanged. */
-    TlsCredentials read(@Nullable TlsCredentials before) throws CertificateProblemException;
+    /** Returns the current credentials, or the {@code previous} instance if they are unchanged. */
+    TlsCredentials read(@Nullable TlsCredentials previous) throws CertificateProblemException;
   }
 
   private TlsContext(Source source) throws CertificateProblemException {
@@ -52,7 +52,7 @@ public final class TlsContext {
    * @throws CertificateProblemException if they cannot be used
    */
   public static TlsContext load(TlsFiles files) throws CertificateProblemException {
-    return new TlsContext(before -> TlsCredentials.of(files.read(), false, before));
+    return new TlsContext(previous -> TlsCredentials.of(files.read(), false, previous));
   }
 
   /**
@@ -62,7 +62,7 @@ public final class TlsContext {
    * @throws CertificateProblemException if the files cannot be used
    */
   public static TlsContext ofHost(TlsFiles files) throws CertificateProblemException {
-    return new TlsContext(before -> TlsCredentials.of(files.read(), true, before));
+    return new TlsContext(previous -> TlsCredentials.of(files.read(), true, previous));
   }
 
   /**
@@ -71,7 +71,7 @@ public final class TlsContext {
    * @throws CertificateProblemException if they cannot be used
    */
   public static TlsContext load(TlsKeyStores stores) throws CertificateProblemException {
-    return new TlsContext(before -> TlsCredentials.of(stores.read(), false, before));
+    return new TlsContext(previous -> TlsCredentials.of(stores.read(), false, previous));
   }
 
   /**
@@ -80,14 +80,14 @@ public final class TlsContext {
    * @param contexts polled repeatedly; returns a new instance after a certificate renewal
    * @throws CertificateProblemException if no context is available
    */
-  @SuppressWarnings("ReferenceEquality") // another context stands for other certificates
+  @SuppressWarnings("ReferenceEquality") // a new instance means renewed certificates
   public static TlsContext of(Callable<SSLContext> contexts) throws CertificateProblemException {
     return new TlsContext(
-        before -> {
+        previous -> {
           try {
             SSLContext context = contexts.call();
-            return before != null && before.context() == context
-                ? before
+            return previous != null && previous.context() == context
+                ? previous
                 : new TlsCredentials(null, Set.of(), 0, Long.MAX_VALUE, context, "");
           } catch (Exception e) {
             throw new CertificateProblemException("there is no SSLContext: " + e, e);
@@ -163,13 +163,13 @@ public final class TlsContext {
    * @throws CertificateProblemException if the new credentials are invalid; the old ones stay in
    *     use
    */
-  @SuppressWarnings("ReferenceEquality") // a source gives the same ones back if nothing has changed
+  @SuppressWarnings("ReferenceEquality") // an unchanged source returns the same instance
   public boolean reload() throws CertificateProblemException {
     lock.lock();
     try {
       TlsCredentials next = source.read(current);
       if (next == current) {
-        unusable = "";
+        lastLoggedProblem = "";
         return false;
       }
       if (!Objects.equals(next.identity(), current.identity())) {
@@ -180,8 +180,8 @@ public final class TlsContext {
                 + current.identity());
       }
       current = next;
-      unusable = "";
-      LOG.info("{}: the reloaded certificates apply to new connections", shown());
+      lastLoggedProblem = "";
+      LOG.info("{}: the reloaded certificates apply to new connections", logPrefix());
       return true;
     } finally {
       lock.unlock();
@@ -212,9 +212,9 @@ public final class TlsContext {
     } catch (CertificateProblemException e) {
       lock.lock();
       try {
-        if (!unusable.equals(e.getMessage())) {
-          unusable = Objects.toString(e.getMessage(), "");
-          LOG.warn("{}: the changed certificates are not used: {}", shown(), e.getMessage());
+        if (!lastLoggedProblem.equals(e.getMessage())) {
+          lastLoggedProblem = Objects.toString(e.getMessage(), "");
+          LOG.warn("{}: the changed certificates are not used: {}", logPrefix(), e.getMessage());
         }
       } finally {
         lock.unlock();
@@ -222,9 +222,9 @@ public final class TlsContext {
     }
   }
 
-  private String shown() {
-    CertificateIdentity known = current.identity();
-    return known != null ? known.toString() : current.hosts().isEmpty() ? "TLS" : "HTTPS";
+  private String logPrefix() {
+    CertificateIdentity identity = current.identity();
+    return identity != null ? identity.toString() : current.hosts().isEmpty() ? "TLS" : "HTTPS";
   }
 
   /**

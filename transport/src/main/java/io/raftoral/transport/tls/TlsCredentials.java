@@ -56,7 +56,8 @@ record TlsCredentials(
     SSLContext context,
     String digest) {
   /**
-   * How long a peer that was let in may resume its session without showing the certificate again.
+   * How long an authenticated peer may resume its TLS session without presenting its certificate
+   * again.
    */
   private static final int SESSION_SECONDS = 60;
 
@@ -98,36 +99,37 @@ record TlsCredentials(
   /**
    * Validates the parts and builds the credentials.
    *
-   * @param ofHost whether to expect an ordinary host certificate instead of a node or client
-   *     certificate
-   * @param before returned as is if the content is unchanged
+   * @param isHostCertificate whether to expect an ordinary host certificate instead of a node or
+   *     client certificate
+   * @param previous returned as is if the content is unchanged
    */
-  static TlsCredentials of(Parts parts, boolean ofHost, @Nullable TlsCredentials before)
+  static TlsCredentials of(
+      Parts parts, boolean isHostCertificate, @Nullable TlsCredentials previous)
       throws CertificateProblemException {
     String digest = parts.digest();
-    if (before != null && before.digest().equals(digest)) {
-      return before;
+    if (previous != null && previous.digest().equals(digest)) {
+      return previous;
     }
-    X509Certificate own = parts.chain().getFirst();
-    checkMatch(parts);
-    if (!ofHost) {
+    X509Certificate ownCertificate = parts.chain().getFirst();
+    checkKeyMatchesCertificate(parts);
+    if (!isHostCertificate) {
       checkTrust(parts);
     }
-    X509Certificate first =
+    X509Certificate earliestExpiring =
         Collections.min(parts.chain(), Comparator.comparing(X509Certificate::getNotAfter));
     return new TlsCredentials(
-        ofHost ? null : identity(parts.chainName(), own),
-        ofHost ? hosts(parts.chainName(), own) : Set.of(),
-        first.getNotBefore().toInstant().toEpochMilli(),
-        first.getNotAfter().toInstant().toEpochMilli(),
+        isHostCertificate ? null : identity(parts.chainName(), ownCertificate),
+        isHostCertificate ? hosts(parts.chainName(), ownCertificate) : Set.of(),
+        earliestExpiring.getNotBefore().toInstant().toEpochMilli(),
+        earliestExpiring.getNotAfter().toInstant().toEpochMilli(),
         context(parts),
         digest);
   }
 
-  private static CertificateIdentity identity(String name, X509Certificate own)
+  private static CertificateIdentity identity(String name, X509Certificate ownCertificate)
       throws CertificateProblemException {
     try {
-      return CertificateIdentity.of(own);
+      return CertificateIdentity.of(ownCertificate);
     } catch (CertificateProblemException e) {
       throw new CertificateProblemException(name + ": " + e.getMessage(), e);
     }
@@ -155,8 +157,8 @@ record TlsCredentials(
     return hosts;
   }
 
-  /** Signs something with the key and checks it with the certificate. */
-  private static void checkMatch(Parts parts) throws CertificateProblemException {
+  /** Signs test data with the private key, and verifies the signature with the certificate. */
+  private static void checkKeyMatchesCertificate(Parts parts) throws CertificateProblemException {
     PrivateKey key = parts.key();
     String algorithm =
         switch (key.getAlgorithm()) {
@@ -226,8 +228,8 @@ record TlsCredentials(
       TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
       trust.init(trusted);
       SSLContext context = SSLContext.getInstance("TLSv1.3");
-      KeyManager own = new OwnKey(List.copyOf(parts.chain()), parts.key());
-      context.init(new KeyManager[] {own}, trust.getTrustManagers(), new SecureRandom());
+      KeyManager keyManager = new OwnKey(List.copyOf(parts.chain()), parts.key());
+      context.init(new KeyManager[] {keyManager}, trust.getTrustManagers(), new SecureRandom());
       context.getServerSessionContext().setSessionTimeout(SESSION_SECONDS);
       return context;
     } catch (GeneralSecurityException | IOException e) {

@@ -26,15 +26,15 @@ public record TlsKeyStores(
   /** Reads the stores' current content. */
   TlsCredentials.Parts read() throws CertificateProblemException {
     try {
-      KeyStore own = keys.call();
-      String name = alias == null ? firstKey(own) : alias;
-      Key key = own.getKey(name, password.toCharArray());
+      KeyStore keyStore = keys.call();
+      String name = alias == null ? firstKey(keyStore) : alias;
+      Key key = keyStore.getKey(name, password.toCharArray());
       if (!(key instanceof PrivateKey privateKey)) {
         throw new CertificateProblemException(
-            "the key store has no private key \"" + name + "\", but " + names(own));
+            "the key store has no private key \"" + name + "\", but " + names(keyStore));
       }
       List<X509Certificate> authorities = authorities(trusted.call());
-      List<X509Certificate> chain = x509(List.of(own.getCertificateChain(name)));
+      List<X509Certificate> chain = x509(List.of(keyStore.getCertificateChain(name)));
       if (authorities.isEmpty() && chain.size() > 1) {
         // Stores created by OpenSSL contain the CA only as part of the chain.
         authorities = List.of(chain.getLast());
@@ -52,8 +52,8 @@ public record TlsKeyStores(
           chain,
           "the key store's key",
           privateKey);
-    } catch (CertificateProblemException known) {
-      throw known;
+    } catch (CertificateProblemException problem) {
+      throw problem;
     } catch (Exception e) {
       throw new CertificateProblemException("the key stores cannot be used: " + e, e);
     }

@@ -9,10 +9,11 @@ import io.netty.handler.codec.http.LastHttpContent;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
 
+/** Tests the memory budget that the request bodies of all HTTP connections share. */
 class BodyBudgetTest {
   private final Semaphore budget = new Semaphore(100);
 
-  private EmbeddedChannel receiving(int chargedBytes) {
+  private EmbeddedChannel channelWithBody(int chargedBytes) {
     EmbeddedChannel channel = new EmbeddedChannel(new BodyBudget(budget));
     channel.writeInbound(
         new DefaultHttpContent(
@@ -22,15 +23,15 @@ class BodyBudgetTest {
 
   @Test
   void anExhaustedBudgetClosesOnlyConnectionsWithLargeBodies() {
-    assertThat(receiving(100).isOpen()).isTrue();
-    assertThat(receiving(1).isOpen()).isFalse();
-    assertThat(receiving(0).isOpen()).isTrue();
+    assertThat(channelWithBody(100).isOpen()).isTrue();
+    assertThat(channelWithBody(1).isOpen()).isFalse();
+    assertThat(channelWithBody(0).isOpen()).isTrue();
   }
 
   @Test
   void aResponseOrADisconnectReleasesTheBody() {
-    receiving(60).writeOutbound(LastHttpContent.EMPTY_LAST_CONTENT);
-    receiving(30).finishAndReleaseAll();
+    channelWithBody(60).writeOutbound(LastHttpContent.EMPTY_LAST_CONTENT);
+    channelWithBody(30).finishAndReleaseAll();
 
     assertThat(budget.availablePermits()).isEqualTo(100);
   }

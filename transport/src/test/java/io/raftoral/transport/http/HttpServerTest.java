@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
+/** Tests the HTTP server's limits, pipelining and streaming with raw sockets. */
 @Timeout(120)
 @ExtendWith(LeakWatch.class)
 class HttpServerTest {
@@ -28,11 +29,11 @@ class HttpServerTest {
   private static final Duration NEVER = Duration.ofHours(1);
 
   private HttpServer server =
-      serving(
+      startServer(
           HttpServer.Limits.DEFAULTS,
           request -> text(request.method() + " " + request.path() + " " + request.body().length));
 
-  private static HttpServer serving(HttpServer.Limits limits, HttpServer.Handler handler) {
+  private static HttpServer startServer(HttpServer.Limits limits, HttpServer.Handler handler) {
     return new HttpServer("test-http", "127.0.0.1", 0, null, handler, limits);
   }
 
@@ -47,9 +48,9 @@ class HttpServerTest {
         new HttpAnswer.Whole(text.getBytes(StandardCharsets.UTF_8)));
   }
 
-  private void serve(HttpServer.Limits limits, HttpServer.Handler handler) {
+  private void restartServer(HttpServer.Limits limits, HttpServer.Handler handler) {
     server.close();
-    server = serving(limits, handler);
+    server = startServer(limits, handler);
   }
 
   @AfterEach
@@ -73,8 +74,11 @@ class HttpServerTest {
       out.flush();
     }
 
-    /** Reads up to this text. */
-    String until(String end) throws IOException {
+    /**
+     * Reads until {@code end} has arrived. If the connection closes first, returns the input
+     * followed by "(end)".
+     */
+    String readUntil(String end) throws IOException {
       StringBuilder read = new StringBuilder();
       InputStream in = socket.getInputStream();
       while (read.indexOf(end) < 0) {
@@ -101,13 +105,13 @@ class HttpServerTest {
         client.send("ngth: 6\r\n\r\nab");
         assertThat(client.socket.getInputStream().available()).isZero();
         client.send("cdef");
-        assertThat(client.until("POST /a 6")).startsWith("HTTP/1.1 200 OK");
+        assertThat(client.readUntil("POST /a 6")).startsWith("HTTP/1.1 200 OK");
       }
       client.send("GET /b HTTP/1.1\r\nHost: x\r\n\r\nGET /c HTTP/1.1\r\nHost: x\r\n\r\n");
-      assertThat(client.until("GET /c 0")).contains("GET /b 0");
+      assertThat(client.readUntil("GET /c 0")).contains("GET /b 0");
       client.send(
           "HEAD /d HTTP/1.1\r\nHost: x\r\n\r\nGET /e HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
-      assertThat(client.until("never"))
+      assertThat(client.readUntil("never"))
           .contains("GET /e 0")
           .doesNotContain("HEAD /d 0")
           .endsWith("(end)");
@@ -116,7 +120,7 @@ class HttpServerTest {
 
   @Test
   void rejectsOversizedHeadersAndMalformedRequests() throws IOException {
-    serve(limits(NEVER, NEVER), request -> text("fine"));
+    restartServer(limits(NEVER, NEVER), request -> text("fine"));
     Map<String, String> refusals =
         Map.of(
             "GET /" + "a".repeat(2_000) + " HTTP/1.1\r\nHost: x\r\n\r\n",
@@ -130,28 +134,29 @@ class HttpServerTest {
     for (var refusal : refusals.entrySet()) {
       try (Client client = new Client()) {
         client.send(refusal.getKey());
-        assertThat(client.until("\r\n")).startsWith(refusal.getValue());
+        assertThat(client.readUntil("\r\n")).startsWith(refusal.getValue());
       }
     }
   }
 
   @Test
   void anIncompleteRequestTimesOut() throws IOException {
-    serve(limits(SHORT, NEVER), request -> text("fine"));
+    restartServer(limits(SHORT, NEVER), request -> text("fine"));
     try (Client client = new Client()) {
       client.send("GET / HTTP/1.1\r\nHost:");
-      assertThat(client.until("never")).isEqualTo("(end)");
+      assertThat(client.readUntil("never")).isEqualTo("(end)");
     }
   }
 
   @Test
   void respondsWith503BeyondTheConnectionLimit() throws IOException {
-    serve(new HttpServer.Limits(1, 1_000, 2_000, 10_000, NEVER, NEVER), request -> text("fine"));
+    restartServer(
+        new HttpServer.Limits(1, 1_000, 2_000, 10_000, NEVER, NEVER), request -> text("fine"));
     try (Client first = new Client()) {
       first.send("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
-      first.until("fine");
+      first.readUntil("fine");
       try (Client second = new Client()) {
-        assertThat(second.until("\r\n")).startsWith("HTTP/1.1 503");
+        assertThat(second.readUntil("\r\n")).startsWith("HTTP/1.1 503");
       }
     }
   }
@@ -159,8 +164,8 @@ class HttpServerTest {
   @Test
   void aSlowClientBlocksOnlyItsOwnWriter() throws IOException, InterruptedException {
     AtomicLong written = new AtomicLong();
-    CountDownLatch cut = new CountDownLatch(1);
-    serve(
+    CountDownLatch writerStopped = new CountDownLatch(1);
+    restartServer(
         limits(NEVER, SHORT),
         request ->
             request.path().equals("/quick")
@@ -176,30 +181,30 @@ class HttpServerTest {
                               written.addAndGet(10_000);
                             }
                           } finally {
-                            cut.countDown();
+                            writerStopped.countDown();
                           }
                         })));
     try (Client slow = new Client()) {
       slow.send("GET /endless HTTP/1.1\r\nHost: x\r\n\r\n");
-      slow.until("\r\n\r\n");
+      slow.readUntil("\r\n\r\n");
       try (Client quick = new Client()) {
         quick.send("GET /quick HTTP/1.1\r\nHost: x\r\n\r\n");
-        assertThat(quick.until("fine")).startsWith("HTTP/1.1 200");
+        assertThat(quick.readUntil("fine")).startsWith("HTTP/1.1 200");
       }
       // The writer fills the socket buffers, then blocks until the stall timeout.
-      cut.await();
+      writerStopped.await();
       assertThat(written.get()).isLessThan(50_000_000);
     }
   }
 
   @Test
   void closingTheServerInterruptsRunningHandlers() throws IOException, InterruptedException {
-    CountDownLatch begun = new CountDownLatch(1);
+    CountDownLatch handlerStarted = new CountDownLatch(1);
     CountDownLatch interrupted = new CountDownLatch(1);
-    serve(
+    restartServer(
         HttpServer.Limits.DEFAULTS,
         request -> {
-          begun.countDown();
+          handlerStarted.countDown();
           try {
             Thread.sleep(Duration.ofMinutes(5));
           } catch (InterruptedException e) {
@@ -209,60 +214,64 @@ class HttpServerTest {
         });
     try (Client client = new Client()) {
       client.send("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
-      begun.await();
+      handlerStarted.await();
       server.close();
       interrupted.await();
     }
   }
 
   /** An idle stream, which learns of a client disconnect only by being interrupted. */
-  private static HttpAnswer silent(CountDownLatch begun, CountDownLatch gone) {
+  private static HttpAnswer idleStream(
+      CountDownLatch handlerStarted, CountDownLatch streamInterrupted) {
     return new HttpAnswer(
         200,
         Map.of(),
         new HttpAnswer.Streamed(
             sink -> {
-              begun.countDown();
+              handlerStarted.countDown();
               try {
                 Thread.sleep(Duration.ofMinutes(5));
               } catch (InterruptedException e) {
-                gone.countDown();
+                streamInterrupted.countDown();
               }
             }));
   }
 
   @Test
   void aClientDisconnectInterruptsAnIdleStream() throws IOException, InterruptedException {
-    CountDownLatch begun = new CountDownLatch(1);
-    CountDownLatch gone = new CountDownLatch(1);
-    serve(HttpServer.Limits.DEFAULTS, request -> silent(begun, gone));
+    CountDownLatch handlerStarted = new CountDownLatch(1);
+    CountDownLatch streamInterrupted = new CountDownLatch(1);
+    restartServer(
+        HttpServer.Limits.DEFAULTS, request -> idleStream(handlerStarted, streamInterrupted));
     try (Client client = new Client()) {
       client.send("GET /events HTTP/1.1\r\nHost: x\r\n\r\n");
-      begun.await();
+      handlerStarted.await();
     }
-    gone.await();
+    streamInterrupted.await();
   }
 
   @Test
   void aHeadRequestDoesNotStartTheStream() throws IOException {
-    CountDownLatch begun = new CountDownLatch(1);
-    serve(
+    CountDownLatch handlerStarted = new CountDownLatch(1);
+    restartServer(
         HttpServer.Limits.DEFAULTS,
         request ->
-            request.path().equals("/events") ? silent(begun, new CountDownLatch(1)) : text("fine"));
+            request.path().equals("/events")
+                ? idleStream(handlerStarted, new CountDownLatch(1))
+                : text("fine"));
     try (Client client = new Client()) {
       client.send("HEAD /events HTTP/1.1\r\nHost: x\r\n\r\n");
-      assertThat(client.until("\r\n\r\n")).startsWith("HTTP/1.1 200");
+      assertThat(client.readUntil("\r\n\r\n")).startsWith("HTTP/1.1 200");
       client.send("GET /next HTTP/1.1\r\nHost: x\r\n\r\n");
-      assertThat(client.until("fine")).startsWith("HTTP/1.1 200");
+      assertThat(client.readUntil("fine")).startsWith("HTTP/1.1 200");
     }
-    assertThat(begun.getCount()).isOne();
+    assertThat(handlerStarted.getCount()).isOne();
   }
 
   /** By default, nginx uses HTTP/1.0, and forwards a normally closed response as complete. */
   @Test
   void aTruncatedHttp10ResponseResetsTheConnection() throws IOException {
-    serve(
+    restartServer(
         HttpServer.Limits.DEFAULTS,
         request ->
             new HttpAnswer(
@@ -278,24 +287,24 @@ class HttpServerTest {
     for (String connection : new String[] {"close", "keep-alive"}) {
       try (Client client = new Client()) {
         client.send("GET /whole HTTP/1.0\r\nConnection: " + connection + "\r\n\r\n");
-        assertThat(client.until("never")).endsWith("one,two(end)");
+        assertThat(client.readUntil("never")).endsWith("one,two(end)");
       }
       try (Client client = new Client()) {
         client.send("GET /broken HTTP/1.0\r\nConnection: " + connection + "\r\n\r\n");
-        assertThatThrownBy(() -> client.until("never")).isInstanceOf(SocketException.class);
+        assertThatThrownBy(() -> client.readUntil("never")).isInstanceOf(SocketException.class);
       }
     }
   }
 
   @Test
   void aPipelinedRequestWaitsForThePreviousResponse() throws IOException, InterruptedException {
-    CountDownLatch begun = new CountDownLatch(1);
+    CountDownLatch handlerStarted = new CountDownLatch(1);
     CountDownLatch sent = new CountDownLatch(1);
-    serve(
+    restartServer(
         HttpServer.Limits.DEFAULTS,
         request -> {
           if (request.path().equals("/first")) {
-            begun.countDown();
+            handlerStarted.countDown();
             try {
               sent.await();
             } catch (InterruptedException e) {
@@ -306,18 +315,18 @@ class HttpServerTest {
         });
     try (Client client = new Client()) {
       client.send("GET /first HTTP/1.1\r\nHost: x\r\n\r\n");
-      begun.await();
+      handlerStarted.await();
       client.send("POST /second HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\n\r\nab");
       sent.countDown();
-      client.until("/first ");
+      client.readUntil("/first ");
       client.send("cd");
-      client.until("/second abcd");
+      client.readUntil("/second abcd");
     }
   }
 
   @Test
   void drainsAnOversizedBodyBeforeResponding() throws IOException {
-    serve(
+    restartServer(
         new HttpServer.Limits(3, 1_000, 2_000, 10_000, NEVER, NEVER),
         request -> text(request.isTooLarge() ? "too large" : "fine " + request.body().length));
     String body = "a".repeat(5_000_000);
@@ -330,10 +339,10 @@ class HttpServerTest {
                 + body.length()
                 + "\r\n\r\n"
                 + body);
-        assertThat(client.until("too large")).startsWith("HTTP/1.1 200");
+        assertThat(client.readUntil("too large")).startsWith("HTTP/1.1 200");
         if (connection.equals("keep-alive")) {
           client.send("POST /b HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n\r\nab");
-          client.until("fine 2");
+          client.readUntil("fine 2");
         }
       }
     }
@@ -342,12 +351,12 @@ class HttpServerTest {
           "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n4e20\r\n"
               + "a".repeat(20_000)
               + "\r\n0\r\n\r\n");
-      client.until("too large");
+      client.readUntil("too large");
     }
     try (Client client = new Client()) {
       client.send(
           "POST /a HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: 20000\r\n\r\n");
-      assertThat(client.until("too large")).startsWith("HTTP/1.1 200");
+      assertThat(client.readUntil("too large")).startsWith("HTTP/1.1 200");
     }
   }
 

@@ -27,11 +27,11 @@ import org.jspecify.annotations.Nullable;
  * installed; {@code .ci/run} installs it.
  */
 public final class DatabaseServer implements AutoCloseable {
-  private static final int NOBODY = 65_534;
+  private static final int NOBODY_UID = 65_534;
   private static final Duration MAX_WAIT = Duration.ofSeconds(60);
 
   /** Debian keeps PostgreSQL's programs off the path, in a directory for each version. */
-  private static final Path DEBIAN = Path.of("/usr/lib/postgresql");
+  private static final Path DEBIAN_POSTGRES_ROOT = Path.of("/usr/lib/postgresql");
 
   private final Path directory;
   private final String url;
@@ -149,7 +149,7 @@ public final class DatabaseServer implements AutoCloseable {
     try {
       Path directory = Files.createTempDirectory("raftoral-database-");
       if (isRoot()) {
-        Files.setAttribute(directory, "unix:uid", NOBODY);
+        Files.setAttribute(directory, "unix:uid", NOBODY_UID);
       }
       return server.apply(directory, FreePorts.next());
     } catch (IOException failed) {
@@ -162,19 +162,19 @@ public final class DatabaseServer implements AutoCloseable {
   }
 
   private static String program(String name) {
-    List<Path> places = new ArrayList<>(List.of(Path.of("/usr/sbin")));
+    List<Path> searchPath = new ArrayList<>(List.of(Path.of("/usr/sbin")));
     for (String each : System.getenv("PATH").split(File.pathSeparator, -1)) {
-      places.add(Path.of(each));
+      searchPath.add(Path.of(each));
     }
-    if (Files.isDirectory(DEBIAN)) {
-      try (Stream<Path> versions = Files.list(DEBIAN)) {
-        versions.forEach(version -> places.addFirst(version.resolve("bin")));
+    if (Files.isDirectory(DEBIAN_POSTGRES_ROOT)) {
+      try (Stream<Path> versions = Files.list(DEBIAN_POSTGRES_ROOT)) {
+        versions.forEach(version -> searchPath.addFirst(version.resolve("bin")));
       } catch (IOException failed) {
         throw new UncheckedIOException(failed);
       }
     }
-    return places.stream()
-        .map(place -> place.resolve(name))
+    return searchPath.stream()
+        .map(binDirectory -> binDirectory.resolve(name))
         .filter(Files::isExecutable)
         .findFirst()
         .map(Path::toString)
@@ -195,13 +195,14 @@ public final class DatabaseServer implements AutoCloseable {
   }
 
   private static Process launch(Path directory, List<String> command) throws IOException {
-    List<String> all = new ArrayList<>();
+    List<String> commandLine = new ArrayList<>();
     if (isRoot()) {
-      // No database server runs as root.
-      all.addAll(List.of("setpriv", "--reuid=" + NOBODY, "--regid=" + NOBODY, "--clear-groups"));
+      // Database servers refuse to run as root.
+      commandLine.addAll(
+          List.of("setpriv", "--reuid=" + NOBODY_UID, "--regid=" + NOBODY_UID, "--clear-groups"));
     }
-    all.addAll(command);
-    return new ProcessBuilder(all)
+    commandLine.addAll(command);
+    return new ProcessBuilder(commandLine)
         .directory(directory.toFile())
         .redirectErrorStream(true)
         .redirectOutput(ProcessBuilder.Redirect.appendTo(directory.resolve("log").toFile()))
@@ -229,11 +230,11 @@ public final class DatabaseServer implements AutoCloseable {
                 throw new AssertionError(
                     "the server has ended: " + Files.readString(directory.resolve("log")));
               }
-              return answers();
+              return acceptsConnections();
             });
   }
 
-  private boolean answers() {
+  private boolean acceptsConnections() {
     try (Connection connection = DriverManager.getConnection(url, user, "")) {
       return connection.isValid(1);
     } catch (SQLException notYet) {
@@ -245,8 +246,8 @@ public final class DatabaseServer implements AutoCloseable {
   public void kill() {
     Process running = process;
     if (running != null) {
-      // PostgreSQL has a process for each connection, which would hold the shared memory.
-      // The server goes first, or it would start others in their place.
+      // PostgreSQL has a process for each connection, which would hold the shared memory. Kill the
+      // parent process first, or it would replace the killed children.
       List<ProcessHandle> children = running.descendants().toList();
       running.destroyForcibly();
       children.forEach(ProcessHandle::destroyForcibly);

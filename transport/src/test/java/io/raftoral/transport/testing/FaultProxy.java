@@ -57,9 +57,9 @@ public final class FaultProxy implements AutoCloseable {
   }
 
   /**
-   * A proxy in front of a port on loopback.
+   * Starts a proxy that forwards to a loopback port.
    *
-   * @param seed of the jitter
+   * @param seed the random seed for the jitter
    */
   public static FaultProxy inFrontOf(int port, long seed) {
     return inFrontOf(port, seed, InetAddress.getLoopbackAddress());
@@ -90,7 +90,7 @@ public final class FaultProxy implements AutoCloseable {
     backward = faults;
   }
 
-  /** The same faults both ways. */
+  /** Sets the same faults in both directions. */
   public void both(Faults faults) {
     forward = faults;
     backward = faults;
@@ -187,8 +187,10 @@ public final class FaultProxy implements AutoCloseable {
       pauseNs += length * 1_000_000_000L / faults.bytesPerSecond();
     }
     long endNs = System.nanoTime() + pauseNs;
-    for (long leftNs = pauseNs; leftNs > 0 && !closed; leftNs = endNs - System.nanoTime()) {
-      LockSupport.parkNanos(leftNs);
+    for (long remainingNs = pauseNs;
+        remainingNs > 0 && !closed;
+        remainingNs = endNs - System.nanoTime()) {
+      LockSupport.parkNanos(remainingNs);
     }
   }
 

@@ -14,13 +14,13 @@ import java.util.stream.IntStream;
  * meanwhile. No two callers in a process get the same port.
  */
 public final class FreePorts {
-  /** Linux chooses from 32768 on, other systems from 49152 on. */
+  /** The exclusive upper bound. Ephemeral ports start at 32768 on Linux, and at 49152 elsewhere. */
   private static final int END = 32_768;
 
   private static final int FIRST = 20_000;
 
   /** Starts at a random offset, so that concurrent test processes rarely collide. */
-  private static final AtomicInteger TAKEN =
+  private static final AtomicInteger NEXT_OFFSET =
       new AtomicInteger(ThreadLocalRandom.current().nextInt(END - FIRST));
 
   private FreePorts() {}
@@ -33,7 +33,7 @@ public final class FreePorts {
   /** Returns a free port. */
   public static int next() {
     for (int tries = FIRST; tries < END; tries++) {
-      int port = FIRST + Math.floorMod(TAKEN.getAndIncrement(), END - FIRST);
+      int port = FIRST + Math.floorMod(NEXT_OFFSET.getAndIncrement(), END - FIRST);
       if (isFree(port)) {
         return port;
       }

@@ -11,24 +11,24 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * Issues certificates to nodes, clients and servers of tests, as files beside its own {@code
- * ca.pem} and {@code ca.key}.
+ * A certificate authority (CA) for tests. It writes the certificates that it issues to the
+ * directory that holds its own {@code ca.pem} and {@code ca.key}.
  */
 public final class TestAuthority {
   private final Path directory;
-  private final X509Bundle own;
+  private final X509Bundle caBundle;
 
   /** Creates a CA that is valid for 100 years. */
   public TestAuthority(Path directory) throws Exception {
     this.directory = Files.createDirectories(directory);
-    own =
+    caBundle =
         new CertificateBuilder()
             .notAfter(Instant.now().plus(Duration.ofDays(36_500)))
             .subject("CN=authority in " + directory.getFileName())
             .setIsCertificateAuthority(true)
             .setKeyUsage(true, KeyUsage.keyCertSign)
             .buildSelfSigned();
-    write("ca", own);
+    write("ca", caBundle);
   }
 
   /** Issues a certificate that is valid from now on. */
@@ -51,7 +51,7 @@ public final class TestAuthority {
     return issue(identity.name(), certificate);
   }
 
-  /** Issues a certificate to a server on this machine, until tomorrow. */
+  /** Issues a server certificate for localhost that is valid for one day. */
   public TlsFiles issueServer(String name) throws Exception {
     return issue(
         name,
@@ -67,12 +67,12 @@ public final class TestAuthority {
         certificate
             .subject("CN=" + name)
             .setKeyUsage(true, KeyUsage.digitalSignature)
-            .buildIssuedBy(own));
+            .buildIssuedBy(caBundle));
     return TlsFiles.in(directory, name);
   }
 
-  private void write(String name, X509Bundle issued) throws Exception {
-    Files.writeString(directory.resolve(name + ".key"), issued.getPrivateKeyPEM());
-    Files.writeString(directory.resolve(name + ".pem"), issued.getCertificatePEM());
+  private void write(String name, X509Bundle bundle) throws Exception {
+    Files.writeString(directory.resolve(name + ".key"), bundle.getPrivateKeyPEM());
+    Files.writeString(directory.resolve(name + ".pem"), bundle.getCertificatePEM());
   }
 }

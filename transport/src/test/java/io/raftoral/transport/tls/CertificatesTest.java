@@ -54,28 +54,29 @@ class CertificatesTest {
   }
 
   @Test
-  void rejectsMismatchedFilesAndNamesThem(@TempDir Path elsewhere) throws Exception {
+  void rejectsMismatchedFilesAndNamesThem(@TempDir Path otherDirectory) throws Exception {
     TestAuthority authority = authority();
-    TlsFiles one = authority.issue(NODE, YEAR);
-    TlsFiles two = authority.issue(CertificateIdentity.node("test", "n2"), YEAR);
-    TestAuthority other = new TestAuthority(elsewhere);
+    TlsFiles node1Files = authority.issue(NODE, YEAR);
+    TlsFiles node2Files = authority.issue(CertificateIdentity.node("test", "n2"), YEAR);
+    TestAuthority other = new TestAuthority(otherDirectory);
     var _ = other.issue(NODE, YEAR);
 
     assertUnusable(
-        new TlsFiles(one.authority(), one.certificate(), two.key()), "n2.key is not the key of ");
+        new TlsFiles(node1Files.authority(), node1Files.certificate(), node2Files.key()),
+        "n2.key is not the key of ");
     assertUnusable(
-        new TlsFiles(elsewhere.resolve("ca.pem"), one.certificate(), one.key()),
+        new TlsFiles(otherDirectory.resolve("ca.pem"), node1Files.certificate(), node1Files.key()),
         "n1.pem is not trusted by ");
     assertUnusable(TlsFiles.in(directory, "n3"), "n3.pem does not exist: ./raftoral certs");
     assertUnusable(
-        new TlsFiles(one.authority(), one.key(), one.key()),
+        new TlsFiles(node1Files.authority(), node1Files.key(), node1Files.key()),
         "n1.key has no certificate: expected PEM");
     assertUnusable(
-        new TlsFiles(one.authority(), one.certificate(), one.certificate()),
+        new TlsFiles(node1Files.authority(), node1Files.certificate(), node1Files.certificate()),
         "n1.pem has no private key: expected PEM");
     // An authority's certificate names no node or client.
     assertUnusable(
-        new TlsFiles(one.authority(), one.authority(), directory.resolve("ca.key")),
+        new TlsFiles(node1Files.authority(), node1Files.authority(), directory.resolve("ca.key")),
         "has no identity");
   }
 
@@ -94,9 +95,11 @@ class CertificatesTest {
   private KeyStore store(TlsFiles files, boolean withAuthority) throws Exception {
     KeyStore store = KeyStore.getInstance("PKCS12");
     store.load(null, null);
-    X509Certificate own = TlsFiles.certificates(files.certificate()).getFirst();
+    X509Certificate nodeCertificate = TlsFiles.certificates(files.certificate()).getFirst();
     Certificate[] chain =
-        withAuthority ? new Certificate[] {own, certificate("ca.pem")} : new Certificate[] {own};
+        withAuthority
+            ? new Certificate[] {nodeCertificate, certificate("ca.pem")}
+            : new Certificate[] {nodeCertificate};
     store.setKeyEntry("own", TlsFiles.privateKey(files.key()), "secret".toCharArray(), chain);
     return store;
   }
@@ -139,7 +142,7 @@ class CertificatesTest {
   }
 
   @Test
-  void aReloadCannotChangeTheIdentity(@TempDir Path elsewhere) throws Exception {
+  void aReloadCannotChangeTheIdentity(@TempDir Path otherDirectory) throws Exception {
     TestAuthority authority = authority();
     TlsFiles files = authority.issue(NODE, YEAR);
     TlsContext context = TlsContext.load(files);
@@ -149,9 +152,9 @@ class CertificatesTest {
     assertThat(renewed).isEqualTo(files);
     assertThat(context.reload()).isTrue();
 
-    TlsFiles two = authority.issue(CertificateIdentity.node("test", "n2"), YEAR);
-    Files.copy(two.certificate(), files.certificate(), StandardCopyOption.REPLACE_EXISTING);
-    Files.copy(two.key(), files.key(), StandardCopyOption.REPLACE_EXISTING);
+    TlsFiles node2Files = authority.issue(CertificateIdentity.node("test", "n2"), YEAR);
+    Files.copy(node2Files.certificate(), files.certificate(), StandardCopyOption.REPLACE_EXISTING);
+    Files.copy(node2Files.key(), files.key(), StandardCopyOption.REPLACE_EXISTING);
     assertThatThrownBy(context::reload)
         .isInstanceOf(CertificateProblemException.class)
         .hasMessageContaining("belongs to node n2 of cluster 'test' now, but this is node n1");

@@ -8,7 +8,7 @@ import javax.net.ssl.SSLSocket;
 public final class TlsSockets {
   private TlsSockets() {}
 
-  /** Connects to a port of this machine; the handshake is done. */
+  /** Connects to a loopback port and completes the TLS handshake. */
   public static Socket connect(int port, TlsFiles files) throws IOException {
     try {
       TlsCredentials credentials = TlsCredentials.of(files.read(), false, null);

@@ -39,10 +39,10 @@ public final class AesGcm implements ValueCodec {
   private static final int SALT_BYTES = 16;
   private static final int NONCE_BYTES = 12;
   private static final int TAG_BYTES = 16;
-  private static final int HEAD_BYTES = 1 + SALT_BYTES + NONCE_BYTES;
+  private static final int HEADER_BYTES = 1 + SALT_BYTES + NONCE_BYTES;
   private static final int DIGEST_BYTES = 16;
 
-  /** Shorter values gain nothing. */
+  /** The minimum size, in bytes, at which compressing a value is worthwhile. */
   private static final int MIN_TO_COMPRESS = 128;
 
   private static final SecureRandom RANDOM = new SecureRandom();
@@ -61,7 +61,7 @@ public final class AesGcm implements ValueCodec {
    * @throws ConfigurationException if there are no keys
    */
   public static AesGcm of(EncryptionKeys keys) {
-    return loadedNow(new LastValidKeys("the key set", () -> keys));
+    return loadEagerly(new LastValidKeys("the key set", () -> keys));
   }
 
   /**
@@ -84,11 +84,11 @@ public final class AesGcm implements ValueCodec {
    * @throws ConfigurationException if the file cannot be read now, or contains no keys
    */
   public static AesGcm withKeysIn(Path file) {
-    return loadedNow(
+    return loadEagerly(
         new LastValidKeys(file.toString(), new ChangingFile<>(file, EncryptionKeys::read)));
   }
 
-  private static AesGcm loadedNow(LastValidKeys keys) {
+  private static AesGcm loadEagerly(LastValidKeys keys) {
     Objects.requireNonNull(keys.get());
     return new AesGcm(keys, false);
   }
@@ -114,21 +114,21 @@ public final class AesGcm implements ValueCodec {
   }
 
   Encoded encode(byte[] value, boolean compress) {
-    EncryptionKeys present = keys.get();
-    String id = present.encrypting();
-    byte[] key = id == null ? null : present.key(id);
+    EncryptionKeys currentKeys = keys.get();
+    String id = currentKeys.encrypting();
+    byte[] key = id == null ? null : currentKeys.key(id);
     if (id == null || key == null) {
-      throw new PayloadException("there is no key to encrypt with, only " + present);
+      throw new PayloadException("there is no key to encrypt with, only " + currentKeys);
     }
     byte[] deflated = compress ? deflate(value) : null;
     byte[] content = deflated == null ? value : deflated;
-    byte[] head = new byte[HEAD_BYTES];
-    RANDOM.nextBytes(head);
-    head[0] = deflated == null ? PLAIN : DEFLATED;
+    byte[] header = new byte[HEADER_BYTES];
+    RANDOM.nextBytes(header);
+    header[0] = deflated == null ? PLAIN : DEFLATED;
     try {
-      Cipher cipher = cipher(Cipher.ENCRYPT_MODE, id, key, head);
-      byte[] bytes = Arrays.copyOf(head, HEAD_BYTES + content.length + TAG_BYTES);
-      cipher.doFinal(content, 0, content.length, bytes, HEAD_BYTES);
+      Cipher cipher = cipher(Cipher.ENCRYPT_MODE, id, key, header);
+      byte[] bytes = Arrays.copyOf(header, HEADER_BYTES + content.length + TAG_BYTES);
+      cipher.doFinal(content, 0, content.length, bytes, HEADER_BYTES);
       return new Encoded(id, bytes);
     } catch (GeneralSecurityException unavailable) {
       throw new PayloadException("key " + id + " cannot encrypt: " + unavailable, unavailable);
@@ -138,28 +138,28 @@ public final class AesGcm implements ValueCodec {
   @Override
   public byte[] decode(Encoded value) {
     String id = value.key();
-    EncryptionKeys present = keys.get();
-    byte[] key = present.key(id);
+    EncryptionKeys currentKeys = keys.get();
+    byte[] key = currentKeys.key(id);
     if (key == null) {
       throw new PayloadException(
-          "encryption key " + id + " is missing: add it to " + present.ids());
+          "encryption key " + id + " is missing: add it to " + currentKeys.ids());
     }
     byte[] bytes = value.bytes();
-    if (bytes.length < HEAD_BYTES + TAG_BYTES || bytes[0] != PLAIN && bytes[0] != DEFLATED) {
+    if (bytes.length < HEADER_BYTES + TAG_BYTES || bytes[0] != PLAIN && bytes[0] != DEFLATED) {
       throw new PayloadException(
           "the value was encrypted by another codec, or by a newer release of this one");
     }
     byte[] content;
     try {
       content =
-          cipher(Cipher.DECRYPT_MODE, id, key, Arrays.copyOf(bytes, HEAD_BYTES))
-              .doFinal(bytes, HEAD_BYTES, bytes.length - HEAD_BYTES);
-    } catch (AEADBadTagException changed) {
+          cipher(Cipher.DECRYPT_MODE, id, key, Arrays.copyOf(bytes, HEADER_BYTES))
+              .doFinal(bytes, HEADER_BYTES, bytes.length - HEADER_BYTES);
+    } catch (AEADBadTagException badTag) {
       throw new PayloadException(
           "encryption key "
               + id
               + " differs from the key that encrypted the value, or the value was modified",
-          changed);
+          badTag);
     } catch (GeneralSecurityException unavailable) {
       throw new PayloadException("key " + id + " cannot decrypt: " + unavailable, unavailable);
     }
@@ -167,22 +167,23 @@ public final class AesGcm implements ValueCodec {
   }
 
   /**
-   * A cipher with the value's own key; what is not encrypted, the key's id and the head, is
-   * authenticated as well.
+   * Creates a cipher whose key is derived from {@code key} and the header's salt. The key ID and
+   * the header (format byte, salt and nonce) are not encrypted, but changing them makes decryption
+   * fail.
    */
-  private static Cipher cipher(int mode, String id, byte[] key, byte[] head)
+  private static Cipher cipher(int mode, String id, byte[] key, byte[] header)
       throws GeneralSecurityException {
-    byte[] own =
+    byte[] derivedKey =
         mac(
             key,
-            ByteBuffer.allocate(1 + SALT_BYTES).put((byte) 'e').put(head, 1, SALT_BYTES).array());
+            ByteBuffer.allocate(1 + SALT_BYTES).put((byte) 'e').put(header, 1, SALT_BYTES).array());
     Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
     cipher.init(
         mode,
-        new SecretKeySpec(own, 0, key.length, "AES"),
-        new GCMParameterSpec(TAG_BYTES * Byte.SIZE, head, 1 + SALT_BYTES, NONCE_BYTES));
+        new SecretKeySpec(derivedKey, 0, key.length, "AES"),
+        new GCMParameterSpec(TAG_BYTES * Byte.SIZE, header, 1 + SALT_BYTES, NONCE_BYTES));
     cipher.updateAAD(id.getBytes(StandardCharsets.UTF_8));
-    cipher.updateAAD(head, 0, 1);
+    cipher.updateAAD(header, 0, 1);
     return cipher;
   }
 
@@ -194,9 +195,9 @@ public final class AesGcm implements ValueCodec {
 
   @Override
   public byte[] digest(byte[] value) {
-    EncryptionKeys present = keys.get();
-    String id = present.encrypting();
-    byte[] key = id == null ? null : present.key(id);
+    EncryptionKeys currentKeys = keys.get();
+    String id = currentKeys.encrypting();
+    byte[] key = id == null ? null : currentKeys.key(id);
     if (key == null) {
       return new byte[0];
     }
@@ -208,7 +209,7 @@ public final class AesGcm implements ValueCodec {
     }
   }
 
-  /** Null if that is no shorter. */
+  /** Compresses a value. Returns null if the result would not be shorter. */
   private static byte @Nullable [] deflate(byte[] value) {
     Deflater deflater = new Deflater(Deflater.BEST_SPEED, true);
     try {

@@ -13,7 +13,8 @@ public interface AnnotatedClasses {
   /**
    * Creates the workflow type of an annotated class.
    *
-   * @param weave whether to weave the class now if it was not woven at build time
+   * @param weave whether to weave the class (rewrite its bytecode) now if it was not woven at build
+   *     time
    * @param lint the policy for nondeterministic code
    * @param dependencies the constructor arguments, shared by all instances unless wrapped in {@link
    *     io.raftoral.workflow.PerRun}

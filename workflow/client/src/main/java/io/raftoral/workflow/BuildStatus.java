@@ -12,9 +12,9 @@ import java.util.List;
  * @param totalRuns how many runs the check covers when it is complete
  * @param inconclusiveRuns how many of the checked runs could not be replayed safely
  * @param blockedRuns how many runs the build cannot replay, including the regressions
- * @param regressions how many of those another reachable node can replay
+ * @param regressions how many of the blocked runs another reachable node can replay
  * @param pendingMarkers the version markers that are inactive because some members lack them, as
- *     this node knows
+ *     far as this node knows
  */
 public record BuildStatus(
     String id,
@@ -29,7 +29,7 @@ public record BuildStatus(
   /** The check is off, or the node is in safe mode. */
   public static final String SKIPPED = "skipped";
 
-  /** The node is catching up or checking its sample. */
+  /** The node is catching up or replaying its initial sample of the open runs. */
   public static final String CHECKING = "checking";
 
   /** No regression is known. Runs outside the sample may still be unchecked. */

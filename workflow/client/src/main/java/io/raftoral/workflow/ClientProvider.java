@@ -23,7 +23,10 @@ public interface ClientProvider {
       List<ClientInterceptor> interceptors,
       @Nullable ValueCodec codec);
 
-  /** Returns a client of this provider that uses a payload store. It replaces the given client. */
+  /**
+   * Adds a payload store to a client that this provider created. Use the returned client instead of
+   * the given one.
+   */
   default RaftoralClient withPayloadStore(RaftoralClient client, PayloadStore store) {
     throw new UnsupportedOperationException("this provider cannot use " + store);
   }

@@ -19,7 +19,7 @@ public interface ConsoleProvider {
   }
 
   /**
-   * The cluster, node and storage that a console is associated with.
+   * Describes where a console is hosted: its cluster, its node and its data directory.
    *
    * @param cluster the cluster name
    * @param node the name of the node that embeds the console; null for a standalone console

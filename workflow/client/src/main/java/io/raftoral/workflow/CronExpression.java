@@ -19,15 +19,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cron expression as crontab(5) has them: minute, hour, day of month, month and day of week, each
- * a list of values, ranges and steps, with names for months and days; or a nickname such as
- * {@code @daily}. Days match if the day of month or the day of week does, where both are
- * restricted.
+ * A cron expression in the format of crontab(5): minute, hour, day of month, month and day of week,
+ * or a nickname such as {@code @daily}. Each field is a list of values, ranges and steps; months
+ * and days may be given by name. If both day fields are restricted, a day matches when either field
+ * does.
  *
- * <p>When clocks change, it does as Vixie cron. All times that one change leaves out come once, at
- * the end of the gap; a time that is repeated comes once. Expressions for what runs all the time
- * are different: with a star or a step in the minute or the hour, what is left out does not come,
- * and with a star in the hour what is repeated comes twice.
+ * <p>Daylight saving changes are handled as in Vixie cron. If the clock jumps forward over matching
+ * times, the expression fires once, at the end of the gap. If the clock is set back, a repeated
+ * time fires only once. There are two exceptions for frequent schedules: with a star or a step in
+ * the minute or hour field, skipped times do not fire, and with a star in the hour field, repeated
+ * times fire twice.
  */
 final class CronExpression {
   private static final Map<String, String> NICKNAMES =
@@ -40,10 +41,12 @@ final class CronExpression {
           "@midnight", "0 0 * * *",
           "@hourly", "0 * * * *");
 
-  /** Leap days are up to eight years apart; whatever has not come by then never does. */
+  /**
+   * How far ahead to search for a match. The rarest dates, leap days, are up to eight years apart.
+   */
   private static final int MAX_YEARS = 9;
 
-  private static final int SUNDAY_TOO = 7;
+  private static final int ALTERNATE_SUNDAY = 7;
 
   private final Field minutes;
   private final Field hours;
@@ -52,12 +55,11 @@ final class CronExpression {
   private final Field daysOfWeek;
 
   /**
-   * The values of a field, a bit each.
+   * One parsed field of the expression.
    *
-   * @param any if it begins with a star
-   * @param regular if it has a star or a step
+   * @param bits a bit set in which bit n is set if the value n matches
    */
-  private record Field(long bits, boolean any, boolean regular) {
+  private record Field(long bits, boolean startsWithStar, boolean hasStarOrStep) {
     boolean has(int value) {
       return (bits >>> value & 1) != 0;
     }
@@ -71,7 +73,7 @@ final class CronExpression {
     daysOfWeek = fields.get(4);
   }
 
-  /** Reads the expression of a schedule; refuses one that makes no sense. */
+  /** Parses a schedule's expression, and throws {@link RefusedException} if it is invalid. */
   static CronExpression of(ScheduleTiming.Cron cron) {
     try {
       return parse(cron.expression());
@@ -86,9 +88,9 @@ final class CronExpression {
   }
 
   /**
-   * Reads an expression.
+   * Parses an expression.
    *
-   * @throws IllegalArgumentException that says what is wrong
+   * @throws IllegalArgumentException if the expression is invalid
    */
   static CronExpression parse(String expression) {
     String text = expression.strip();
@@ -102,38 +104,39 @@ final class CronExpression {
         Stream.of(DayOfWeek.values())
             .map(d -> d.minus(1).getDisplayName(TextStyle.SHORT, Locale.ROOT))
             .toList();
-    Field days = field("day of week", parts[4], 0, SUNDAY_TOO, dayNames);
-    long sunday = days.bits() >>> SUNDAY_TOO & 1;
+    Field days = field("day of week", parts[4], 0, ALTERNATE_SUNDAY, dayNames);
+    long sunday = days.bits() >>> ALTERNATE_SUNDAY & 1;
     return new CronExpression(
         List.of(
             field("minute", parts[0], 0, 59, List.of()),
             field("hour", parts[1], 0, 23, List.of()),
             field("day of month", parts[2], 1, 31, List.of()),
             field("month", parts[3], 1, 12, monthNames),
-            new Field(days.bits() | sunday, days.any(), days.regular())));
+            new Field(days.bits() | sunday, days.startsWithStar(), days.hasStarOrStep())));
   }
 
-  private static Field field(String what, String text, int least, int most, List<String> names) {
+  private static Field field(String fieldName, String text, int min, int max, List<String> names) {
     long bits = 0;
     for (String item : text.split(",", -1)) {
       int slash = item.indexOf('/');
       String range = slash < 0 ? item : item.substring(0, slash);
-      int step = slash < 0 ? 1 : number(what, item.substring(slash + 1), 1, most, least, List.of());
+      int step =
+          slash < 0 ? 1 : number(fieldName, item.substring(slash + 1), 1, max, min, List.of());
       int dash = range.indexOf('-');
-      boolean all = range.equals("*");
+      boolean isStar = range.equals("*");
       int from =
-          all
-              ? least
+          isStar
+              ? min
               : number(
-                  what, dash < 0 ? range : range.substring(0, dash), least, most, least, names);
+                  fieldName, dash < 0 ? range : range.substring(0, dash), min, max, min, names);
       int to =
-          all || dash < 0 && slash >= 0
-              ? most
+          isStar || dash < 0 && slash >= 0
+              ? max
               : dash < 0
                   ? from
-                  : number(what, range.substring(dash + 1), least, most, least, names);
+                  : number(fieldName, range.substring(dash + 1), min, max, min, names);
       if (to < from) {
-        throw new IllegalArgumentException(what + " \"" + item + "\" runs backwards");
+        throw new IllegalArgumentException(fieldName + " \"" + item + "\" runs backwards");
       }
       for (int value = from; value <= to; value += step) {
         bits |= 1L << value;
@@ -143,45 +146,47 @@ final class CronExpression {
   }
 
   private static int number(
-      String what, String text, int least, int most, int first, List<String> names) {
+      String fieldName, String text, int min, int max, int firstNamedValue, List<String> names) {
     for (int i = 0; i < names.size(); i++) {
       if (names.get(i).equalsIgnoreCase(text)) {
-        return first + i;
+        return firstNamedValue + i;
       }
     }
     if (!text.matches("[0-9]{1,2}")
-        || Integer.parseInt(text) < least
-        || Integer.parseInt(text) > most) {
+        || Integer.parseInt(text) < min
+        || Integer.parseInt(text) > max) {
       throw new IllegalArgumentException(
-          what + " \"" + text + "\" is not in the range " + least + " to " + most);
+          fieldName + " \"" + text + "\" is not in the range " + min + " to " + max);
     }
     return Integer.parseInt(text);
   }
 
-  /** The first time after {@code after}, in its zone; null if none ever comes. */
+  /** Returns the first due time after {@code after}, in the same zone, or null if there is none. */
   @Nullable ZonedDateTime next(ZonedDateTime after) {
-    ZonedDateTime shown = nextShown(after);
-    return minutes.regular() || hours.regular() ? shown : endOfGap(after, shown);
+    ZonedDateTime nextMatch = nextExistingMatch(after);
+    return minutes.hasStarOrStep() || hours.hasStarOrStep()
+        ? nextMatch
+        : endOfGap(after, nextMatch);
   }
 
   /**
-   * The end of the first gap with a time that clocks leave out, if it comes before {@code shown};
-   * otherwise that.
+   * Returns the end of the first daylight saving gap that skips a matching time, or {@code
+   * nextMatch} if no such gap precedes it.
    */
-  private @Nullable ZonedDateTime endOfGap(ZonedDateTime after, @Nullable ZonedDateTime shown) {
+  private @Nullable ZonedDateTime endOfGap(ZonedDateTime after, @Nullable ZonedDateTime nextMatch) {
     ZoneRules rules = after.getZone().getRules();
-    Instant last = (shown == null ? after.plusYears(MAX_YEARS) : shown).toInstant();
-    ZoneOffsetTransition change = rules.nextTransition(after.toInstant());
-    while (change != null && !change.getInstant().isAfter(last)) {
-      if (change.isGap() && leavesOut(change)) {
-        return change.getInstant().atZone(after.getZone());
+    Instant last = (nextMatch == null ? after.plusYears(MAX_YEARS) : nextMatch).toInstant();
+    ZoneOffsetTransition transition = rules.nextTransition(after.toInstant());
+    while (transition != null && !transition.getInstant().isAfter(last)) {
+      if (transition.isGap() && skipsMatchingTime(transition)) {
+        return transition.getInstant().atZone(after.getZone());
       }
-      change = rules.nextTransition(change.getInstant());
+      transition = rules.nextTransition(transition.getInstant());
     }
-    return shown;
+    return nextMatch;
   }
 
-  private boolean leavesOut(ZoneOffsetTransition gap) {
+  private boolean skipsMatchingTime(ZoneOffsetTransition gap) {
     LocalDateTime from = gap.getDateTimeBefore();
     LocalDateTime time = from.truncatedTo(ChronoUnit.MINUTES);
     for (time = time.isBefore(from) ? time.plusMinutes(1) : time;
@@ -197,8 +202,8 @@ final class CronExpression {
     return false;
   }
 
-  /** The first time after {@code after} that clocks show. */
-  private @Nullable ZonedDateTime nextShown(ZonedDateTime after) {
+  /** Returns the first match after {@code after}, ignoring times that a clock change skips. */
+  private @Nullable ZonedDateTime nextExistingMatch(ZonedDateTime after) {
     ZoneId zone = after.getZone();
     int lastYear = after.getYear() + MAX_YEARS;
     ZonedDateTime time = after.withSecond(0).withNano(0).plusMinutes(1);
@@ -208,9 +213,9 @@ final class CronExpression {
       } else if (!hasDay(time.toLocalDate())) {
         time = time.toLocalDate().plusDays(1).atStartOfDay(zone);
       } else if (!hours.has(time.getHour())) {
-        // What really passes until the next full hour, whatever clocks do meanwhile.
+        // Advance to the next full hour by elapsed time, which also works across a clock change.
         time = time.plusMinutes(60 - time.getMinute());
-      } else if (!minutes.has(time.getMinute()) || !hours.any() && isRepeated(time)) {
+      } else if (!minutes.has(time.getMinute()) || !hours.startsWithStar() && isRepeated(time)) {
         time = time.plusMinutes(1);
       } else {
         return time;
@@ -221,11 +226,13 @@ final class CronExpression {
 
   private boolean hasDay(LocalDate day) {
     boolean month = daysOfMonth.has(day.getDayOfMonth());
-    boolean week = daysOfWeek.has(day.getDayOfWeek().getValue() % SUNDAY_TOO);
-    return daysOfMonth.any() || daysOfWeek.any() ? month && week : month || week;
+    boolean week = daysOfWeek.has(day.getDayOfWeek().getValue() % ALTERNATE_SUNDAY);
+    return daysOfMonth.startsWithStar() || daysOfWeek.startsWithStar()
+        ? month && week
+        : month || week;
   }
 
-  /** Whether clocks show this time for the second time. */
+  /** Whether this is the second occurrence of a local time, after the clock was set back. */
   private static boolean isRepeated(ZonedDateTime time) {
     List<ZoneOffset> offsets = time.getZone().getRules().getValidOffsets(time.toLocalDateTime());
     return offsets.size() > 1 && !time.getOffset().equals(offsets.getFirst());

@@ -21,10 +21,13 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.regex.Pattern;
 
-/** One file per object. It is written under a hidden name first, so nobody reads a part of it. */
+/**
+ * An object store that keeps each object as a file. A file is written under a hidden temporary name
+ * and then renamed, so readers never see partial content.
+ */
 record DirectoryObjectStore(Path directory) implements ObjectStore {
   private static final Pattern SEGMENT = Pattern.compile("[A-Za-z0-9_=-][A-Za-z0-9._=-]*");
-  private static final String PARTIAL = ".raftoral-partial-";
+  private static final String PARTIAL_PREFIX = ".raftoral-partial-";
   private static final Duration PARTIAL_LIFETIME = Duration.ofDays(1);
 
   /** The JDK caches a native buffer per thread, as large as the thread's largest read or write. */
@@ -51,16 +54,16 @@ record DirectoryObjectStore(Path directory) implements ObjectStore {
     checkDirectory();
     Path parent = Objects.requireNonNull(file.getParent());
     createDurably(parent);
-    Path partial = parent.resolve(PARTIAL + UUID.randomUUID());
+    Path partialFile = parent.resolve(PARTIAL_PREFIX + UUID.randomUUID());
     try {
       try (FileChannel out =
-          FileChannel.open(partial, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+          FileChannel.open(partialFile, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
         content.transferTo(Channels.newOutputStream(out));
         out.force(true);
       }
-      Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
+      Files.move(partialFile, file, StandardCopyOption.ATOMIC_MOVE);
     } finally {
-      Files.deleteIfExists(partial);
+      Files.deleteIfExists(partialFile);
     }
     sync(parent);
   }
@@ -74,7 +77,7 @@ record DirectoryObjectStore(Path directory) implements ObjectStore {
     try {
       Files.createDirectory(folder);
     } catch (FileAlreadyExistsException exists) {
-      // Its creator may not have synced it yet.
+      // The writer that created the folder may not have synced its parent yet, so sync anyway.
     }
     sync(parent);
   }
@@ -110,28 +113,29 @@ record DirectoryObjectStore(Path directory) implements ObjectStore {
   @Override
   public List<String> list(String prefix, String after, int limit) throws IOException {
     checkDirectory();
-    TreeSet<String> first = new TreeSet<>();
-    collect("", prefix, after, limit, first);
-    return List.copyOf(first);
+    TreeSet<String> smallestNames = new TreeSet<>();
+    collect("", prefix, after, limit, smallestNames);
+    return List.copyOf(smallestNames);
   }
 
-  private void collect(String folder, String prefix, String after, int limit, TreeSet<String> first)
+  private void collect(
+      String folder, String prefix, String after, int limit, TreeSet<String> smallestNames)
       throws IOException {
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory.resolve(folder))) {
       for (Path file : files) {
         String segment = String.valueOf(file.getFileName());
         String name = folder + segment;
-        if (segment.startsWith(PARTIAL)) {
+        if (segment.startsWith(PARTIAL_PREFIX)) {
           deleteIfAbandoned(file);
         } else if (SEGMENT.matcher(segment).matches()
             && (name.startsWith(prefix) || prefix.startsWith(name + "/"))
             && (name.compareTo(after) > 0 || after.startsWith(name))) {
           if (Files.isDirectory(file)) {
-            collect(name + "/", prefix, after, limit, first);
+            collect(name + "/", prefix, after, limit, smallestNames);
           } else if (name.startsWith(prefix) && name.compareTo(after) > 0) {
-            first.add(name);
-            if (first.size() > limit) {
-              first.pollLast();
+            smallestNames.add(name);
+            if (smallestNames.size() > limit) {
+              smallestNames.pollLast();
             }
           }
         }
@@ -139,15 +143,15 @@ record DirectoryObjectStore(Path directory) implements ObjectStore {
     }
   }
 
-  /** Removes what a writer left behind when it was killed. */
-  private static void deleteIfAbandoned(Path partial) {
+  /** Deletes a temporary file that is so old that its writer must have crashed. */
+  private static void deleteIfAbandoned(Path partialFile) {
     try {
-      Instant written = Files.getLastModifiedTime(partial).toInstant();
-      if (written.plus(PARTIAL_LIFETIME).isBefore(Instant.now())) {
-        Files.delete(partial);
+      Instant modifiedAt = Files.getLastModifiedTime(partialFile).toInstant();
+      if (modifiedAt.plus(PARTIAL_LIFETIME).isBefore(Instant.now())) {
+        Files.delete(partialFile);
       }
     } catch (IOException renamedOrReadOnly) {
-      // Neither affects the listing.
+      // The writer has renamed the file, or the directory is read-only. The listing is still valid.
     }
   }
 

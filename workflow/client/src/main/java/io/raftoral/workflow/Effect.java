@@ -54,7 +54,7 @@ public interface Effect<T extends @Nullable Object> {
    * and not at all for a task.
    *
    * <p>The wait for a task also ends when its worker's lease expires. Other timeouts do not shorten
-   * it. Any release may add or remove this setting.
+   * it. You can add or remove this setting while runs are open.
    *
    * @param limit how long to wait at most
    */
@@ -70,9 +70,10 @@ public interface Effect<T extends @Nullable Object> {
   Effect<T> withVerify(EffectVerifier<T> verifier);
 
   /**
-   * Sets a callback that a replica invokes when it reads the outcome from the journal instead of
-   * executing the side effect. There is none by default. Use it for local bookkeeping, such as
-   * warming a cache. It must not interact with external systems and cannot change the outcome.
+   * Sets a callback for replicas on which the side effect is a no-op, because they read its outcome
+   * from the journal instead of executing it. There is none by default. Use it for local
+   * bookkeeping, such as warming a cache. It must not interact with external systems and cannot
+   * change the outcome.
    */
   Effect<T> withNoOp(Consumer<T> noOp);
 
@@ -121,9 +122,9 @@ public interface Effect<T extends @Nullable Object> {
    * Runs the body on a platform thread instead of a virtual thread. Use this for CPU-bound work and
    * blocking native calls, which hold the carrier of a virtual thread and so delay other workflows.
    *
-   * <p>A node runs at most four such bodies per processor at once, but at least eight; further ones
-   * wait in order. Timeouts start when the body does. The setting is not recorded in the journal,
-   * so any release may add or remove it.
+   * <p>A node runs up to {@code max(8, 4 * processors)} such bodies concurrently; further ones wait
+   * in order. Timeouts start when the body does. The setting is not recorded in the journal, so you
+   * can add or remove it while runs are open.
    */
   default Effect<T> withPlatformThread() {
     return this;

@@ -4,8 +4,8 @@ import java.util.Map;
 
 /**
  * Named counters for resources that side effects consume, such as tokens, pages or cents; see
- * {@link EffectContext#counts()}. The totals are stored with the run, so they survive node failures and carry over
- * through continue-as-new. This interface is thread-safe.
+ * {@link EffectContext#counts()}. The totals are stored with the run, so they survive node failures
+ * and carry over through continue-as-new. This interface is thread-safe.
  */
 public interface EffectCounts {
   /** The maximum number of counters per run. */
@@ -16,7 +16,7 @@ public interface EffectCounts {
       new EffectCounts() {
         @Override
         public void add(String name, long amount) {
-          // Nobody asks.
+          // The count is discarded.
         }
 
         @Override
@@ -26,8 +26,9 @@ public interface EffectCounts {
       };
 
   /**
-   * Adds an amount to the named counter. It is stored with the outcome of this attempt, whether that succeeds or fails.
-   * It is lost if the node fails during the attempt, and is not stored while a member runs release 0.2.0 or older.
+   * Adds an amount to the named counter. It is stored with the outcome of this attempt, whether
+   * that succeeds or fails. It is lost if the node fails during the attempt, and is not stored
+   * while a member runs release 0.2.0 or older.
    *
    * @param name the counter name, 1 to 128 characters
    * @throws IllegalStateException if the run would have more than {@value #MAX_NAMES} counters
@@ -35,8 +36,8 @@ public interface EffectCounts {
   void add(String name, long amount);
 
   /**
-   * Returns the run's totals by counter name. They include this attempt, the run's finished attempts, and those of the
-   * runs it continues. Attempts discarded by a restart are excluded.
+   * Returns the run's totals by counter name. They include this attempt, the run's finished
+   * attempts, and those of the runs it continues. Attempts discarded by a restart are excluded.
    */
   Map<String, Long> sums();
 }

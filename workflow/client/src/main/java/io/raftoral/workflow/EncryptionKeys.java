@@ -23,7 +23,7 @@ public final class EncryptionKeys {
   /** The empty key set. */
   public static final EncryptionKeys NONE = new EncryptionKeys(null, Map.of());
 
-  private static final List<Integer> SIZES = List.of(16, 32);
+  private static final List<Integer> KEY_SIZES_BYTES = List.of(16, 32);
   private static final String ENCRYPT = "encrypt";
   private static final String DECRYPT = "decrypt";
 
@@ -55,7 +55,7 @@ public final class EncryptionKeys {
   }
 
   private Map<String, byte[]> with(String id, byte[] key) {
-    if (!SIZES.contains(key.length)) {
+    if (!KEY_SIZES_BYTES.contains(key.length)) {
       throw new ConfigurationException(
           "encryption key "
               + id
@@ -63,17 +63,17 @@ public final class EncryptionKeys {
               + key.length * Byte.SIZE
               + " bits, but must have 128 or 256");
     }
-    // Checks the id.
-    String checked = new ValueCodec.Encoded(id, key).key();
-    Map<String, byte[]> more = new LinkedHashMap<>(keys);
-    byte[] known = more.put(checked, key.clone());
-    if (known != null && !Arrays.equals(known, key)) {
+    // The constructor of Encoded validates the key ID.
+    String validId = new ValueCodec.Encoded(id, key).key();
+    Map<String, byte[]> updatedKeys = new LinkedHashMap<>(keys);
+    byte[] previousKey = updatedKeys.put(validId, key.clone());
+    if (previousKey != null && !Arrays.equals(previousKey, key)) {
       throw new ConfigurationException(
           "encryption key "
               + id
               + " is defined twice with different bytes: give the new key a new ID");
     }
-    return more;
+    return updatedKeys;
   }
 
   /**
@@ -87,50 +87,52 @@ public final class EncryptionKeys {
     String content;
     try {
       content = TextInput.read(file);
-    } catch (TextInput.NotTextException wrong) {
-      throw new ConfigurationException("encryption keys: " + wrong.in(file.toString()), wrong);
+    } catch (TextInput.NotTextException notText) {
+      throw new ConfigurationException("encryption keys: " + notText.in(file.toString()), notText);
     } catch (IOException failed) {
       throw new ConfigurationException(
           "encryption keys: " + file + " cannot be read: " + failed, failed);
     }
     List<String> lines = content.lines().toList();
-    EncryptionKeys read = NONE;
+    EncryptionKeys keySet = NONE;
     for (int i = 0; i < lines.size(); i++) {
       String line = lines.get(i).strip();
       if (!line.isEmpty() && !line.startsWith("#")) {
-        String place = file + ", line " + (i + 1);
+        String location = file + ", line " + (i + 1);
         String[] words = line.split("\\s+");
-        read = read.with(place, words);
+        keySet = keySet.with(location, words);
         if (i == lines.size() - 1
             && words[2].length() == UNPADDED_128_BIT_CHARS
             && content.endsWith(words[2])) {
           throw new ConfigurationException(
               "encryption keys: "
-                  + place
+                  + location
                   + " ends in the middle of a key; if this is a complete 128-bit key, append \"==\"");
         }
       }
     }
-    return read;
+    return keySet;
   }
 
-  private EncryptionKeys with(String place, String[] words) {
+  private EncryptionKeys with(String location, String[] words) {
     if (words.length != 3 || !words[0].equals(ENCRYPT) && !words[0].equals(DECRYPT)) {
       throw new ConfigurationException(
-          "encryption keys: " + place + " must be \"encrypt ID BASE64\" or \"decrypt ID BASE64\"");
+          "encryption keys: "
+              + location
+              + " must be \"encrypt ID BASE64\" or \"decrypt ID BASE64\"");
     }
     byte[] key;
     try {
       key = Base64.getDecoder().decode(words[2]);
     } catch (IllegalArgumentException malformed) {
       throw new ConfigurationException(
-          "encryption keys: " + place + ": the key is not valid Base64");
+          "encryption keys: " + location + ": the key is not valid Base64");
     }
     // These messages do not quote the ID: if the columns are swapped, it is the key.
-    if (!SIZES.contains(key.length)) {
+    if (!KEY_SIZES_BYTES.contains(key.length)) {
       throw new ConfigurationException(
           "encryption keys: "
-              + place
+              + location
               + ": the key has "
               + key.length * Byte.SIZE
               + " bits, but must have 128 or 256");
@@ -141,7 +143,7 @@ public final class EncryptionKeys {
     if (encrypting != null) {
       throw new ConfigurationException(
           "encryption keys: "
-              + place
+              + location
               + ": "
               + encrypting
               + " is already the encrypt key; mark all other keys as decrypt");

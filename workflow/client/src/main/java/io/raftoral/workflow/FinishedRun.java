@@ -58,8 +58,9 @@ public interface FinishedRun {
   @Nullable String resultJson();
 
   /**
-   * Returns the final values of the replicated variables as JSON, by name. To bound their memory, a
-   * value in the payload store is only named by a string; the history has its content.
+   * Returns the final values of the replicated variables as JSON, by name. To limit memory use, a
+   * value that is kept in the {@link PayloadStore} is replaced by a string that refers to it;
+   * {@link #openHistory} includes its content.
    */
   Map<String, String> variables();
 

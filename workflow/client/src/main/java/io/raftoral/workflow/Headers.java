@@ -6,15 +6,17 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What headers may be. They are kept with every run that inherits them, so they are few and short.
+ * Validates a run's {@linkplain StartOptions#withHeader headers}. Their number and size are
+ * limited, because every run that inherits them stores a copy.
  */
 final class Headers {
   private Headers() {}
 
   /**
-   * A copy in the order of names.
+   * Validates the headers and returns an unmodifiable copy, sorted by name.
    *
-   * @throws ConfigurationException if there are too many, or one is no text
+   * @throws ConfigurationException if they exceed a limit, a name is empty, or a name or value is
+   *     not valid Unicode
    */
   static Map<String, String> checked(Map<String, String> headers) {
     if (headers.isEmpty()) {
@@ -33,7 +35,9 @@ final class Headers {
         throw new ConfigurationException(
             "a header needs a name; its value is \"" + header.getValue() + "\"");
       }
-      bytes += bytes(header.getKey(), header.getKey()) + bytes(header.getKey(), header.getValue());
+      bytes +=
+          utf8Length(header.getKey(), header.getKey())
+              + utf8Length(header.getKey(), header.getValue());
     }
     if (bytes > StartOptions.MAX_HEADER_BYTES) {
       throw new ConfigurationException(
@@ -48,7 +52,7 @@ final class Headers {
     return Collections.unmodifiableMap(new TreeMap<>(headers));
   }
 
-  private static int bytes(String name, String text) {
+  private static int utf8Length(String name, String text) {
     if (!StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
       throw new ConfigurationException("header \"" + name + "\" contains an unpaired surrogate");
     }

@@ -51,8 +51,8 @@ public record HistoryEntry(
 
   /** Formats the entry as one human-readable line. */
   public String text() {
-    // Of a failure its causes matter more than its lines.
-    String shown = Texts.cut(value.replaceAll("\n\t+at [^\n]*", ""), SHOWN_CHARS);
+    // Drop a failure's stack frames, so that its causes fit in the line.
+    String shortValue = Texts.cut(value.replaceAll("\n\t+at [^\n]*", ""), SHOWN_CHARS);
     return branch
         + position
         + "  "
@@ -63,6 +63,6 @@ public record HistoryEntry(
         + kind
         + (name.isEmpty() ? "" : " " + name)
         + (input.isEmpty() ? "" : "(" + Texts.cut(input, SHOWN_CHARS) + ")")
-        + (shown.isEmpty() ? "" : " = " + shown.replaceAll("\\s+", " "));
+        + (shortValue.isEmpty() ? "" : " = " + shortValue.replaceAll("\\s+", " "));
   }
 }

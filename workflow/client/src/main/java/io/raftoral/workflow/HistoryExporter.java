@@ -18,8 +18,8 @@ public interface HistoryExporter {
    * because the node interrupts that thread only when it stops.
    *
    * @param runs 1 to 1,000 runs
-   * @throws Exception to be called again with the same first run. The node retries with smaller
-   *     batches, and reports the run that keeps failing
+   * @throws Exception if the runs could not be stored. The node retries from the same first run
+   *     with smaller batches, and reports the run that keeps failing
    */
   void export(List<FinishedRun> runs) throws Exception;
 }

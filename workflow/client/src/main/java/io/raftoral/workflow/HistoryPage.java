@@ -3,9 +3,9 @@ package io.raftoral.workflow;
 import java.util.List;
 
 /**
- * One page of a run's journal. A cooperative run has one sequence of entries. With {@link
- * Scheduling#THREADS}, the main branch comes first, followed by the other branches ordered by depth
- * and path.
+ * One page of a run's journal. A run with {@link Scheduling#COOPERATIVE} has one sequence of
+ * entries. With {@link Scheduling#THREADS}, the main branch comes first, followed by the other
+ * branches ordered by depth and path.
  *
  * @param nextPageToken the token of the next page; empty on the last page
  */

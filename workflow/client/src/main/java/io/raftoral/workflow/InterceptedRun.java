@@ -17,15 +17,16 @@ public interface InterceptedRun {
   Map<String, String> headers();
 
   /**
-   * Returns the path of the parallel branch that this thread executes, such as {@code 3.0.}, or an empty string for the
-   * main branch.
+   * Returns the path of the parallel branch that this thread executes, such as {@code 3.0.}, or an
+   * empty string for the main branch.
    */
   String branch();
 
   /**
-   * Returns whether the code is executing for the first time on the run's owner, rather than as a shadow or in a
-   * replay. Before the code is called, it indicates whether this is its first start; afterwards, whether it finished on
-   * this node. During a failover, two nodes may both see true.
+   * Returns whether the code is executing for the first time on the run's owner, rather than as a
+   * shadow or in a replay. Before the interceptor calls the workflow code, true means that the code
+   * is starting for the first time. After that call, true means that the code finished on this
+   * node. During a failover, two nodes may both see true.
    */
   boolean isLive();
 }

@@ -9,10 +9,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Validates the keys that a file or supplier provides, and falls back to the last valid keys while the source is broken.
+ * Validates the keys that a file or supplier provides, and falls back to the last valid keys while
+ * the source is broken.
  *
- * <p>A source that is being rewritten can be missing, empty or incomplete. None of these states may turn encryption off, or replace the
- * bytes of the key that encrypts. Thread-safe and lock-free: it is called for every value.
+ * <p>A source that is being rewritten can be missing, empty or incomplete. None of these states may
+ * turn encryption off, or replace the bytes of the key that encrypts. Thread-safe and lock-free: it
+ * is called for every value.
  */
 final class LastValidKeys implements Supplier<EncryptionKeys> {
   private static final Logger LOG = QueuedLog.of(LastValidKeys.class);
@@ -21,7 +23,10 @@ final class LastValidKeys implements Supplier<EncryptionKeys> {
   private final Callable<? extends @Nullable EncryptionKeys> source;
   private final AtomicReference<@Nullable EncryptionKeys> lastValid = new AtomicReference<>();
 
-  /** The kind of failure that was last logged, so that an outage causes one warning and not one per value. */
+  /**
+   * The kind of failure that was last logged, so that an outage causes one warning and not one per
+   * value.
+   */
   private final AtomicReference<@Nullable Class<?>> reportedFailure = new AtomicReference<>();
 
   LastValidKeys(String sourceName, Callable<? extends @Nullable EncryptionKeys> source) {
@@ -62,8 +67,11 @@ final class LastValidKeys implements Supplier<EncryptionKeys> {
         checkChange(previous, keys);
       }
       // A thread that read older keys must not overwrite what a faster thread has accepted since.
-      if (lastValid.compareAndSet(previous, keys) && previous == null && keys.encrypting() == null) {
-        LOG.warn("{} has only decryption keys: this process does not encrypt new values", sourceName);
+      if (lastValid.compareAndSet(previous, keys)
+          && previous == null
+          && keys.encrypting() == null) {
+        LOG.warn(
+            "{} has only decryption keys: this process does not encrypt new values", sourceName);
       }
     }
     return keys;
@@ -75,11 +83,15 @@ final class LastValidKeys implements Supplier<EncryptionKeys> {
       return;
     }
     if (next.encrypting() == null) {
-      throw invalid("no longer has a key that encrypts; add one, or restart the process to stop encrypting");
+      throw invalid(
+          "no longer has a key that encrypts; add one, or restart the process to stop encrypting");
     }
     byte[] replacement = next.key(id);
     if (replacement != null && !Arrays.equals(replacement, previous.key(id))) {
-      throw invalid("changes the bytes of key " + id + ", which would make its values unreadable; give the new key a new ID");
+      throw invalid(
+          "changes the bytes of key "
+              + id
+              + ", which would make its values unreadable; give the new key a new ID");
     }
   }
 
@@ -89,9 +101,10 @@ final class LastValidKeys implements Supplier<EncryptionKeys> {
 
   private EncryptionKeys fallBack(Exception failure) {
     ConfigurationException problem =
-        failure instanceof ConfigurationException known
-            ? known
-            : new ConfigurationException("encryption keys: " + sourceName + " cannot be read: " + failure, failure);
+        failure instanceof ConfigurationException configurationError
+            ? configurationError
+            : new ConfigurationException(
+                "encryption keys: " + sourceName + " cannot be read: " + failure, failure);
     EncryptionKeys keys = lastValid.get();
     if (keys == null) {
       throw problem;

@@ -7,7 +7,10 @@ import tools.jackson.core.Version;
 import tools.jackson.databind.cfg.PackageVersion;
 import tools.jackson.databind.json.JsonMapper;
 
-/** The startup check of nodes and clients: {@link HostLibraries}, and Jackson's annotations. */
+/**
+ * Checks, when a node or client is created, that the libraries on the class path are recent enough.
+ * This class checks Jackson, and {@link HostLibraries} checks Netty and protobuf.
+ */
 final class LibraryCheck {
   /** Jackson 3.N uses jackson-annotations 2.(20 + N). */
   private static final int ANNOTATIONS_MINOR_OFFSET = 20;

@@ -4,44 +4,48 @@ import java.time.Duration;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Waiting for runs however long they take. */
+/** Waits for a run's result without a time limit, by repeating requests that have a timeout. */
 final class LongWaits {
-  private static final Duration FIRST = Duration.ofSeconds(10);
-  private static final Duration LONGEST = Duration.ofMinutes(5);
+  private static final Duration INITIAL_WAIT = Duration.ofSeconds(10);
+  private static final Duration MAX_WAIT = Duration.ofMinutes(5);
 
-  /** For how long no node may answer: enough for a cluster that is restarted or moved. */
-  private static final Duration WITHOUT_NODES = Duration.ofMinutes(5);
+  /** How long to keep trying while no node responds. Long enough to restart or move a cluster. */
+  private static final Duration MAX_OUTAGE = Duration.ofMinutes(5);
 
   private LongWaits() {}
 
   /**
-   * Asks for a result again and again, with ever longer waits.
+   * Requests the result until the run ends, doubling the timeout up to a maximum.
    *
-   * @throws StillRunningException if no node could run it twice in a row: after an election or a restart one soon can
-   * @throws RequestOutcomeUnknownException if no node answered for five minutes, or the thread was interrupted
+   * @param result requests the result with the given timeout
+   * @throws StillRunningException if two consecutive responses report that the run is blocked on
+   *     every node. One such response is tolerated, because an election or a restart can cause it
+   * @throws RequestOutcomeUnknownException if no node responded for five minutes, or the thread was
+   *     interrupted
    */
   static <O extends @Nullable Object> O untilEnd(Function<Duration, O> result) {
-    Duration wait = FIRST;
-    boolean stood = false;
-    Duration unanswered = Duration.ZERO;
+    Duration wait = INITIAL_WAIT;
+    boolean wasBlocked = false;
+    Duration outage = Duration.ZERO;
     while (true) {
       try {
         return result.apply(wait);
       } catch (StillRunningException running) {
-        unanswered = Duration.ZERO;
-        boolean stands = running.problem().isPresent();
-        if (stood && stands) {
+        outage = Duration.ZERO;
+        boolean isBlocked = running.problem().isPresent();
+        if (wasBlocked && isBlocked) {
           throw running;
         }
-        stood = stands;
-        Duration longer = wait.multipliedBy(2);
-        wait = stands ? FIRST : longer.compareTo(LONGEST) < 0 ? longer : LONGEST;
-      } catch (RequestOutcomeUnknownException silence) {
-        unanswered = unanswered.plus(wait);
-        if (unanswered.compareTo(WITHOUT_NODES) >= 0 || Thread.currentThread().isInterrupted()) {
-          throw silence;
+        wasBlocked = isBlocked;
+        Duration doubledWait = wait.multipliedBy(2);
+        wait =
+            isBlocked ? INITIAL_WAIT : doubledWait.compareTo(MAX_WAIT) < 0 ? doubledWait : MAX_WAIT;
+      } catch (RequestOutcomeUnknownException noResponse) {
+        outage = outage.plus(wait);
+        if (outage.compareTo(MAX_OUTAGE) >= 0 || Thread.currentThread().isInterrupted()) {
+          throw noResponse;
         }
-        wait = FIRST;
+        wait = INITIAL_WAIT;
       }
     }
   }

@@ -66,7 +66,7 @@ public final class NodeBuilder {
   private @Nullable ConsoleOptions console;
   private @Nullable ValueCodec valueCodec;
   private @Nullable PayloadStore payloadStore;
-  private volatile @Nullable RaftoralNode started;
+  private volatile @Nullable RaftoralNode startedNode;
 
   NodeBuilder(String name) {
     this.name = Names.check("node", name);
@@ -511,7 +511,7 @@ public final class NodeBuilder {
 
   /**
    * Registers a class annotated with {@link io.raftoral.workflow.annotation.DistributedWorkflow},
-   * and weaves it unless it was woven at build time.
+   * and weaves it (rewrites its bytecode) unless it was woven at build time.
    *
    * @param dependencies the constructor arguments, typically services that its side effects call;
    *     they are shared by all runs
@@ -519,11 +519,11 @@ public final class NodeBuilder {
    *     problem
    */
   public NodeBuilder register(Class<?> workflow, Object... dependencies) {
-    Object[] given = dependencies.length == 0 ? resolved(workflow) : dependencies;
-    return register(Providers.annotated().type(workflow, weaving, lint, given));
+    Object[] arguments = dependencies.length == 0 ? resolveDependencies(workflow) : dependencies;
+    return register(Providers.annotated().type(workflow, weaving, lint, arguments));
   }
 
-  private Object[] resolved(Class<?> workflow) {
+  private Object[] resolveDependencies(Class<?> workflow) {
     Function<Parameter, Object> resolver = dependencies;
     Constructor<?>[] constructors = workflow.getDeclaredConstructors();
     return resolver == null || constructors.length != 1
@@ -592,7 +592,7 @@ public final class NodeBuilder {
         Providers.clients()
             .of(
                 () -> {
-                  RaftoralNode node = started;
+                  RaftoralNode node = startedNode;
                   if (node == null) {
                     throw new NodeStoppedException("node " + name + " has not started yet");
                   }
@@ -650,7 +650,8 @@ public final class NodeBuilder {
    * {@code operator certificate mia}; all other clients are denied. Changes apply without a
    * restart. Give every member the same file. Requires TLS. See {@code docs/access.md}.
    *
-   * <p>Without a file, every client certificate has full access. {@link #client()} always has.
+   * <p>Without a file, every client certificate has full access. The node's own {@link #client()}
+   * always has full access.
    */
   public NodeBuilder accessFile(Path file) {
     accessFile = Objects.requireNonNull(file, "file");
@@ -677,25 +678,26 @@ public final class NodeBuilder {
             : new TreeMap<>();
     HostPort address =
         required(listen, "listen", "the address to listen on, such as 127.0.0.1:7101");
-    HostPort own = addressOverrides.getOrDefault(name, members.get(name));
-    if (advertise != null && own != null && !advertise.equals(own)) {
+    HostPort ownPeerAddress = addressOverrides.getOrDefault(name, members.get(name));
+    if (advertise != null && ownPeerAddress != null && !advertise.equals(ownPeerAddress)) {
       throw new ConfigurationException(
           "advertise: "
               + advertise
               + " is not the address that peers gives for "
               + name
               + ", "
-              + own
+              + ownPeerAddress
               + ": remove advertise, or make the two addresses equal");
     }
-    HostPort reachedAt = advertise != null ? advertise : own != null ? own : address;
+    HostPort advertisedAddress =
+        advertise != null ? advertise : ownPeerAddress != null ? ownPeerAddress : address;
     RaftoralNode node =
         start(
             new NodeSettings(
                 cluster,
                 name,
                 address,
-                reachedAt,
+                advertisedAddress,
                 members,
                 join,
                 required(dataDir, "dataDir", "a directory for the node's log and state"),
@@ -726,7 +728,7 @@ public final class NodeBuilder {
                 bootstrap,
                 bootstrapWait,
                 addressOverrides));
-    started = node;
+    startedNode = node;
     return node;
   }
 
@@ -734,7 +736,7 @@ public final class NodeBuilder {
     if (console == null) {
       return Providers.nodes().start(settings);
     }
-    // First the console, so that nothing has begun if its port is taken.
+    // Open the console first, so that the node does not start if the console's port is in use.
     ConsoleProvider.Home home =
         new ConsoleProvider.Home(
             cluster,
@@ -742,14 +744,14 @@ public final class NodeBuilder {
             settings.advertise().host(),
             settings.dataDir().resolve("console"),
             valueCodec);
-    ConsoleProvider.Console open =
+    ConsoleProvider.Console runningConsole =
         Providers.consoles()
             .open(
                 console, client(console.values() ? valueCodec : null), home, accessFile, client());
     try {
-      return Providers.nodes().start(settings, open);
+      return Providers.nodes().start(settings, runningConsole);
     } catch (RuntimeException e) {
-      open.close();
+      runningConsole.close();
       throw e;
     }
   }
@@ -767,7 +769,7 @@ public final class NodeBuilder {
    * @throws ConfigurationException if the backup is corrupt or the directory is not empty
    */
   public Backup restore(Path backup) {
-    return Providers.nodes().restore(restored(), backup);
+    return Providers.nodes().restore(restoreTarget(), backup);
   }
 
   /**
@@ -779,10 +781,10 @@ public final class NodeBuilder {
    * @throws ConfigurationException if the backup is corrupt or the directory is not empty
    */
   public Backup rejoin(Path backup) {
-    return Providers.nodes().rejoin(restored(), backup);
+    return Providers.nodes().rejoin(restoreTarget(), backup);
   }
 
-  private NodeProvider.Restored restored() {
+  private NodeProvider.Restored restoreTarget() {
     SortedMap<String, Long> ids =
         NodeSettings.ids(
             required(peers, "peers", "all nodes of the cluster, such as n1=127.0.0.1:7101,n2=…")

@@ -40,7 +40,7 @@ public record NodeHealth(
     problems = List.copyOf(problems);
   }
 
-  /** Creates a health snapshot of a node that is not gated. */
+  /** Creates a health snapshot of a node that no replay check keeps from taking work. */
   public NodeHealth(
       @Nullable String failure,
       @Nullable String leader,

@@ -151,14 +151,14 @@ public record NodeSettings(
           "both peers and join are given: use peers to bootstrap a new cluster, or join to join an existing one");
     }
     checkPorts(name, listen, advertise, peers, join);
-    checkPrivacy(tls, insecure, listen, advertise, peers, join);
+    checkTransportSecurity(tls, insecure, listen, advertise, peers, join);
     if (accessFile != null && tls == null) {
       throw new ConfigurationException(
           "an access file needs TLS, because the node port identifies clients by their certificates:"
               + " configure tls(...) (--tls)");
     }
     addresses = Collections.unmodifiableSortedMap(new TreeMap<>(addresses));
-    checkPrivacy(tls, insecure, listen, advertise, addresses, List.of());
+    checkTransportSecurity(tls, insecure, listen, advertise, addresses, List.of());
     if (bootstrapWait != null) {
       checkRange("bootstrapWait", bootstrapWait, Duration.ZERO, Duration.ofHours(1));
     }
@@ -233,9 +233,9 @@ public record NodeSettings(
               + peers.keySet()
               + ": list all nodes of the cluster, including this one");
     }
-    Map<HostPort, String> seen = new HashMap<>();
+    Map<HostPort, String> peersByAddress = new HashMap<>();
     for (Map.Entry<String, HostPort> peer : peers.entrySet()) {
-      String other = seen.putIfAbsent(peer.getValue(), peer.getKey());
+      String other = peersByAddress.putIfAbsent(peer.getValue(), peer.getKey());
       if (other != null) {
         throw new ConfigurationException(
             "peers: "
@@ -277,7 +277,7 @@ public record NodeSettings(
     }
   }
 
-  private static void checkPrivacy(
+  private static void checkTransportSecurity(
       @Nullable TlsSource tls,
       boolean insecure,
       HostPort listen,
@@ -321,24 +321,24 @@ public record NodeSettings(
         });
   }
 
-  private static void checkRange(String what, Duration value, Duration least, Duration most) {
-    if (value.compareTo(least) < 0 || value.compareTo(most) > 0) {
+  private static void checkRange(String what, Duration value, Duration min, Duration max) {
+    if (value.compareTo(min) < 0 || value.compareTo(max) > 0) {
       throw new ConfigurationException(
           what
               + " must be "
-              + least.toMillis()
+              + min.toMillis()
               + " ms to "
-              + most.toMillis()
+              + max.toMillis()
               + " ms, but is "
               + value.toMillis()
               + " ms");
     }
   }
 
-  private static void checkRange(String what, int value, int least, int most) {
-    if (value < least || value > most) {
+  private static void checkRange(String what, int value, int min, int max) {
+    if (value < min || value > max) {
       throw new ConfigurationException(
-          what + " must be " + least + " to " + most + ", but is " + value);
+          what + " must be " + min + " to " + max + ", but is " + value);
     }
   }
 }

@@ -8,39 +8,43 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
-/** Pages one after the other, each asked for when what came before it has been read. */
+/** Iterates over a paginated result, fetching each page only after the previous one is consumed. */
 final class Pages<P> extends Spliterators.AbstractSpliterator<P> {
-  private final Function<String, P> ask;
+  private final Function<String, P> fetchPage;
   private final Function<P, String> nextToken;
   private String token;
-  private boolean over;
+  private boolean exhausted;
 
-  private Pages(String from, Function<String, P> ask, Function<P, String> nextToken) {
+  private Pages(String firstToken, Function<String, P> fetchPage, Function<P, String> nextToken) {
     super(Long.MAX_VALUE, Spliterator.ORDERED | Spliterator.NONNULL);
-    this.token = from;
-    this.ask = ask;
+    this.token = firstToken;
+    this.fetchPage = fetchPage;
     this.nextToken = nextToken;
   }
 
   /**
-   * What all pages hold.
+   * Returns a lazy stream of the entries of all pages.
    *
-   * @param from the token of the first page
-   * @param nextToken says of a page which one follows; empty if none does
+   * @param fetchPage fetches the page with the given token
+   * @param nextToken extracts the next page's token from a page; empty on the last page
    */
   static <P, T> Stream<T> contents(
-      String from, Function<String, P> ask, Function<P, List<T>> entries, Function<P, String> nextToken) {
-    return StreamSupport.stream(new Pages<>(from, ask, nextToken), false).flatMap(page -> entries.apply(page).stream());
+      String firstToken,
+      Function<String, P> fetchPage,
+      Function<P, List<T>> entries,
+      Function<P, String> nextToken) {
+    return StreamSupport.stream(new Pages<>(firstToken, fetchPage, nextToken), false)
+        .flatMap(page -> entries.apply(page).stream());
   }
 
   @Override
   public boolean tryAdvance(Consumer<? super P> action) {
-    if (over) {
+    if (exhausted) {
       return false;
     }
-    P page = ask.apply(token);
+    P page = fetchPage.apply(token);
     token = nextToken.apply(page);
-    over = token.isEmpty();
+    exhausted = token.isEmpty();
     action.accept(page);
     return true;
   }

@@ -1,8 +1,8 @@
 package io.raftoral.workflow;
 
 /**
- * What happens to a child workflow that is open when its parent ends. A child with an explicit
- * policy is not affected by its parent's cancellation until then.
+ * What happens to a child workflow that is open when its parent ends. If the child was started with
+ * an explicit policy, cancelling the parent does not affect the child until the parent ends.
  */
 public enum ParentClosePolicy {
   /** Terminates the child. */

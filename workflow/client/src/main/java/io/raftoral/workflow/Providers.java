@@ -4,7 +4,10 @@ import java.util.Optional;
 import java.util.ServiceLoader;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the parts of the library that the API starts and does not depend on, each of them once. */
+/**
+ * Loads and caches the implementations of the API's service provider interfaces. They are found
+ * with {@link ServiceLoader}, so that the API does not depend on them at compile time.
+ */
 final class Providers {
   private static final Part<ClientProvider> CLIENTS =
       new Part<>(ClientProvider.class, "raftoral-client");
@@ -34,14 +37,13 @@ final class Providers {
   }
 
   /**
-   * A part that is looked for when it is first needed. Not in a static initializer: what that
-   * throws reaches the caller as an {@link ExceptionInInitializerError}, and the second time
-   * without the reason.
+   * A provider that is loaded on first use. A static initializer would report a missing provider as
+   * an {@link ExceptionInInitializerError}, and would omit the reason on later calls.
    */
   static final class Part<T> {
     private final Class<T> type;
     private final String artifact;
-    private volatile @Nullable T found;
+    private volatile @Nullable T instance;
 
     Part(Class<T> type, String artifact) {
       this.type = type;
@@ -49,18 +51,20 @@ final class Providers {
     }
 
     T get() {
-      T known = found;
-      return known != null ? known : find();
+      T cachedInstance = instance;
+      return cachedInstance != null ? cachedInstance : find();
     }
 
     private synchronized T find() {
-      T known = found;
-      if (known != null) {
-        return known;
+      T cachedInstance = instance;
+      if (cachedInstance != null) {
+        return cachedInstance;
       }
-      Optional<T> here = ServiceLoader.load(type, Providers.class.getClassLoader()).findFirst();
-      T part =
-          here.or(() -> ServiceLoader.load(type).findFirst())
+      Optional<T> fromOwnLoader =
+          ServiceLoader.load(type, Providers.class.getClassLoader()).findFirst();
+      T provider =
+          fromOwnLoader
+              .or(() -> ServiceLoader.load(type).findFirst())
               .orElseThrow(
                   () ->
                       new ConfigurationException(
@@ -69,8 +73,8 @@ final class Providers {
                               + " was found: add the dependency io.raftoral:"
                               + artifact
                               + "; when shading jars, keep the META-INF/services files"));
-      found = part;
-      return part;
+      instance = provider;
+      return provider;
     }
   }
 }

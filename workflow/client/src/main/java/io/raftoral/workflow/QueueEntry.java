@@ -3,15 +3,16 @@ package io.raftoral.workflow;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Specifies the queue, concurrency key and priority with which a run or side effect requests a permit; see
- * {@link StartOptions#withQueue(QueueEntry)}.
+ * Specifies the queue, concurrency key and priority with which a run or side effect requests a
+ * permit; see {@link StartOptions#withQueue(QueueEntry)}.
  *
  * @param queue the name of an existing queue; see {@link Queues#put}
- * @param key the concurrency key, such as a customer ID, of at most {@value #MAX_KEY_BYTES} bytes; empty for none. Keys
- *     are served round-robin, and a queue can limit the number of concurrent runs per key
+ * @param key the concurrency key, such as a customer ID, of at most {@value #MAX_KEY_BYTES} bytes;
+ *     empty for none. Keys are served round-robin, and a queue can limit the number of concurrent
+ *     runs per key
  * @param priority from {@value #FIRST} (served first) to {@value #LAST} (served last)
- * @param deduplicationKey while a run is queued under this key, other starts with the same key are refused; empty for
- *     none
+ * @param deduplicationKey while a run is queued under this key, other starts with the same key are
+ *     refused; empty for none
  */
 public record QueueEntry(String queue, String key, int priority, String deduplicationKey) {
   /** The highest priority, which is served first. */
@@ -35,7 +36,8 @@ public record QueueEntry(String queue, String key, int priority, String deduplic
     check("a key", key);
     check("a deduplication key", deduplicationKey);
     if (priority < FIRST || priority > LAST) {
-      throw new ConfigurationException("a priority is " + FIRST + " to " + LAST + ", not " + priority);
+      throw new ConfigurationException(
+          "a priority is " + FIRST + " to " + LAST + ", not " + priority);
     }
   }
 
@@ -49,7 +51,9 @@ public record QueueEntry(String queue, String key, int priority, String deduplic
     return new QueueEntry(queue, changed, priority, deduplicationKey);
   }
 
-  /** Returns a copy with the given priority, from {@value #FIRST} (served first) to {@value #LAST}. */
+  /**
+   * Returns a copy with the given priority, from {@value #FIRST} (served first) to {@value #LAST}.
+   */
   public QueueEntry withPriority(int changed) {
     return new QueueEntry(queue, key, changed, deduplicationKey);
   }
@@ -72,9 +76,15 @@ public record QueueEntry(String queue, String key, int priority, String deduplic
   }
 
   private static void check(String what, String text, int max) {
-    // Every node checks each side effect's entry, and most are short: a character takes three bytes at most.
-    if (text.length() > max / 3 && utf8Bytes(text) > max || hasHalfOfAPair(text)) {
-      throw new ConfigurationException(what + " is text of at most " + max + " bytes of UTF-8, but this one has " + utf8Bytes(text));
+    // This runs for each queued side effect on every node, so avoid encoding short strings: a char
+    // takes at most three bytes of UTF-8.
+    if (text.length() > max / 3 && utf8Bytes(text) > max || hasUnpairedSurrogate(text)) {
+      throw new ConfigurationException(
+          what
+              + " is text of at most "
+              + max
+              + " bytes of UTF-8, but this one has "
+              + utf8Bytes(text));
     }
   }
 
@@ -82,7 +92,7 @@ public record QueueEntry(String queue, String key, int priority, String deduplic
     return text.getBytes(StandardCharsets.UTF_8).length;
   }
 
-  private static boolean hasHalfOfAPair(String text) {
+  private static boolean hasUnpairedSurrogate(String text) {
     for (int at = 0; at < text.length(); at++) {
       if (Character.isSurrogate(text.charAt(at))) {
         return !StandardCharsets.UTF_8.newEncoder().canEncode(text);

@@ -46,8 +46,8 @@ public record QueueLimits(
   public static final int MAX_RATE = 1_000_000;
 
   /**
-   * The scheduling delay, in milliseconds, that the default burst makes up for so that the rate can
-   * be reached.
+   * The default burst covers this many milliseconds of starts, so that scheduling delays do not
+   * keep a queue below its rate.
    */
   private static final long BURST_MS = 50;
 
@@ -125,13 +125,13 @@ public record QueueLimits(
    * per second never start two runs at once.
    */
   public QueueLimits withRate(int changed, Duration each) {
-    long burstAtOnce = 1 + Math.max(0L, changed) * BURST_MS / Math.max(1, each.toMillis());
+    long defaultBurst = 1 + Math.max(0L, changed) * BURST_MS / Math.max(1, each.toMillis());
     return new QueueLimits(
         running,
         runningPerKey,
         changed,
         each,
-        (int) Math.min(MAX_RATE, burstAtOnce),
+        (int) Math.min(MAX_RATE, defaultBurst),
         waiting,
         keptFor,
         longSleep);

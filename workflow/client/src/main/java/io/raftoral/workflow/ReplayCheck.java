@@ -5,14 +5,17 @@ package io.raftoral.workflow;
  * cannot replay. See {@link NodeBuilder#replayCheck}.
  */
 public enum ReplayCheck {
-  /** The node does not check its build. It still replays runs for the checks of other nodes. */
+  /**
+   * The node does not check its build. It still replays runs when another node's check requests a
+   * comparison.
+   */
   OFF,
   /** The node reports the result in its log, status and metrics, and takes work regardless. */
   REPORT,
   /**
-   * The node also takes no work and {@linkplain NodeHealth#gated() is not ready} while it checks a
-   * sample of the runs, and while it cannot replay a run that another node can. This is the
-   * default.
+   * Like {@link #REPORT}, but the node takes no work and {@linkplain NodeHealth#gated() is not
+   * ready} while it checks a sample of the runs, or while it cannot replay a run that another node
+   * can replay. This is the default.
    */
   ENFORCE
 }

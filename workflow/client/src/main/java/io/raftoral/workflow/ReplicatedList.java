@@ -49,7 +49,8 @@ public final class ReplicatedList<E> extends AbstractList<E> {
     return elements().size();
   }
 
-  // A branch's view does not change, though the list may meanwhile.
+  // A thread that inherited a snapshot of the variables iterates over that snapshot, so concurrent
+  // changes to the list do not affect it.
 
   @Override
   public Iterator<E> iterator() {
@@ -65,36 +66,36 @@ public final class ReplicatedList<E> extends AbstractList<E> {
 
   @Override
   public void add(int index, E element) {
-    List<E> changed = new ArrayList<>(elements());
-    changed.add(index, element);
-    assign(changed);
+    List<E> newElements = new ArrayList<>(elements());
+    newElements.add(index, element);
+    assign(newElements);
   }
 
   /** Adds all elements with one checkpoint. */
   @Override
   public boolean addAll(Collection<? extends E> added) {
-    List<E> changed = new ArrayList<>(elements());
-    boolean any = changed.addAll(added);
-    if (any) {
-      assign(changed);
+    List<E> newElements = new ArrayList<>(elements());
+    boolean modified = newElements.addAll(added);
+    if (modified) {
+      assign(newElements);
     }
-    return any;
+    return modified;
   }
 
   @Override
   public E set(int index, E element) {
-    List<E> changed = new ArrayList<>(elements());
-    E before = changed.set(index, element);
-    assign(changed);
-    return before;
+    List<E> newElements = new ArrayList<>(elements());
+    E previous = newElements.set(index, element);
+    assign(newElements);
+    return previous;
   }
 
   @Override
   public E remove(int index) {
-    List<E> changed = new ArrayList<>(elements());
-    E before = changed.remove(index);
-    assign(changed);
-    return before;
+    List<E> newElements = new ArrayList<>(elements());
+    E previous = newElements.remove(index);
+    assign(newElements);
+    return previous;
   }
 
   /** Removes all elements with one checkpoint. */
@@ -113,13 +114,15 @@ public final class ReplicatedList<E> extends AbstractList<E> {
     return InheritedVariables.valueOf(name, elements);
   }
 
-  private void assign(List<E> changed) {
+  private void assign(List<E> newElements) {
     if (Workflow.isRunning()) {
-      Workflow.context().<List<E>>replicated(name, List.class, elements).set(List.copyOf(changed));
+      Workflow.context()
+          .<List<E>>replicated(name, List.class, elements)
+          .set(List.copyOf(newElements));
     }
-    if (changed.size() != elements.size()) {
+    if (newElements.size() != elements.size()) {
       modCount++;
     }
-    elements = List.copyOf(changed);
+    elements = List.copyOf(newElements);
   }
 }

@@ -54,19 +54,19 @@ public final class ReplicatedMap<K, V> extends AbstractMap<K, V> {
 
   @Override
   public @Nullable V put(K key, V value) {
-    Map<K, V> changed = new LinkedHashMap<>(entries());
-    V before = changed.put(key, value);
-    assign(changed);
-    return before;
+    Map<K, V> newEntries = new LinkedHashMap<>(entries());
+    V previous = newEntries.put(key, value);
+    assign(newEntries);
+    return previous;
   }
 
   /** Puts all entries with one checkpoint. */
   @Override
   public void putAll(Map<? extends K, ? extends V> added) {
     if (!added.isEmpty()) {
-      Map<K, V> changed = new LinkedHashMap<>(entries());
-      changed.putAll(added);
-      assign(changed);
+      Map<K, V> newEntries = new LinkedHashMap<>(entries());
+      newEntries.putAll(added);
+      assign(newEntries);
     }
   }
 
@@ -75,10 +75,10 @@ public final class ReplicatedMap<K, V> extends AbstractMap<K, V> {
     if (!entries().containsKey(key)) {
       return null;
     }
-    Map<K, V> changed = new LinkedHashMap<>(entries());
-    V before = changed.remove(key);
-    assign(changed);
-    return before;
+    Map<K, V> newEntries = new LinkedHashMap<>(entries());
+    V previous = newEntries.remove(key);
+    assign(newEntries);
+    return previous;
   }
 
   /** Removes all entries with one checkpoint. */
@@ -91,16 +91,16 @@ public final class ReplicatedMap<K, V> extends AbstractMap<K, V> {
 
   @Override
   public Set<Map.Entry<K, V>> entrySet() {
-    Set<Map.Entry<K, V>> present = Collections.unmodifiableMap(entries()).entrySet();
+    Set<Map.Entry<K, V>> currentEntries = Collections.unmodifiableMap(entries()).entrySet();
     return new AbstractSet<>() {
       @Override
       public Iterator<Map.Entry<K, V>> iterator() {
-        return present.iterator();
+        return currentEntries.iterator();
       }
 
       @Override
       public int size() {
-        return present.size();
+        return currentEntries.size();
       }
     };
   }
@@ -113,10 +113,10 @@ public final class ReplicatedMap<K, V> extends AbstractMap<K, V> {
     return InheritedVariables.valueOf(name, entries);
   }
 
-  private void assign(Map<K, V> changed) {
+  private void assign(Map<K, V> newEntries) {
     if (Workflow.isRunning()) {
-      Workflow.context().<Map<K, V>>replicated(name, Map.class, entries).set(changed);
+      Workflow.context().<Map<K, V>>replicated(name, Map.class, entries).set(newEntries);
     }
-    entries = changed;
+    entries = newEntries;
   }
 }

@@ -11,36 +11,37 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Finds where a run has to go on that is to do again what failed last. Goes through the journal
- * once, and remembers an effect's first attempt: one that has failed and succeeded in the end is no
- * failure.
+ * Finds the journal position from which to restart a run so that its last failed side effect
+ * executes again; see {@link RaftoralClient#restartPoint(String)}. A side effect that succeeded on
+ * a retry does not count as failed.
  */
 final class RestartPoint {
-  /** The last entry of a run that is over says how it ended. */
-  private static final Set<String> ENDS =
+  /** The kinds of a finished run's last journal entry, which are named after the run's status. */
+  private static final Set<String> RUN_END_KINDS =
       Arrays.stream(RunStatus.values())
           .map(status -> status.name().toLowerCase(Locale.ROOT).replace('_', '-'))
           .collect(Collectors.toSet());
 
-  /** What lies between the attempts of one effect. */
-  private static final Set<String> PAUSES = Set.of("timer-set", "timer-fired", "now", "intent");
+  /** The kinds of journal entries that can occur between two attempts of one side effect. */
+  private static final Set<String> BETWEEN_ATTEMPT_KINDS =
+      Set.of("timer-set", "timer-fired", "now", "intent");
 
   private static final long NONE = -1;
 
-  private long last;
+  private long lastMainPosition;
 
   /** An effect whose attempts have all failed so far, and the position before its first one. */
-  private record Failing(String effect, long position) {}
+  private record FailingEffect(String effect, long position) {}
 
-  /** By branch, because the entries of a cooperative run are interleaved. */
-  private final Map<String, Failing> failing = new HashMap<>();
+  /** Keyed by branch path, because the entries of a run's branches can be interleaved. */
+  private final Map<String, FailingEffect> failingByBranch = new HashMap<>();
 
-  /** Before the failed effect that comes last. */
-  private long failed = NONE;
+  /** The position before the first attempt of the last failed side effect, or {@link #NONE}. */
+  private long positionBeforeFailure = NONE;
 
   private RestartPoint() {}
 
-  /** The last position of the main branch that is kept. */
+  /** Returns the last position of the main branch that the restart keeps. */
   static long of(Stream<HistoryEntry> journal) {
     RestartPoint point = new RestartPoint();
     try (journal) {
@@ -48,41 +49,46 @@ final class RestartPoint {
         point.add(entries.next());
       }
     }
-    List.copyOf(point.failing.keySet()).forEach(point::endEffect);
-    return point.failed == NONE ? point.last : point.failed;
+    List.copyOf(point.failingByBranch.keySet()).forEach(point::endEffect);
+    return point.positionBeforeFailure == NONE
+        ? point.lastMainPosition
+        : point.positionBeforeFailure;
   }
 
   private void add(HistoryEntry entry) {
     int dot = entry.branch().indexOf('.');
-    // What other branches do again begins with the fork that has made them.
+    // A parallel branch restarts at its fork in the main branch. The branch path begins with the
+    // position of that fork.
     long position = dot < 0 ? entry.position() : Long.parseLong(entry.branch().substring(0, dot));
     if (entry.kind().equals("effect")) {
-      Failing before = failing.get(entry.branch());
-      if (before != null && !before.effect.equals(entry.name())) {
+      FailingEffect previousEffect = failingByBranch.get(entry.branch());
+      if (previousEffect != null && !previousEffect.effect.equals(entry.name())) {
         endEffect(entry.branch());
       }
-      if (isValue(entry.value())) {
-        failing.remove(entry.branch());
+      if (isSuccess(entry.value())) {
+        failingByBranch.remove(entry.branch());
       } else {
-        failing.putIfAbsent(entry.branch(), new Failing(entry.name(), position - 1));
+        failingByBranch.putIfAbsent(entry.branch(), new FailingEffect(entry.name(), position - 1));
       }
-    } else if (!PAUSES.contains(entry.kind())) {
+    } else if (!BETWEEN_ATTEMPT_KINDS.contains(entry.kind())) {
       endEffect(entry.branch());
     }
-    if (dot < 0 && !ENDS.contains(entry.kind())) {
-      last = entry.position();
+    if (dot < 0 && !RUN_END_KINDS.contains(entry.kind())) {
+      lastMainPosition = entry.position();
     }
   }
 
   private void endEffect(String branch) {
-    Failing ended = failing.remove(branch);
-    if (ended != null) {
-      failed = Math.max(failed, ended.position);
+    FailingEffect failedEffect = failingByBranch.remove(branch);
+    if (failedEffect != null) {
+      positionBeforeFailure = Math.max(positionBeforeFailure, failedEffect.position);
     }
   }
 
-  /** A value is JSON; a failure begins with the name of a class. */
-  private static boolean isValue(String value) {
+  /**
+   * Whether a recorded outcome is a JSON result. A failure begins with an exception's class name.
+   */
+  private static boolean isSuccess(String value) {
     return value.isEmpty()
         || "{[\"-0123456789".indexOf(value.charAt(0)) >= 0
         || Set.of("null", "true", "false").contains(value);

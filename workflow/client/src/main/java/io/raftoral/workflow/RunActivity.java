@@ -83,14 +83,17 @@ public record RunActivity(
   public @Nullable Instant stuckSince() {
     return switch (kind) {
       case "effect", "retry", "worker", "compute", "code", "blocked" -> {
-        Instant begun = failingSince == null ? since : failingSince;
-        yield reportedAt != null && reportedAt.isAfter(begun) ? reportedAt : begun;
+        Instant startTime = failingSince == null ? since : failingSince;
+        yield reportedAt != null && reportedAt.isAfter(startTime) ? reportedAt : startTime;
       }
       default -> isBlockedWait() ? since : null;
     };
   }
 
-  /** An error without a failed attempt explains why a wait for a child or a permit cannot end. */
+  /**
+   * Whether this is a wait for a child or a permit that can never end. Such a wait has an
+   * explanation in {@code error}, but no failed attempt.
+   */
   private boolean isBlockedWait() {
     return (kind.equals("child") || kind.equals("queue"))
         && failingSince == null
@@ -125,18 +128,21 @@ public record RunActivity(
     if (kind.equals("blocked")) {
       return text.append(": ").append(error).toString();
     }
-    text.append(node.isEmpty() || !runs() ? "" : " on " + node)
+    text.append(node.isEmpty() || !isExecuting() ? "" : " on " + node)
         .append(", since ")
-        .append(shown(since));
+        .append(formatTime(since));
     if (until != null && !kind.equals("timer") && !kind.equals("retry")) {
-      text.append(", deadline ").append(shown(until));
+      text.append(", deadline ").append(formatTime(until));
     }
     if (reportedAt != null) {
-      text.append(", last report at ").append(shown(reportedAt));
+      text.append(", last report at ").append(formatTime(reportedAt));
       text.append(reported == null ? "" : ": " + Texts.cut(reported, HistoryEntry.SHOWN_CHARS));
     }
     if (failingSince != null) {
-      text.append(", failing since ").append(shown(failingSince)).append(" with ").append(error);
+      text.append(", failing since ")
+          .append(formatTime(failingSince))
+          .append(" with ")
+          .append(error);
     }
     return isBlockedWait() ? text.append(": ").append(error).toString() : text.toString();
   }
@@ -148,10 +154,10 @@ public record RunActivity(
       case "retry" ->
           "retries effect "
               + name
-              + (until == null ? "" : " at " + shown(until))
+              + (until == null ? "" : " at " + formatTime(until))
               + ", attempt "
               + attempt;
-      case "timer" -> "waits" + (until == null ? "" : " until " + shown(until));
+      case "timer" -> "waits" + (until == null ? "" : " until " + formatTime(until));
       case "signal" -> "waits for signal " + name;
       case "child" -> "waits for child " + name;
       case "condition" -> "waits for a condition";
@@ -168,11 +174,11 @@ public record RunActivity(
     };
   }
 
-  private boolean runs() {
+  private boolean isExecuting() {
     return kind.equals("effect") || kind.equals("compute") || kind.equals("code");
   }
 
-  private static String shown(Instant time) {
+  private static String formatTime(Instant time) {
     return time.truncatedTo(ChronoUnit.SECONDS).toString();
   }
 }

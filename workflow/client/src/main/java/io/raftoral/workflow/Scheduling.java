@@ -6,8 +6,8 @@ package io.raftoral.workflow;
  */
 public enum Scheduling {
   /**
-   * Selects {@link #COOPERATIVE}, unless the lint finds code that depends on {@link #THREADS}. This
-   * is the default.
+   * Selects {@link #COOPERATIVE}, unless static analysis of the workflow finds code that depends on
+   * {@link #THREADS}. This is the default.
    */
   AUTOMATIC,
 

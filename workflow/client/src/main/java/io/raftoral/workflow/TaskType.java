@@ -62,9 +62,10 @@ public final class TaskType<I extends @Nullable Object, O extends @Nullable Obje
   }
 
   /**
-   * Returns a copy whose executions end when their workflow moves to another node. By default the
-   * new owner adopts them, and they keep their old {@linkplain EffectContext#fencingToken fencing
-   * token}. Use this if a service would reject that token once another branch has used a newer one.
+   * Returns a copy whose running attempts are ended when their workflow moves to another node. By
+   * default the new owner adopts such an attempt: it keeps running on its worker, with its old
+   * {@linkplain EffectContext#fencingToken fencing token}. Use this if a service would reject that
+   * token once another branch has used a newer one.
    */
   public TaskType<I, O> withoutAdoption() {
     return new TaskType<>(name, inputType, resultType, retry, false);

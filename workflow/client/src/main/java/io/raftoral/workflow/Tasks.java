@@ -117,8 +117,9 @@ public interface Tasks {
   Receipt heartbeat(String execution, @Nullable String progressJson);
 
   /**
-   * Ends an execution with a result. If the result needs the payload store during an outage, each
-   * call renews the lease and throws a retryable exception, and the attempt does not time out.
+   * Ends an execution with a result. If the result must be written to the {@link PayloadStore} and
+   * that store is unavailable, each call renews the lease and throws a retryable exception, and the
+   * attempt does not time out.
    */
   Receipt complete(String execution, String resultJson);
 
@@ -138,20 +139,20 @@ public interface Tasks {
    * Reports how many of a worker's handlers still run although their executions have ended. {@link
    * #status} counts them as running for the next 15 seconds. Does not wait for the nodes.
    *
-   * @param hung whether they occupy all of its capacity, so that it does not count as a worker for
-   *     its tasks
+   * @param hung whether these handlers occupy all of the worker's capacity, so that it does not
+   *     count as a worker for its tasks
    */
   default void reportAbandoned(String worker, List<String> names, int handlers, boolean hung) {}
 
   /**
-   * Returns an execution that was never started. Another worker receives the task, in the same
-   * attempt.
+   * Gives back an execution that the worker never started. Another worker receives the task, in the
+   * same attempt.
    */
   Receipt release(String execution);
 
   /**
-   * Returns an execution whose input this worker cannot decode. Another worker receives the task,
-   * in the same attempt. If every connected worker declines, the attempt fails with {@code
+   * Gives back an execution whose input this worker cannot decode. Another worker receives the
+   * task, in the same attempt. If every connected worker declines, the attempt fails with {@code
    * failure}.
    */
   default Receipt decline(String execution, TaskFailure failure) {

@@ -28,14 +28,14 @@ public abstract class TypeRef<T extends @Nullable Object> {
           "TypeRef needs a type argument, as in new TypeRef<List<String>>() {}");
     }
     type = generic.getActualTypeArguments()[0];
-    checkKnown(type);
+    rejectTypeVariables(type);
   }
 
   private TypeRef(Type type) {
     this.type = type;
   }
 
-  private static void checkKnown(Type type) {
+  private static void rejectTypeVariables(Type type) {
     switch (type) {
       case TypeVariable<?> variable ->
           throw new ConfigurationException(
@@ -44,10 +44,10 @@ public abstract class TypeRef<T extends @Nullable Object> {
                   + ", which is erased at run time: use a concrete type, or TypeRef.of");
       case ParameterizedType generic -> {
         for (Type argument : generic.getActualTypeArguments()) {
-          checkKnown(argument);
+          rejectTypeVariables(argument);
         }
       }
-      case GenericArrayType array -> checkKnown(array.getGenericComponentType());
+      case GenericArrayType array -> rejectTypeVariables(array.getGenericComponentType());
       default -> {}
     }
   }
@@ -56,7 +56,7 @@ public abstract class TypeRef<T extends @Nullable Object> {
    * Returns a reference to a type that is known only at runtime. The caller must ensure that it
    * matches {@code T}.
    */
-  @SuppressWarnings("TypeParameterUnusedInFormals") // says what the caller knows
+  @SuppressWarnings("TypeParameterUnusedInFormals") // the caller guarantees that the type matches T
   public static <T extends @Nullable Object> TypeRef<T> of(Type type) {
     return new Known<>(type);
   }

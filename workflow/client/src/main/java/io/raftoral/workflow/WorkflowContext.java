@@ -86,8 +86,8 @@ public interface WorkflowContext {
 
   /**
    * Defines a task: a side effect whose body runs on a {@link Worker}. {@link Effect#call()} then
-   * executes it. While no worker is available, the call waits without using an attempt, and its
-   * timeouts do not run.
+   * executes it. While no worker is available, the call waits. This wait does not count as an
+   * attempt or against an attempt's timeouts.
    *
    * <p>The call throws an {@link IllegalStateException} unless the type or the effect has a retry
    * policy.
@@ -299,9 +299,11 @@ public interface WorkflowContext {
 
   /**
    * Starts a child workflow without waiting for it to finish. Cancelling this run also cancels the
-   * child, which can then compensate; see {@link ChildWorkflow#result}. If this run ends first, a
-   * child that has not been cancelled is terminated, but cancelled if this run failed or timed out,
-   * or if a parallel branch started the child.
+   * child, which can then compensate; see {@link ChildWorkflow#result}.
+   *
+   * <p>If this run ends first, the child is terminated, unless it has already been cancelled. The
+   * child is cancelled instead of terminated if this run failed or timed out, or if a parallel
+   * branch started the child.
    *
    * @param type the child's type; if a member lacks this version, the newest version that all
    *     members have is used

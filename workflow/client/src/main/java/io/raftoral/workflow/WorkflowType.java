@@ -275,10 +275,10 @@ public record WorkflowType<I, O extends @Nullable Object>(
   }
 
   /**
-   * Returns a copy whose runs wait for fixed code if their code throws one of these exceptions, or
-   * a subclass. When such an exception leaves a saga, a compensation, a branch, a signal handler or
-   * the workflow itself, the run is blocked before anything is compensated or recorded. A
-   * deployment or {@link RaftoralClient#retry} replays it.
+   * Returns a copy whose runs block until a fix is deployed, instead of failing, if their code
+   * throws one of these exceptions, or a subclass. When such an exception leaves a saga, a
+   * compensation, a branch, a signal handler or the workflow itself, the run is blocked before
+   * anything is compensated or recorded. A deployment or {@link RaftoralClient#retry} replays it.
    *
    * <p>The code's own {@code catch} and {@code finally} blocks inside those units run first.
    * Recorded failures of side effects, and every {@link RaftoralException}, fail the run as usual.
@@ -330,7 +330,10 @@ public record WorkflowType<I, O extends @Nullable Object>(
     return code instanceof ScheduledCode<I, O> declared ? declared.code : code;
   }
 
-  /** Carries the declared scheduler, because another component would break record patterns. */
+  /**
+   * Wraps the workflow code to store its declared scheduler. Adding a component to {@code
+   * WorkflowType} instead would break applications that use record patterns on it.
+   */
   private record ScheduledCode<I, O extends @Nullable Object>(
       WorkflowCode<I, O> code, Scheduling scheduling) implements WorkflowCode<I, O> {
     @Override
@@ -369,8 +372,8 @@ public record WorkflowType<I, O extends @Nullable Object>(
   }
 
   private WorkflowType<I, O> with(WorkflowQuery<?, ?> query) {
-    SortedMap<String, WorkflowQuery<?, ?>> more = new TreeMap<>(queries);
-    if (more.put(query.name(), query) != null) {
+    SortedMap<String, WorkflowQuery<?, ?>> updatedQueries = new TreeMap<>(queries);
+    if (updatedQueries.put(query.name(), query) != null) {
       throw new ConfigurationException(
           "workflow type " + name + " already has a query " + query.name());
     }
@@ -381,7 +384,7 @@ public record WorkflowType<I, O extends @Nullable Object>(
         resultClass,
         code,
         standby,
-        more,
+        updatedQueries,
         inputType,
         resultType,
         runsOn,
